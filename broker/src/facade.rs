@@ -43,7 +43,7 @@ pub use verify::{VerifyEvent, VerifySummary};
 use crate::config::{Limits, Settings};
 use crate::group::Groups;
 use crate::metadata::MetadataHandle;
-use crate::peer::contact::Contact;
+use crate::peer::contact::QuorumConnectivity;
 use crate::peer::forward::Forwarding;
 use crate::runtime::auth::{Action, Authorizer, Principal, Resource};
 use crate::runtime::clock::Clock;
@@ -73,7 +73,7 @@ pub(crate) struct BrokerParts {
     pub(crate) settings: Arc<Settings>,
     pub(crate) identity: BrokerIdentity,
     /// The address advertised to clients, `host:port`.
-    pub(crate) advertised: String,
+    pub(crate) advertised_address: String,
     pub(crate) metadata: MetadataHandle,
     /// The broker's session with the metadata quorum.
     pub(crate) session: Session,
@@ -97,14 +97,14 @@ pub(crate) struct BrokerParts {
     pub(crate) draining: watch::Receiver<bool>,
     /// Whether this broker can reach the metadata quorum. Updated by the task that monitors the
     /// connection.
-    pub(crate) contact: watch::Sender<Contact>,
+    pub(crate) quorum_contact: watch::Sender<QuorumConnectivity>,
 }
 
 /// A running broker. The fields are documented in `BrokerParts`.
 pub struct Broker {
     settings: Arc<Settings>,
     identity: BrokerIdentity,
-    advertised: String,
+    advertised_address: String,
     metadata: MetadataHandle,
     session: Session,
     storage: Arc<Storage>,
@@ -118,23 +118,23 @@ pub struct Broker {
     authorizer: Box<dyn Authorizer>,
     memory: Memory,
     draining: watch::Receiver<bool>,
-    contact: watch::Sender<Contact>,
-    shared: Shared,
+    quorum_contact: watch::Sender<QuorumConnectivity>,
+    shared: SharedState,
 }
 
 /// Caches, locks and counters shared between calls.
 #[derive(Default)]
-struct Shared {
+struct SharedState {
     /// Serializes timestamp lookups on disk. Lookups in the tier are queued separately, because
     /// they have a time limit and a disk lookup may read for a long time.
     timestamp_lookup_lock: Arc<Mutex<()>>,
     decode_permits: fetch::DecodePermits,
-    validations: validate::ValidationPermits,
+    validation_permits: validate::ValidationPermits,
     /// Held while this broker raises the cluster's feature level to one that allows more producers.
     feature_level_lock: Arc<Mutex<()>>,
-    tails: TailCache,
+    tail_cache: TailCache,
     missing_topics: MissingTopics,
-    next_stream: AtomicU64,
+    next_stream_id: AtomicU64,
     next_partition: AtomicU64,
 }
 
@@ -143,7 +143,7 @@ impl Broker {
         Broker {
             settings: parts.settings,
             identity: parts.identity,
-            advertised: parts.advertised,
+            advertised_address: parts.advertised_address,
             metadata: parts.metadata,
             session: parts.session,
             storage: parts.storage,
@@ -157,8 +157,8 @@ impl Broker {
             authorizer: parts.authorizer,
             memory: parts.memory,
             draining: parts.draining,
-            contact: parts.contact,
-            shared: Shared::default(),
+            quorum_contact: parts.quorum_contact,
+            shared: SharedState::default(),
         }
     }
 
@@ -190,7 +190,7 @@ impl Broker {
     /// Parses a topic name. A name without a namespace is in the default namespace.
     pub fn topic_name(&self, field: &'static str, name: &str) -> Result<TopicName, BrokerError> {
         TopicName::parse(name, &self.settings.default_namespace)
-            .map_err(|source| BrokerError::Name { field, source })
+            .map_err(|source| BrokerError::InvalidName { field, source })
     }
 
     /// Returns the forwarder. Panics if there is none.
@@ -242,7 +242,7 @@ impl Broker {
             .topic(&name)
             .ok_or_else(|| BrokerError::TopicNotFound {
                 topic: name.to_string(),
-                nearest: image.nearest_topics(&name),
+                similar_topics: image.nearest_topics(&name),
             })
     }
 }

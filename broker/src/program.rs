@@ -28,7 +28,7 @@ const USAGE: u8 = 2;
 /// Runs a broker with the arguments of this process.
 pub fn main() -> ExitCode {
     let args = Args::parse();
-    let (raw, settings) = match read(&args) {
+    let (raw, settings) = match read_config(&args) {
         Ok(read) => read,
         Err(error) => return fail(USAGE, &error.into()),
     };
@@ -42,7 +42,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn read(args: &Args) -> Result<(RawConfig, Settings), ConfigError> {
+fn read_config(args: &Args) -> Result<(RawConfig, Settings), ConfigError> {
     let raw = RawConfig::read(&args.layers(std::env::vars_os())?)?;
     let settings = Settings::parse(&raw, &Machine::detect()?)?;
     Ok((raw, settings))
@@ -69,17 +69,17 @@ fn stop_signal() -> io::Result<impl Future<Output = ()>> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     Ok(async move {
-        let name = either(&mut terminate, &mut interrupt).await;
+        let name = next_signal(&mut terminate, &mut interrupt).await;
         tracing::info!(signal = name, "stopping; a second signal exits immediately");
         tokio::spawn(async move {
-            let name = either(&mut terminate, &mut interrupt).await;
+            let name = next_signal(&mut terminate, &mut interrupt).await;
             tracing::warn!(signal = name, "exiting without a clean shutdown");
             std::process::exit(FAILED.into());
         });
     })
 }
 
-async fn either(terminate: &mut Signal, interrupt: &mut Signal) -> &'static str {
+async fn next_signal(terminate: &mut Signal, interrupt: &mut Signal) -> &'static str {
     tokio::select! {
         _ = terminate.recv() => "SIGTERM",
         _ = interrupt.recv() => "SIGINT",

@@ -96,19 +96,19 @@ impl Admin {
             topic: Some(topic),
             validate_only,
         };
-        let request = self.transport().unary(request);
+        let request = self.transport().unary_request(request);
         let response =
-            self.into_response(self.transport().topic_service().create_topic(request).await)?;
+            self.unwrap_response(self.transport().topic_service().create_topic(request).await)?;
         required(response.topic, "CreateTopicResponse.topic")
     }
 
     /// Returns the topic with the given name.
     pub async fn get_topic(&self, name: &str) -> Result<Topic, Error> {
-        let request = self.transport().unary(v1::GetTopicRequest {
+        let request = self.transport().unary_request(v1::GetTopicRequest {
             name: name.to_owned(),
         });
         let response =
-            self.into_response(self.transport().topic_service().get_topic(request).await)?;
+            self.unwrap_response(self.transport().topic_service().get_topic(request).await)?;
         required(response.topic, "GetTopicResponse.topic")
     }
 
@@ -118,13 +118,13 @@ impl Admin {
         let mut topics = Vec::new();
         let mut page_token = String::new();
         loop {
-            let request = self.transport().unary(v1::ListTopicsRequest {
+            let request = self.transport().unary_request(v1::ListTopicsRequest {
                 namespace: namespace.unwrap_or_default().to_owned(),
                 page_size: 0,
                 page_token: page_token.clone(),
             });
             let response =
-                self.into_response(self.transport().topic_service().list_topics(request).await)?;
+                self.unwrap_response(self.transport().topic_service().list_topics(request).await)?;
             topics.extend(response.topics);
             if response.next_page_token.is_empty() {
                 return Ok(topics);
@@ -156,13 +156,13 @@ impl Admin {
             .iter()
             .map(|path| (*path).to_owned())
             .collect::<Vec<_>>();
-        let request = self.transport().unary(v1::UpdateTopicRequest {
+        let request = self.transport().unary_request(v1::UpdateTopicRequest {
             topic: Some(topic),
             update_mask: (!paths.is_empty()).then_some(prost_types::FieldMask { paths }),
             validate_only,
         });
         let response =
-            self.into_response(self.transport().topic_service().update_topic(request).await)?;
+            self.unwrap_response(self.transport().topic_service().update_topic(request).await)?;
         required(response.topic, "UpdateTopicResponse.topic")
     }
 
@@ -171,11 +171,11 @@ impl Admin {
     /// If `topic_id` is given, the topic is deleted only if it has that id. This protects a topic
     /// that was recreated under the same name.
     pub async fn delete_topic(&self, name: &str, topic_id: Option<&str>) -> Result<(), Error> {
-        let request = self.transport().unary(v1::DeleteTopicRequest {
+        let request = self.transport().unary_request(v1::DeleteTopicRequest {
             name: name.to_owned(),
             topic_id: topic_id.unwrap_or_default().to_owned(),
         });
-        self.into_response(self.transport().topic_service().delete_topic(request).await)?;
+        self.unwrap_response(self.transport().topic_service().delete_topic(request).await)?;
         Ok(())
     }
 
@@ -193,8 +193,8 @@ impl Admin {
 
     /// Returns the cluster's identity and limits.
     pub async fn cluster(&self) -> Result<GetClusterResponse, Error> {
-        let request = self.transport().unary(v1::GetClusterRequest {});
-        let response = self.into_response(
+        let request = self.transport().unary_request(v1::GetClusterRequest {});
+        let response = self.unwrap_response(
             self.transport()
                 .cluster_service()
                 .get_cluster(request)
@@ -206,8 +206,8 @@ impl Admin {
 
     /// Lists the brokers, sorted by id.
     pub async fn brokers(&self) -> Result<Vec<Broker>, Error> {
-        let request = self.transport().unary(v1::ListBrokersRequest {});
-        let response = self.into_response(
+        let request = self.transport().unary_request(v1::ListBrokersRequest {});
+        let response = self.unwrap_response(
             self.transport()
                 .cluster_service()
                 .list_brokers(request)
@@ -231,7 +231,7 @@ impl Admin {
     /// also sends hedged requests to other brokers. The returned flag is true if the responding
     /// broker has lost the quorum.
     async fn hedged_metadata(&self, topics: &[&str]) -> Result<(Metadata, bool), Error> {
-        let others = self.brokers.others();
+        let others = self.brokers.non_bootstrap_transports();
         let fallback = async {
             sleep(limits::METADATA_HEDGE_DELAY).await;
             self.metadata_from_others(&others, topics).await
@@ -268,7 +268,7 @@ impl Admin {
                 loop {
                     match fetch_metadata(transport, topics).await {
                         Ok((metadata, quorum_lost))
-                            if self.brokers.has_id(&metadata.cluster_id) =>
+                            if self.brokers.has_cluster_id(&metadata.cluster_id) =>
                         {
                             // This broker has lost the quorum, so its metadata may be stale. Give a
                             // broker that still reaches the quorum time to respond first.
@@ -296,7 +296,7 @@ impl Admin {
         let mut service = self.transport().cluster_service();
         let stream = self
             .transport()
-            .opening(service.watch_metadata(request))
+            .open_with_timeout(service.watch_metadata(request))
             .await?
             .into_inner();
         let transport = self.transport().clone();
@@ -308,15 +308,15 @@ impl Admin {
 
     /// Returns the health findings of the connected broker only.
     pub async fn broker_health(&self) -> Result<GetHealthResponse, Error> {
-        let direct = self.transport().direct();
-        let request = direct.unary(v1::GetHealthRequest {});
-        self.into_response(direct.cluster_service().get_health(request).await)
+        let direct = self.transport().without_forwarding();
+        let request = direct.unary_request(v1::GetHealthRequest {});
+        self.unwrap_response(direct.cluster_service().get_health(request).await)
     }
 
     /// Returns the health findings of all brokers, and lists the brokers that did not respond.
     pub async fn health(&self) -> Result<GetHealthResponse, Error> {
-        let request = self.transport().unary(v1::GetHealthRequest {});
-        self.into_response(self.transport().cluster_service().get_health(request).await)
+        let request = self.transport().unary_request(v1::GetHealthRequest {});
+        self.unwrap_response(self.transport().cluster_service().get_health(request).await)
     }
 
     /// Returns the state of tiered storage and the upload progress of the given topics, or of all
@@ -325,8 +325,10 @@ impl Admin {
     /// [`GetTierStatusResponse::tier`] is `None` if the cluster has no tier.
     pub async fn tier_status(&self, topics: &[&str]) -> Result<GetTierStatusResponse, Error> {
         let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
-        let request = self.transport().unary(v1::GetTierStatusRequest { topics });
-        self.into_response(
+        let request = self
+            .transport()
+            .unary_request(v1::GetTierStatusRequest { topics });
+        self.unwrap_response(
             self.transport()
                 .tier_service()
                 .get_tier_status(request)
@@ -349,7 +351,7 @@ impl Admin {
         let mut service = self.transport().tier_service();
         let stream = self
             .transport()
-            .opening(service.verify_tier(request))
+            .open_with_timeout(service.verify_tier(request))
             .await?
             .into_inner();
         let transport = self.transport().clone();
@@ -359,7 +361,10 @@ impl Admin {
         }))
     }
 
-    pub(crate) fn into_response<T>(&self, result: Result<Response<T>, Status>) -> Result<T, Error> {
+    pub(crate) fn unwrap_response<T>(
+        &self,
+        result: Result<Response<T>, Status>,
+    ) -> Result<T, Error> {
         result
             .map(Response::into_inner)
             .map_err(|status| self.transport().error(status))
@@ -369,7 +374,7 @@ impl Admin {
 /// Fetches the metadata. The returned flag is true if the responding broker has lost the quorum.
 async fn fetch_metadata(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
-    let request = transport.unary(v1::GetMetadataRequest { topics });
+    let request = transport.unary_request(v1::GetMetadataRequest { topics });
     let response = transport
         .cluster_service()
         .get_metadata(request)

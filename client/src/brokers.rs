@@ -25,7 +25,7 @@ struct LeaderConnection {
     transport: Transport,
     /// Becomes true once the expected broker has responded on this connection.
     is_reached: watch::Receiver<bool>,
-    _dialing: Task<()>,
+    _dial_task: Task<()>,
 }
 
 /// Connections to the brokers of one cluster. Clones share them.
@@ -41,8 +41,8 @@ struct Inner {
     /// The bootstrap connection, to whichever broker responds.
     bootstrap: Transport,
     /// Connections to leaders, by address.
-    dialed: Mutex<HashMap<String, LeaderConnection>>,
-    known: SharedCluster,
+    leader_connections: Mutex<HashMap<String, LeaderConnection>>,
+    cluster: SharedCluster,
 }
 
 type SharedCluster = Arc<watch::Sender<Cluster>>;
@@ -56,7 +56,7 @@ struct Cluster {
 
 impl Cluster {
     /// Whether `response` comes from the broker that advertises `address`, in this cluster.
-    fn expects(&self, address: &str, response: &v1::GetClusterResponse) -> bool {
+    fn is_expected_broker(&self, address: &str, response: &v1::GetClusterResponse) -> bool {
         let is_expected =
             |it: &v1::Broker| it.address == address && it.broker_id == response.broker_id;
         self.id == response.cluster_id && self.brokers.iter().any(is_expected)
@@ -80,7 +80,11 @@ impl Brokers {
     /// Creates separate connections to the same brokers, whose streams buffer at most
     /// `window_bytes` of unread data.
     pub(crate) fn with_window(&self, window_bytes: u32) -> Result<Brokers, Error> {
-        let Inner { config, known, .. } = &*self.inner;
+        let Inner {
+            config,
+            cluster: known,
+            ..
+        } = &*self.inner;
         let bootstrap = Transport::lazy(config, window_bytes)?;
         Ok(Brokers::new(
             config,
@@ -113,8 +117,8 @@ impl Brokers {
                 config: config.clone(),
                 window_bytes,
                 bootstrap,
-                dialed: Mutex::default(),
-                known,
+                leader_connections: Mutex::default(),
+                cluster: known,
             }),
         }
     }
@@ -139,7 +143,7 @@ impl Brokers {
         let Some(address) = leader else {
             return bootstrap.with_forwarding();
         };
-        if bootstrap.leads_to(address) {
+        if bootstrap.is_connected_to(address) {
             return bootstrap.clone();
         }
         let Some((transport, mut is_reached)) = self.dial(address) else {
@@ -173,15 +177,15 @@ impl Brokers {
     }
 
     /// Whether more than one broker is known.
-    pub(crate) fn has_multiple(&self) -> bool {
-        self.inner.known.borrow().brokers.len() > 1
+    pub(crate) fn has_multiple_brokers(&self) -> bool {
+        self.inner.cluster.borrow().brokers.len() > 1
     }
 
     /// Returns the direct connection to `address`, and a receiver that becomes true once the
     /// expected broker has responded on it. A new connection is dialed in the background. Returns
     /// `None` if the address is invalid.
     fn dial(&self, address: &str) -> Option<(Transport, watch::Receiver<bool>)> {
-        let mut dialed = self.inner.dialed.lock();
+        let mut dialed = self.inner.leader_connections.lock();
         if let Some(LeaderConnection {
             transport,
             is_reached,
@@ -196,24 +200,24 @@ impl Brokers {
         };
         let transport = Transport::lazy(&config, self.inner.window_bytes).ok()?;
         let (reached, is_reached) = watch::channel(false);
-        let known = self.inner.known.subscribe();
-        let dialing = dial(transport.clone(), address.to_owned(), known, reached);
-        let new = LeaderConnection {
+        let known = self.inner.cluster.subscribe();
+        let dialing = verify_connection(transport.clone(), address.to_owned(), known, reached);
+        let connection = LeaderConnection {
             transport: transport.clone(),
             is_reached: is_reached.clone(),
-            _dialing: Task::spawn(dialing),
+            _dial_task: Task::spawn(dialing),
         };
-        dialed.insert(address.to_owned(), new);
+        dialed.insert(address.to_owned(), connection);
         Some((transport, is_reached))
     }
 
     /// Returns connections to all brokers except the one that the [`bootstrap`](Brokers::bootstrap)
     /// connection leads to.
-    pub(crate) fn others(&self) -> Vec<Transport> {
-        let known = self.inner.known.borrow().brokers.clone();
+    pub(crate) fn non_bootstrap_transports(&self) -> Vec<Transport> {
+        let known = self.inner.cluster.borrow().brokers.clone();
         known
             .iter()
-            .filter(|broker| !self.inner.bootstrap.leads_to(&broker.address))
+            .filter(|broker| !self.inner.bootstrap.is_connected_to(&broker.address))
             .filter_map(|broker| self.dial(&broker.address))
             .map(|(transport, _)| transport)
             .collect()
@@ -222,32 +226,33 @@ impl Brokers {
     /// Whether a transport from [`leader_transport`](Brokers::leader_transport) still leads to the leader. After a
     /// reconnect, the bootstrap connection may lead to another broker.
     pub(crate) fn still_reaches(&self, transport: &Transport, leader: Option<&str>) -> bool {
-        let is_bootstrap = transport.is(&self.inner.bootstrap) && !transport.is_forwarding();
-        leader.is_none_or(|address| !is_bootstrap || transport.leads_to(address))
+        let is_bootstrap =
+            transport.is_same_connection(&self.inner.bootstrap) && !transport.is_forwarding();
+        leader.is_none_or(|address| !is_bootstrap || transport.is_connected_to(address))
     }
 
     /// Whether `id` is the id of the cluster that this client is connected to.
-    pub(crate) fn has_id(&self, id: &str) -> bool {
-        self.inner.known.borrow().id == id
+    pub(crate) fn has_cluster_id(&self, id: &str) -> bool {
+        self.inner.cluster.borrow().id == id
     }
 
     /// Records the cluster id reported on the bootstrap connection.
     pub(crate) fn set_cluster_id(&self, id: &str) {
         self.inner
-            .known
+            .cluster
             .send_modify(|cluster| id.clone_into(&mut cluster.id));
     }
 
     /// Updates the known brokers, and drops the connections to addresses that are no longer listed.
     pub(crate) fn update(&self, brokers: &[v1::Broker]) {
         let addresses = brokers.iter().map(|broker| broker.address.clone());
-        self.inner.bootstrap.learn(addresses);
+        self.inner.bootstrap.set_fallback_addresses(addresses);
         let is_known = |address: &String| brokers.iter().any(|broker| broker.address == *address);
-        let mut dialed = self.inner.dialed.lock();
+        let mut dialed = self.inner.leader_connections.lock();
         dialed.retain(|address, _| is_known(address));
         let known = brokers.iter().filter(|broker| !broker.address.is_empty());
         self.inner
-            .known
+            .cluster
             .send_modify(|cluster| cluster.brokers = known.cloned().collect());
     }
 }
@@ -255,18 +260,18 @@ impl Brokers {
 /// Polls `address` until the expected broker responds. The broker's identity is checked because,
 /// when the client connects through a forwarded port, the address may lead to another broker or
 /// cluster.
-async fn dial(
+async fn verify_connection(
     transport: Transport,
     address: String,
     mut known: watch::Receiver<Cluster>,
     reached: watch::Sender<bool>,
 ) {
     loop {
-        let request = transport.unary(v1::GetClusterRequest {});
+        let request = transport.unary_request(v1::GetClusterRequest {});
         if let Ok(response) = transport.cluster_service().get_cluster(request).await
             && known
                 .borrow_and_update()
-                .expects(&address, response.get_ref())
+                .is_expected_broker(&address, response.get_ref())
         {
             reached.send_replace(true);
             return;
@@ -327,8 +332,8 @@ mod tests {
         let brokers = Brokers::lazy(&ClientConfig::new("a:1")).expect("it is an address");
         drop((brokers.dial("b:1"), brokers.dial("b:1")));
         assert!(brokers.dial("no address").is_none());
-        assert_eq!(brokers.inner.dialed.lock().len(), 1);
+        assert_eq!(brokers.inner.leader_connections.lock().len(), 1);
         brokers.update(&[broker(1, "a:1"), broker(3, "c:1")]);
-        assert_eq!(brokers.inner.dialed.lock().len(), 0);
+        assert_eq!(brokers.inner.leader_connections.lock().len(), 0);
     }
 }

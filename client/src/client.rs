@@ -135,9 +135,9 @@ impl Client {
             ..v1::ProduceRequest::default()
         };
         let admin = self.admin();
-        let request = admin.transport().unary(request);
+        let request = admin.transport().unary_request(request);
         let response = admin.transport().producer_service().produce(request).await;
-        let mut acks = admin.into_response(response)?.acks;
+        let mut acks = admin.unwrap_response(response)?.acks;
         let Some(ack) = acks.pop() else {
             return Err(Error::protocol(
                 "the Produce response has no acknowledgement",

@@ -27,9 +27,9 @@ pub(crate) struct AddressList {
 struct State {
     /// Index of the configured address to try first on the next connect. It is the one after the
     /// address last used, because a reconnect suggests that the last one is down.
-    next: usize,
+    next_index: usize,
     /// Other brokers of the cluster, tried if no configured address responds.
-    learned: Vec<String>,
+    discovered: Vec<String>,
     /// The address in use, or the last one if the connection broke.
     current: Option<String>,
     /// An address to try before all others on the next connect.
@@ -59,9 +59,9 @@ impl AddressList {
     }
 
     /// Replaces the discovered broker addresses.
-    pub(crate) fn learn(&self, brokers: impl Iterator<Item = String>) {
+    pub(crate) fn set_discovered(&self, brokers: impl Iterator<Item = String>) {
         let is_new = |address: &String| !address.is_empty() && !self.configured.contains(address);
-        self.state.lock().learned = brokers.filter(is_new).collect();
+        self.state.lock().discovered = brokers.filter(is_new).collect();
     }
 
     /// Makes the next connection try this address first.
@@ -80,14 +80,14 @@ impl AddressList {
     /// All addresses in the order in which they are tried.
     fn in_order(&self) -> Vec<String> {
         let state = self.state.lock();
-        let (before, after) = self.configured.split_at(state.next);
-        [state.preferred.as_slice(), after, before, &state.learned].concat()
+        let (before, after) = self.configured.split_at(state.next_index);
+        [state.preferred.as_slice(), after, before, &state.discovered].concat()
     }
 
     fn set_current(&self, address: String) {
         let mut state = self.state.lock();
         if let Some(index) = self.configured.iter().position(|given| *given == address) {
-            state.next = (index + 1) % self.configured.len();
+            state.next_index = (index + 1) % self.configured.len();
         }
         state.preferred = None;
         state.current = Some(address);
@@ -107,7 +107,7 @@ impl AddressList {
         connector.set_connect_timeout(Some(timeout_per_address));
         self.state.lock().current = None;
         let mut failure = BoxError::from("there is no address");
-        let (is_only, mut silent) = (addresses.len() == 1, None);
+        let (is_only_address, mut silent_connection) = (addresses.len() == 1, None);
         for address in addresses {
             let connected = match format!("http://{address}").parse::<Uri>() {
                 Ok(uri) => connector.call(uri).await.map_err(BoxError::from),
@@ -115,18 +115,20 @@ impl AddressList {
             };
             match connected {
                 Ok(connected)
-                    if is_only
+                    if is_only_address
                         || sends_preface(&connected, timeout_per_address.min(PREFACE_TIMEOUT))
                             .await =>
                 {
                     self.set_current(address);
                     return Ok(connected);
                 }
-                Ok(connected) => silent = silent.or(Some((address, connected))),
+                Ok(connected) => {
+                    silent_connection = silent_connection.or(Some((address, connected)))
+                }
                 Err(error) => failure = error,
             }
         }
-        let (address, connected) = silent.ok_or(failure)?;
+        let (address, connected) = silent_connection.ok_or(failure)?;
         self.set_current(address);
         Ok(connected)
     }
@@ -151,7 +153,7 @@ mod tests {
     #[test]
     fn reconnect_starts_after_the_failed_address() {
         let list = address_list(&["a:1", "b:1", "c:1"]);
-        list.learn(["b:1", "", "d:1"].map(str::to_owned).into_iter());
+        list.set_discovered(["b:1", "", "d:1"].map(str::to_owned).into_iter());
         assert_eq!(list.in_order(), ["a:1", "b:1", "c:1", "d:1"]);
         list.set_current("b:1".to_owned());
         assert!(list.leads_to("b:1") && !list.leads_to("a:1"));

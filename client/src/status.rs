@@ -15,7 +15,7 @@ const DOMAIN: &str = "headwater.dev";
 /// Converts the status of a failed call to an [`Error`]. A status with Headwater's error details
 /// becomes `Error::Broker`. Otherwise, connection failures and timeouts become their own variants,
 /// and any other status becomes an `Error::Broker` without a reason.
-pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) -> Error {
+pub(crate) fn to_error(endpoint: &str, request_timeout: Duration, status: &Status) -> Error {
     let details = status.get_error_details();
     if let Some(info) = details.error_info().filter(|info| info.domain == DOMAIN) {
         let retry = details.retry_info();
@@ -29,7 +29,7 @@ pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) 
         }));
     }
     let endpoint = endpoint.to_owned();
-    if in_chain::<ConnectError>(status) {
+    if has_cause::<ConnectError>(status) {
         return Error::Connect {
             endpoint,
             cause: root_cause(status),
@@ -60,7 +60,7 @@ pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) 
 /// Whether the call's deadline expired on either side. A broker reports this as `Cancelled` with
 /// tonic's timeout message.
 fn is_timeout(status: &Status) -> bool {
-    in_chain::<TimeoutExpired>(status)
+    has_cause::<TimeoutExpired>(status)
         || match status.code() {
             Code::DeadlineExceeded => true,
             Code::Cancelled => status.message() == TimeoutExpired(()).to_string(),
@@ -96,7 +96,7 @@ impl From<v1::Error> for Error {
     }
 }
 
-fn in_chain<T: StdError + 'static>(error: &(dyn StdError + 'static)) -> bool {
+fn has_cause<T: StdError + 'static>(error: &(dyn StdError + 'static)) -> bool {
     std::iter::successors(Some(error), |&error| error.source()).any(|error| error.is::<T>())
 }
 
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     fn broker_error(status: &Status) -> BrokerError {
-        match error("host:1", Duration::from_secs(1), status) {
+        match to_error("host:1", Duration::from_secs(1), status) {
             Error::Broker(broker) => *broker,
             other => panic!("not a broker error: {other:?}"),
         }
@@ -154,7 +154,7 @@ mod tests {
             Status::cancelled("Timeout expired"),
             Status::deadline_exceeded(""),
         ] {
-            let error = error("host:1", Duration::from_secs(1), &status);
+            let error = to_error("host:1", Duration::from_secs(1), &status);
             assert!(matches!(error, Error::Timeout { .. }), "{error:?}");
         }
     }

@@ -32,7 +32,7 @@ impl<T> Drop for Task<T> {
 }
 
 /// Awaits the task if there is one, and otherwise never completes.
-pub(crate) async fn optional<T>(task: &mut Option<Task<T>>) -> Option<T> {
+pub(crate) async fn await_if_some<T>(task: &mut Option<Task<T>>) -> Option<T> {
     match task {
         Some(task) => task.await,
         None => pending().await,

@@ -96,7 +96,7 @@ impl Transport {
     }
 
     /// Returns a handle to the same connection whose requests do not allow forwarding.
-    pub(crate) fn direct(&self) -> Transport {
+    pub(crate) fn without_forwarding(&self) -> Transport {
         let mut transport = self.clone();
         transport.metadata.is_direct = true;
         transport
@@ -119,22 +119,22 @@ impl Transport {
     }
 
     /// Returns whether this transport is connected to the broker at `address`.
-    pub(crate) fn leads_to(&self, address: &str) -> bool {
+    pub(crate) fn is_connected_to(&self, address: &str) -> bool {
         self.addresses.leads_to(address)
     }
 
     /// Returns whether `self` and `other` are handles to the same connection.
-    pub(crate) fn is(&self, other: &Transport) -> bool {
+    pub(crate) fn is_same_connection(&self, other: &Transport) -> bool {
         Arc::ptr_eq(&self.addresses, &other.addresses)
     }
 
     /// Sets the other broker addresses to fall back to.
-    pub(crate) fn learn(&self, brokers: impl Iterator<Item = String>) {
-        self.addresses.learn(brokers);
+    pub(crate) fn set_fallback_addresses(&self, brokers: impl Iterator<Item = String>) {
+        self.addresses.set_discovered(brokers);
     }
 
     /// Wraps `message` in a unary request whose deadline is the request timeout.
-    pub(crate) fn unary<T>(&self, message: T) -> Request<T> {
+    pub(crate) fn unary_request<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         request.set_timeout(self.request_timeout);
         request
@@ -142,7 +142,7 @@ impl Transport {
 
     /// Converts the status of a failed call.
     pub(crate) fn error(&self, status: Status) -> Error {
-        crate::status::error(&self.addresses.describe(), self.request_timeout, &status)
+        crate::status::to_error(&self.addresses.describe(), self.request_timeout, &status)
     }
 
     /// Opens a stream that carries batches without copying them.
@@ -159,18 +159,18 @@ impl Transport {
     }
 
     /// Awaits the opening of a stream, bounded by the request timeout.
-    pub(crate) async fn opening<T>(
+    pub(crate) async fn open_with_timeout<T>(
         &self,
         call: impl Future<Output = Result<T, Status>>,
     ) -> Result<T, Error> {
         match tokio::time::timeout(self.request_timeout, call).await {
             Ok(result) => result.map_err(|status| self.error(status)),
-            Err(_elapsed) => Err(self.timeout()),
+            Err(_elapsed) => Err(self.timeout_error()),
         }
     }
 
     /// The error for an expired request timeout.
-    pub(crate) fn timeout(&self) -> Error {
+    pub(crate) fn timeout_error(&self) -> Error {
         Error::Timeout {
             endpoint: self.addresses.describe(),
             after: self.request_timeout,

@@ -160,7 +160,9 @@ impl ClusterSpec {
     pub fn allows_topics_from(&self, namespace: &str, cluster_namespace: &str) -> bool {
         match self.topic_namespaces.as_slice() {
             [] => namespace == cluster_namespace,
-            listed => listed.iter().any(|name| name == "*" || name == namespace),
+            allowed_namespaces => allowed_namespaces
+                .iter()
+                .any(|name| name == "*" || name == namespace),
         }
     }
 }

@@ -94,14 +94,14 @@ pub struct LocalRetention {
 /// their unparsed values.
 pub fn specified_settings(spec: &impl Serialize) -> Vec<(&'static Setting, String)> {
     let spec = serde_json::to_value(spec).expect("a resource is plain data");
-    let text = |setting: &'static Setting| {
+    let specified_value = |setting: &'static Setting| {
         let pointer = format!("/{}", setting.field.replace('.', "/"));
         match spec.pointer(&pointer)? {
-            Value::String(text) => Some((setting, text.clone())),
+            Value::String(specified_value) => Some((setting, specified_value.clone())),
             value => Some((setting, value.to_string())),
         }
     };
-    TOPIC_SETTINGS.iter().filter_map(text).collect()
+    TOPIC_SETTINGS.iter().filter_map(specified_value).collect()
 }
 
 #[cfg(test)]

@@ -5,17 +5,17 @@ use serde_json::Value;
 use super::*;
 
 /// Collects every property of a schema, with its path.
-fn properties<'a>(schema: &'a Value, path: &str, found: &mut Vec<(String, &'a Value)>) {
+fn collect_properties<'a>(schema: &'a Value, path: &str, found: &mut Vec<(String, &'a Value)>) {
     if let Some(fields) = schema.get("properties").and_then(Value::as_object) {
         for (name, field) in fields {
             let path = format!("{path}.{name}");
-            properties(field, &path, found);
+            collect_properties(field, &path, found);
             found.push((path, field));
         }
     }
     for inner in ["items", "additionalProperties"] {
         if let Some(field) = schema.get(inner).filter(|field| field.is_object()) {
-            properties(field, path, found);
+            collect_properties(field, path, found);
         }
     }
 }
@@ -32,7 +32,7 @@ fn every_field_has_a_description() {
     for definition in [Cluster::crd(), Topic::crd()] {
         let schema = schema(&definition);
         let mut found = Vec::new();
-        properties(&schema, &definition.spec.names.kind, &mut found);
+        collect_properties(&schema, &definition.spec.names.kind, &mut found);
         assert!(found.len() > 30);
         let undocumented: Vec<_> = found
             .iter()
@@ -52,7 +52,7 @@ fn every_topic_setting_has_a_field_and_is_rejected_in_the_cluster_config() {
     let fields_of = |definition| {
         let schema = schema(definition);
         let mut found = Vec::new();
-        properties(&schema, "", &mut found);
+        collect_properties(&schema, "", &mut found);
         let text = |(path, field): (String, &Value)| (path, field.to_string());
         found
             .into_iter()
@@ -76,23 +76,23 @@ fn every_topic_setting_has_a_field_and_is_rejected_in_the_cluster_config() {
 
 #[test]
 fn every_rule_has_a_message() {
-    fn rules(schema: &Value, found: &mut Vec<Value>) {
+    fn collect_rules(schema: &Value, found: &mut Vec<Value>) {
         match schema {
             Value::Object(fields) => {
                 for (name, field) in fields {
                     if name == "x-kubernetes-validations" {
                         found.extend(field.as_array().cloned().unwrap_or_default());
                     }
-                    rules(field, found);
+                    collect_rules(field, found);
                 }
             }
-            Value::Array(items) => items.iter().for_each(|item| rules(item, found)),
+            Value::Array(items) => items.iter().for_each(|item| collect_rules(item, found)),
             _ => {}
         }
     }
     for definition in [Cluster::crd(), Topic::crd()] {
         let mut found = Vec::new();
-        rules(&schema(&definition), &mut found);
+        collect_rules(&schema(&definition), &mut found);
         assert!(found.len() >= 5, "{found:?}");
         for rule in found {
             let message = rule["message"].as_str().unwrap_or_default();

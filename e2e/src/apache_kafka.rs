@@ -26,14 +26,14 @@ impl ApacheKafka {
     pub fn start(nodes: usize, jvm_options: &str, properties: &str) -> ApacheKafka {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let free_ports = || (0..nodes).map(|_| free_port()).collect::<Vec<u16>>();
-        let (ports, controllers) = (free_ports(), free_ports());
+        let (ports, controller_ports) = (free_ports(), free_ports());
         let voters = (1..)
-            .zip(&controllers)
+            .zip(&controller_ports)
             .map(|(id, port)| format!("{id}@127.0.0.1:{port}"))
             .collect::<Vec<String>>()
             .join(",");
         let mut processes = Vec::new();
-        for (id, (port, controller)) in (1..).zip(ports.iter().zip(&controllers)) {
+        for (id, (port, controller_port)) in (1..).zip(ports.iter().zip(&controller_ports)) {
             let path = |name: &str| directory.path().join(format!("{id}.{name}"));
             let text = format!(
                 "process.roles=broker,controller
@@ -41,7 +41,7 @@ impl ApacheKafka {
                  broker.rack=zone-{id}
                  controller.quorum.voters={voters}
                  controller.listener.names=CONTROLLER
-                 listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller}
+                 listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:{controller_port}
                  log.dirs={}
                  offsets.topic.replication.factor=1
                  transaction.state.log.replication.factor=1

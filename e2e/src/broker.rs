@@ -44,7 +44,7 @@ pub struct Broker {
     /// data directory unless `BrokerOptions::data_dir` is set.
     scratch: tempfile::TempDir,
     /// Time from process start to readiness.
-    started_in: Duration,
+    startup_time: Duration,
 }
 
 impl Broker {
@@ -70,7 +70,7 @@ impl Broker {
             options,
             data_dir,
             scratch,
-            started_in,
+            startup_time: started_in,
         };
         broker.wait_ready(Instant::now());
         broker
@@ -107,8 +107,8 @@ impl Broker {
     }
 
     /// Returns the time that the current process took to become ready.
-    pub fn started_in(&self) -> Duration {
-        self.started_in
+    pub fn startup_time(&self) -> Duration {
+        self.startup_time
     }
 
     /// Connects a client with a short retry backoff.
@@ -175,7 +175,7 @@ impl Broker {
 
     /// Returns the log output of all runs so far.
     pub fn log(&self) -> String {
-        std::fs::read_to_string(self.scratch.path().join(LOG)).unwrap_or_default()
+        std::fs::read_to_string(self.scratch.path().join(LOG_FILE_NAME)).unwrap_or_default()
     }
 
     fn wait_ready(&mut self, start: Instant) {
@@ -186,7 +186,7 @@ impl Broker {
         if let Err(error) = ready {
             panic!("the broker is not ready: {error}\n{}", self.log());
         }
-        self.started_in = start.elapsed();
+        self.startup_time = start.elapsed();
     }
 }
 
@@ -198,7 +198,7 @@ impl Drop for Broker {
     }
 }
 
-const LOG: &str = "broker.log";
+const LOG_FILE_NAME: &str = "broker.log";
 
 fn spawn(
     data_dir: &Path,
@@ -210,7 +210,7 @@ fn spawn(
     let log = File::options()
         .create(true)
         .append(true)
-        .open(scratch.join(LOG));
+        .open(scratch.join(LOG_FILE_NAME));
     let program = options
         .program
         .clone()

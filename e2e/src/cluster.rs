@@ -14,16 +14,16 @@ pub fn start_cluster(brokers: impl IntoIterator<Item = BrokerOptions>) -> (Vec<B
     let directory = tempfile::tempdir().expect("a temporary directory");
     let secret_file = directory.path().join("secret");
     std::fs::write(&secret_file, SECRET).expect("the secret can be written");
-    let mut first = None;
+    let mut join_address = None;
     let start = |(number, mut options): (usize, BrokerOptions)| {
-        let internal = format!("127.0.0.1:{}", free_port());
-        options.join.clone_from(&first);
+        let internal_address = format!("127.0.0.1:{}", free_port());
+        options.join.clone_from(&join_address);
         options.settings.extend([
             format!("node_name=broker-{number}"),
-            format!("listen.internal={internal}"),
+            format!("listen.internal={internal_address}"),
             format!("internal.secret_file={}", secret_file.display()),
         ]);
-        first.get_or_insert(internal);
+        join_address.get_or_insert(internal_address);
         Broker::start_with(options)
     };
     let brokers = (1..).zip(brokers).map(start).collect();

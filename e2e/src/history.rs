@@ -14,12 +14,12 @@ pub struct History {
     /// violation, whatever the consumer later reads.
     collisions: Vec<String>,
     /// Number of records sent with an unknown outcome.
-    unknown: u64,
+    unknown_count: u64,
 }
 
 impl History {
     /// Records an acknowledged write.
-    pub fn acked(&mut self, partition: u32, offset: u64, value: Bytes) {
+    pub fn record_acked(&mut self, partition: u32, offset: u64, value: Bytes) {
         if let Some(other) = self.acked.insert((partition, offset), value.clone()) {
             self.collisions.push(format!(
                 "{partition}/{offset} acked for {other:?} and {value:?}"
@@ -28,8 +28,8 @@ impl History {
     }
 
     /// Records a write with an unknown outcome.
-    pub fn unknown(&mut self) {
-        self.unknown += 1;
+    pub fn record_unknown_outcome(&mut self) {
+        self.unknown_count += 1;
     }
 
     pub fn acked_count(&self) -> usize {
@@ -37,28 +37,28 @@ impl History {
     }
 
     pub fn unknown_count(&self) -> u64 {
-        self.unknown
+        self.unknown_count
     }
 
     /// Merges the history of another producer into this one.
     pub fn merge(&mut self, other: History) {
         for ((partition, offset), value) in other.acked {
-            self.acked(partition, offset, value);
+            self.record_acked(partition, offset, value);
         }
         self.collisions.extend(other.collisions);
-        self.unknown += other.unknown;
+        self.unknown_count += other.unknown_count;
     }
 
     /// Returns the violations in `read`: lost or moved acknowledged records, duplicates, and offset
     /// gaps or jumps. `read` must hold all records of all partitions in the order received.
     pub fn violations(&self, read: &[ConsumerRecord]) -> Vec<String> {
         let mut violations = self.collisions.clone();
-        let mut next: HashMap<u32, u64> = HashMap::new();
-        let mut seen: HashMap<&[u8], (u32, u64)> = HashMap::new();
-        let mut found: BTreeMap<(u32, u64), &Bytes> = BTreeMap::new();
+        let mut next_offsets: HashMap<u32, u64> = HashMap::new();
+        let mut position_by_value: HashMap<&[u8], (u32, u64)> = HashMap::new();
+        let mut value_by_position: BTreeMap<(u32, u64), &Bytes> = BTreeMap::new();
         for record in read {
             let position = (record.partition, record.offset);
-            let expected = next
+            let expected = next_offsets
                 .insert(record.partition, record.offset + 1)
                 .unwrap_or(0);
             if record.offset != expected {
@@ -70,15 +70,15 @@ impl History {
                 violations.push(format!("{position:?} has no value"));
                 continue;
             };
-            if let Some(first) = seen.insert(value, position) {
+            if let Some(first) = position_by_value.insert(value, position) {
                 violations.push(format!(
                     "{value:?} is at {first:?} and again at {position:?}"
                 ));
             }
-            found.insert(position, value);
+            value_by_position.insert(position, value);
         }
         for (position, value) in &self.acked {
-            match found.get(position) {
+            match value_by_position.get(position) {
                 None => violations.push(format!("{value:?}, acked at {position:?}, is lost")),
                 Some(other) if *other != value => {
                     violations.push(format!(
@@ -131,7 +131,7 @@ mod tests {
     ) {
         let mut history = History::default();
         for (offset, value) in acked {
-            history.acked(0, *offset, Bytes::from(*value));
+            history.record_acked(0, *offset, Bytes::from(*value));
         }
         let read: Vec<_> = read
             .iter()

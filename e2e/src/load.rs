@@ -16,32 +16,43 @@ const IN_FLIGHT_MAX: usize = 2_000;
 
 /// Background producers.
 pub struct Load {
-    senders: JoinSet<History>,
+    producer_tasks: JoinSet<History>,
     stop: watch::Sender<bool>,
 }
 
 impl Load {
     /// Starts `producer_count` idempotent producers, each sending round-robin to all partitions.
-    pub fn start(client: &Client, topic: &str, partitions: u32, senders: usize) -> Load {
-        Load::start_throttled(client, topic, partitions, senders, Duration::ZERO)
+    pub fn start(
+        client: &Client,
+        topic: &str,
+        partition_count: u32,
+        producer_count: usize,
+    ) -> Load {
+        Load::start_throttled(
+            client,
+            topic,
+            partition_count,
+            producer_count,
+            Duration::ZERO,
+        )
     }
 
     /// Like `start`, with a pause after each record, for long-running tests.
     pub fn start_throttled(
         client: &Client,
         topic: &str,
-        partitions: u32,
-        senders: usize,
+        partition_count: u32,
+        producer_count: usize,
         pause: Duration,
     ) -> Load {
         let (stop, stopped) = watch::channel(false);
         let mut tasks = JoinSet::new();
-        for sender in 0..senders {
+        for sender in 0..producer_count {
             let (client, topic, stopped) = (client.clone(), Arc::from(topic), stopped.clone());
-            tasks.spawn(send(client, topic, partitions, sender, pause, stopped));
+            tasks.spawn(send(client, topic, partition_count, sender, pause, stopped));
         }
         Load {
-            senders: tasks,
+            producer_tasks: tasks,
             stop,
         }
     }
@@ -50,7 +61,7 @@ impl Load {
     pub async fn finish(self) -> History {
         self.stop.send_replace(true);
         let mut history = History::default();
-        for sender in self.senders.join_all().await {
+        for sender in self.producer_tasks.join_all().await {
             history.merge(sender);
         }
         history
@@ -60,40 +71,40 @@ impl Load {
 async fn send(
     client: Client,
     topic: Arc<str>,
-    partitions: u32,
+    partition_count: u32,
     sender: usize,
     pause: Duration,
     stopped: watch::Receiver<bool>,
 ) -> History {
-    let start = || {
+    let new_producer = || {
         client
             .producer(ProducerConfig::new())
             .expect("the defaults work")
     };
-    let mut producer: Producer = start();
+    let mut producer: Producer = new_producer();
     let mut history = History::default();
-    let mut waiting: VecDeque<(Bytes, Delivery)> = VecDeque::new();
-    for (number, partition) in (0..partitions).cycle().enumerate() {
+    let mut in_flight: VecDeque<(Bytes, Delivery)> = VecDeque::new();
+    for (number, partition) in (0..partition_count).cycle().enumerate() {
         if *stopped.borrow() {
             break;
         }
         let value = Bytes::from(format!("{sender}-{number}"));
         let record = ProducerRecord::new(topic.clone(), value.clone()).partition(partition);
         match producer.send(record).await {
-            Ok(delivery) => waiting.push_back((value, delivery)),
+            Ok(delivery) => in_flight.push_back((value, delivery)),
             Err(error) => panic!("a record was rejected: {error}"),
         }
         if !pause.is_zero() {
             tokio::time::sleep(pause).await;
         }
-        if IN_FLIGHT_MAX <= waiting.len() {
-            let (value, delivery) = waiting.pop_front().expect("it is not empty");
+        if IN_FLIGHT_MAX <= in_flight.len() {
+            let (value, delivery) = in_flight.pop_front().expect("it is not empty");
             if record_outcome(&mut history, value, delivery.await) {
-                producer = start();
+                producer = new_producer();
             }
         }
     }
-    for (value, delivery) in waiting {
+    for (value, delivery) in in_flight {
         record_outcome(&mut history, value, delivery.await);
     }
     history
@@ -108,11 +119,11 @@ fn record_outcome(
     match outcome {
         Ok(metadata) => {
             let offset = metadata.offset.expect("acks are enabled");
-            history.acked(metadata.partition, offset, value);
+            history.record_acked(metadata.partition, offset, value);
             false
         }
         Err(Error::OutcomeUnknown { .. }) => {
-            history.unknown();
+            history.record_unknown_outcome();
             true
         }
         Err(error) => panic!("a record has failed: {error}"),

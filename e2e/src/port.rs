@@ -17,11 +17,11 @@ pub fn free_port() -> u16 {
     static ALLOCATED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {
         let port = rand::random_range(20_000..32_000);
-        let new = ALLOCATED
+        let is_new = ALLOCATED
             .lock()
             .expect("the lock is not poisoned")
             .insert(port);
-        if new && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
+        if is_new && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
             return port;
         }
     }

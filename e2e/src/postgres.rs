@@ -14,7 +14,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// A server on loopback, stopped when dropped. If the test runs as root, the server runs as the package's user.
 pub struct Postgres {
     port: u16,
-    programs: PathBuf,
+    bin_dir: PathBuf,
     user: Option<(u32, u32)>,
     process: Process,
     _directory: tempfile::TempDir,
@@ -26,10 +26,10 @@ impl Postgres {
 
     /// Starts a server with the empty database `postgres`. Settings are `key=value`.
     pub fn start(settings: &[&str]) -> Postgres {
-        let programs = programs();
+        let programs = find_bin_dir();
         let directory = tempfile::tempdir().expect("a temporary directory");
         let user = rustix::process::geteuid().is_root().then(|| {
-            let (user, group) = (id("-u"), id("-g"));
+            let (user, group) = (postgres_user_id("-u"), postgres_user_id("-g"));
             chown(directory.path(), Some(user), Some(group))
                 .expect("root can change a directory's owner");
             (user, group)
@@ -68,7 +68,7 @@ impl Postgres {
             .expect("PostgreSQL serves");
         Postgres {
             port,
-            programs,
+            bin_dir: programs,
             user,
             process,
             _directory: directory,
@@ -81,7 +81,7 @@ impl Postgres {
 
     /// Runs a statement and returns its rows as CSV, without a header.
     pub fn query(&self, sql: &str) -> String {
-        let mut psql = run_as(self.user, &self.programs.join("psql"));
+        let mut psql = run_as(self.user, &self.bin_dir.join("psql"));
         psql.args(["-h", "127.0.0.1", "-p", &self.port.to_string()])
             .args([
                 "-U",
@@ -107,7 +107,7 @@ impl Drop for Postgres {
 }
 
 /// Returns the `bin` directory of the newest installed version, which is not in `PATH`.
-fn programs() -> PathBuf {
+fn find_bin_dir() -> PathBuf {
     std::fs::read_dir("/usr/lib/postgresql")
         .expect("PostgreSQL is missing: install it with `apt-get install postgresql`")
         .map(|version| version.expect("a directory can be read").path())
@@ -116,7 +116,7 @@ fn programs() -> PathBuf {
         .join("bin")
 }
 
-fn id(flag: &str) -> u32 {
+fn postgres_user_id(flag: &str) -> u32 {
     let output = Command::new("id").args([flag, "postgres"]).output();
     let text = String::from_utf8(output.expect("id runs").stdout).expect("a number");
     text.trim().parse().expect("the package makes this user")

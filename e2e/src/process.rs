@@ -23,12 +23,12 @@ impl Process {
     }
 
     /// Takes the child's stdin, if it was piped and has not been taken yet.
-    pub fn take_input(&mut self) -> Option<ChildStdin> {
+    pub fn take_stdin(&mut self) -> Option<ChildStdin> {
         self.0.stdin.take()
     }
 
     /// Takes the child's stdout, if it was piped and has not been taken yet.
-    pub fn take_output(&mut self) -> Option<ChildStdout> {
+    pub fn take_stdout(&mut self) -> Option<ChildStdout> {
         self.0.stdout.take()
     }
 

@@ -29,7 +29,7 @@ impl Program {
 /// Returns cargo's target directory. [`PROGRAMS_DIR`] is `<target>/<profile>` within it, or
 /// `<target>/<triple>/<profile>` if a triple was specified.
 pub(crate) fn target_directory() -> PathBuf {
-    target_of(&PROGRAMS_DIR)
+    target_dir_of(&PROGRAMS_DIR)
 }
 
 /// Returns the output directory of `cargo xtask dist`: `HEADWATER_E2E_DIST`, or the default.
@@ -39,8 +39,10 @@ pub fn dist_directory() -> PathBuf {
         .unwrap_or_else(|| target_directory().join("dist"))
 }
 
-fn target_of(profile: &Path) -> PathBuf {
-    let directory = profile.parent().expect("a profile is inside a directory");
+fn target_dir_of(profile_dir: &Path) -> PathBuf {
+    let directory = profile_dir
+        .parent()
+        .expect("a profile is inside a directory");
     match std::env::var_os("CARGO_BUILD_TARGET") {
         Some(triple) if directory.ends_with(&triple) => directory.join(".."),
         _ => directory.to_owned(),
@@ -85,7 +87,7 @@ static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
     build
         .args(build_as)
         .args(["--quiet", "--locked", "--target-dir"])
-        .arg(target_of(&directory))
+        .arg(target_dir_of(&directory))
         .current_dir(repository());
     // Remove the variables that cargo sets for the test. Build scripts that read them (such as
     // ring's) would otherwise rerun for the programs and again for the tests, rebuilding all their

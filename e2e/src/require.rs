@@ -24,7 +24,7 @@ pub enum Tool {
 
 impl Tool {
     /// Returns the executable's name and a command that installs it.
-    fn program_and_installer(self) -> (&'static str, &'static str) {
+    fn program_and_install_command(self) -> (&'static str, &'static str) {
         match self {
             Tool::Dpkg => ("dpkg", "apt-get install dpkg"),
             Tool::Git => ("git", "apt-get install git"),
@@ -47,7 +47,7 @@ impl Tool {
     }
 
     fn is_installed(self) -> bool {
-        let (program, _) = self.program_and_installer();
+        let (program, _) = self.program_and_install_command();
         match self {
             Tool::GrpcioTools => Command::new(program)
                 .args(["-c", "import grpc_tools"])
@@ -62,7 +62,7 @@ impl Tool {
 #[track_caller]
 pub fn require(tools: &[Tool]) {
     for tool in tools {
-        let (_, installer) = tool.program_and_installer();
+        let (_, installer) = tool.program_and_install_command();
         assert!(
             tool.is_installed(),
             "{tool:?} is missing: install it with `{installer}` and add it to PATH"

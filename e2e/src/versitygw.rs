@@ -9,7 +9,8 @@ use crate::require::find_in_path;
 use crate::{Process, free_port};
 
 /// Install command. The binary is statically linked so that it can be the only file in an image.
-const INSTALL: &str = "CGO_ENABLED=0 go install github.com/versity/versitygw/cmd/versitygw@v1.8.0";
+const INSTALL_COMMAND: &str =
+    "CGO_ENABLED=0 go install github.com/versity/versitygw/cmd/versitygw@v1.8.0";
 /// Maximum time for the server to start listening.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// The bucket used by all tests. A bucket is a subdirectory of the server's root.
@@ -20,16 +21,16 @@ const REGION: &str = "us-east-1";
 /// S3 credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Account {
-    pub access: String,
-    pub secret: String,
+    pub access_key_id: String,
+    pub secret_access_key: String,
 }
 
 impl Account {
     /// Creates an account with a random secret.
     pub fn new(name: &str) -> Account {
         Account {
-            access: name.to_owned(),
-            secret: format!("{:032x}", rand::random::<u128>()),
+            access_key_id: name.to_owned(),
+            secret_access_key: format!("{:032x}", rand::random::<u128>()),
         }
     }
 }
@@ -39,7 +40,7 @@ pub struct Versitygw {
     program: PathBuf,
     process: Process,
     port: u16,
-    root: Account,
+    root_account: Account,
     /// Holds objects, accounts and logs.
     directory: tempfile::TempDir,
 }
@@ -48,17 +49,17 @@ impl Versitygw {
     /// Returns the executable from `HEADWATER_VERSITYGW` or `PATH`. Panics if there is none.
     pub fn program() -> PathBuf {
         std::env::var_os("HEADWATER_VERSITYGW").map(PathBuf::from).filter(|program| program.is_file()).or_else(|| find_in_path("versitygw")).unwrap_or_else(|| {
-            panic!("versitygw is neither in PATH nor in HEADWATER_VERSITYGW: install it with `{INSTALL}`")
+            panic!("versitygw is neither in PATH nor in HEADWATER_VERSITYGW: install it with `{INSTALL_COMMAND}`")
         })
     }
 
     /// Starts a server from [`Versitygw::program`].
     pub fn start() -> Versitygw {
-        Versitygw::run(&Versitygw::program())
+        Versitygw::start_from(&Versitygw::program())
     }
 
     /// Starts a server from the given executable.
-    pub fn run(program: &Path) -> Versitygw {
+    pub fn start_from(program: &Path) -> Versitygw {
         let directory = tempfile::tempdir().expect("a temporary directory");
         for name in ["accounts", "data", "data/tier"] {
             std::fs::create_dir(directory.path().join(name)).expect("a directory can be created");
@@ -69,7 +70,7 @@ impl Versitygw {
             program: program.to_owned(),
             process,
             port,
-            root,
+            root_account: root,
             directory,
         };
         server.wait_ready();
@@ -93,29 +94,32 @@ impl Versitygw {
     }
 
     /// Creates an account with full access to the bucket.
-    pub fn add(&self, account: &Account) {
-        let Account { access, secret } = account;
+    pub fn add_account(&self, account: &Account) {
+        let Account {
+            access_key_id: access,
+            secret_access_key: secret,
+        } = account;
         let user = ["--access", access, "--secret", secret, "--role", "admin"];
         self.admin("create-user", &user);
     }
 
     /// Deletes an account.
-    pub fn remove(&self, account: &Account) {
-        self.admin("delete-user", &["--access", &account.access]);
+    pub fn remove_account(&self, account: &Account) {
+        self.admin("delete-user", &["--access", &account.access_key_id]);
     }
 
     /// Returns the root account.
-    pub fn root(&self) -> &Account {
-        &self.root
+    pub fn root_account(&self) -> &Account {
+        &self.root_account
     }
 
     /// Returns the directory that holds the bucket's objects.
-    pub fn bucket(&self) -> PathBuf {
+    pub fn bucket_dir(&self) -> PathBuf {
         self.directory.path().join("data").join(BUCKET)
     }
 
     /// Returns the S3 operation name of each request served so far, such as `s3_PutObject`.
-    pub fn requests(&self) -> Vec<String> {
+    pub fn requested_operations(&self) -> Vec<String> {
         let log = std::fs::read_to_string(self.directory.path().join(ACCESS_LOG))
             .expect("the server writes it");
         log.lines()
@@ -132,15 +136,20 @@ impl Versitygw {
 
     /// Restarts the server with the same directory and port.
     pub fn restart(&mut self) {
-        self.process = spawn(&self.program, self.port, &self.root, self.directory.path());
+        self.process = spawn(
+            &self.program,
+            self.port,
+            &self.root_account,
+            self.directory.path(),
+        );
         self.wait_ready();
     }
 
     fn admin(&self, command: &str, arguments: &[&str]) {
         let mut admin = Command::new(&self.program);
         admin
-            .args(["admin", "--access", &self.root.access])
-            .args(["--secret", &self.root.secret])
+            .args(["admin", "--access", &self.root_account.access_key_id])
+            .args(["--secret", &self.root_account.secret_access_key])
             .args(["--endpoint-url", &self.endpoint(), command])
             .args(arguments);
         let output = admin.output().expect("it runs");
@@ -188,8 +197,8 @@ fn spawn(program: &Path, port: u16, root: &Account, directory: &Path) -> Process
         .arg(directory.join(ACCESS_LOG))
         .arg("posix")
         .arg(directory.join("data"))
-        .env("ROOT_ACCESS_KEY", &root.access)
-        .env("ROOT_SECRET_KEY", &root.secret)
+        .env("ROOT_ACCESS_KEY", &root.access_key_id)
+        .env("ROOT_SECRET_KEY", &root.secret_access_key)
         .stdin(Stdio::null())
         .stdout(log)
         .stderr(errors);

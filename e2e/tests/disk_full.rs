@@ -36,7 +36,7 @@ async fn a_full_disk_rejects_loses_nothing_and_recovers() {
         let ack = append(&client, "kept", partition, value(number))
             .await
             .unwrap();
-        history.acked(partition, ack, value(number));
+        history.record_acked(partition, ack, value(number));
     }
     let filled = fill(&client, 1_000).await;
     assert!(20 < filled, "only {filled} batches of 256 KiB until {FULL}");

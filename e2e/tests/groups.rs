@@ -37,7 +37,7 @@ fn consumer(broker: &Broker, directory: &Path, number: usize) -> Process {
 }
 
 /// Returns the offsets that all consumers have read, by partition.
-fn read(directory: &Path) -> BTreeMap<u32, BTreeSet<u64>> {
+fn consumed_offsets(directory: &Path) -> BTreeMap<u32, BTreeSet<u64>> {
     let mut read: BTreeMap<u32, BTreeSet<u64>> = BTreeMap::new();
     for file in std::fs::read_dir(directory).unwrap() {
         let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
@@ -149,7 +149,7 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
         .map(|it| (it.partition, it.high_watermark))
         .collect();
     let skipped = || {
-        let read = read(directory.path());
+        let read = consumed_offsets(directory.path());
         ends.iter()
             .filter_map(|(partition, end)| {
                 let offsets = read.get(&partition.unsigned_abs());
@@ -217,7 +217,7 @@ async fn only_reassigned_partitions_pause_and_those_of_a_dead_member_resume() {
         let survivor = survivor.next_event();
         tokio::pin!(survivor);
         producer.send(record.clone()).await.unwrap().await.unwrap();
-        while read(directory.path()).is_empty() {
+        while consumed_offsets(directory.path()).is_empty() {
             tokio::select! {
                 event = &mut survivor => panic!("the survivor should get no event: {event:?}"),
                 () = tokio::time::sleep(Duration::from_millis(10)) => {}
@@ -230,9 +230,12 @@ async fn only_reassigned_partitions_pause_and_those_of_a_dead_member_resume() {
         died
     };
     survivor.next_batch().await.unwrap();
-    let unread = died.elapsed();
-    eprintln!("a reader dies: its partitions stay unread for {unread:?}");
-    assert!(unread < Duration::from_secs(11), "session timeout and 1 s");
+    let unread_duration = died.elapsed();
+    eprintln!("a reader dies: its partitions stay unread for {unread_duration:?}");
+    assert!(
+        unread_duration < Duration::from_secs(11),
+        "session timeout and 1 s"
+    );
 }
 
 /// Returns the CPU time of a process, in seconds.
@@ -273,21 +276,21 @@ async fn many_groups_are_measured() {
         }
     });
     let members: Vec<_> = joining.buffer_unordered(64).try_collect().await.unwrap();
-    let joined = since.elapsed();
+    let join_duration = since.elapsed();
     let group_bytes = (broker.resident_bytes() - before_bytes) / groups as u64;
     let before = cpu_seconds(broker.pid());
     tokio::time::sleep(Duration::from_secs(20)).await;
     let cpu = (cpu_seconds(broker.pid()) - before) / 20.0;
     eprintln!(
-        "{groups} groups of one member: joined in {joined:?}, {group_bytes} bytes each with their \
+        "{groups} groups of one member: joined in {join_duration:?}, {group_bytes} bytes each with their \
          streams, {:.1} % of a processor for heartbeats",
         100.0 * cpu
     );
     broker.kill();
     let since = Instant::now();
     broker.restart();
-    let known = client.admin().list_groups(None).await.unwrap();
-    assert_eq!(known.len(), groups);
+    let listed_groups = client.admin().list_groups(None).await.unwrap();
+    assert_eq!(listed_groups.len(), groups);
     eprintln!(
         "after a kill, the groups are recovered in {:?}",
         since.elapsed()

@@ -31,7 +31,7 @@ async fn idle_connections_are_limited_and_do_not_block_active_clients() {
     append(&client, 0).await;
 
     let before = broker.resident_bytes();
-    let (mut holder, open) = hold(&broker);
+    let (mut holder, open) = hold_connections(&broker);
     let bytes_per_connection = (broker.resident_bytes() - before) / open as u64;
     eprintln!(
         "{open} of {ATTEMPTED} idle connections stayed open, {bytes_per_connection} bytes of memory each"
@@ -66,7 +66,7 @@ async fn append(client: &Client, expected_offset: u64) {
 }
 
 /// Starts the process that holds the connections, and returns how many stayed open.
-fn hold(broker: &Broker) -> (Child, usize) {
+fn hold_connections(broker: &Broker) -> (Child, usize) {
     let mut holder = Command::new(env!("CARGO_BIN_EXE_hold-connections"))
         .args([&broker.endpoint(), &ATTEMPTED.to_string()])
         .stdin(Stdio::piped())

@@ -50,7 +50,7 @@ async fn kill_under_load(kills: u32, durability: Durability) {
         tokio::time::sleep(Duration::from_millis(rng.random_range(20..600))).await;
         broker.kill();
         broker.restart();
-        restarts.push(broker.started_in());
+        restarts.push(broker.startup_time());
     }
     // Produce some more records after the last kill.
     tokio::time::sleep(Duration::from_millis(200)).await;
@@ -123,7 +123,7 @@ async fn restart_with_a_gibibyte(durability: Durability) -> Duration {
     broker.restart();
     eprintln!(
         "restart with 1 GiB of class {durability:?}: {:?}",
-        broker.started_in()
+        broker.startup_time()
     );
     let partitions = admin.list_partitions("large").await.unwrap();
     let held: i64 = partitions
@@ -131,5 +131,5 @@ async fn restart_with_a_gibibyte(durability: Durability) -> Duration {
         .map(|partition| partition.high_watermark)
         .sum();
     assert_eq!(held, i64::from(records));
-    broker.started_in()
+    broker.startup_time()
 }

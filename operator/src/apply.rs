@@ -16,7 +16,7 @@ use headwater_crds::{FIELD_MANAGER, Quantity};
 
 /// Annotation with a digest of the last applied object, so that the removal of a field is detected
 /// as a change.
-const APPLIED_ANNOTATION: &str = "headwater.dev/applied";
+const APPLIED_DIGEST_ANNOTATION: &str = "headwater.dev/applied";
 
 /// Result of [`ensure`].
 pub(crate) enum ApplyOutcome {
@@ -62,7 +62,7 @@ where
 {
     let mut child = child.clone();
     let digest = format!("{:x}", Sha256::digest(child.to_string()));
-    child["metadata"]["annotations"][APPLIED_ANNOTATION] = json!(digest);
+    child["metadata"]["annotations"][APPLIED_DIGEST_ANNOTATION] = json!(digest);
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let (kind, name) = (text(&child["kind"]), text(&child["metadata"]["name"]));
     let api = dynamic_api(client, &child)?;
@@ -120,7 +120,7 @@ pub(crate) fn ownership<K: Resource<DynamicType = ()>>(
     let controller = references
         .iter()
         .find(|reference| reference.controller == Some(true));
-    let managed = object.labels().get("app.kubernetes.io/managed-by");
+    let managed_by = object.labels().get("app.kubernetes.io/managed-by");
     match controller {
         Some(reference) if Some(&reference.uid) == owner.meta().uid.as_ref() => Ownership::Ours,
         Some(reference)
@@ -129,7 +129,7 @@ pub(crate) fn ownership<K: Resource<DynamicType = ()>>(
         {
             Ownership::FormerOwner
         }
-        None if managed.is_some_and(|by| by == FIELD_MANAGER) => Ownership::Ours,
+        None if managed_by.is_some_and(|by| by == FIELD_MANAGER) => Ownership::Ours,
         _ => Ownership::Foreign,
     }
 }
@@ -162,9 +162,9 @@ fn is_empty(value: &Value) -> bool {
 }
 
 /// Returns whether two strings are the same quantity, such as `1Gi` and `1024Mi`.
-pub(crate) fn is_same_amount(one: &str, other: &str) -> bool {
+pub(crate) fn is_same_amount(left: &str, right: &str) -> bool {
     let amount = |text: &str| Quantity(text.to_owned()).amount();
-    amount(one).is_some_and(|one| Some(one) == amount(other))
+    amount(left).is_some_and(|left| Some(left) == amount(right))
 }
 
 /// Replaces the status of a resource if it has changed.
@@ -263,16 +263,16 @@ pub(crate) async fn set_finalizer<K>(
     api: &Api<K>,
     object: &K,
     finalizer: &str,
-    wanted: bool,
+    should_be_present: bool,
 ) -> kube::Result<()>
 where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + std::fmt::Debug,
 {
     let mut finalizers = object.finalizers().to_vec();
-    if has_finalizer(object, finalizer) == wanted {
+    if has_finalizer(object, finalizer) == should_be_present {
         return Ok(());
     }
-    if wanted {
+    if should_be_present {
         finalizers.push(finalizer.to_owned());
     } else {
         finalizers.retain(|present| present != finalizer);

@@ -45,18 +45,18 @@ pub struct Args {
     #[arg(long, env = "HEADWATER_LOG_FORMAT", default_value = "text")]
     pub log_format: LogFormat,
     /// Log level: error, warn, info, debug or trace, or per-module directives
-    #[arg(long, env = "HEADWATER_LOG_LEVEL", default_value = "info", value_parser = log_level)]
+    #[arg(long, env = "HEADWATER_LOG_LEVEL", default_value = "info", value_parser = parse_log_level)]
     pub log_level: String,
 }
 
 /// Validates a log filter. Rejects a directive that has no `=` and is not a log level, because
 /// `EnvFilter` would parse it as a module name and silence all other modules.
-fn log_level(text: &str) -> Result<String, String> {
-    let is_known = |word: &str| {
+fn parse_log_level(text: &str) -> Result<String, String> {
+    let is_valid_directive = |word: &str| {
         let level = || word.trim().parse::<LevelFilter>().is_ok();
         word.contains('=') || (!word.trim().is_empty() && level())
     };
-    if text.split(',').all(is_known) && EnvFilter::try_new(text).is_ok() {
+    if text.split(',').all(is_valid_directive) && EnvFilter::try_new(text).is_ok() {
         Ok(text.to_owned())
     } else {
         Err(
@@ -94,16 +94,16 @@ impl Args {
 
     /// Returns the namespaces whose Clusters are managed.
     pub fn cluster_namespaces(&self) -> Vec<String> {
-        let named: Vec<String> = self
+        let configured_namespaces: Vec<String> = self
             .cluster_namespaces
             .iter()
             .filter(|name| !name.is_empty())
             .cloned()
             .collect();
-        if named.is_empty() {
+        if configured_namespaces.is_empty() {
             vec![self.namespace.clone()]
         } else {
-            named
+            configured_namespaces
         }
     }
 }
@@ -141,10 +141,10 @@ mod tests {
             "warn,headwater_operator=debug",
             "kube=trace",
         ] {
-            assert_eq!(log_level(good).as_deref(), Ok(good));
+            assert_eq!(parse_log_level(good).as_deref(), Ok(good));
         }
         for bad in ["verbose", "", "info,", "info,kube", "kube=loud"] {
-            assert!(log_level(bad).is_err(), "{bad}");
+            assert!(parse_log_level(bad).is_err(), "{bad}");
         }
     }
 }

@@ -77,7 +77,7 @@ pub enum BrokerError {
 
 impl BrokerError {
     /// Returns whether this is a rejection with the given reason.
-    pub(crate) fn is(&self, expected: Reason) -> bool {
+    pub(crate) fn has_reason(&self, expected: Reason) -> bool {
         matches!(self, BrokerError::Rejected { reason, .. } if reason == expected.name())
     }
 }
@@ -106,16 +106,19 @@ impl From<Status> for BrokerError {
 /// The calls that the operator makes to brokers. Every call has a deadline.
 pub trait Brokers: Send + Sync + 'static {
     /// Returns a broker's identity and state.
-    fn describe(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse>;
-    /// Forms a cluster and returns the broker's id.
-    fn form(
+    fn describe_broker(
         &self,
         endpoint: &BrokerEndpoint,
-        cluster: Uuid,
-        storage: String,
+    ) -> ResponseFuture<internal::GetBrokerResponse>;
+    /// Forms a cluster and returns the broker's id.
+    fn form_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        cluster_id: Uuid,
+        storage_id: String,
     ) -> ResponseFuture<i32>;
     /// Instructs a broker that belongs to no cluster yet to join one.
-    fn join(
+    fn join_cluster(
         &self,
         endpoint: &BrokerEndpoint,
         request: internal::JoinClusterRequest,
@@ -168,7 +171,7 @@ pub trait Brokers: Send + Sync + 'static {
     /// Returns the broker's `tier.url` if it has reached its object store, which may then hold
     /// records. Uses the client listener, because the internal one does not serve this call. The
     /// default implementation reports no tier.
-    fn tier(&self, _endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
+    fn tier_url_in_use(&self, _endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
         async { Ok(None) }.boxed()
     }
     /// Streams the current metadata and every later change, until the connection closes.
@@ -269,8 +272,8 @@ impl GrpcBrokers {
             validate_only,
         };
         self.call(endpoint, async move |connection| {
-            required(
-                topics(connection)
+            require_topic(
+                topic_client(connection)
                     .update_topic(request)
                     .await?
                     .into_inner()
@@ -304,17 +307,20 @@ fn tier_in_use(status: v1::GetTierStatusResponse) -> Option<String> {
     in_use.then_some(tier.url)
 }
 
-fn topics(connection: Connection) -> TopicServiceClient<Connection> {
+fn topic_client(connection: Connection) -> TopicServiceClient<Connection> {
     TopicServiceClient::new(connection).max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
 /// Unwraps the topic that every response must contain.
-fn required(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
+fn require_topic(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
     topic.ok_or_else(|| Status::internal("the response contains no topic"))
 }
 
 impl Brokers for GrpcBrokers {
-    fn describe(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse> {
+    fn describe_broker(
+        &self,
+        endpoint: &BrokerEndpoint,
+    ) -> ResponseFuture<internal::GetBrokerResponse> {
         self.call(endpoint, async |connection| {
             let mut client = BrokerServiceClient::new(connection);
             Ok(client
@@ -324,7 +330,7 @@ impl Brokers for GrpcBrokers {
         })
     }
 
-    fn form(
+    fn form_cluster(
         &self,
         endpoint: &BrokerEndpoint,
         cluster: Uuid,
@@ -340,7 +346,7 @@ impl Brokers for GrpcBrokers {
         })
     }
 
-    fn join(
+    fn join_cluster(
         &self,
         endpoint: &BrokerEndpoint,
         request: internal::JoinClusterRequest,
@@ -387,7 +393,7 @@ impl Brokers for GrpcBrokers {
 
     fn topic(&self, endpoint: &BrokerEndpoint, name: String) -> ResponseFuture<Option<v1::Topic>> {
         self.call(endpoint, async move |connection| {
-            match topics(connection)
+            match topic_client(connection)
                 .get_topic(v1::GetTopicRequest { name })
                 .await
             {
@@ -408,8 +414,8 @@ impl Brokers for GrpcBrokers {
             validate_only: false,
         };
         self.call(endpoint, async move |connection| {
-            required(
-                topics(connection)
+            require_topic(
+                topic_client(connection)
                     .create_topic(request)
                     .await?
                     .into_inner()
@@ -444,7 +450,7 @@ impl Brokers for GrpcBrokers {
     ) -> ResponseFuture<bool> {
         let request = v1::DeleteTopicRequest { name, topic_id };
         self.call(endpoint, async move |connection| {
-            match topics(connection).delete_topic(request).await {
+            match topic_client(connection).delete_topic(request).await {
                 Ok(_) => Ok(true),
                 Err(status) if status.code() == Code::NotFound => Ok(false),
                 Err(status) => Err(status),
@@ -459,7 +465,7 @@ impl Brokers for GrpcBrokers {
     ) -> ResponseFuture<Vec<v1::Partition>> {
         self.call(endpoint, async move |connection| {
             let request = v1::ListPartitionsRequest { topic };
-            let response = topics(connection).list_partitions(request).await?;
+            let response = topic_client(connection).list_partitions(request).await?;
             Ok(response.into_inner().partitions)
         })
     }
@@ -472,7 +478,7 @@ impl Brokers for GrpcBrokers {
         })
     }
 
-    fn tier(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
+    fn tier_url_in_use(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
         let address = endpoint.client_address();
         let channel = self.channel(&address);
         async move {
@@ -538,7 +544,11 @@ mod tests {
         let in_use = Some("s3://logs".to_owned());
         assert_eq!(status(None, None), None);
         assert_eq!(status(Some(1), None), in_use);
-        assert_eq!(status(None, Some(9)), in_use, "the store was reached before the broker last restarted");
+        assert_eq!(
+            status(None, Some(9)),
+            in_use,
+            "the store was reached before the broker last restarted"
+        );
         assert_eq!(tier_in_use(v1::GetTierStatusResponse::default()), None);
     }
 

@@ -26,7 +26,7 @@ pub struct Settings {
 
 impl Settings {
     /// Returns whether the operator manages Clusters in `namespace`.
-    pub(crate) fn operates(&self, namespace: &str) -> bool {
+    pub(crate) fn manages_namespace(&self, namespace: &str) -> bool {
         self.cluster_namespaces
             .iter()
             .any(|operated| operated == namespace)
@@ -37,9 +37,9 @@ impl Settings {
 #[derive(Clone, Debug)]
 pub(crate) enum ClusterLookup {
     /// This operator does not manage the namespace.
-    NotOperated,
+    NamespaceNotManaged,
     /// The initial list of the namespace has not completed, so the result is unknown.
-    NotListed,
+    CacheNotSynced,
     Absent,
     Present(Arc<Cluster>),
 }
@@ -89,10 +89,10 @@ impl Context {
     /// Looks up a Cluster in the cache.
     pub(crate) fn cluster(&self, namespace: &str, name: &str) -> ClusterLookup {
         let Some(store) = self.clusters.get(namespace) else {
-            return ClusterLookup::NotOperated;
+            return ClusterLookup::NamespaceNotManaged;
         };
         match store.get() {
-            None => ClusterLookup::NotListed,
+            None => ClusterLookup::CacheNotSynced,
             Some(store) => match store.get(&ObjectRef::new(name).within(namespace)) {
                 Some(cluster) => ClusterLookup::Present(cluster),
                 None => ClusterLookup::Absent,
@@ -101,7 +101,7 @@ impl Context {
     }
 
     /// Returns whether a namespace is terminating or deleted. Returns false if the request fails.
-    pub(crate) async fn is_terminating(&self, namespace: &str) -> bool {
+    pub(crate) async fn is_namespace_terminating(&self, namespace: &str) -> bool {
         let namespaces: Api<Namespace> = Api::all(self.client.clone());
         match namespaces.get_opt(namespace).await {
             Ok(Some(namespace)) => namespace.metadata.deletion_timestamp.is_some(),

@@ -55,13 +55,13 @@ impl Directory {
     /// Records a cluster's serving brokers. If none is serving, previously known endpoints are
     /// kept.
     pub(crate) fn update(&self, cluster: ClusterKey, serving: Vec<BrokerEndpoint>) {
-        let known = self.lock();
-        let new = match (serving.first(), known.get(&cluster)) {
+        let endpoints = self.lock();
+        let new = match (serving.first(), endpoints.get(&cluster)) {
             (Some(_), _) => Endpoints::Serving(serving),
             (None, None | Some(Endpoints::Unknown)) => Endpoints::NotServing,
             (None, Some(_)) => return,
         };
-        self.put(known, cluster, new);
+        self.put(endpoints, cluster, new);
     }
 
     /// Records that a cluster is being deleted.
@@ -71,12 +71,12 @@ impl Directory {
 
     fn put(
         &self,
-        mut known: MutexGuard<'_, HashMap<ClusterKey, Endpoints>>,
+        mut endpoints: MutexGuard<'_, HashMap<ClusterKey, Endpoints>>,
         cluster: ClusterKey,
         new: Endpoints,
     ) {
-        let old = known.insert(cluster.clone(), new.clone());
-        drop(known);
+        let old = endpoints.insert(cluster.clone(), new.clone());
+        drop(endpoints);
         if old.is_none_or(|old| old.endpoint() != new.endpoint()) {
             // Sending fails only if there are no receivers.
             drop(self.changes.send(cluster));

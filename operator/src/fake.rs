@@ -21,9 +21,9 @@ pub(crate) const DRY_RUN: &str = "DRY-RUN";
 
 /// The requests received so far.
 #[derive(Clone, Default)]
-pub(crate) struct Log(Arc<Mutex<Vec<RecordedRequest>>>);
+pub(crate) struct RequestLog(Arc<Mutex<Vec<RecordedRequest>>>);
 
-impl Log {
+impl RequestLog {
     /// Returns all requests except reads and events.
     pub(crate) fn writes(&self) -> Vec<RecordedRequest> {
         let requests = self.0.lock().unwrap().clone();
@@ -47,21 +47,21 @@ impl Log {
 
     /// Returns each write as its method followed by the last two segments of its path.
     pub(crate) fn summary(&self) -> Vec<String> {
-        let last = |path: &str| {
+        let path_tail = |path: &str| {
             let parts: Vec<&str> = path.split('/').collect();
             parts[parts.len().saturating_sub(2)..].join("/")
         };
         let writes = self.writes();
         writes
             .iter()
-            .map(|(method, path, _)| format!("{method} {}", last(path)))
+            .map(|(method, path, _)| format!("{method} {}", path_tail(path)))
             .collect()
     }
 }
 
 /// Returns a client for a fake server that serves `objects` by path and accepts every write.
-pub(crate) fn server(objects: Vec<(String, Value)>) -> (kube::Client, Log) {
-    let log = Log::default();
+pub(crate) fn server(objects: Vec<(String, Value)>) -> (kube::Client, RequestLog) {
+    let log = RequestLog::default();
     let recorded = log.clone();
     let objects: BTreeMap<String, Value> = objects.into_iter().rev().collect();
     let client = client(move |(method, path, body)| {
@@ -78,13 +78,13 @@ pub(crate) fn server(objects: Vec<(String, Value)>) -> (kube::Client, Log) {
 
 /// Returns a client whose requests are handled by a function that returns a status code and a body.
 pub(crate) fn client<F>(
-    response: impl Fn(RecordedRequest) -> F + Clone + Send + 'static,
+    handler: impl Fn(RecordedRequest) -> F + Clone + Send + 'static,
 ) -> kube::Client
 where
     F: Future<Output = (u16, Value)> + Send,
 {
     let service = tower::service_fn(move |request: Request<Body>| {
-        let response = response.clone();
+        let handler = handler.clone();
         async move {
             let (head, body) = request.into_parts();
             let bytes = body.collect_bytes().await.unwrap_or_default();
@@ -98,9 +98,9 @@ where
             } else {
                 head.method.to_string()
             };
-            let pending = response((method, head.uri.path().to_owned(), body));
-            let (status, response) = pending.await;
-            let body = Body::from(response.to_string().into_bytes());
+            let pending = handler((method, head.uri.path().to_owned(), body));
+            let (status, handler) = pending.await;
+            let body = Body::from(handler.to_string().into_bytes());
             Ok::<_, Infallible>(Response::builder().status(status).body(body).unwrap())
         }
     });
@@ -110,8 +110,8 @@ where
 /// Gets an object by path, or lists all pods or claims.
 pub(crate) fn read(objects: &BTreeMap<String, Value>, path: &str) -> (u16, Value) {
     if path.ends_with("/pods") || path.ends_with("/persistentvolumeclaims") {
-        let below = objects.iter().filter(|(known, _)| known.starts_with(path));
-        let items: Vec<&Value> = below.map(|(_, object)| object).collect();
+        let matching = objects.iter().filter(|(known, _)| known.starts_with(path));
+        let items: Vec<&Value> = matching.map(|(_, object)| object).collect();
         return (200, json!({"metadata": {}, "items": items}));
     }
     let not_found = || {
@@ -131,7 +131,7 @@ pub(crate) fn unexpected_call<T: Send + 'static>() -> ResponseFuture<T> {
 }
 
 /// Returns a context backed by [`server`].
-pub(crate) fn context(objects: Vec<(String, Value)>) -> (Arc<Context>, Log) {
+pub(crate) fn context(objects: Vec<(String, Value)>) -> (Arc<Context>, RequestLog) {
     let (client, log) = server(objects);
     (context_with_client(client), log)
 }

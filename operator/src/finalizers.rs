@@ -22,22 +22,22 @@ const RETRY_AFTER: Duration = Duration::from_secs(60);
 ///
 /// # Errors
 /// Fails if the API server is unreachable or rejects a request. Missing CRDs are not an error.
-pub async fn release(args: &Args) -> anyhow::Result<()> {
+pub async fn remove_all_finalizers(args: &Args) -> anyhow::Result<()> {
     let client = Client::try_default().await?;
     let identity = format!("{}-release-finalizers", args.identity());
     let lease = Lease::new(client.clone(), &args.namespace, &args.lease_name, identity);
     lease.seize().await.context("acquiring the lease")?;
-    release_where::<Topic>(&client, TOPIC_FINALIZER, |_| true).await?;
-    release_where::<Cluster>(&client, CLUSTER_FINALIZER, |_| true).await?;
+    remove_finalizer_where::<Topic>(&client, TOPIC_FINALIZER, |_| true).await?;
+    remove_finalizer_where::<Cluster>(&client, CLUSTER_FINALIZER, |_| true).await?;
     lease.end_seizure().await.context("releasing the lease")
 }
 
 /// Removes the finalizer from Clusters in namespaces that are no longer managed, which could
 /// otherwise never be deleted. Retries until it succeeds.
-pub(crate) async fn release_not_operated(context: &Context) {
-    let is_unmanaged = |namespace: &str| !context.settings.operates(namespace);
+pub(crate) async fn remove_in_unmanaged_namespaces(context: &Context) {
+    let is_unmanaged = |namespace: &str| !context.settings.manages_namespace(namespace);
     while let Err(error) =
-        release_where::<Cluster>(&context.client, CLUSTER_FINALIZER, is_unmanaged).await
+        remove_finalizer_where::<Cluster>(&context.client, CLUSTER_FINALIZER, is_unmanaged).await
     {
         tracing::warn!(
             %error,
@@ -48,7 +48,7 @@ pub(crate) async fn release_not_operated(context: &Context) {
     }
 }
 
-async fn release_where<K>(
+async fn remove_finalizer_where<K>(
     client: &Client,
     finalizer: &str,
     matches_namespace: impl Fn(&str) -> bool,
@@ -99,7 +99,7 @@ mod tests {
             ("/apis/headwater.dev/v1alpha1/clusters".to_owned(), list),
             (former.to_owned(), json!(in_namespace("former"))),
         ]);
-        release_not_operated(&context).await;
+        remove_in_unmanaged_namespaces(&context).await;
         let writes = log.writes();
         let [(method, path, patch)] = &writes[..] else {
             panic!("{writes:?}");

@@ -1,6 +1,6 @@
 //! Leader election among operators through a Lease, following client-go.
 //!
-//! The holder renews every `RENEW_INTERVAL`. A candidate that has seen no renewal for `DURATION` on
+//! The holder renews every `RENEW_INTERVAL`. A candidate that has seen no renewal for `LEASE_DURATION` on
 //! its own clock may take the lease. A holder that cannot renew for `RENEW_DEADLINE` stops acting.
 //! That deadline is shorter, so the holder stops before any other operator may start. To stay on
 //! the safe side, the holder's clock includes time during which its machine was suspended, and the
@@ -17,7 +17,7 @@ use kube::api::{Api, ObjectMeta, PostParams};
 use rustix::time::ClockId;
 
 /// A lease expires if it is not renewed for this long.
-const DURATION: Duration = Duration::from_secs(15);
+const LEASE_DURATION: Duration = Duration::from_secs(15);
 /// A holder that cannot renew for this long stops acting.
 const RENEW_DEADLINE: Duration = Duration::from_secs(10);
 /// Duration of a lease taken with `seize`. Long enough to remove the finalizers from thousands of
@@ -73,8 +73,8 @@ async fn with_timeout<T>(request: impl Future<Output = kube::Result<T>>) -> kube
 /// change. The time is from the local clock, because other machines' clocks are not trusted.
 struct Observation {
     holder: String,
-    version: Option<String>,
-    at: Instant,
+    resource_version: Option<String>,
+    changed_at: Instant,
 }
 
 /// The action to take on a Lease.
@@ -88,14 +88,14 @@ enum Step {
 }
 
 /// Returns the action to take on a Lease that has not changed for `unchanged_for`.
-fn next_step(spec: &LeaseSpec, identity: &str, unchanged: Duration) -> Step {
+fn next_step(spec: &LeaseSpec, identity: &str, unchanged_for: Duration) -> Step {
     match spec.holder_identity.as_deref() {
         Some(holder) if holder == identity => Step::Take { transition: false },
         None | Some("") => Step::Take { transition: true },
         Some(_) => {
             let seconds = spec.lease_duration_seconds.unwrap_or_default();
             let duration = Duration::from_secs(seconds.try_into().unwrap_or_default());
-            if unchanged > duration {
+            if unchanged_for > duration {
                 Step::Take { transition: true }
             } else {
                 Step::Wait
@@ -116,18 +116,18 @@ impl Lease {
     /// Waits until the lease is acquired.
     pub(crate) async fn acquire(&self) {
         let mut is_waiting = false;
-        let mut seen = Observation {
+        let mut observation = Observation {
             holder: String::new(),
-            version: None,
-            at: Instant::now(),
+            resource_version: None,
+            changed_at: Instant::now(),
         };
         loop {
-            match with_timeout(self.try_acquire_or_renew(&mut seen)).await {
+            match with_timeout(self.try_acquire_or_renew(&mut observation)).await {
                 Ok(true) => return,
                 Ok(false) if is_waiting => {}
                 Ok(false) => {
                     is_waiting = true;
-                    let (lease, holder) = (&self.name, &seen.holder);
+                    let (lease, holder) = (&self.name, &observation.holder);
                     tracing::info!(
                         lease,
                         holder,
@@ -145,21 +145,22 @@ impl Lease {
     /// Keeps renewing the lease. Returns when renewals have failed for too long on the clock `now`,
     /// or another operator holds it.
     pub(crate) async fn keep_renewing(&self, now: impl Fn() -> Duration) {
-        let mut renewed = now();
-        let mut seen = Observation {
+        let mut renewed_at = now();
+        let mut observation = Observation {
             holder: String::new(),
-            version: None,
-            at: Instant::now(),
+            resource_version: None,
+            changed_at: Instant::now(),
         };
-        while now() < renewed + RENEW_DEADLINE {
+        while now() < renewed_at + RENEW_DEADLINE {
             tokio::time::sleep(RENEW_INTERVAL).await;
             // Read the clock before sending the request. The other candidates start their expiry
             // timers only when they see the renewal, so the renew deadline never starts later than
             // those timers.
             let sent_at = now();
-            let remaining = (renewed + RENEW_DEADLINE).saturating_sub(sent_at);
-            match tokio::time::timeout(remaining, self.try_acquire_or_renew(&mut seen)).await {
-                Ok(Ok(true)) => renewed = sent_at,
+            let remaining = (renewed_at + RENEW_DEADLINE).saturating_sub(sent_at);
+            match tokio::time::timeout(remaining, self.try_acquire_or_renew(&mut observation)).await
+            {
+                Ok(Ok(true)) => renewed_at = sent_at,
                 Ok(Ok(false)) => return,
                 Ok(Err(error)) => tracing::warn!(%error, "the lease could not be renewed"),
                 Err(_) => tracing::warn!("the lease was not renewed in time"),
@@ -209,7 +210,7 @@ impl Lease {
         };
         lease.spec = Some(LeaseSpec {
             lease_duration_seconds: Some(seconds),
-            ..self.spec(lease.spec.take().unwrap_or_default(), true)
+            ..self.renewed_spec(lease.spec.take().unwrap_or_default(), true)
         });
         let parameters = PostParams::default();
         with_timeout(self.api.replace(&self.name, &parameters, &lease)).await?;
@@ -217,7 +218,7 @@ impl Lease {
     }
 
     /// Tries to acquire or renew the lease. Returns whether it is now held.
-    async fn try_acquire_or_renew(&self, seen: &mut Observation) -> kube::Result<bool> {
+    async fn try_acquire_or_renew(&self, observation: &mut Observation) -> kube::Result<bool> {
         let Some(mut lease) = self.api.get_opt(&self.name).await? else {
             let lease = LeaseObject {
                 metadata: ObjectMeta {
@@ -230,21 +231,25 @@ impl Lease {
                     )])),
                     ..ObjectMeta::default()
                 },
-                spec: Some(self.spec(LeaseSpec::default(), true)),
+                spec: Some(self.renewed_spec(LeaseSpec::default(), true)),
             };
             self.api.create(&PostParams::default(), &lease).await?;
             return Ok(true);
         };
-        if lease.metadata.resource_version != seen.version {
-            seen.version.clone_from(&lease.metadata.resource_version);
-            seen.at = Instant::now();
+        if lease.metadata.resource_version != observation.resource_version {
+            observation
+                .resource_version
+                .clone_from(&lease.metadata.resource_version);
+            observation.changed_at = Instant::now();
         }
         let spec = lease.spec.take().unwrap_or_default();
-        seen.holder = spec.holder_identity.clone().unwrap_or_default();
-        let Step::Take { transition } = next_step(&spec, &self.identity, seen.at.elapsed()) else {
+        observation.holder = spec.holder_identity.clone().unwrap_or_default();
+        let Step::Take { transition } =
+            next_step(&spec, &self.identity, observation.changed_at.elapsed())
+        else {
             return Ok(false);
         };
-        lease.spec = Some(self.spec(spec, transition));
+        lease.spec = Some(self.renewed_spec(spec, transition));
         // The write carries the observed resource version, so only one of two competing candidates
         // succeeds.
         self.api
@@ -253,11 +258,11 @@ impl Lease {
         Ok(true)
     }
 
-    fn spec(&self, old: LeaseSpec, transition: bool) -> LeaseSpec {
+    fn renewed_spec(&self, old: LeaseSpec, transition: bool) -> LeaseSpec {
         let now = MicroTime(Timestamp::now());
         LeaseSpec {
             holder_identity: Some(self.identity.clone()),
-            lease_duration_seconds: Some(DURATION.as_secs() as i32),
+            lease_duration_seconds: Some(LEASE_DURATION.as_secs() as i32),
             renew_time: Some(now.clone()),
             acquire_time: if transition {
                 Some(now)
@@ -306,6 +311,6 @@ mod tests {
 
     #[test]
     fn a_holder_stops_before_its_lease_expires() {
-        assert!(RENEW_DEADLINE + RENEW_INTERVAL < DURATION);
+        assert!(RENEW_DEADLINE + RENEW_INTERVAL < LEASE_DURATION);
     }
 }

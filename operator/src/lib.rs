@@ -27,7 +27,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-pub use finalizers::release as release_finalizers;
+pub use finalizers::remove_all_finalizers as release_finalizers;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join, join_all};
 use kube::client::ClientBuilder;
@@ -37,7 +37,7 @@ use crate::args::Args;
 use crate::brokers::GrpcBrokers;
 use crate::context::{Context, Settings};
 use crate::lease::Lease;
-use crate::metrics::{CountRequests, Metrics};
+use crate::metrics::{CountRequestsLayer, Metrics};
 use crate::triggers::Triggers;
 
 /// Timeout for one reconciliation of one resource. Every step is safe to repeat.
@@ -69,7 +69,7 @@ async fn run_with_leader_election(
     // request, such as an eviction blocked by a disruption budget, must be reported in the status.
     config.default_retry = false;
     let client = ClientBuilder::try_from(config)?
-        .with_layer(&CountRequests(metrics.clone()))
+        .with_layer(&CountRequestsLayer(metrics.clone()))
         .build();
     let listener = http::listen(args.http_listen).await?;
     let server = tokio::spawn(http::serve(listener, Arc::new(registry)));
@@ -102,9 +102,9 @@ async fn run_with_leader_election(
             brokers.clone(),
             metrics.clone(),
         );
-        let ended = run_while_leader(&lease, context, shutdown.clone()).await;
+        let control_flow = run_while_leader(&lease, context, shutdown.clone()).await;
         metrics.leader.set(0);
-        match ended {
+        match control_flow {
             ControlFlow::Break(outcome) => break outcome,
             ControlFlow::Continue(()) => tracing::warn!(
                 lease = args.lease_name,
@@ -123,31 +123,31 @@ async fn run_while_leader(
     shutdown: impl Future<Output = ()>,
 ) -> ControlFlow<anyhow::Result<()>> {
     let (stop, stopped) = watch::channel(false);
-    let mut operating = tokio::spawn(run_controllers(context, stopped));
+    let mut controllers_task = tokio::spawn(run_controllers(context, stopped));
     let renewal = lease.keep_renewing(lease::boot_time);
     tokio::pin!(renewal);
-    let ended = tokio::select! {
+    let control_flow = tokio::select! {
         () = shutdown => {
             stop.send_replace(true);
             // Keep renewing the Lease while in-flight reconciliations finish.
             tokio::select! {
-                _ = tokio::time::timeout(STOP_TIMEOUT, &mut operating) => {}
+                _ = tokio::time::timeout(STOP_TIMEOUT, &mut controllers_task) => {}
                 () = &mut renewal => {}
             }
             ControlFlow::Break(Ok(()))
         }
         () = &mut renewal => ControlFlow::Continue(()),
-        ended = &mut operating => ControlFlow::Break(Err(anyhow::anyhow!("a controller exited unexpectedly: {ended:?}"))),
+        control_flow = &mut controllers_task => ControlFlow::Break(Err(anyhow::anyhow!("a controller exited unexpectedly: {control_flow:?}"))),
     };
-    operating.abort();
-    if ended.is_break() {
+    controllers_task.abort();
+    if control_flow.is_break() {
         lease.release().await;
     }
-    ended
+    control_flow
 }
 
 async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) {
-    let (mut triggers, woken_topics) = Triggers::new(context.clone());
+    let (mut triggers, triggered_topics) = Triggers::new(context.clone());
     let namespaces = context.settings.cluster_namespaces.iter();
     let watches: Vec<_> = namespaces
         .map(|namespace| triggers.watch(namespace))
@@ -157,10 +157,10 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
         .into_iter()
         .map(|watch| cluster::run(context.clone(), watch, stopped.clone()));
     let clusters = join_all(clusters);
-    let topics = topic::run(context.clone(), woken_topics, stopped.clone());
+    let topics = topic::run(context.clone(), triggered_topics, stopped.clone());
     let background_tasks = async {
         tokio::select! {
-            _ = join(trigger_loop, finalizers::release_not_operated(&context)) => {}
+            _ = join(trigger_loop, finalizers::remove_in_unmanaged_namespaces(&context)) => {}
             () = wait_for_stop(stopped) => {}
         }
     };

@@ -93,13 +93,13 @@ impl Metrics {
 
 /// A layer that counts requests to the API server.
 #[derive(Clone)]
-pub struct CountRequests(pub Metrics);
+pub struct CountRequestsLayer(pub Metrics);
 
-impl<S> Layer<S> for CountRequests {
-    type Service = Counting<S>;
+impl<S> Layer<S> for CountRequestsLayer {
+    type Service = CountRequestsService<S>;
 
-    fn layer(&self, inner: S) -> Counting<S> {
-        Counting {
+    fn layer(&self, inner: S) -> CountRequestsService<S> {
+        CountRequestsService {
             metrics: self.0.clone(),
             inner,
         }
@@ -108,12 +108,12 @@ impl<S> Layer<S> for CountRequests {
 
 /// A service whose requests are counted.
 #[derive(Clone)]
-pub struct Counting<S> {
+pub struct CountRequestsService<S> {
     metrics: Metrics,
     inner: S,
 }
 
-impl<S, B> Service<http::Request<B>> for Counting<S>
+impl<S, B> Service<http::Request<B>> for CountRequestsService<S>
 where
     S: Service<http::Request<B>>,
 {
@@ -128,7 +128,7 @@ where
     fn call(&mut self, request: http::Request<B>) -> S::Future {
         let labels = RequestLabels {
             method: request.method().to_string(),
-            resource: resource(request.uri().path()).to_owned(),
+            resource: resource_of_path(request.uri().path()).to_owned(),
         };
         self.metrics.requests.get_or_create(&labels).inc();
         self.inner.call(request)
@@ -136,7 +136,7 @@ where
 }
 
 /// Extracts the plural resource name from an API server path.
-fn resource(path: &str) -> &str {
+fn resource_of_path(path: &str) -> &str {
     let mut parts = path.trim_start_matches('/').split('/');
     // /api/v1/... or /apis/group/version/...
     let skipped = if parts.next() == Some("api") { 1 } else { 2 };
@@ -154,13 +154,19 @@ mod tests {
 
     #[test]
     fn the_resource_is_found_in_paths_of_both_forms() {
-        assert_eq!(resource("/api/v1/namespaces/a/pods/b/eviction"), "pods");
         assert_eq!(
-            resource("/apis/apps/v1/namespaces/a/statefulsets/x"),
+            resource_of_path("/api/v1/namespaces/a/pods/b/eviction"),
+            "pods"
+        );
+        assert_eq!(
+            resource_of_path("/apis/apps/v1/namespaces/a/statefulsets/x"),
             "statefulsets"
         );
-        assert_eq!(resource("/apis/headwater.dev/v1alpha1/topics"), "topics");
-        assert_eq!(resource("/api/v1/namespaces/a"), "namespaces");
-        assert_eq!(resource("/version"), "");
+        assert_eq!(
+            resource_of_path("/apis/headwater.dev/v1alpha1/topics"),
+            "topics"
+        );
+        assert_eq!(resource_of_path("/api/v1/namespaces/a"), "namespaces");
+        assert_eq!(resource_of_path("/version"), "");
     }
 }

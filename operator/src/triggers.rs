@@ -30,7 +30,7 @@ pub(crate) struct ClusterWatch {
     pub(crate) store: Store<Cluster>,
     pub(crate) changes: BoxStream<'static, watcher::Result<Cluster>>,
     /// Clusters whose brokers reported a change.
-    pub(crate) woken: UnboundedReceiver<ObjectRef<Cluster>>,
+    pub(crate) triggered: UnboundedReceiver<ObjectRef<Cluster>>,
 }
 
 /// Triggers reconciliations in both controllers.
@@ -64,44 +64,48 @@ impl Triggers {
         let (store, writer) = store();
         let (wake, woken) = unbounded();
         self.clusters.insert(namespace.to_owned(), wake);
-        let (triggers, all, watched_namespace) =
+        let (triggers, cluster_store, watched_namespace) =
             (self.clone(), store.clone(), namespace.to_owned());
         // Compare only the UID and generation, to ignore status changes. Topics learn of changes to
         // a cluster's brokers through the `Directory`.
-        let spec = |cluster: &Arc<Cluster>| {
+        let spec_version = |cluster: &Arc<Cluster>| {
             (
                 key_of(cluster),
                 (cluster.uid(), cluster.metadata.generation),
             )
         };
-        let mut before = HashMap::new();
+        let mut previous_versions = HashMap::new();
         let events = watcher(api, watcher::Config::default()).reflect(writer);
         let events = events.inspect_ok(move |event| {
             if let watcher::Event::InitDone = event {
-                triggers.context.clusters[&watched_namespace].get_or_init(|| all.clone());
+                triggers.context.clusters[&watched_namespace].get_or_init(|| cluster_store.clone());
             }
-            let now: HashMap<ClusterKey, _> = all.state().iter().map(spec).collect();
-            let keys: HashSet<&ClusterKey> = now.keys().chain(before.keys()).collect();
+            let current_versions: HashMap<ClusterKey, _> =
+                cluster_store.state().iter().map(spec_version).collect();
+            let keys: HashSet<&ClusterKey> = current_versions
+                .keys()
+                .chain(previous_versions.keys())
+                .collect();
             for key in keys
                 .into_iter()
-                .filter(|key| now.get(*key) != before.get(*key))
+                .filter(|key| current_versions.get(*key) != previous_versions.get(*key))
             {
-                if !now.contains_key(key) {
+                if !current_versions.contains_key(key) {
                     triggers.context.directory.mark_deleted(key.clone());
                 }
                 // Trigger the Cluster explicitly too. During a relist the store is updated only
                 // when the list completes, so an earlier reconciliation may have seen the old
                 // object.
-                triggers.wake_cluster(key);
-                triggers.wake_topics(key, |_| true);
+                triggers.trigger_cluster(key);
+                triggers.trigger_topics(key, |_| true);
             }
-            before = now;
+            previous_versions = current_versions;
         });
         ClusterWatch {
             namespace: namespace.to_owned(),
             store,
             changes: events.applied_objects().boxed(),
-            woken,
+            triggered: woken,
         }
     }
 
@@ -117,7 +121,7 @@ impl Triggers {
             };
             while tasks.try_join_next().is_some() {}
             for cluster in clusters {
-                self.wake_topics(&cluster, |_| true);
+                self.trigger_topics(&cluster, |_| true);
                 let task = tasks.spawn(self.clone().watch_metadata(cluster.clone()));
                 if let Some(old) = watch_tasks.insert(cluster, task) {
                     old.abort();
@@ -128,42 +132,42 @@ impl Triggers {
 
     /// Watches the metadata of one cluster for as long as it has brokers.
     async fn watch_metadata(self, cluster: ClusterKey) {
-        let mut known: Option<HashMap<String, v1::TopicMetadata>> = None;
+        let mut previous_topics: Option<HashMap<String, v1::TopicMetadata>> = None;
         while let Some(endpoint) = self.context.directory.get(&cluster).endpoint() {
             let mut metadata = self.context.brokers.watch_metadata(endpoint);
-            let mut known_health = None;
+            let mut previous_health = None;
             while let Some(Ok(now)) = metadata.next().await {
                 let health = Some(health(&now));
-                if health != known_health {
-                    known_health = health;
-                    self.wake_cluster(&cluster);
+                if health != previous_health {
+                    previous_health = health;
+                    self.trigger_cluster(&cluster);
                 }
                 let topics = now.topics.into_iter();
                 let now: HashMap<_, _> = topics.map(|topic| (topic.name.clone(), topic)).collect();
                 // Trigger the Topics whose metadata changed. The first response triggers all of
                 // them, because there is nothing to compare it with.
-                self.wake_topics(&cluster, |topic| {
+                self.trigger_topics(&cluster, |topic| {
                     let name = topic.full_name();
-                    known.as_ref().map(|before| before.get(&name)) != Some(now.get(&name))
+                    previous_topics.as_ref().map(|before| before.get(&name)) != Some(now.get(&name))
                 });
-                known = Some(now);
+                previous_topics = Some(now);
             }
             // The stream has ended, so the broker may be down. Trigger the Cluster controller so
             // that it selects another one.
-            if known_health.is_some() {
-                self.wake_cluster(&cluster);
+            if previous_health.is_some() {
+                self.trigger_cluster(&cluster);
             }
             tokio::time::sleep(REOPEN_AFTER).await;
         }
     }
 
-    fn wake_cluster(&self, (namespace, name): &ClusterKey) {
+    fn trigger_cluster(&self, (namespace, name): &ClusterKey) {
         if let Some(clusters) = self.clusters.get(namespace) {
             drop(clusters.unbounded_send(ObjectRef::new(name).within(namespace)));
         }
     }
 
-    fn wake_topics(&self, cluster: &ClusterKey, filter: impl Fn(&Topic) -> bool) {
+    fn trigger_topics(&self, cluster: &ClusterKey, filter: impl Fn(&Topic) -> bool) {
         for topic in self.context.all_topics() {
             let (namespace, name) = topic.cluster();
             if namespace == cluster.0 && name == cluster.1 && filter(&topic) {

@@ -9,18 +9,18 @@ use prometheus_client::registry::Registry;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-/// The objects of Cluster `demo`. A unit test keeps this file equal to what the operator creates.
+/// The objects of Cluster `demo_object`. A unit test keeps this file equal to what the operator creates.
 const CHILDREN: &str = "operator/src/cluster/tests/minimal-children.yaml";
 
-/// Returns the object of the given kind that is named `demo` in a YAML file.
-fn demo(path: &str, kind: &str) -> Value {
+/// Returns the object of the given kind that is named `demo_object` in a YAML file.
+fn demo_object(path: &str, kind: &str) -> Value {
     serde_yaml::Deserializer::from_str(&chart::read(path))
         .map(|document| Value::deserialize(document).unwrap())
         .find(|object| object["kind"] == kind && object["metadata"]["name"] == "demo")
         .expect(kind)
 }
 
-fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
+fn find_by_name<'a>(list: &'a Value, name: &str) -> &'a Value {
     list.as_array()
         .unwrap()
         .iter()
@@ -44,7 +44,7 @@ fn the_chart_uses_only_metrics_and_labels_that_the_operator_exposes() {
     metrics.requests.get_or_create(&request).inc();
     let mut text = String::new();
     encode(&mut text, &registry).unwrap();
-    let scraped = chart::Scraped::new(&text, &["namespace", "pod"]);
+    let scraped = chart::ScrapedMetrics::new(&text, &["namespace", "pod"]);
     for query in chart::queries()
         .iter()
         .filter(|query| query.is_for_operator())
@@ -55,16 +55,16 @@ fn the_chart_uses_only_metrics_and_labels_that_the_operator_exposes() {
 
 #[test]
 fn the_pod_monitor_finds_broker_pods_and_their_cluster() {
-    let pod = &demo(CHILDREN, "StatefulSet")["spec"]["template"];
+    let pod = &demo_object(CHILDREN, "StatefulSet")["spec"]["template"];
     let labels = pod["metadata"]["labels"].as_object().unwrap();
     let monitor = &chart::broker_pod_monitor()["spec"];
     for (label, value) in monitor["selector"]["matchLabels"].as_object().unwrap() {
         assert_eq!(labels.get(label), Some(value));
     }
     let endpoint = &monitor["podMetricsEndpoints"][0];
-    let ports = &named(&pod["spec"]["containers"], "broker")["ports"];
+    let ports = &find_by_name(&pod["spec"]["containers"], "broker")["ports"];
     assert_eq!(
-        named(ports, endpoint["port"].as_str().unwrap())["containerPort"],
+        find_by_name(ports, endpoint["port"].as_str().unwrap())["containerPort"],
         7680
     );
     let source = labels.iter().find(|(label, _)| {
@@ -77,15 +77,15 @@ fn the_pod_monitor_finds_broker_pods_and_their_cluster() {
 
 #[test]
 fn the_ingress_and_the_gateway_route_to_the_grpc_port() {
-    let service = demo(CHILDREN, "Service");
+    let service = demo_object(CHILDREN, "Service");
     let grpc = (
         &service["metadata"]["name"],
-        &named(&service["spec"]["ports"], "grpc")["port"],
+        &find_by_name(&service["spec"]["ports"], "grpc")["port"],
     );
-    let ingress = demo("examples/kubernetes/ingress.yaml", "Ingress");
+    let ingress = demo_object("examples/kubernetes/ingress.yaml", "Ingress");
     let backend = &ingress["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"];
     assert_eq!((&backend["name"], &backend["port"]["number"]), grpc);
-    let route = demo("examples/kubernetes/gateway.yaml", "GRPCRoute");
+    let route = demo_object("examples/kubernetes/gateway.yaml", "GRPCRoute");
     let backend = &route["spec"]["rules"][0]["backendRefs"][0];
     assert_eq!((&backend["name"], &backend["port"]), grpc);
 }

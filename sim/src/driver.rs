@@ -52,7 +52,7 @@ impl Simulation {
         let log = LogState {
             log_start: view.log_start,
             local_start: view.local_start,
-            committed: process.replica.high_watermark(),
+            high_watermark: process.replica.high_watermark(),
             sealed: view.sealed,
             active_bytes: self.check.history.bytes_from(sealed_end),
         };
@@ -105,7 +105,7 @@ impl Simulation {
                     });
                 });
             }
-            Action::Write(job) => self.spawn(id, async move {
+            Action::WriteManifest(job) => self.spawn(id, async move {
                 let result = tier.write_manifest(&job).await;
                 world.after(0, move |simulation| {
                     simulation.in_process(id, move |simulation| {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_tier::{Depth, Entry, FenceWatch, Owner, Problem, Tier};
+use headwater_tier::{Entry, FenceWatch, ObjectProblem, Owner, Tier, VerifyDepth};
 
 use crate::bucket::BucketClient;
 use crate::simulation::{ProcessId, Simulation};
@@ -129,11 +129,11 @@ impl Simulation {
         let Some(head) = head else { return };
         self.spawn(leader, async move {
             let entries = tier.entries_to_verify(key, head).await;
-            let mut problems: Vec<(Entry, Option<Problem>)> = Vec::new();
+            let mut problems: Vec<(Entry, Option<ObjectProblem>)> = Vec::new();
             let found = match entries {
                 Ok(entries) => {
                     for entry in entries {
-                        let problem = tier.verify_entry(key, &entry, Depth::Checksum).await;
+                        let problem = tier.verify_entry(key, &entry, VerifyDepth::Checksum).await;
                         problems.push((entry, problem));
                     }
                     Ok(problems)
@@ -148,7 +148,7 @@ impl Simulation {
         self.run_for(120_000);
     }
 
-    fn verified(&mut self, found: Result<Vec<(Entry, Option<Problem>)>, Problem>) {
+    fn verified(&mut self, found: Result<Vec<(Entry, Option<ObjectProblem>)>, ObjectProblem>) {
         let found = match found {
             Ok(found) => found,
             Err(problem) => return self.fail(format!("{problem:?}")),
@@ -250,7 +250,7 @@ async fn delete_all(
     let own = Owner {
         broker: u32::MAX,
         epoch: 1,
-        process: uuid::Uuid::max(),
+        process_id: uuid::Uuid::max(),
     };
     while fence.take_over(tier, own).await.is_err() {
         world.sleep(1_000).await;

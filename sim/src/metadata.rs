@@ -53,7 +53,7 @@ impl Metadata {
             id: metadata.topic,
             name: name.expect("a sound name"),
             default_namespace: "default".to_owned(),
-            partitions: 1,
+            partition_count: 1,
             replication_factor: None,
             assignments: Vec::new(),
             config: TopicConfig::default(),
@@ -98,7 +98,7 @@ impl Metadata {
             confirmed_ms,
             revision: self.image.revision().0,
             epochs: self.registered.clone(),
-            next_broker: self.image.next_broker().0,
+            next_broker_id: self.image.next_broker_id().0,
         }
     }
 

@@ -90,7 +90,7 @@ impl Simulation {
         let own = Owner {
             broker,
             epoch: self.metadata.register(broker),
-            process: self.world.draw(|rng| rng.uuid()),
+            process_id: self.world.draw(|rng| rng.uuid()),
         };
         let store = BucketClient::new(self.world.clone(), id);
         let limits = CacheLimits {
@@ -142,7 +142,7 @@ impl Simulation {
             log.end(),
             log.local_start(),
             report.truncation,
-            replayed.bytes,
+            replayed.bytes_replayed,
         ));
         assert_eq!(replayed.frames_lost, 0, "no frame that was synced is lost");
         let recovered = self.check.recovered(&log);
@@ -197,7 +197,7 @@ impl Simulation {
             storage_full: self.settings.storage_full,
             wall_clock_suspect: self.settings.clock_suspect,
             lease_expired: false,
-            within_grace: false,
+            within_lease_grace_period: false,
         };
         let Some(process) = self.processes.get_mut(&id) else {
             return;
@@ -232,7 +232,7 @@ impl Simulation {
             Output::NeedReclaim => Some(Job::Reclaim),
             Output::Publish => None,
             Output::StorageFailed(error) => return self.fail(format!("storage failed: {error}")),
-            Output::Fetch(_) | Output::NeedTruncate | Output::ChangeInSync(_) => {
+            Output::Fetch(_) | Output::NeedTruncate | Output::AlterIsr(_) => {
                 unreachable!("every replica here leads alone")
             }
         };

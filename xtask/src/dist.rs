@@ -15,7 +15,7 @@ use clap::Args;
 use flate2::{Compression, GzBuilder};
 
 use crate::image::sha256;
-use crate::programs::{self, Build, Profile, megabytes};
+use crate::programs::{self, Build, Profile, format_megabytes};
 use crate::tree::{self, File, Tree};
 
 /// Shells and the install paths of their completion scripts.
@@ -45,17 +45,17 @@ pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
         Profile::Dist
     };
     let tree = tree(programs::binary(Build::Run(profile), &workspace)?)?;
-    let created = programs::created()?;
+    let created_at = programs::package_timestamp()?;
     let version = programs::version(&workspace)?;
     let architecture = std::env::consts::ARCH;
 
     let directory = format!("headwater-{version}-{architecture}-linux");
-    let tarball = gzip(&tree::pack(&tree, &format!("{directory}/"), created)?)?;
+    let tarball = gzip(&tree::pack(&tree, &format!("{directory}/"), created_at)?)?;
     let package = debian::package(
         &tree,
         &version,
         crate::image::architecture(architecture)?,
-        created,
+        created_at,
     )?;
     let files = [(format!("{directory}.tar.gz"), tarball), package];
 
@@ -66,7 +66,7 @@ pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
     std::fs::create_dir_all(&output)?;
     let mut sums = String::new();
     for (name, bytes) in &files {
-        eprintln!("{name}: {}", megabytes(bytes.len()));
+        eprintln!("{name}: {}", format_megabytes(bytes.len()));
         sums.push_str(&format!("{}  {name}\n", sha256(bytes)));
         let path = output.join(name);
         std::fs::write(&path, bytes).with_context(|| format!("writing {}", path.display()))?;

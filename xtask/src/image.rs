@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 
-use crate::programs::{self, Build, Profile, megabytes};
+use crate::programs::{self, Build, Profile, format_megabytes};
 use crate::tree;
 
 /// Name in a registry. Container runtimes read it as `docker.io/headwater/headwater`.
@@ -58,7 +58,7 @@ pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
         Build::Run(profile)
     };
     let binary = programs::binary(build, &workspace)?;
-    let created = programs::created()?;
+    let created = programs::package_timestamp()?;
     let version = programs::version(&workspace)?;
     let mut files = layout::files(binary);
     crate::licenses::install(&mut files)?;
@@ -67,14 +67,14 @@ pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
         layer: tree::pack(&files, "", created)?,
         repository: REPOSITORY,
         version: &version,
-        created,
+        created_unix_seconds: created,
     };
     let packed = archive::pack(image)?;
-    eprintln!("image: {}", megabytes(packed.bytes.len()));
+    eprintln!("image: {}", format_megabytes(packed.bytes.len()));
     ensure!(
         packed.bytes.len() <= ARCHIVE_BYTES_MAX,
         "the image is larger than {}: find out what grew before raising the limit",
-        megabytes(ARCHIVE_BYTES_MAX)
+        format_megabytes(ARCHIVE_BYTES_MAX)
     );
 
     let output = match &arguments.output {

@@ -13,7 +13,7 @@ use cargo_metadata::Message;
 use clap::Args;
 
 /// The measured paths, as named in `broker/log/benches/instructions.rs`.
-const PATHS: [&str; 5] = ["encode", "verify", "open", "append", "read"];
+const HOT_PATHS: [&str; 5] = ["encode", "verify", "open", "append", "read"];
 
 /// Path of the checked-in baseline.
 const BASELINE_FILE: &str = "broker/log/benches/instructions.json";
@@ -37,7 +37,7 @@ type Counts = BTreeMap<String, u64>;
 pub(crate) fn run(arguments: &Instructions, repository: &Path) -> Result<()> {
     let program = build()?;
     let mut counts = Counts::new();
-    for path in PATHS {
+    for path in HOT_PATHS {
         counts.insert(path.to_owned(), count(&program, path)?);
     }
     let file = repository.join(BASELINE_FILE);
@@ -48,14 +48,14 @@ pub(crate) fn run(arguments: &Instructions, repository: &Path) -> Result<()> {
     }
     let committed: Counts = serde_json::from_str(&std::fs::read_to_string(&file)?)?;
     println!("path    instructions  committed     change");
-    for path in PATHS {
+    for path in HOT_PATHS {
         let (now, before) = (counts[path], committed.get(path).copied().unwrap_or(0));
         println!(
             "{path:<7} {now:>12} {before:>10} {:>+9.2} %",
-            100.0 * change(now, before)
+            100.0 * relative_change(now, before)
         );
     }
-    let deviating: Vec<&str> = PATHS
+    let deviating: Vec<&str> = HOT_PATHS
         .into_iter()
         .filter(|path| exceeds_margin(counts[*path], committed.get(*path).copied()))
         .collect();
@@ -69,12 +69,12 @@ pub(crate) fn run(arguments: &Instructions, repository: &Path) -> Result<()> {
     Ok(())
 }
 
-fn change(now: u64, before: u64) -> f64 {
-    now as f64 / before.max(1) as f64 - 1.0
+fn relative_change(current: u64, baseline: u64) -> f64 {
+    current as f64 / baseline.max(1) as f64 - 1.0
 }
 
-fn exceeds_margin(now: u64, before: Option<u64>) -> bool {
-    before.is_none_or(|before| MARGIN < change(now, before).abs())
+fn exceeds_margin(current: u64, baseline: Option<u64>) -> bool {
+    baseline.is_none_or(|baseline| MARGIN < relative_change(current, baseline).abs())
 }
 
 /// Builds the optimised benchmark and returns its path. `headwater-core` is selected too, because
@@ -110,11 +110,12 @@ fn count(program: &Path, path: &str) -> Result<u64> {
         .context("`cargo xtask instructions` needs valgrind")?;
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{path}: {stderr}");
-    collected(&stderr).with_context(|| format!("{path}: callgrind has counted nothing: {stderr}"))
+    parse_instruction_count(&stderr)
+        .with_context(|| format!("{path}: callgrind has counted nothing: {stderr}"))
 }
 
 /// Parses the instruction count from callgrind's output line, such as `==1== Collected : 12345`.
-fn collected(stderr: &str) -> Option<u64> {
+fn parse_instruction_count(stderr: &str) -> Option<u64> {
     let line = stderr
         .lines()
         .find_map(|line| line.split_once("Collected :"));
@@ -128,9 +129,9 @@ mod tests {
     #[test]
     fn callgrind_output_is_parsed() {
         let stderr = "==7== Events    : Ir\n==7== Collected : 123456\n==7== \n";
-        assert_eq!(collected(stderr), Some(123_456));
-        assert_eq!(collected("==7== Collected : 0\n"), None);
-        assert_eq!(collected("valgrind: no such file\n"), None);
+        assert_eq!(parse_instruction_count(stderr), Some(123_456));
+        assert_eq!(parse_instruction_count("==7== Collected : 0\n"), None);
+        assert_eq!(parse_instruction_count("valgrind: no such file\n"), None);
     }
 
     #[test]
@@ -147,7 +148,7 @@ mod tests {
             .join(BASELINE_FILE);
         let text = std::fs::read_to_string(file).unwrap();
         let baseline: Counts = serde_json::from_str(&text).unwrap();
-        assert!(PATHS.iter().all(|path| baseline.contains_key(*path)));
-        assert_eq!(baseline.len(), PATHS.len());
+        assert!(HOT_PATHS.iter().all(|path| baseline.contains_key(*path)));
+        assert_eq!(baseline.len(), HOT_PATHS.len());
     }
 }

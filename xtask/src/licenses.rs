@@ -79,7 +79,7 @@ fn crates(target: &str) -> Result<Vec<Crate>> {
     arguments.extend(["--prefix=none", "--target", target]);
     arguments.extend(PACKAGES.iter().flat_map(|package| ["--package", package]));
     let trees = cargo(&arguments)?;
-    let linked = linked(&trees);
+    let linked = linked_crates(&trees);
 
     let metadata = [
         "metadata",
@@ -119,7 +119,7 @@ fn cargo(arguments: &[&str]) -> Result<String> {
 }
 
 /// Names and versions in the tree of [`RELEASED_PACKAGE`]. `cargo tree` separates trees by an empty line.
-fn linked(trees: &str) -> BTreeSet<(&str, &str)> {
+fn linked_crates(trees: &str) -> BTreeSet<(&str, &str)> {
     trees
         .split("\n\n")
         .filter(|tree| tree.split(' ').next() == Some(RELEASED_PACKAGE))
@@ -189,7 +189,7 @@ fn other_texts() -> Texts {
 
 /// Returns substitute texts for a crate that is published without a licence file: those of another
 /// crate with the same repository and licence, or else the standard Apache-2.0 text.
-fn substitute(without_file: &Crate, crates: &[Crate]) -> Result<Texts> {
+fn substitute_texts(without_file: &Crate, crates: &[Crate]) -> Result<Texts> {
     let sibling = crates.iter().find(|other| {
         !other.texts.is_empty()
             && other.repository.is_some()
@@ -235,7 +235,7 @@ fn render(crates: &[Crate], others: &Texts) -> Result<String> {
             for author in &one.authors {
                 writeln!(output, "  Author: {author}")?;
             }
-            substitute(one, crates)?
+            substitute_texts(one, crates)?
         } else {
             one.texts.clone()
         };
@@ -282,7 +282,7 @@ mod tests {
         let trees =
             "headwater-cli v0.1.0 (/cli)\nclap v4.6.0\n\nheadwater-e2e v0.1.0\nnix v1.0.0\n";
         let expected = [("clap", "4.6.0"), ("headwater-cli", "0.1.0")];
-        assert_eq!(linked(trees), expected.into());
+        assert_eq!(linked_crates(trees), expected.into());
     }
 
     #[test]

@@ -120,14 +120,14 @@ fn compare(arguments: &[String]) -> Result<()> {
     // This executable is <target>/debug/xtask.
     let executable = std::env::current_exe()?;
     let target = executable.ancestors().nth(2);
-    let built = target
+    let release_dir = target
         .context("cargo puts programs two directories deep")?
         .join("release");
-    let status = Command::new(built.join("headwater-compare"))
+    let status = Command::new(release_dir.join("headwater-compare"))
         .arg("--floors")
-        .arg(built.join("headwater-floor"))
+        .arg(release_dir.join("headwater-floor"))
         .args(arguments)
-        .env("HEADWATER_PROGRAMS", &built)
+        .env("HEADWATER_PROGRAMS", &release_dir)
         .current_dir(repository())
         .status()?;
     ensure!(status.success(), "the comparison has failed");

@@ -63,12 +63,12 @@ pub(crate) fn binary(build: Build, workspace: &Metadata) -> Result<Vec<u8>> {
             profile
         }
     };
-    let built = workspace
+    let output_dir = workspace
         .target_directory
         .join(target())
         .join(profile.name());
-    let bytes = stripped(built.join(BINARY).as_std_path())?;
-    eprintln!("{BINARY}: {}", megabytes(bytes.len()));
+    let bytes = stripped(output_dir.join(BINARY).as_std_path())?;
+    eprintln!("{BINARY}: {}", format_megabytes(bytes.len()));
     Ok(bytes)
 }
 
@@ -135,11 +135,11 @@ pub(crate) fn version(workspace: &Metadata) -> Result<String> {
 
 /// Returns the timestamp for packaged files, in Unix seconds. Uses `SOURCE_DATE_EPOCH` or zero
 /// instead of the current time, to keep builds reproducible. See <https://reproducible-builds.org>.
-pub(crate) fn created() -> Result<u32> {
-    created_at(std::env::var("SOURCE_DATE_EPOCH").ok().as_deref())
+pub(crate) fn package_timestamp() -> Result<u32> {
+    parse_source_date_epoch(std::env::var("SOURCE_DATE_EPOCH").ok().as_deref())
 }
 
-fn created_at(source_date_epoch: Option<&str>) -> Result<u32> {
+fn parse_source_date_epoch(source_date_epoch: Option<&str>) -> Result<u32> {
     source_date_epoch.map_or(Ok(0), |seconds| {
         seconds
             .parse()
@@ -148,7 +148,7 @@ fn created_at(source_date_epoch: Option<&str>) -> Result<u32> {
 }
 
 /// Formats a size in megabytes.
-pub(crate) fn megabytes(bytes: usize) -> String {
+pub(crate) fn format_megabytes(bytes: usize) -> String {
     format!("{:.1} MB", bytes as f64 / 1e6)
 }
 
@@ -176,7 +176,7 @@ fn stripped(path: &Path) -> Result<Vec<u8>> {
 }
 
 /// Type of the ELF program header that names the dynamic loader.
-const INTERPRETER: u32 = 3;
+const PT_INTERP: u32 = 3;
 
 /// Returns whether a little-endian 64-bit ELF binary needs no dynamic loader, or `None` if it is
 /// not such a binary. Field offsets are those of `Elf64_Ehdr` and `Elf64_Phdr` in elf(5).
@@ -184,14 +184,15 @@ fn is_static(elf: &[u8]) -> Option<bool> {
     if !elf.starts_with(b"\x7fELF\x02\x01") {
         return None;
     }
-    let headers = usize::try_from(u64::from_le_bytes(*elf.get(32..)?.first_chunk()?)).ok()?;
-    let size = usize::from(u16::from_le_bytes(*elf.get(54..)?.first_chunk()?));
-    let count = usize::from(u16::from_le_bytes(*elf.get(56..)?.first_chunk()?));
-    for index in 0..count {
+    let headers_offset =
+        usize::try_from(u64::from_le_bytes(*elf.get(32..)?.first_chunk()?)).ok()?;
+    let header_size = usize::from(u16::from_le_bytes(*elf.get(54..)?.first_chunk()?));
+    let header_count = usize::from(u16::from_le_bytes(*elf.get(56..)?.first_chunk()?));
+    for index in 0..header_count {
         let kind = elf
-            .get(headers.checked_add(index * size)?..)?
+            .get(headers_offset.checked_add(index * header_size)?..)?
             .first_chunk()?;
-        if u32::from_le_bytes(*kind) == INTERPRETER {
+        if u32::from_le_bytes(*kind) == PT_INTERP {
             return Some(false);
         }
     }
@@ -204,9 +205,12 @@ mod tests {
 
     #[test]
     fn the_timestamp_is_source_date_epoch_or_zero() {
-        assert_eq!(created_at(None).unwrap(), 0);
-        assert_eq!(created_at(Some("1764547200")).unwrap(), 1_764_547_200);
-        assert!(created_at(Some("yesterday")).is_err());
+        assert_eq!(parse_source_date_epoch(None).unwrap(), 0);
+        assert_eq!(
+            parse_source_date_epoch(Some("1764547200")).unwrap(),
+            1_764_547_200
+        );
+        assert!(parse_source_date_epoch(Some("yesterday")).is_err());
     }
 
     /// Builds an ELF file with two program headers, the second of type `second`.
@@ -224,7 +228,7 @@ mod tests {
     #[test]
     fn a_program_with_a_loader_is_not_static() {
         assert_eq!(is_static(&program(1)), Some(true));
-        assert_eq!(is_static(&program(INTERPRETER)), Some(false));
+        assert_eq!(is_static(&program(PT_INTERP)), Some(false));
     }
 
     #[test]

@@ -62,7 +62,7 @@ pub struct Observation {
     /// The disk guard rejects new records.
     pub disk_full: bool,
     /// Age of the pending disk probe, or 0 if there is none.
-    pub disk_probe_ms: u64,
+    pub disk_probe_age_ms: u64,
     pub followers: FollowerLags,
     /// The network probe results: for each broker in [`Monitor::probe_targets`], whether a large
     /// message reached that broker in time.
@@ -76,7 +76,7 @@ pub struct Monitor {
     registration: Peer,
     reclaims_leadership: bool,
     wants_probes: bool,
-    probe_failures: u32,
+    consecutive_probe_failures: u32,
     /// Time since which all probes have passed in every step.
     passing_since_ms: Option<u64>,
     /// Time since which the broker has been unfenced with a valid session.
@@ -95,7 +95,7 @@ impl Monitor {
             registration,
             reclaims_leadership,
             wants_probes: false,
-            probe_failures: 0,
+            consecutive_probe_failures: 0,
             passing_since_ms: None,
             connected_since_ms: None,
             last_impairment: (None, 0),
@@ -128,10 +128,10 @@ impl Monitor {
             return None;
         }
         let now_ms = observation.now_ms;
-        self.record_state(local.impairment, now_ms);
+        self.record_impairment(local.impairment, now_ms);
         self.record_probes(image, observation);
         let is_connected = !local.fenced && !observation.session_expired;
-        let connected_ms = elapsed(&mut self.connected_since_ms, is_connected, now_ms);
+        let connected_ms = held_for_ms(&mut self.connected_since_ms, is_connected, now_ms);
         // Ignore followers that are fenced or impaired: their lag says nothing about this broker's
         // health.
         let is_healthy = |id| {
@@ -147,21 +147,22 @@ impl Monitor {
             .map(|(_, lag)| *lag)
             .collect();
         let is_lagging = followers.iter().any(|it| it.lag_ms >= PROBE_LAG_MS);
-        let is_unreachable = is_lagging && self.probe_failures >= PROBE_FAILURES_MIN;
+        let is_unreachable = is_lagging && self.consecutive_probe_failures >= PROBE_FAILURES_MIN;
         let is_stalled = connected_ms >= STALL_MS && are_most_stalled(&followers);
         let fault = if observation.disk_full {
             Some(Impairment::DiskFull)
-        } else if observation.disk_probe_ms >= STALL_MS {
+        } else if observation.disk_probe_age_ms >= STALL_MS {
             Some(Impairment::DiskStalled)
         } else {
             (is_connected && (is_unreachable || is_stalled)).then_some(Impairment::Replication)
         };
 
-        let passes = self.wants_probes
+        let probes_pass = self.wants_probes
             && fault.is_none()
-            && self.probe_failures == 0
-            && observation.disk_probe_ms < PROBE_LAG_MS;
-        let has_passed = elapsed(&mut self.passing_since_ms, passes, now_ms) >= PROBES_PASSED_MS;
+            && self.consecutive_probe_failures == 0
+            && observation.disk_probe_age_ms < PROBE_LAG_MS;
+        let probes_passed_long_enough =
+            held_for_ms(&mut self.passing_since_ms, probes_pass, now_ms) >= PROBES_PASSED_MS;
         // Start probing `PROBES_PASSED_MS` before the reclaim delay ends, so that the probes have
         // passed for long enough by then.
         let may_reclaim = self.reclaims_leadership
@@ -169,11 +170,12 @@ impl Monitor {
             && image.can_reclaim_leadership(local.id);
         self.wants_probes = local.impairment.is_some() || is_lagging || may_reclaim;
 
-        let has_waited = now_ms.saturating_sub(self.last_impairment.1) >= self.recovery_backoff_ms;
+        let backoff_elapsed =
+            now_ms.saturating_sub(self.last_impairment.1) >= self.recovery_backoff_ms;
         let impairment = match local.impairment {
             _ if fault.is_some() => fault,
-            Some(Impairment::Recovering) if has_passed && has_waited => None,
-            Some(_) if has_passed => Some(Impairment::Recovering),
+            Some(Impairment::Recovering) if probes_passed_long_enough && backoff_elapsed => None,
+            Some(_) if probes_passed_long_enough => Some(Impairment::Recovering),
             current => current,
         };
         let broker = self.registration;
@@ -182,12 +184,13 @@ impl Monitor {
         } else if impairment != local.impairment {
             Some(Command::SetImpairment { broker, impairment })
         } else {
-            let is_due = may_reclaim && has_passed && connected_ms >= RECLAIM_DELAY_MS;
+            let is_due =
+                may_reclaim && probes_passed_long_enough && connected_ms >= RECLAIM_DELAY_MS;
             is_due.then_some(Command::ReclaimLeadership(broker))
         }
     }
 
-    fn record_state(&mut self, impairment: Option<Impairment>, now_ms: u64) {
+    fn record_impairment(&mut self, impairment: Option<Impairment>, now_ms: u64) {
         let (before, since_ms) = self.last_impairment;
         if impairment == before {
             return;
@@ -213,8 +216,8 @@ impl Monitor {
                 .probes
                 .iter()
                 .all(|(_, has_arrived)| !has_arrived);
-        self.probe_failures = if has_failed {
-            self.probe_failures.saturating_add(1)
+        self.consecutive_probe_failures = if has_failed {
+            self.consecutive_probe_failures.saturating_add(1)
         } else {
             0
         };
@@ -225,13 +228,13 @@ impl Monitor {
 /// because a single stalled follower is more likely to be faulty than its leader.
 fn are_most_stalled(followers: &[FollowerLag]) -> bool {
     let is_stalled = |it: &&FollowerLag| it.lag_ms >= STALL_MS && it.idle_ms >= STALL_MS;
-    let stalled = followers.iter().filter(is_stalled).count();
-    let advancing = followers.iter().filter(|it| it.idle_ms < STALL_MS).count();
-    stalled > advancing.max(1)
+    let stalled_count = followers.iter().filter(is_stalled).count();
+    let advancing_count = followers.iter().filter(|it| it.idle_ms < STALL_MS).count();
+    stalled_count > advancing_count.max(1)
 }
 
 /// Returns how long a condition has held continuously.
-fn elapsed(since_ms: &mut Option<u64>, holds: bool, now_ms: u64) -> u64 {
+fn held_for_ms(since_ms: &mut Option<u64>, holds: bool, now_ms: u64) -> u64 {
     *since_ms = holds.then(|| since_ms.unwrap_or(now_ms));
     since_ms.map_or(0, |since_ms| now_ms.saturating_sub(since_ms))
 }

@@ -122,7 +122,7 @@ impl TopicName {
     /// A Kafka topic name `a.b` resolves to `a/b` if that topic exists, and otherwise to the
     /// unqualified name `a.b` in the default namespace. The topics `a/b` and `<default>/a.b`
     /// therefore must not both exist.
-    pub fn collides_with(&self, default_namespace: &str) -> Option<TopicName> {
+    pub fn colliding_name(&self, default_namespace: &str) -> Option<TopicName> {
         let (namespace, name) = self.split();
         let other = if namespace == default_namespace {
             let (first, rest) = name.split_once('.')?;
@@ -274,7 +274,8 @@ mod tests {
     fn ambiguous_dotted_names_collide_in_both_directions() {
         let collision = |name: &str| {
             let name = TopicName::parse(name, "default").unwrap();
-            name.collides_with("default").map(|other| other.to_string())
+            name.colliding_name("default")
+                .map(|other| other.to_string())
         };
         assert_eq!(
             collision("shop/orders").as_deref(),

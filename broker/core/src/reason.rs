@@ -204,7 +204,7 @@ reasons! {
     UnknownMember "UNKNOWN_MEMBER" Precondition After("after joining again"),
         "the member left the group or timed out", "";
     MemberReplaced "MEMBER_REPLACED" Precondition No,
-        "another stream has joined with this member's id or static name", "";
+        "another stream has joined with this member's id or instance id", "";
     GroupProtocolMismatch "GROUP_PROTOCOL_MISMATCH" Precondition After("once its members have left"),
         "the group's members use another protocol or assignor", "";
     RebalanceInProgress "REBALANCE_IN_PROGRESS" Precondition After("after joining again"),

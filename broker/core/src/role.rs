@@ -38,7 +38,7 @@ pub enum Role {
 
 impl Role {
     /// Returns the role of `broker_id` for a partition.
-    pub fn of(image: &Image, partition: &Partition, broker_id: BrokerId) -> Role {
+    pub fn from_metadata(image: &Image, partition: &Partition, broker_id: BrokerId) -> Role {
         let epoch = partition.leader_epoch;
         if partition.leader != Some(broker_id) {
             let leader = partition.leader;
@@ -73,8 +73,10 @@ impl Role {
             .copied()
             .filter(|broker| *broker != broker_id && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();
-        let complete = partition.isr.iter().chain(&partition.eligible).copied();
-        let successors: Vec<BrokerId> = complete.filter(|broker| *broker != broker_id).collect();
+        let complete_replicas = partition.isr.iter().chain(&partition.eligible).copied();
+        let successors: Vec<BrokerId> = complete_replicas
+            .filter(|broker| *broker != broker_id)
+            .collect();
         let successors = (image.feature_level() >= SAFETY_LEVEL).then_some(successors);
         let is_only_complete = successors.as_ref().is_some_and(Vec::is_empty);
         let unclean = partition.tier.map(|head| UncleanElection {

@@ -26,7 +26,7 @@ const CONTEXT: StepContext = StepContext {
     storage_full: false,
     wall_clock_suspect: false,
     lease_expired: false,
-    within_grace: false,
+    within_lease_grace_period: false,
 };
 
 /// Sends a request to a coordinator whose log commits immediately.
@@ -80,7 +80,7 @@ fn add_group(
     else {
         panic!("{response:?}");
     };
-    let by = Some(Caller {
+    let caller = Some(Caller {
         member,
         instance: None,
         join_epoch: joined,
@@ -97,15 +97,7 @@ fn add_group(
         .iter()
         .map(|partition| (*partition, offset.clone()))
         .collect();
-    send(
-        coordinator,
-        &group,
-        Request::Commit {
-            caller: by,
-            offsets,
-        },
-    )
-    .map(drop)
+    send(coordinator, &group, Request::Commit { caller, offsets }).map(drop)
 }
 
 #[test]
@@ -113,7 +105,10 @@ fn group_memory_is_close_to_the_limit() {
     for (partitions, groups_min) in [(3, 2_250), (300, 110)] {
         let topic = TopicName::parse("orders", "default").unwrap();
         let id = TopicId(Uuid::from_u128(1));
-        let info = TopicInfo { id, partitions };
+        let info = TopicInfo {
+            id,
+            partition_count: partitions,
+        };
         let topology = Arc::new(Topology::new([(topic.clone(), info)]));
         let config = GroupConfig {
             state_bytes_max: 8 << 20,
@@ -123,16 +118,16 @@ fn group_memory_is_close_to_the_limit() {
         let replay = Replay::new(Offset::ZERO);
         let mut coordinator = Coordinator::new(config, replay, topology, &CONTEXT);
         let rejected = (0..).find(|&number| add_group(&mut coordinator, number, &topic).is_err());
-        let groups = rejected.expect("there is a bound");
-        let taken = ALLOCATED.current_usage() - before;
+        let group_count = rejected.expect("there is a bound");
+        let allocated_bytes = ALLOCATED.current_usage() - before;
         assert!(
-            groups > groups_min,
-            "{groups} groups of {partitions} partitions"
+            group_count > groups_min,
+            "{group_count} groups of {partitions} partitions"
         );
         let allowed = config.state_bytes_max / 2..config.state_bytes_max * 9 / 8;
         assert!(
-            allowed.contains(&taken),
-            "{groups} groups of {partitions} partitions take {taken} bytes"
+            allowed.contains(&allocated_bytes),
+            "{group_count} groups of {partitions} partitions take {allocated_bytes} bytes"
         );
     }
 }

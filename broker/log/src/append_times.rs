@@ -134,7 +134,7 @@ impl AppendTimes {
     }
 
     /// Returns the offset and time of each marker whose offset is in `offsets`.
-    pub(crate) fn within(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
+    pub(crate) fn markers_in_range(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         self.markers
             .iter()
             .map(|mark| (mark.offset, mark.ms))

@@ -76,7 +76,7 @@ impl Epochs {
     }
 
     /// Returns whether any epoch starts at or above `offset`.
-    pub(crate) fn any_from(&self, offset: Offset) -> bool {
+    pub(crate) fn any_starts_at_or_above(&self, offset: Offset) -> bool {
         self.entries
             .last()
             .is_some_and(|&(_, start)| start >= offset)

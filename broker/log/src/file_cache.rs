@@ -18,14 +18,14 @@ pub struct FileCache {
 
 #[derive(Default)]
 struct State {
-    open: HashMap<PathBuf, Entry>,
+    open_files: HashMap<PathBuf, Entry>,
     /// The paths in `open`, ordered by last use.
-    by_use: BTreeMap<u64, PathBuf>,
-    /// Logical clock for `by_use`: the number of uses so far.
-    uses: u64,
+    lru_order: BTreeMap<u64, PathBuf>,
+    /// Logical clock for `lru_order`: the number of uses so far.
+    use_count: u64,
     /// Incremented on every invalidation. If it changes while a file is being opened, the file may
     /// have been replaced in the meantime, so the new handle is not cached.
-    invalidations: u64,
+    invalidation_count: u64,
 }
 
 struct Entry {
@@ -48,7 +48,7 @@ impl FileCache {
     }
 
     /// Returns the file only if it is cached.
-    pub(crate) fn get_open(&self, path: &Path) -> Option<Arc<dyn DiskFile>> {
+    pub(crate) fn get_cached(&self, path: &Path) -> Option<Arc<dyn DiskFile>> {
         self.lock().touch(path)
     }
 
@@ -62,13 +62,13 @@ impl FileCache {
             if let Some(file) = state.touch(path) {
                 return Ok(file);
             }
-            state.invalidations
+            state.invalidation_count
         };
         // Open without the lock, so that a slow disk does not block other callers. If two callers
         // open the same file concurrently, one handle is cached and both work.
         let file = open()?;
         let mut state = self.lock();
-        if state.invalidations == invalidations {
+        if state.invalidation_count == invalidations {
             state.insert(path, Arc::clone(&file), self.files_max);
         }
         Ok(file)
@@ -82,16 +82,16 @@ impl FileCache {
     /// Evicts a file. Call this before removing or renaming it. Readers' handles stay usable.
     pub fn invalidate(&self, path: &Path) {
         let mut state = self.lock();
-        state.invalidations += 1;
+        state.invalidation_count += 1;
         state.remove_entry(path);
     }
 
     /// Evicts every file under a directory. Call this before removing or renaming the directory.
     pub fn invalidate_dir(&self, dir: &Path) {
         let mut state = self.lock();
-        state.invalidations += 1;
+        state.invalidation_count += 1;
         let paths: Vec<PathBuf> = state
-            .open
+            .open_files
             .keys()
             .filter(|path| path.starts_with(dir))
             .cloned()
@@ -102,8 +102,8 @@ impl FileCache {
     }
 
     /// Returns the number of cached files.
-    pub fn open_files(&self) -> usize {
-        self.lock().open.len()
+    pub fn open_file_count(&self) -> usize {
+        self.lock().open_files.len()
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -114,45 +114,45 @@ impl FileCache {
 
 impl State {
     fn touch(&mut self, path: &Path) -> Option<Arc<dyn DiskFile>> {
-        let entry = self.open.get_mut(path)?;
-        self.uses += 1;
+        let entry = self.open_files.get_mut(path)?;
+        self.use_count += 1;
         let path = self
-            .by_use
+            .lru_order
             .remove(&entry.last_use)
             .expect("every open file is in the LRU order");
-        entry.last_use = self.uses;
-        self.by_use.insert(self.uses, path);
+        entry.last_use = self.use_count;
+        self.lru_order.insert(self.use_count, path);
         Some(Arc::clone(&entry.file))
     }
 
     fn insert(&mut self, path: &Path, file: Arc<dyn DiskFile>, files_max: usize) {
         self.remove_entry(path);
-        while self.open.len() >= files_max {
+        while self.open_files.len() >= files_max {
             let (_, oldest) = self
-                .by_use
+                .lru_order
                 .pop_first()
                 .expect("every open file is in the LRU order");
-            self.open.remove(&oldest);
+            self.open_files.remove(&oldest);
         }
-        self.uses += 1;
-        self.by_use.insert(self.uses, path.to_owned());
-        self.open.insert(
+        self.use_count += 1;
+        self.lru_order.insert(self.use_count, path.to_owned());
+        self.open_files.insert(
             path.to_owned(),
             Entry {
                 file,
-                last_use: self.uses,
+                last_use: self.use_count,
             },
         );
         assert_eq!(
-            self.open.len(),
-            self.by_use.len(),
+            self.open_files.len(),
+            self.lru_order.len(),
             "each open file is in the LRU order exactly once"
         );
     }
 
     fn remove_entry(&mut self, path: &Path) {
-        if let Some(entry) = self.open.remove(path) {
-            self.by_use.remove(&entry.last_use);
+        if let Some(entry) = self.open_files.remove(path) {
+            self.lru_order.remove(&entry.last_use);
         }
     }
 }
@@ -184,11 +184,11 @@ mod tests {
         for path in [0, 1, 0, 2] {
             cache.get(&disk, &paths[path]).unwrap();
         }
-        assert_eq!(cache.open_files(), 2);
+        assert_eq!(cache.open_file_count(), 2);
         let opens = |path: usize| {
-            let before = disk.ops();
+            let before = disk.call_count();
             cache.get(&disk, &paths[path]).unwrap();
-            disk.ops() - before
+            disk.call_count() - before
         };
         assert_eq!([opens(0), opens(2), opens(1)], [0, 0, 1]);
     }
@@ -202,7 +202,7 @@ mod tests {
         cache.invalidate(&paths[1]);
         disk.remove_file(&paths[0]).unwrap();
         assert_eq!(read(&*file), "d/0");
-        assert_eq!(cache.open_files(), 0);
+        assert_eq!(cache.open_file_count(), 0);
     }
 
     #[test]
@@ -219,7 +219,7 @@ mod tests {
         cache.invalidate(&paths[0]);
         assert_eq!(read(&*cache.get(&disk, &paths[0]).unwrap()), "d/1");
         cache.invalidate_dir(Path::new("d"));
-        assert_eq!(cache.open_files(), 0);
+        assert_eq!(cache.open_file_count(), 0);
     }
 
     #[test]
@@ -257,8 +257,8 @@ mod tests {
         let (disk, paths) = disk_with(1);
         let cache = FileCache::new(10);
         cache.put(&paths[0], disk.open(&paths[0], true).unwrap());
-        let before = disk.ops();
+        let before = disk.call_count();
         assert_eq!(read(&*cache.get(&disk, &paths[0]).unwrap()), "d/0");
-        assert_eq!(disk.ops(), before + 1, "only the read");
+        assert_eq!(disk.call_count(), before + 1, "only the read");
     }
 }

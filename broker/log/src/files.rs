@@ -157,13 +157,13 @@ pub(crate) struct PartitionFiles {
     /// Base offsets of the segments, in order.
     pub(crate) segments: Vec<Offset>,
     /// Offsets of the producer snapshots, in order.
-    pub(crate) producers: Vec<Offset>,
+    pub(crate) producer_snapshots: Vec<Offset>,
     /// Incomplete temporary files.
     pub(crate) temporary: Vec<String>,
-    pub(crate) epochs: bool,
-    pub(crate) append_times: bool,
-    pub(crate) start: bool,
-    pub(crate) state: bool,
+    pub(crate) has_epochs: bool,
+    pub(crate) has_append_times: bool,
+    pub(crate) has_start: bool,
+    pub(crate) has_state: bool,
 }
 
 impl PartitionFiles {
@@ -175,19 +175,19 @@ impl PartitionFiles {
                 continue;
             }
             match (name.as_str(), parse_name(&name)) {
-                (EPOCHS, _) => names.epochs = true,
-                (APPEND_TIMES, _) => names.append_times = true,
-                (START, _) => names.start = true,
-                (STATE, _) => names.state = true,
+                (EPOCHS, _) => names.has_epochs = true,
+                (APPEND_TIMES, _) => names.has_append_times = true,
+                (START, _) => names.has_start = true,
+                (STATE, _) => names.has_state = true,
                 (_, Some((base, LOG))) => names.segments.push(base),
-                (_, Some((offset, PRODUCERS))) => names.producers.push(offset),
+                (_, Some((offset, PRODUCERS))) => names.producer_snapshots.push(offset),
                 _ if name.ends_with(".tmp") => names.temporary.push(name),
                 _ => {}
             }
         }
         // Zero-padded names already sort numerically, but do not rely on the disk's listing order.
         names.segments.sort_unstable();
-        names.producers.sort_unstable();
+        names.producer_snapshots.sort_unstable();
         names
     }
 }

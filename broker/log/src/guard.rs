@@ -347,7 +347,11 @@ mod tests {
     fn the_reserve_is_released_if_its_allocation_hits_enospc() {
         let (disk, mut guard, file) = setup(100);
         guard.release_reserve().unwrap();
-        let fault = disk.inject(Fault::once(SimOp::Allocate).on_path(RESERVE_FILE).full());
+        let fault = disk.inject(
+            Fault::once(SimOp::Allocate)
+                .on_path(RESERVE_FILE)
+                .disk_full(),
+        );
         assert_eq!(guard.check().unwrap(), Full);
         assert_eq!(
             (disk.trigger_count(fault), guard.reserve_held_bytes()),

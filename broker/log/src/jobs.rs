@@ -36,10 +36,10 @@ pub struct SyncJob {
 pub(crate) struct UnsyncedRange {
     pub(crate) file: Arc<dyn DiskFile>,
     /// The segment's base offset.
-    pub(crate) base: Offset,
-    pub(crate) start: Offset,
-    pub(crate) from: u64,
-    pub(crate) to: u64,
+    pub(crate) segment_base: Offset,
+    pub(crate) start_offset: Offset,
+    pub(crate) start_position: u64,
+    pub(crate) end_position: u64,
 }
 
 impl SyncJob {
@@ -47,7 +47,10 @@ impl SyncJob {
     /// segment. Returns `None` if the job cannot be journaled: it has too many bytes, or covers
     /// more than appends to one segment.
     pub fn journal_bytes(&self) -> Option<u64> {
-        let bytes = self.range.as_ref().map(|range| range.to - range.from)?;
+        let bytes = self
+            .range
+            .as_ref()
+            .map(|range| range.end_position - range.start_position)?;
         (bytes <= JOURNAL_RUN_BYTES_MAX).then_some(bytes)
     }
 
@@ -66,11 +69,11 @@ impl SyncJob {
         let mut bytes = vec![0; len as usize];
         let got = range
             .file
-            .read_at(&mut bytes, range.from)
-            .map_err(|source| self.io_error("read", range.base, source))?;
+            .read_at(&mut bytes, range.start_position)
+            .map_err(|source| self.io_error("read", range.segment_base, source))?;
         bytes.truncate(got);
         let bytes = Bytes::from(bytes);
-        let mut end = range.start;
+        let mut end = range.start_offset;
         for batch in batches(bytes.clone()) {
             match batch {
                 Ok(batch) if batch.header().base_offset == end => end = batch.header().end_offset(),

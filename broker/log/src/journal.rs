@@ -75,7 +75,7 @@ struct ShardJournal {
 
 struct State {
     active: Block,
-    other: Block,
+    inactive: Block,
     /// Position of the next frame in the active block.
     position: u64,
     /// Number of the next frame.
@@ -85,7 +85,7 @@ struct State {
     /// The `live_from` recorded in the last written frame.
     written_live_from: u64,
     /// Segments with bytes that are durable only in the journal.
-    dirty: SegmentFiles,
+    dirty_segments: SegmentFiles,
     checkpoint_is_running: bool,
     failed: bool,
 }
@@ -116,12 +116,12 @@ impl Journal {
         let journals = (0..shards).map(|_| ShardJournal {
             state: Mutex::new(State {
                 active: Block::new(0),
-                other: Block::new(1),
+                inactive: Block::new(1),
                 position: HEADER_BYTES as u64,
                 next_frame: 1,
                 live_from: 1,
                 written_live_from: 1,
-                dirty: SegmentFiles::new(),
+                dirty_segments: SegmentFiles::new(),
                 checkpoint_is_running: false,
                 failed: false,
             }),
@@ -155,8 +155,14 @@ impl Journal {
             let Some((range, bytes)) = job.read_for_journal()? else {
                 return Ok(false);
             };
-            builder.push_run(job.key, range.base, range.from, job.end, &bytes);
-            files.insert((job.key, range.base), Arc::clone(&range.file));
+            builder.push_run(
+                job.key,
+                range.segment_base,
+                range.start_position,
+                job.end,
+                &bytes,
+            );
+            files.insert((job.key, range.segment_base), Arc::clone(&range.file));
             if builder.len() >= JOURNAL_FRAME_BYTES_MAX.min(self.limits.block_bytes / 4) {
                 let (builder, files) = (std::mem::take(&mut builder), std::mem::take(&mut files));
                 if !self.write_runs(shard, &mut state, builder, files)? {
@@ -174,9 +180,10 @@ impl Journal {
         builder: FrameBuilder,
         files: SegmentFiles,
     ) -> Result<bool, LogError> {
-        let is_new = |segment: &&(PartitionKey, Offset)| !state.dirty.contains_key(*segment);
+        let is_new =
+            |segment: &&(PartitionKey, Offset)| !state.dirty_segments.contains_key(*segment);
         let new_files = files.keys().filter(is_new).count();
-        if state.dirty.len() + new_files > self.limits.files_max
+        if state.dirty_segments.len() + new_files > self.limits.files_max
             || !self.write_frame(shard, state, builder)?
         {
             return Ok(false);
@@ -185,7 +192,7 @@ impl Journal {
             // If the segment already has a handle, keep that one. The kernel reports to a handle
             // only the write-back errors that occur after it was opened, so a newer handle could
             // miss one.
-            state.dirty.entry(segment).or_insert(file);
+            state.dirty_segments.entry(segment).or_insert(file);
         }
         Ok(true)
     }
@@ -201,10 +208,11 @@ impl Journal {
         if state.written_live_from == state.next_frame {
             return Ok(());
         }
-        let (forgotten, others): (SegmentFiles, SegmentFiles) = std::mem::take(&mut state.dirty)
-            .into_iter()
-            .partition(|((partition, _), _)| *partition == key);
-        state.dirty = others;
+        let (forgotten, others): (SegmentFiles, SegmentFiles) =
+            std::mem::take(&mut state.dirty_segments)
+                .into_iter()
+                .partition(|((partition, _), _)| *partition == key);
+        state.dirty_segments = others;
         state.fail_on_error(sync_files(&forgotten))?;
         let mut builder = FrameBuilder::default();
         builder.push_forget(key);
@@ -213,7 +221,7 @@ impl Journal {
         }
         // There is no space for the `Forget` frame. Sync all journaled segments instead, which
         // makes every frame obsolete.
-        let dirty = std::mem::take(&mut state.dirty);
+        let dirty = std::mem::take(&mut state.dirty_segments);
         state.fail_on_error(sync_files(&dirty))?;
         self.mark_empty(shard, &mut state)
     }
@@ -228,9 +236,9 @@ impl Journal {
     ) -> Option<Checkpoint> {
         let mut state = self.lock(shard);
         let due = is_overdue
-            || state.other.last_frame >= state.live_from
-            || state.dirty.len() >= self.limits.files_max / 2;
-        if !due || state.checkpoint_is_running || state.failed || state.dirty.is_empty() {
+            || state.inactive.last_frame >= state.live_from
+            || state.dirty_segments.len() >= self.limits.files_max / 2;
+        if !due || state.checkpoint_is_running || state.failed || state.dirty_segments.is_empty() {
             return None;
         }
         state.checkpoint_is_running = true;
@@ -238,7 +246,9 @@ impl Journal {
             journal: Arc::clone(self),
             shard,
             end_frame: state.next_frame,
-            files: std::mem::take(&mut state.dirty).into_iter().collect(),
+            files: std::mem::take(&mut state.dirty_segments)
+                .into_iter()
+                .collect(),
             has_succeeded: false,
         })
     }
@@ -248,7 +258,7 @@ impl Journal {
     pub fn close(&self, shard: usize, marks: &MarkStore) -> Result<(), LogError> {
         let mut state = self.wait_for_checkpoint(shard);
         state.check_usable()?;
-        let dirty = std::mem::take(&mut state.dirty);
+        let dirty = std::mem::take(&mut state.dirty_segments);
         let synced = sync_files(&dirty).and_then(|()| marks.sync(shard));
         state.fail_on_error(synced)?;
         match state.next_frame {
@@ -296,7 +306,7 @@ impl Journal {
             return Ok(false);
         }
         if state.position + len > capacity {
-            let last = state.other.last_frame;
+            let last = state.inactive.last_frame;
             if last >= state.live_from {
                 return Ok(false);
             }
@@ -305,7 +315,7 @@ impl Journal {
             {
                 return Ok(false);
             }
-            std::mem::swap(&mut state.active, &mut state.other);
+            std::mem::swap(&mut state.active, &mut state.inactive);
             state.position = HEADER_BYTES as u64;
         }
         self.ensure_blocks(shard, state)
@@ -324,7 +334,7 @@ impl Journal {
             }
         });
         if !matches!(created, Ok(true)) {
-            for block in [&mut state.active, &mut state.other] {
+            for block in [&mut state.active, &mut state.inactive] {
                 block.file = None;
                 // Best effort: an empty journal is harmless.
                 let _ = self.disk.remove_file(&block_path(shard, block.number));
@@ -346,7 +356,7 @@ impl Journal {
     fn create_blocks(&self, shard: usize, state: &mut State) -> io::Result<bool> {
         let dir = Path::new(JOURNAL_DIR);
         let mut written = self.disk.create_dir_all(dir);
-        for block in [&mut state.active, &mut state.other] {
+        for block in [&mut state.active, &mut state.inactive] {
             written = written.and_then(|()| {
                 let path = block_path(shard, block.number);
                 block.file = Some(self.write_block(&path)?);
@@ -357,7 +367,7 @@ impl Journal {
             Err(error) if is_full(&error) => return Ok(false),
             written => written?,
         }
-        for block in [&state.active, &state.other] {
+        for block in [&state.active, &state.inactive] {
             block.file.as_ref().map_or(Ok(()), |file| file.sync())?;
         }
         create_dir_all_synced(&*self.disk, dir)?;
@@ -467,7 +477,7 @@ pub struct Checkpoint {
 
 impl Checkpoint {
     /// Returns the number of segments to sync.
-    pub fn segments(&self) -> usize {
+    pub fn segment_count(&self) -> usize {
         self.files.len()
     }
 

@@ -51,11 +51,11 @@ pub struct Log {
     pub(crate) append_times: AppendTimes,
     /// Segments with bytes at or above `synced_end`. Their files stay open because closing a handle
     /// could lose a write-back error.
-    pub(crate) unsynced: Vec<(Arc<Segment>, Arc<dyn DiskFile>)>,
+    pub(crate) unsynced_segments: Vec<(Arc<Segment>, Arc<dyn DiskFile>)>,
     /// Base offset of a segment whose directory entry is not yet durable.
-    pub(crate) unsynced_entry: Option<Offset>,
+    pub(crate) unsynced_dir_entry: Option<Offset>,
     /// Base offset of the segment that holds `synced_end`, and the byte position in it.
-    pub(crate) synced_at: (Offset, u64),
+    pub(crate) synced_position: (Offset, u64),
     /// Sync jobs in flight: handed out, but not yet reported as complete.
     pub(crate) sync_jobs: VecDeque<PendingSync>,
     /// Monotonic time of the active segment's first append.
@@ -70,7 +70,7 @@ pub struct Log {
 pub(crate) struct PendingSync {
     pub(crate) end: Offset,
     /// Base offset of the segment that holds `end`, and the byte position in it.
-    pub(crate) at: (Offset, u64),
+    pub(crate) position: (Offset, u64),
     /// Whether the log was truncated after the job was created.
     pub(crate) is_stale: bool,
 }
@@ -236,7 +236,7 @@ impl Log {
             });
         }
         self.invalidate_state_file();
-        if self.must_roll_before(&header) || self.is_active_segment_expired(now) {
+        if self.must_roll_before(&header) || self.is_active_segment_too_old(now) {
             self.roll()?;
         }
         let (segment, file) = self.writer()?;
@@ -271,11 +271,11 @@ impl Log {
         let active = self.active();
         self.sync_jobs.push_back(PendingSync {
             end: self.end,
-            at: (active.base_offset(), active.size_bytes()),
+            position: (active.base_offset(), active.size_bytes()),
             is_stale: false,
         });
         let dirs = self.unsynced_dirs();
-        let unsynced = self.unsynced.iter();
+        let unsynced = self.unsynced_segments.iter();
         let files = unsynced.map(|(segment, file)| (segment.base_offset(), Arc::clone(file)));
         Some(SyncJob {
             key: self.key,
@@ -291,11 +291,11 @@ impl Log {
 
     /// Returns the unsynced byte range, if all of it is in the active segment.
     fn unsynced_range(&self) -> Option<UnsyncedRange> {
-        let [(segment, file)] = self.unsynced.as_slice() else {
+        let [(segment, file)] = self.unsynced_segments.as_slice() else {
             return None;
         };
         let base = segment.base_offset();
-        let (synced_base, synced_position) = self.synced_at;
+        let (synced_base, synced_position) = self.synced_position;
         let from = match (synced_base == base, self.synced_end == base) {
             (true, _) => synced_position,
             (false, true) => 0,
@@ -303,10 +303,10 @@ impl Log {
         };
         Arc::ptr_eq(segment, self.active()).then(|| UnsyncedRange {
             file: Arc::clone(file),
-            base,
-            start: self.synced_end,
-            from,
-            to: segment.size_bytes(),
+            segment_base: base,
+            start_offset: self.synced_end,
+            start_position: from,
+            end_position: segment.size_bytes(),
         })
     }
 
@@ -315,7 +315,7 @@ impl Log {
     pub fn synced(&mut self, end: Offset) {
         let reported = self.sync_jobs.iter().position(|job| job.end == end);
         let reported = reported.expect("each sync job is reported exactly once");
-        let at = self.sync_jobs.get(reported).map(|job| job.at);
+        let at = self.sync_jobs.get(reported).map(|job| job.position);
         if self.sync_jobs.drain(..=reported).any(|job| job.is_stale) {
             return;
         }
@@ -326,12 +326,12 @@ impl Log {
         );
         if end > self.synced_end {
             self.synced_end = end;
-            self.synced_at = at.expect("the job was just found in the queue");
+            self.synced_position = at.expect("the job was just found in the queue");
         }
-        self.unsynced
+        self.unsynced_segments
             .retain(|(segment, _)| segment.end_offset() > end);
-        if self.unsynced_entry.is_some_and(|base| base < end) {
-            self.unsynced_entry = None;
+        if self.unsynced_dir_entry.is_some_and(|base| base < end) {
+            self.unsynced_dir_entry = None;
         }
     }
 
@@ -359,7 +359,7 @@ impl Log {
     }
 
     pub(crate) fn unsynced_dirs(&self) -> Vec<PathBuf> {
-        match self.unsynced_entry {
+        match self.unsynced_dir_entry {
             Some(_) => files::dirs_to_root(self.key),
             None => Vec::new(),
         }
@@ -374,7 +374,7 @@ impl Log {
     /// Returns the active segment and its file, which stays open until its bytes are synced.
     fn writer(&mut self) -> Result<(Arc<Segment>, Arc<dyn DiskFile>), LogError> {
         let active = Arc::clone(self.active());
-        if let Some((segment, file)) = self.unsynced.last()
+        if let Some((segment, file)) = self.unsynced_segments.last()
             && Arc::ptr_eq(segment, &active)
         {
             return Ok((active, Arc::clone(file)));
@@ -383,7 +383,8 @@ impl Log {
             active.load_index(&self.env, &self.epochs, self.config.index_interval_bytes)?;
         }
         let file = active.open(&self.env)?;
-        self.unsynced.push((Arc::clone(&active), Arc::clone(&file)));
+        self.unsynced_segments
+            .push((Arc::clone(&active), Arc::clone(&file)));
         Ok((active, file))
     }
 

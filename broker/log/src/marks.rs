@@ -71,7 +71,7 @@ pub struct MarkStore {
     /// Generation of the last mark written.
     generation: AtomicU64,
     /// Damage found at open, kept until `clear_unreadable`.
-    unreadable: Mutex<MarkDamage>,
+    damage: Mutex<MarkDamage>,
     failed: AtomicBool,
 }
 
@@ -79,7 +79,7 @@ pub struct MarkStore {
 #[derive(Default)]
 struct MarkDamage {
     /// Shard number and pair index of each unreadable slot pair in the files of the current shards.
-    pairs: Vec<(usize, u64)>,
+    unreadable_pairs: Vec<(usize, u64)>,
     /// Shards whose file was truncated: its length is not a valid one.
     truncated_shards: Vec<usize>,
     /// Files of shards that no longer exist, kept only because they are damaged.
@@ -90,7 +90,7 @@ struct MarkDamage {
 
 impl MarkDamage {
     fn is_empty(&self) -> bool {
-        self.pairs.is_empty()
+        self.unreadable_pairs.is_empty()
             && self.truncated_shards.is_empty()
             && self.retired_files.is_empty()
             && !self.is_missing
@@ -106,13 +106,13 @@ impl MarkStore {
     /// Returns whether the marks directory was missing although topics exist. Stays true until
     /// `clear_unreadable`.
     pub fn is_missing(&self) -> bool {
-        self.lock_unreadable().is_missing
+        self.lock_damage().is_missing
     }
 
     pub fn get(&self, key: PartitionKey) -> MarkState {
         // Do not nest these locks: `clear_unreadable` takes them in the opposite order.
         let synced_end = self.lock(self.shard_of(key)).get(key);
-        let any_unreadable = !self.lock_unreadable().is_empty();
+        let any_unreadable = !self.lock_damage().is_empty();
         match synced_end {
             Some(synced_end) => MarkState::Valid { synced_end },
             None if any_unreadable => MarkState::Lost,
@@ -231,7 +231,7 @@ impl MarkStore {
         self.check_usable()?;
         let (file, writes) = {
             let files = self.lock(shard);
-            (Arc::clone(&files.file), files.writes())
+            (Arc::clone(&files.file), files.write_count())
         };
         if let Err(error) = file.sync() {
             self.failed.store(true, Ordering::Release);
@@ -270,10 +270,8 @@ impl MarkStore {
         shard.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn lock_unreadable(&self) -> MutexGuard<'_, MarkDamage> {
-        self.unreadable
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+    fn lock_damage(&self) -> MutexGuard<'_, MarkDamage> {
+        self.damage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -13,7 +13,7 @@ const MAGIC: [u8; 4] = *b"HWPR";
 
 /// In a snapshot, these bytes take the place of the epoch and batch count, and mean that the
 /// preceding producer id is the highest expired id.
-const EXPIRED: [u8; 3] = [0; 3];
+const EXPIRED_ID_MARKER: [u8; 3] = [0; 3];
 
 /// The result of checking a batch against the producer state before it is appended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,7 +107,7 @@ pub(crate) struct Producers {
     /// The highest id that has expired.
     expired_id_max: Option<i64>,
     /// Number of remembered batches other than each producer's newest.
-    history: usize,
+    older_batch_count: usize,
     /// Producers whose newest batch is below this offset have been trimmed to that one batch.
     /// `trim_history` resumes from here.
     trimmed_below: Offset,
@@ -180,7 +180,7 @@ impl Producers {
     }
 
     /// Returns the state without the batches at or above `end`.
-    pub(crate) fn before(mut self, end: Offset) -> Producers {
+    pub(crate) fn truncated_to(mut self, end: Offset) -> Producers {
         self.by_id.retain(|_, producer| {
             producer.batches.retain(|batch| batch.base_offset < end);
             !producer.batches.is_empty()
@@ -193,7 +193,7 @@ impl Producers {
         let history = |producer: &Producer| producer.batches.len() - 1;
         Producers {
             by_recency: by_id.iter().map(recency).collect(),
-            history: by_id.values().map(history).sum(),
+            older_batch_count: by_id.values().map(history).sum(),
             by_id,
             expired_id_max,
             ..Producers::default()
@@ -252,14 +252,14 @@ impl Producers {
         producers_max: usize,
         wall_ms: i64,
     ) -> ProducerCheck {
-        let expires = |producer: &Producer| {
+        let is_expired = |producer: &Producer| {
             wall_ms.saturating_sub(producer.idle_since_ms()) >= PRODUCER_IDLE_MS_MIN
         };
         let oldest = self
             .by_recency
             .first()
             .and_then(|(_, id)| self.by_id.get(id));
-        let has_capacity = self.by_id.len() < producers_max || oldest.is_some_and(expires);
+        let has_capacity = self.by_id.len() < producers_max || oldest.is_some_and(is_expired);
         match identity.base_sequence {
             0 if has_capacity => ProducerCheck::Fresh,
             0 => ProducerCheck::TooManyProducers { max: producers_max },
@@ -297,7 +297,7 @@ impl Producers {
         });
         if let Some(newest) = producer.batches.back() {
             self.by_recency.remove(&(newest.base_offset, identity.id));
-            self.history -= producer.batches.len() - 1;
+            self.older_batch_count -= producer.batches.len() - 1;
         }
         if producer.epoch != identity.epoch {
             producer.epoch = identity.epoch;
@@ -306,7 +306,7 @@ impl Producers {
         if producer.batches.len() == PRODUCER_BATCHES_MAX {
             producer.batches.pop_front();
         }
-        self.history += producer.batches.len();
+        self.older_batch_count += producer.batches.len();
         producer.batches.push_back(batch);
         self.by_recency.insert((batch.base_offset, identity.id));
         self.trim_history();
@@ -314,16 +314,16 @@ impl Producers {
 
     /// Reduces the least recent producers to their newest batch, until the history is within its limit.
     fn trim_history(&mut self) {
-        if self.history <= PRODUCER_HISTORY_MAX {
+        if self.older_batch_count <= PRODUCER_HISTORY_MAX {
             return;
         }
         for (offset, id) in self.by_recency.range((self.trimmed_below, i64::MIN)..) {
             if let Some(producer) = self.by_id.get_mut(id) {
-                self.history -= producer.batches.len() - 1;
+                self.older_batch_count -= producer.batches.len() - 1;
                 producer.batches = VecDeque::from([*producer.newest()]);
             }
             self.trimmed_below = *offset;
-            if self.history <= PRODUCER_HISTORY_MAX {
+            if self.older_batch_count <= PRODUCER_HISTORY_MAX {
                 return;
             }
         }
@@ -337,7 +337,7 @@ impl Producers {
         {
             self.by_recency.pop_first();
             if let Some(producer) = self.by_id.remove(&id) {
-                self.history -= producer.batches.len() - 1;
+                self.older_batch_count -= producer.batches.len() - 1;
             }
             self.expired_id_max = self.expired_id_max.max(Some(id));
         }
@@ -363,7 +363,7 @@ impl Producers {
         let mut payload = Vec::new();
         if let Some(id) = self.expired_id_max {
             payload.extend_from_slice(&id.to_le_bytes());
-            payload.extend_from_slice(&EXPIRED);
+            payload.extend_from_slice(&EXPIRED_ID_MARKER);
         }
         let mut ids: Vec<_> = self.by_id.iter().collect();
         ids.sort_by_key(|(id, _)| **id);
@@ -389,7 +389,7 @@ impl Producers {
         while !fields.is_empty() {
             let id = fields.i64()?;
             let [e, p, count] = fields.array()?;
-            if [e, p, count] == EXPIRED && by_id.is_empty() && expired_id_max.is_none() {
+            if [e, p, count] == EXPIRED_ID_MARKER && by_id.is_empty() && expired_id_max.is_none() {
                 expired_id_max = Some(id);
                 continue;
             }

@@ -26,7 +26,7 @@ impl Log {
         key: PartitionKey,
         config: LogConfig,
         now: Now,
-        clean: bool,
+        was_clean_shutdown: bool,
     ) -> Result<(Log, RecoveryReport), LogError> {
         let env = Arc::new(env.clone());
         let dir = files::partition_dir(key);
@@ -47,7 +47,7 @@ impl Log {
             now,
             files: names,
         };
-        if clean && let Some(log) = opener.open_clean()? {
+        if was_clean_shutdown && let Some(log) = opener.open_clean()? {
             let report = RecoveryReport {
                 damaged: log.damaged(),
                 ..RecoveryReport::default()

@@ -73,12 +73,12 @@ impl Log {
             self.start_segment()?;
         }
         self.reclaim(usize::MAX)?;
-        self.unsynced.clear();
+        self.unsynced_segments.clear();
         files::sync_dirs(&*self.env.disk, &files::dirs_to_root(self.key))?;
-        self.unsynced_entry = None;
+        self.unsynced_dir_entry = None;
         self.env.marks.lower(self.key, local_start)?;
         self.synced_end = local_start;
-        self.synced_at = (local_start, 0);
+        self.synced_position = (local_start, 0);
         self.failed = false;
         Ok(())
     }

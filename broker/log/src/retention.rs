@@ -89,7 +89,7 @@ impl Log {
             self.log_start = to;
             self.local_start = self.local_start.max(to);
             self.shared.clip_damage(self.local_start, self.end);
-            self.retire_active()?;
+            self.roll_if_below_start()?;
         }
         Ok(self.start_job())
     }
@@ -119,7 +119,7 @@ impl Log {
 
     /// Seals the active segment if it is entirely below the log start, so that it can be reclaimed.
     /// On a full disk it stays active until it rolls for another reason.
-    fn retire_active(&mut self) -> Result<(), LogError> {
+    fn roll_if_below_start(&mut self) -> Result<(), LogError> {
         if self.log_start < self.end || self.active().size_bytes() == 0 {
             return Ok(());
         }
@@ -145,7 +145,7 @@ impl Log {
             }
             self.invalidate_state_file();
             let segment = Arc::make_mut(&mut self.segments).remove(0);
-            self.unsynced
+            self.unsynced_segments
                 .retain(|(unsynced, _)| !Arc::ptr_eq(unsynced, &segment));
             segment.remove_files(&self.env)?;
         }

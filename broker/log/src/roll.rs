@@ -24,7 +24,7 @@ impl Log {
         }
         let is_below_start = segment.end_offset() <= self.log_start;
         let due =
-            is_below_start || self.is_active_segment_expired(now) || self.is_expired(segment, now);
+            is_below_start || self.is_active_segment_too_old(now) || self.is_expired(segment, now);
         if due {
             self.invalidate_state_file();
             self.roll()?;
@@ -41,7 +41,7 @@ impl Log {
                 || header.end_offset().since(segment.base_offset()) > SEGMENT_OFFSETS_MAX)
     }
 
-    pub(crate) fn is_active_segment_expired(&self, now: Now) -> bool {
+    pub(crate) fn is_active_segment_too_old(&self, now: Now) -> bool {
         self.active_since_ms.is_some_and(|since| {
             now.monotonic_ms.saturating_sub(since) >= self.config.segment_age_ms()
         }) && self.active().size_bytes() > 0
@@ -63,7 +63,7 @@ impl Log {
         let index = SegmentIndex::new(self.config.index_interval_bytes);
         let segment = Segment::new(self.key, self.end, self.end, 0, Some(index));
         Arc::make_mut(&mut self.segments).push(Arc::new(segment));
-        self.unsynced_entry = Some(self.end);
+        self.unsynced_dir_entry = Some(self.end);
         self.active_since_ms = None;
         Ok(())
     }
@@ -76,7 +76,8 @@ impl Log {
         let disk = &*self.env.disk;
         let path = files::offset_path(self.key, self.end, PRODUCERS);
         let first_retained_base = self.first_retained_base();
-        let is_surplus = |at, newer| newer >= PRODUCER_SNAPSHOTS_MAX && at != first_retained_base;
+        let is_surplus =
+            |at, newer_count| newer_count >= PRODUCER_SNAPSHOTS_MAX && at != first_retained_base;
         let written = files::replace(disk, &path, &self.producers.encode(), false)
             .and_then(|()| self.remove_producer_snapshots(is_surplus));
         if let Err(error) = written {
@@ -100,8 +101,8 @@ impl Log {
             let (offset, extension) = files::parse_name(name)?;
             (extension == PRODUCERS).then_some(offset)
         });
-        for (newer, offset) in offsets.enumerate() {
-            if should_remove(offset, newer) {
+        for (newer_count, offset) in offsets.enumerate() {
+            if should_remove(offset, newer_count) {
                 let path = files::offset_path(self.key, offset, PRODUCERS);
                 files::remove(&*self.env.disk, &path)?;
             }

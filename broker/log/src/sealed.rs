@@ -83,7 +83,7 @@ impl Log {
         });
         Ok(SegmentContext {
             epochs: self.epochs.covering(base..end),
-            append_markers: self.append_times.within(base..end),
+            append_markers: self.append_times.markers_in_range(base..end),
             latest_append_ms: self.append_times.latest_below(end),
             producers,
         })

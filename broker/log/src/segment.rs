@@ -180,7 +180,7 @@ impl Segment {
         let Some(file) = IndexFile::open_offset_index(env, self.key, base, end, size)? else {
             return Ok(None);
         };
-        let next_index = index_file::partition_point(file.header.entries, |at| {
+        let next_index = index_file::partition_point(file.header.entry_count, |at| {
             let entry = file.offset_entry(at)?;
             Ok(entry.map(|entry| u64::from(entry.relative_offset) <= relative_offset))
         })?;
@@ -195,7 +195,7 @@ impl Segment {
             found.relative_offset = entry.relative_offset;
             found.position = entry.position;
         }
-        let next = if next_index < file.header.entries {
+        let next = if next_index < file.header.entry_count {
             file.offset_entry(next_index)?
         } else {
             None
@@ -215,9 +215,9 @@ impl Segment {
         if file.header.max_timestamp_ms < timestamp_ms {
             return Ok(Some(None));
         }
-        let next_index = index_file::partition_point(file.header.entries, |at| {
+        let next_index = index_file::partition_point(file.header.entry_count, |at| {
             let entry = file.time_entry(at)?;
-            Ok(entry.map(|entry| entry.max_before_ms < timestamp_ms))
+            Ok(entry.map(|entry| entry.max_timestamp_before_ms < timestamp_ms))
         })?;
         let Some(next_index) = next_index else {
             return Ok(None);

@@ -18,9 +18,9 @@ pub(crate) struct Shared {
     /// The synced contents of the `start` file. Nothing at or above `local` may be unlinked.
     durable_starts: Mutex<StartOffsets>,
     /// Version of the synced epochs file.
-    epochs_written: Mutex<u64>,
+    written_epochs_version: Mutex<u64>,
     /// Serializes writes of the `start` file, so that `durable_starts` is never held during I/O.
-    start_file: Mutex<()>,
+    start_file_lock: Mutex<()>,
     damaged: Mutex<Vec<Range<Offset>>>,
 }
 
@@ -47,7 +47,7 @@ impl Shared {
         &self,
         write: impl FnOnce(StartOffsets) -> Result<StartOffsets, LogError>,
     ) -> Result<(), LogError> {
-        let lock = self.start_file.lock();
+        let lock = self.start_file_lock.lock();
         let _guard = lock.unwrap_or_else(PoisonError::into_inner);
         let written = write(self.durable_starts())?;
         *self
@@ -65,7 +65,7 @@ impl Shared {
         version: u64,
         bytes: &[u8],
     ) -> Result<(), LogError> {
-        let written = self.epochs_written.lock();
+        let written = self.written_epochs_version.lock();
         let mut written = written.unwrap_or_else(PoisonError::into_inner);
         if *written < version {
             files::replace(disk, &files::named_path(key, EPOCHS), bytes, true)?;

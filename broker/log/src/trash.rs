@@ -32,16 +32,16 @@ pub enum TopicDisposition {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TrashStep {
     /// The topic whose deletion this step durably completed.
-    pub finished: Option<Uuid>,
+    pub finished_topic: Option<Uuid>,
     /// Whether there is work for another step.
-    pub more: bool,
+    pub has_more: bool,
 }
 
 /// Deleted topics and replicas that still have files to unlink.
 pub struct Trash {
     env: LogEnv,
     /// Topics whose directory has been renamed.
-    deleted: VecDeque<Uuid>,
+    topics: VecDeque<Uuid>,
     /// Replicas whose directory has been renamed. They are deleted before topics.
     replicas: VecDeque<PartitionKey>,
 }
@@ -58,7 +58,7 @@ impl Trash {
         create_dir_all_synced(&*env.disk, topics).map_err(io_error("create", topics))?;
         let mut trash = Trash {
             env,
-            deleted: VecDeque::new(),
+            topics: VecDeque::new(),
             replicas: VecDeque::new(),
         };
         let mut quarantined = Vec::new();
@@ -69,7 +69,7 @@ impl Trash {
             .map_err(io_error("list", topics))?;
         for (name, is_dir) in names {
             match Entry::parse(&name).filter(|_| is_dir) {
-                Some(Entry::Deleted(topic)) => trash.deleted.push_back(topic),
+                Some(Entry::DeletedTopic(topic)) => trash.topics.push_back(topic),
                 Some(Entry::DeletedReplica(key)) => trash.replicas.push_back(key),
                 Some(Entry::Topic(topic)) => match disposition(topic) {
                     TopicDisposition::Keep => {}
@@ -97,8 +97,8 @@ impl Trash {
         }
         let topics = Path::new(TOPICS_DIR);
         disk.sync_dir(topics).map_err(io_error("sync", topics))?;
-        if !self.deleted.contains(&topic) {
-            self.deleted.push_back(topic);
+        if !self.topics.contains(&topic) {
+            self.topics.push_back(topic);
         }
         Ok(())
     }
@@ -163,9 +163,9 @@ impl Trash {
     /// reports each as `finished_topic` even if it has no directory, because the broker may have
     /// crashed after deleting the files but before confirming.
     pub fn await_confirmation(&mut self, topics: impl Iterator<Item = Uuid>) {
-        let known: HashSet<Uuid> = self.deleted.iter().copied().collect();
-        self.deleted
-            .extend(topics.filter(|topic| !known.contains(topic)));
+        let queued: HashSet<Uuid> = self.topics.iter().copied().collect();
+        self.topics
+            .extend(topics.filter(|topic| !queued.contains(topic)));
     }
 
     /// Unlinks at most `files_max` (at least 1) files and directories of one topic, then its sync marks. Blocking.
@@ -177,11 +177,11 @@ impl Trash {
                 self.replicas.pop_front();
             }
             return Ok(TrashStep {
-                finished: None,
-                more: !self.replicas.is_empty() || !self.deleted.is_empty(),
+                finished_topic: None,
+                has_more: !self.replicas.is_empty() || !self.topics.is_empty(),
             });
         }
-        let Some(topic) = self.deleted.front().copied() else {
+        let Some(topic) = self.topics.front().copied() else {
             return Ok(TrashStep::default());
         };
         let dir = deleted_dir(topic);
@@ -189,8 +189,8 @@ impl Trash {
         let exists = disk.exists(&dir).map_err(io_error("stat", &dir))?;
         if exists && !empty_dir(disk, &dir, &mut { files_max })? {
             return Ok(TrashStep {
-                finished: None,
-                more: true,
+                finished_topic: None,
+                has_more: true,
             });
         }
         // Remove the sync marks before the directory. If the broker crashes in between, the
@@ -201,10 +201,10 @@ impl Trash {
         }
         let topics = Path::new(TOPICS_DIR);
         disk.sync_dir(topics).map_err(io_error("sync", topics))?;
-        self.deleted.pop_front();
+        self.topics.pop_front();
         Ok(TrashStep {
-            finished: Some(topic),
-            more: !self.deleted.is_empty(),
+            finished_topic: Some(topic),
+            has_more: !self.topics.is_empty(),
         })
     }
 
@@ -243,7 +243,7 @@ pub fn quarantined(disk: &dyn Disk) -> Result<Vec<String>, LogError> {
 /// A recognized name in the topics directory.
 enum Entry {
     Topic(Uuid),
-    Deleted(Uuid),
+    DeletedTopic(Uuid),
     DeletedReplica(PartitionKey),
 }
 
@@ -257,13 +257,13 @@ impl Entry {
         let topic = Uuid::try_parse(uuid).ok()?;
         let entry = match (deleted, index) {
             (None, _) => Entry::Topic(topic),
-            (Some(_), None) => Entry::Deleted(topic),
+            (Some(_), None) => Entry::DeletedTopic(topic),
             (Some(_), Some(index)) => Entry::DeletedReplica(PartitionKey { topic, index }),
         };
         // Accept only the canonical spelling: any other would map to a different path.
         let dir = match entry {
             Entry::Topic(topic) => topic_dir(topic),
-            Entry::Deleted(topic) => deleted_dir(topic),
+            Entry::DeletedTopic(topic) => deleted_dir(topic),
             Entry::DeletedReplica(key) => deleted_replica_dir(key),
         };
         (dir == Path::new(TOPICS_DIR).join(name)).then_some(entry)
@@ -390,9 +390,9 @@ mod tests {
         let (mut finished, mut steps) = (Vec::new(), 0);
         loop {
             let step = trash.step(files_max).unwrap();
-            finished.extend(step.finished);
+            finished.extend(step.finished_topic);
             steps += 1;
-            if !step.more {
+            if !step.has_more {
                 return (finished, steps);
             }
         }
@@ -448,7 +448,7 @@ mod tests {
         let disk = setup();
         let (mut trash, _) = Trash::open(env(&disk), disposition_of).unwrap();
         let mut remaining = 6;
-        while trash.step(2).unwrap().more {
+        while trash.step(2).unwrap().has_more {
             let current = files_below(&disk, &deleted_dir(DELETED));
             assert!(current + 2 >= remaining);
             remaining = current;
@@ -588,7 +588,7 @@ mod tests {
         let mut bytes = [0; 5];
         file.read_at(&mut bytes, 0).unwrap();
         assert_eq!(&bytes, b"bytes");
-        assert_eq!(env.files.open_files(), 0);
+        assert_eq!(env.files.open_file_count(), 0);
     }
 
     #[test]

@@ -30,7 +30,7 @@ impl Log {
         self.check_usable()?;
         // Truncating at the log end removes no records, but must still remove an epoch that starts
         // exactly there.
-        if end > self.end || (end == self.end && !self.epochs.any_from(end)) {
+        if end > self.end || (end == self.end && !self.epochs.any_starts_at_or_above(end)) {
             return Ok(());
         }
         let out_of_range = LogError::OutOfRange {
@@ -41,7 +41,7 @@ impl Log {
         if end < self.local_start {
             return Err(out_of_range);
         }
-        let boundary = self.boundary(end)?;
+        let boundary = self.find_boundary(end)?;
         if boundary.offset < self.local_start {
             return Err(out_of_range);
         }
@@ -92,9 +92,9 @@ impl Log {
         file.sync().map_err(LogError::io("sync", &path))?;
         files::sync_dirs(&*self.env.disk, &files::dirs_to_root(self.key))?;
 
-        self.unsynced
+        self.unsynced_segments
             .retain(|(segment, _)| segment.base_offset() < end);
-        self.unsynced_entry = None;
+        self.unsynced_dir_entry = None;
         for job in &mut self.sync_jobs {
             job.is_stale = true;
         }
@@ -103,7 +103,7 @@ impl Log {
         self.end = end;
         if end <= self.synced_end {
             self.synced_end = end;
-            self.synced_at = (active.base_offset(), position);
+            self.synced_position = (active.base_offset(), position);
         }
         self.shared.clip_damage(self.local_start, end);
         if let Some(write) = self.append_times.truncate(end) {
@@ -113,7 +113,7 @@ impl Log {
     }
 
     /// Returns the batch boundary at or below `end`.
-    fn boundary(&self, end: Offset) -> Result<Boundary, LogError> {
+    fn find_boundary(&self, end: Offset) -> Result<Boundary, LogError> {
         let next_index = self
             .segments
             .partition_point(|segment| segment.base_offset() <= end);
@@ -163,7 +163,7 @@ impl Log {
             .disk
             .list(&dir)
             .map_err(LogError::io("list", &dir))?;
-        let snapshots = files::PartitionFiles::from_listing(names).producers;
+        let snapshots = files::PartitionFiles::from_listing(names).producer_snapshots;
         let replay = Replay {
             env: &self.env,
             key: self.key,

@@ -174,10 +174,14 @@ impl LogView {
         // remove its batches from `start` on. It may lack producers that were evicted after
         // `start`, but the follower would evict those too by the time it reaches that snapshot's
         // offset.
-        for at in names.producers.into_iter().filter(|at| *at >= start) {
+        for at in names
+            .producer_snapshots
+            .into_iter()
+            .filter(|at| *at >= start)
+        {
             let bytes = files::read_small(disk, &files::offset_path(key, at, PRODUCERS))?;
             if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
-                return Ok(producers.before(start).encode());
+                return Ok(producers.truncated_to(start).encode());
             }
         }
         Ok(Vec::new())
@@ -408,12 +412,12 @@ impl<'a> SegmentView<'a> {
             .min(READ_BYTES_MAX);
         let mut reader = self.reader(&file, chunk_bytes);
         if let Some(first) = self.skip_to(&mut reader, start, from)?
-            && let Some(slice) = self.collect(&mut reader, first, limit, bytes_max)?
+            && let Some(slice) = self.read_batches(&mut reader, first, limit, bytes_max)?
         {
             return Ok(slice);
         }
-        let first = self.search(&file, start, from)?;
-        let slice = self.collect(&mut reader, first, limit, bytes_max)?;
+        let first = self.scan_to(&file, start, from)?;
+        let slice = self.read_batches(&mut reader, first, limit, bytes_max)?;
         let damage = || view.report_damage(first.1..self.end);
         slice.ok_or_else(damage)
     }
@@ -423,10 +427,12 @@ impl<'a> SegmentView<'a> {
         if self.size_bytes.saturating_sub(start.position) > READ_NOWAIT_BYTES_MAX as u64 {
             return None;
         }
-        let file = self.view.env.files.get_open(&self.segment.log_path())?;
+        let file = self.view.env.files.get_cached(&self.segment.log_path())?;
         let mut reader = self.reader(&file, READ_NOWAIT_BYTES_MAX).cache_only();
         let first = self.skip_to(&mut reader, start, from).ok()??;
-        let mut slice = self.collect(&mut reader, first, limit, bytes_max).ok()??;
+        let mut slice = self
+            .read_batches(&mut reader, first, limit, bytes_max)
+            .ok()??;
         // Copy, so that the slice does not keep the whole chunk in memory.
         slice.bytes = Bytes::copy_from_slice(&slice.bytes);
         Some(slice)
@@ -466,7 +472,7 @@ impl<'a> SegmentView<'a> {
     }
 
     /// Reads valid batches starting at `first`. Returns `None` if the first is invalid.
-    fn collect(
+    fn read_batches(
         &self,
         reader: &mut ChunkReader,
         first: (u64, Offset),
@@ -496,7 +502,7 @@ impl<'a> SegmentView<'a> {
     }
 
     /// Slow path to find the batch that contains `from`: verifies every batch and skips damage.
-    fn search(
+    fn scan_to(
         &self,
         file: &Arc<dyn DiskFile>,
         start: IndexPosition,

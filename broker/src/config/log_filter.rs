@@ -5,14 +5,14 @@ use tracing_subscriber::filter::LevelFilter;
 
 /// Validates the setting `log.level`.
 pub(super) fn check_level(text: &str) -> Result<String, String> {
-    filter(text).map(|_| text.to_owned())
+    parse_filter(text).map(|_| text.to_owned())
 }
 
 /// Name prefix of the crates that log the contents of credentials they cannot parse, at level
 /// `warn` and more verbose levels. Their logging is always disabled.
 const CREDENTIAL_LOGGING_CRATES: &str = "reqsign";
 
-pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {
+pub(crate) fn parse_filter(text: &str) -> Result<EnvFilter, String> {
     if text
         .split(',')
         .any(|word| word.trim_start().starts_with(CREDENTIAL_LOGGING_CRATES))
@@ -25,19 +25,19 @@ pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {
                    info,headwater_log=debug";
     // A bare word that is not a level would be parsed as a module name and silence everything else;
     // an empty word would be accepted as a level.
-    let known = |word: &str| {
+    let is_valid_directive = |word: &str| {
         let is_level = || word.parse::<LevelFilter>().is_ok();
         word.contains('=') || (!word.is_empty() && is_level())
     };
-    if !text.split(',').all(known) {
+    if !text.split(',').all(is_valid_directive) {
         return Err(problem.to_owned());
     }
-    let silent = format!("{CREDENTIAL_LOGGING_CRATES}=off")
+    let off_directive = format!("{CREDENTIAL_LOGGING_CRATES}=off")
         .parse()
         .expect("a directive");
     EnvFilter::builder()
         .parse(text)
-        .map(|filter| filter.add_directive(silent))
+        .map(|filter| filter.add_directive(off_directive))
         .map_err(|_| problem.to_owned())
 }
 

@@ -87,7 +87,7 @@ impl Settings {
                 "none" => Ok(String::new()),
                 text => value::plain_name(text),
             })?,
-            form: reader.number::<i64>("form")? == 1,
+            form_cluster: reader.number::<i64>("form")? == 1,
             join: reader.text("join", value::addresses)?,
             default_namespace: reader.text("default_namespace", value::dns_label)?,
             shutdown_grace: reader.time("shutdown_grace")?,
@@ -163,7 +163,7 @@ fn kafka(reader: &Reader<'_>) -> Result<KafkaListen, ConfigError> {
 fn storage(reader: &Reader<'_>, machine: &Machine) -> Result<Storage, ConfigError> {
     let shards = reader.number_or_auto("storage.shards")?;
     Ok(Storage {
-        shards: shards
+        shard_count: shards
             .unwrap_or_else(|| machine.cores.clamp(1, crate::runtime::limits::SHARDS_MAX)),
         open_files_max: reader.number("storage.open_files_max")?,
         background_sync_interval: reader.time("storage.background_sync_interval")?,
@@ -227,7 +227,7 @@ fn tier(reader: &Reader<'_>) -> Result<Option<Tier>, ConfigError> {
         return Ok(None);
     };
     reader.text("tier.url", |url| {
-        crate::tier::store::check(url).map_err(|error| format!("{error:#}"))
+        crate::tier::store::validate_url(url).map_err(|error| format!("{error:#}"))
     })?;
     Ok(Some(Tier {
         url,
@@ -310,18 +310,18 @@ impl Reader<'_> {
     }
 
     fn number<T: TryFrom<i64>>(&self, name: &str) -> Result<T, ConfigError> {
-        self.text(name, |text| self.in_range(name, text))
+        self.text(name, |text| self.parse_in_range(name, text))
     }
 
     fn number_or_auto<T: TryFrom<i64>>(&self, name: &str) -> Result<Option<T>, ConfigError> {
-        self.unless_auto(name, |text| self.in_range(name, text))
+        self.unless_auto(name, |text| self.parse_in_range(name, text))
     }
 
     fn time(&self, name: &str) -> Result<Duration, ConfigError> {
         self.number(name).map(Duration::from_millis)
     }
 
-    fn in_range<T: TryFrom<i64>>(&self, name: &str, text: &str) -> Result<T, String> {
+    fn parse_in_range<T: TryFrom<i64>>(&self, name: &str, text: &str) -> Result<T, String> {
         let form = self.raw.get(name).0.form;
         let form = form.expect("every numeric key has a form in the table");
         let (min, max) = form.range();

@@ -49,7 +49,7 @@ pub fn print(raw: &RawConfig, settings: &Settings) -> String {
 fn resolved_auto(name: &str, settings: &Settings) -> String {
     match name {
         "node_name" => format!(": {}", settings.node_name),
-        "storage.shards" => format!(": {}", settings.storage.shards),
+        "storage.shards" => format!(": {}", settings.storage.shard_count),
         "memory.limit_bytes" => format!(": {}", format_size(settings.memory.limit.bytes)),
         _ => String::new(),
     }
@@ -57,8 +57,8 @@ fn resolved_auto(name: &str, settings: &Settings) -> String {
 
 /// Formats a YAML scalar that parses back to the same text.
 fn scalar(text: &str) -> String {
-    let harmless = |c: char| c.is_ascii_alphanumeric() || "./_-,=:+".contains(c);
-    if text.chars().all(harmless) && plain_text(text).as_deref() == Some(text) {
+    let needs_no_quotes = |c: char| c.is_ascii_alphanumeric() || "./_-,=:+".contains(c);
+    if text.chars().all(needs_no_quotes) && plain_text(text).as_deref() == Some(text) {
         return text.to_owned();
     }
     serde_json::to_string(text).expect("a string is a JSON value, and JSON is YAML")

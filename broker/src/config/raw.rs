@@ -109,7 +109,7 @@ impl RawConfig {
                 Some(&index) => {
                     self.values[index] = (text.clone(), Origin::Variable(name.clone()));
                 }
-                None if is_foreign(name, text) => {}
+                None if is_unrelated_variable(name, text) => {}
                 None => return Err(unknown_variable(name)),
             }
         }
@@ -138,7 +138,7 @@ fn index_of(name: &str) -> Option<usize> {
 /// Returns whether a variable belongs to something else: the CLI, this repository's tests, or
 /// Kubernetes, which sets variables in every pod for each Service whose name starts with
 /// `headwater` (`HEADWATER_PORT_7650_TCP_ADDR`, `HEADWATER_BROKERS_SERVICE_HOST`).
-fn is_foreign(name: &str, text: &str) -> bool {
+fn is_unrelated_variable(name: &str, text: &str) -> bool {
     OTHER_VARIABLES.contains(&name)
         || name.starts_with("HEADWATER_E2E")
         || name.ends_with("_SERVICE_HOST")

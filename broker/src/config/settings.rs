@@ -21,7 +21,7 @@ pub struct Settings {
     /// The broker's failure domain; empty if unknown.
     pub rack: String,
     /// Whether to create a new cluster if the data directory belongs to none.
-    pub form: bool,
+    pub form_cluster: bool,
     /// Internal addresses of the cluster to join if the data directory is empty.
     pub join: Vec<String>,
     /// Namespace for topic names without one.
@@ -98,7 +98,7 @@ pub enum KafkaListen {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Storage {
     /// Threads that own partitions; 1 to [`crate::runtime::limits::SHARDS_MAX`].
-    pub shards: usize,
+    pub shard_count: usize,
     /// Maximum number of open segment files.
     pub open_files_max: usize,
     /// A partition of durability `replicated` is synced at most this long after its first
@@ -159,7 +159,7 @@ impl TopicDefaults {
     /// Returns the defaults in the form that the metadata stores.
     pub(crate) fn for_cluster(&self) -> headwater_core::metadata::TopicDefaults {
         headwater_core::metadata::TopicDefaults {
-            partitions: self.partitions,
+            partition_count: self.partitions,
             config: self.effective().into(),
         }
     }

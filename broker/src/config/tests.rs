@@ -49,11 +49,11 @@ fn defaults_match_the_documentation() {
     let settings = from_yaml("");
     assert_eq!(settings.data_dir, PathBuf::from("./data"));
     assert_eq!(settings.node_name, "broker-0");
-    assert!(!settings.form);
+    assert!(!settings.form_cluster);
     assert_eq!(settings.listen.client, "0.0.0.0:7650".parse().unwrap());
     assert_eq!(settings.listen.http, "0.0.0.0:7680".parse().unwrap());
     assert_eq!(settings.listen.advertised, None);
-    assert_eq!(settings.storage.shards, 2);
+    assert_eq!(settings.storage.shard_count, 2);
     assert_eq!(
         settings.storage.background_sync_interval,
         Duration::from_secs(10)
@@ -76,7 +76,7 @@ fn a_later_layer_wins() {
     let in_file = "topics: {partitions: 2}";
     let variable = [("HEADWATER_TOPICS_PARTITIONS", "3")];
     let flag = [("topics.partitions", "4")];
-    let twice = [("topics.partitions", "4"), ("topics.partitions", "5")];
+    let repeated_flag = [("topics.partitions", "4"), ("topics.partitions", "5")];
     let table = [
         (layers("", &[], &[]), 1),
         (layers(in_file, &[], &[]), 2),
@@ -86,7 +86,7 @@ fn a_later_layer_wins() {
         (layers(in_file, &[], &flag), 4),
         (layers("", &variable, &flag), 4),
         (layers(in_file, &variable, &flag), 4),
-        (layers(in_file, &variable, &twice), 5),
+        (layers(in_file, &variable, &repeated_flag), 5),
     ];
     for (layers, partitions) in table {
         assert_eq!(
@@ -124,7 +124,7 @@ fn every_value_syntax_is_parsed() {
          log: {format: json, level: 'warn,headwater_log=debug'}\n",
     );
     assert_eq!(settings.data_dir, PathBuf::from("/var/lib/headwater"));
-    assert!(settings.form);
+    assert!(settings.form_cluster);
     assert_eq!(settings.shutdown_grace, Duration::from_secs(90));
     assert_eq!(settings.listen.client, "[::1]:0".parse().unwrap());
     assert_eq!(
@@ -411,12 +411,12 @@ fn the_printed_settings_show_the_source_of_each_value() {
 
 #[test]
 fn the_printed_settings_round_trip() {
-    let odd = [
+    let unusual_values = [
         ("data_dir", "/a b/#c: \"d\""),
         ("node_name", "007"),
         ("topics.partitions", "5"),
     ];
-    for layers in [example(), layers("", &[], &odd)] {
+    for layers in [example(), layers("", &[], &unusual_values)] {
         let raw = RawConfig::read(&layers).unwrap();
         let settings = Settings::parse(&raw, &machine()).unwrap();
         assert_eq!(from_yaml(&print(&raw, &settings)), settings);
@@ -426,7 +426,7 @@ fn the_printed_settings_round_trip() {
 /// Sets a non-default value for every key, which detects keys that nothing reads.
 #[test]
 fn every_key_changes_the_settings() {
-    let others = [
+    let non_default_values = [
         ("data_dir", "/other"),
         ("form", "true"),
         ("join", "other:7"),
@@ -467,7 +467,7 @@ fn every_key_changes_the_settings() {
             Some(_) => &[("tier.url", "fs:")],
         };
         let default = load(&layers("", &[], base)).unwrap();
-        let other = others
+        let other = non_default_values
             .iter()
             .find(|(name, _)| *name == key.name)
             .map(|(_, text)| *text);

@@ -25,12 +25,12 @@ pub(super) fn host_and_port(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Parses a comma-separated list of addresses, or `none`.
+/// Parses a comma-separated list of addresses, or `is_none`.
 pub(super) fn addresses(text: &str) -> Result<Vec<String>, String> {
-    let none = text == "none";
+    let is_none = text == "none";
     text.split(',')
         .map(str::trim)
-        .filter(|_| !none)
+        .filter(|_| !is_none)
         .map(host_and_port)
         .collect()
 }
@@ -49,8 +49,12 @@ pub(super) fn plain_name(text: &str) -> Result<String, String> {
 /// A DNS label (RFC 1123): lower-case letters, digits and inner dashes, 1 to 63 of them.
 pub(super) fn dns_label(text: &str) -> Result<String, String> {
     let legal = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-    let edges = text.starts_with('-') || text.ends_with('-');
-    if text.is_empty() || text.len() > NAMESPACE_BYTES_MAX || edges || !text.chars().all(legal) {
+    let has_dash_at_end = text.starts_with('-') || text.ends_with('-');
+    if text.is_empty()
+        || text.len() > NAMESPACE_BYTES_MAX
+        || has_dash_at_end
+        || !text.chars().all(legal)
+    {
         return Err(
             "is not a namespace: write 1 to 63 lower-case letters, digits or dashes, \
                     with no dash at either end"

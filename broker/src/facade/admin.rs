@@ -72,7 +72,7 @@ impl Broker {
                 id: TopicId(Uuid::new_v4()),
                 name: name.clone(),
                 default_namespace: self.settings.default_namespace.clone(),
-                partitions,
+                partition_count: partitions,
                 replication_factor: plan.replication_factor,
                 assignments: plan.assignments.clone(),
                 config: plan.config.clone(),
@@ -87,7 +87,7 @@ impl Broker {
         let local_default = self.settings.topics.partitions;
         self.image()
             .topic_defaults()
-            .map_or(local_default, |defaults| defaults.partitions)
+            .map_or(local_default, |defaults| defaults.partition_count)
     }
 
     /// Updates a topic's settings, replication factor or partition count. Without an expected
@@ -135,8 +135,10 @@ impl Broker {
         let replication_factor = change
             .replication_factor
             .filter(|it| !topic.has_replication_factor(*it));
-        let smallest = topic.replication_factor.min(topic.replicas() as u32);
-        if replication_factor > Some(smallest) {
+        let current_factor = topic
+            .replication_factor
+            .min(topic.final_replica_count() as u32);
+        if replication_factor > Some(current_factor) {
             self.check_tier_is_shared("topic.replication_factor", topic)?;
         }
         let mut config = topic.config.clone();
@@ -144,7 +146,7 @@ impl Broker {
         Ok(Command::UpdateTopic(UpdateTopic {
             id: topic.id,
             expected_revision: actual,
-            partitions: change.partitions,
+            partition_count: change.partitions,
             replication_factor,
             assignments: Vec::new(),
             config,
@@ -162,11 +164,11 @@ impl Broker {
     ) -> Result<Topic, BrokerError> {
         let update = |image: &Image| {
             let topic = self.topic(image, principal, Action::Administer, name)?;
-            let present = topic.partitions.len();
-            let added = (count as usize).saturating_sub(present);
+            let current_count = topic.partitions.len();
+            let added = (count as usize).saturating_sub(current_count);
             if added == 0 {
                 let message = format!(
-                    "the topic already has {present} partitions; the new count must be higher"
+                    "the topic already has {current_count} partitions; the new count must be higher"
                 );
                 return Err(BrokerError::invalid("count", message));
             }
@@ -182,7 +184,7 @@ impl Broker {
             Ok(Command::UpdateTopic(UpdateTopic {
                 id: topic.id,
                 expected_revision: topic.revision,
-                partitions: Some(count),
+                partition_count: Some(count),
                 replication_factor: None,
                 assignments: assignments.clone().unwrap_or_default(),
                 config: topic.config.clone(),
@@ -219,12 +221,12 @@ impl Broker {
 
     /// Checks that `added` more partitions stay within this broker's limit.
     fn check_partition_limit(&self, added: usize) -> Result<(), BrokerError> {
-        let (present, max) = (self.registry.count(), self.settings.limits.partitions_max);
-        if present + added <= max {
+        let (current_count, max) = (self.registry.count(), self.settings.limits.partitions_max);
+        if current_count + added <= max {
             return Ok(());
         }
         let message = format!(
-            "{added} new and {present} existing partitions would exceed this broker's limit of \
+            "{added} new and {current_count} existing partitions would exceed this broker's limit of \
              {max}; delete topics, or raise limits.partitions_max"
         );
         Err(BrokerError::invalid("topic.partitions", message))
@@ -236,7 +238,7 @@ impl Broker {
         validate_only: bool,
         build: impl Fn(&Image) -> Result<Command, BrokerError>,
     ) -> Result<Topic, BrokerError> {
-        let (before, command) = self.submit(validate_only, build).await?;
+        let (image_before, command) = self.submit(validate_only, build).await?;
         let id = match &command {
             Command::CreateTopic(CreateTopic { id, .. })
             | Command::UpdateTopic(UpdateTopic { id, .. }) => *id,
@@ -247,7 +249,7 @@ impl Broker {
         }
         // The request is a dry run, or the topic was deleted right after the change. In both cases,
         // compute the resulting topic from the earlier image and report success.
-        let image = preview(&before, &command)?;
+        let image = preview(&image_before, &command)?;
         let topic = image.topic_by_id(id).expect("the command was accepted");
         Ok(topic.clone())
     }
@@ -264,7 +266,7 @@ impl Broker {
         build: impl Fn(&Image) -> Result<Command, BrokerError>,
     ) -> Result<(Arc<Image>, Command), BrokerError> {
         let deadline = Instant::now() + CONFLICT_RETRY_TIMEOUT;
-        let mut is_current = false;
+        let mut is_image_current = false;
         loop {
             let image = self.image();
             let built = build(&image).and_then(|command| {
@@ -281,17 +283,17 @@ impl Broker {
                     )) if Instant::now() < deadline => {}
                     Err(error) => return Err(error),
                     Ok(()) => {
-                        self.metadata.reconciled().await;
+                        self.metadata.wait_reconciled().await;
                         return Ok((image, command));
                     }
                 },
-                Err(error @ (BrokerError::Denied { .. } | BrokerError::Name { .. })) => {
+                Err(error @ (BrokerError::Denied { .. } | BrokerError::InvalidName { .. })) => {
                     return Err(error);
                 }
-                Err(error) if is_current => return Err(error),
+                Err(error) if is_image_current => return Err(error),
                 Err(_) => self.metadata.catch_up().await,
             }
-            is_current = true;
+            is_image_current = true;
         }
     }
 
@@ -354,17 +356,17 @@ impl Broker {
     }
 
     /// Returns the topic's effective settings.
-    pub fn effective(&self, topic: &Topic) -> EffectiveConfig {
+    pub fn effective_config(&self, topic: &Topic) -> EffectiveConfig {
         self.image()
             .effective_config(topic, &self.settings.topics.effective())
     }
 
     pub(super) fn compression_of(&self, topic: &Topic) -> Compression {
-        self.effective(topic).compression
+        self.effective_config(topic).compression
     }
 
     /// Returns the published state of a partition, if it is open.
-    pub fn published(&self, topic: &Topic, index: usize) -> Option<Arc<PublishedState>> {
+    pub fn published_state(&self, topic: &Topic, index: usize) -> Option<Arc<PublishedState>> {
         let partition = self.partition_of(topic, index as i32).ok()?;
         partition.handle.published()
     }
@@ -412,6 +414,6 @@ fn check_id(topic: &Topic, expected_id: &str) -> Result<(), BrokerError> {
     }
     Err(BrokerError::TopicNotFound {
         topic: format!("{} with id {expected_id}", topic.name),
-        nearest: Vec::new(),
+        similar_topics: Vec::new(),
     })
 }

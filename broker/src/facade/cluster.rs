@@ -5,7 +5,7 @@ use headwater_core::quorum::Status;
 use tokio::sync::watch;
 
 use super::Broker;
-use crate::peer::contact::{self, Contact};
+use crate::peer::contact::{self, QuorumConnectivity};
 
 impl Broker {
     /// Returns this broker's id, which is stable across restarts.
@@ -20,11 +20,11 @@ impl Broker {
     }
 
     /// The revision of the last applied change of topics, leaders or brokers.
-    pub fn topology(&self) -> u64 {
-        self.metadata.topology()
+    pub fn topology_revision(&self) -> u64 {
+        self.metadata.topology_revision()
     }
 
-    /// Subscribes to changes of [`Broker::topology`].
+    /// Subscribes to changes of [`Broker::topology_revision`].
     pub fn watch_topology(&self) -> watch::Receiver<u64> {
         self.metadata.watch_topology()
     }
@@ -35,7 +35,7 @@ impl Broker {
     }
 
     /// Returns this broker's view of the quorum's status, which may be stale.
-    pub fn quorum(&self) -> Status {
+    pub fn quorum_status(&self) -> Status {
         self.metadata.quorum()
     }
 
@@ -54,13 +54,13 @@ impl Broker {
     }
 
     /// Subscribes to changes in whether this broker can reach the metadata quorum.
-    pub fn contact(&self) -> watch::Receiver<Contact> {
-        self.contact.subscribe()
+    pub fn watch_quorum_contact(&self) -> watch::Receiver<QuorumConnectivity> {
+        self.quorum_contact.subscribe()
     }
 
     /// Whether this broker has lost contact with the quorum, so that clients should prefer another
     /// broker's metadata.
     pub fn has_lost_quorum(&self) -> bool {
-        *self.contact.borrow() != Contact::Connected
+        *self.quorum_contact.borrow() != QuorumConnectivity::Connected
     }
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 pub(super) use decode::DecodePermits;
 use futures::future::join_all;
-use headwater_core::metadata::Condition;
+use headwater_core::metadata::ReplicaHealth;
 use headwater_log::LogError;
 use headwater_record::Offset;
 use tokio::time::{Instant, timeout_at};
@@ -76,17 +76,17 @@ impl PartitionRead {
 
 /// Totals of a read, for the metrics and the response size limit.
 #[derive(Clone, Copy, Default)]
-struct Traffic {
+struct ReadTotals {
     records: u64,
     batches: u64,
     bytes: usize,
 }
 
-impl Traffic {
-    fn from_batches(batches: &Bytes) -> Traffic {
-        let mut traffic = Traffic {
+impl ReadTotals {
+    fn from_batches(batches: &Bytes) -> ReadTotals {
+        let mut traffic = ReadTotals {
             bytes: batches.len(),
-            ..Traffic::default()
+            ..ReadTotals::default()
         };
         for header in headwater_record::headers(batches) {
             traffic.records += u64::from(header.record_count);
@@ -95,8 +95,8 @@ impl Traffic {
         traffic
     }
 
-    fn plus(self, other: Traffic) -> Traffic {
-        Traffic {
+    fn plus(self, other: ReadTotals) -> ReadTotals {
+        ReadTotals {
             records: self.records + other.records,
             batches: self.batches + other.batches,
             bytes: self.bytes + other.bytes,
@@ -147,7 +147,7 @@ impl Broker {
         // fetch.
         let mut unwatched: Vec<usize> = (0..reads.len()).collect();
         loop {
-            let mut traffic = match hot::read_now(&mut reads, bytes_max, &self.shared.tails) {
+            let mut traffic = match hot::read_now(&mut reads, bytes_max, &self.shared.tail_cache) {
                 Some(traffic) => traffic,
                 None => {
                     let traffic;
@@ -171,7 +171,7 @@ impl Broker {
                 } else {
                     memory.shrink_to(traffic.bytes);
                 }
-                let fetched = reads.into_iter().map(|read| self.finish(read));
+                let fetched = reads.into_iter().map(|read| self.finish_read(read));
                 return (fetched.collect(), memory);
             }
             memory.release_cold();
@@ -199,7 +199,7 @@ impl Broker {
             let entry = entry?;
             entry.partition.handle.publisher.wait_opened().await;
             entry.partition.check_epoch(entry.leader_epoch)?;
-            let resolved = self.resolve_one(&entry.partition, entry.position).await?;
+            let resolved = self.resolve_local(&entry.partition, entry.position).await?;
             Ok((entry, resolved))
         };
         join_all(entries.into_iter().map(resolve))
@@ -212,7 +212,7 @@ impl Broker {
     /// Finalises one partition's result. If another replica is about to take over from this damaged
     /// one, reports the partition as offline instead of reporting data loss. Otherwise the reader
     /// might skip records that the other replica still has.
-    fn finish(&self, PartitionRead { entry, mut fetched }: PartitionRead) -> FetchedPartition {
+    fn finish_read(&self, PartitionRead { entry, mut fetched }: PartitionRead) -> FetchedPartition {
         self.report_damage(&fetched);
         // The error replaces any records read earlier in this fetch, so the client must resume from
         // the original offset.
@@ -220,13 +220,13 @@ impl Broker {
             fetched.next_offset = *from;
         }
         if let Some((FetchEntry { partition, .. }, _)) = entry
-            && let Err(BrokerError::Read {
+            && let Err(BrokerError::LogRead {
                 source: LogError::DataLoss { .. },
                 ..
             }) = fetched.result
             && self.is_yielding_leadership(&partition)
         {
-            fetched.result = Err(partition.offline());
+            fetched.result = Err(partition.offline_error());
         }
         fetched
     }
@@ -240,13 +240,13 @@ impl Broker {
         published.view.is_damaged()
             && self
                 .image()
-                .repair(key, broker_id, Condition::Damaged)
+                .next_repair_step(key, broker_id, ReplicaHealth::Damaged)
                 .is_some()
     }
 
     /// Raises a finding for damage detected by a read.
     fn report_damage(&self, fetched: &FetchedPartition) {
-        if let Err(BrokerError::Read {
+        if let Err(BrokerError::LogRead {
             topic,
             partition,
             source: LogError::DataLoss { range },

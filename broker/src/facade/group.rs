@@ -124,7 +124,7 @@ impl Broker {
     }
 
     /// Subscribes a member's connection to its new assignments.
-    pub fn attend_group(&self, group: GroupKey, member: MemberId) -> AssignmentWatch {
+    pub fn watch_assignments(&self, group: GroupKey, member: MemberId) -> AssignmentWatch {
         self.groups.watch_assignments(group, member)
     }
 

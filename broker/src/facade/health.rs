@@ -46,7 +46,7 @@ impl Broker {
             ));
         }
         if self.storage.is_full() {
-            findings.push(self.storage_full(data_dir));
+            findings.push(self.storage_full_finding(data_dir));
         }
         if let Some(anomaly) = self.clock.anomaly() {
             let message = match anomaly {
@@ -68,8 +68,8 @@ impl Broker {
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.compaction_findings());
         findings.extend(self.groups.findings());
-        findings.extend(self.missing_topics());
-        if let Some(retired) = self.metadata.retired() {
+        findings.extend(self.missing_topic_findings());
+        if let Some(retired) = self.metadata.decommission_message() {
             let node_name = self.settings.node_name.clone();
             findings.push(Finding::new(Reason::BrokerRetired, node_name, retired));
         }
@@ -92,13 +92,13 @@ impl Broker {
         }
     }
 
-    fn missing_topics(&self) -> Vec<Finding> {
+    fn missing_topic_findings(&self) -> Vec<Finding> {
         let (image, now_ms) = (self.image(), self.clock.now().monotonic_ms);
         let exists = |name: &TopicName| image.topic(name).is_some();
         self.shared.missing_topics.findings(now_ms, exists)
     }
 
-    fn storage_full(&self, data_dir: String) -> Finding {
+    fn storage_full_finding(&self, data_dir: String) -> Finding {
         let (space, limits) = (self.storage.space(), self.storage.limits());
         let whole_mib = |bytes: u64| format_size(bytes >> 20 << 20);
         let message = format!(
@@ -125,9 +125,9 @@ impl Broker {
         let tier_finding =
             |reason, message: String| Finding::new(reason, tier.url.clone(), message);
         let mut findings = Vec::new();
-        if let Some(by) = &status.fenced_by {
+        if let Some(adopting_cluster) = &status.fenced_by {
             let message = format!(
-                "cluster {by} has adopted this cluster's objects; this broker has stopped uploading and deleting"
+                "cluster {adopting_cluster} has adopted this cluster's objects; this broker has stopped uploading and deleting"
             );
             findings.push(tier_finding(Reason::TierFenced, message));
         }
@@ -144,12 +144,11 @@ impl Broker {
             findings.push(superseded.with_remedy(remedy));
         }
         for hold in status.holds.iter().take(HOLD_FINDINGS_MAX) {
-            let elapsed_since = hold.since_ms.map(format_timestamp);
-            let elapsed_since = elapsed_since.map_or_else(String::new, |elapsed_since| {
-                format!(" since {elapsed_since}")
-            });
+            let since = hold
+                .since_ms
+                .map_or_else(String::new, |ms| format!(" since {}", format_timestamp(ms)));
             let message = format!(
-                "cluster {} was restored from this cluster's objects and holds them{elapsed_since}: \
+                "cluster {} was restored from this cluster's objects and holds them{since}: \
                  nothing is deleted from the tier, so objects of expired records and deleted \
                  topics remain, {} objects so far",
                 hold.holder, status.garbage_objects
@@ -161,26 +160,27 @@ impl Broker {
             );
             findings.push(tier_finding(Reason::TierHeld, message).with_remedy(remedy));
         }
-        if let Some(cause) = &status.unusable {
+        if let Some(cause) = &status.unusable_reason {
             let message = format!("nothing is uploaded: {cause}");
             findings.push(tier_finding(Reason::TierUnusable, message));
         }
-        if let (Some(failing), Some((error, _))) = (status.failing_since_ms, &status.last_error)
-            && elapsed_since(failing) >= tier.settings.failing_tolerated
+        if let (Some(failing_since_ms), Some((error, _))) =
+            (status.failing_since_ms, &status.last_error)
+            && elapsed_since(failing_since_ms) >= tier.settings.failing_tolerated
         {
-            let seconds = elapsed_since(failing).as_secs();
+            let seconds = elapsed_since(failing_since_ms).as_secs();
             let message =
                 format!("requests to the object store have been failing for {seconds} s: {error}");
             findings.push(tier_finding(Reason::TierUnavailable, message));
         }
-        if let Some(oldest) = status.backlog_since_ms
-            && elapsed_since(oldest) >= tier.settings.backlog_tolerated
+        if let Some(backlog_since_ms) = status.backlog_since_ms
+            && elapsed_since(backlog_since_ms) >= tier.settings.backlog_tolerated
         {
             let message = format!(
                 "{} sealed segments, {} MiB, are waiting for upload, the oldest for {} min",
                 status.backlog_segments,
                 status.backlog_bytes >> 20,
-                elapsed_since(oldest).as_secs() / 60
+                elapsed_since(backlog_since_ms).as_secs() / 60
             );
             findings.push(tier_finding(Reason::TierBacklog, message));
         }
@@ -221,10 +221,12 @@ impl Broker {
         let mut effective = cluster.config.effective(&local.effective());
         // Until the last broker is upgraded, the cluster keeps the older brokers' smaller default
         // batch size.
-        if !image.supports(KAFKA_LEVEL) && u64::from(effective.message_bytes_max) == MIB {
+        if !image.supports_feature_level(KAFKA_LEVEL)
+            && u64::from(effective.message_bytes_max) == MIB
+        {
             effective.message_bytes_max = EffectiveConfig::default().message_bytes_max;
         }
-        let is_same = cluster.partitions == local.partitions
+        let is_same = cluster.partition_count == local.partitions
             && [effective, image.default_config(&local.effective())].contains(&local.effective());
         let message = "this broker's topics.* settings are not in effect; the cluster keeps its topic \
              defaults until every broker runs with the same new values";
@@ -243,7 +245,7 @@ impl Broker {
             .filter(|topic| topic.config.cleanup_policy == compact);
         let sizes = topics.map(|topic| {
             let partitions =
-                (0..topic.partitions.len()).filter_map(|index| self.published(topic, index));
+                (0..topic.partitions.len()).filter_map(|index| self.published_state(topic, index));
             let bytes: u64 = partitions.map(|published| published.size_bytes).sum();
             (topic, bytes)
         });

@@ -20,7 +20,7 @@ impl Broker {
         let sum = published.fold((0, 0), |(bytes, segments), published| {
             (
                 bytes + published.size_bytes as i64,
-                segments + published.segments as i64,
+                segments + published.segment_count as i64,
             )
         });
         let metrics = &self.metrics;
@@ -39,7 +39,7 @@ impl Broker {
         metrics.findings.update(&self.all_findings());
         let quorum = self.metadata.quorum();
         metrics.cluster.update(&self.image(), &quorum);
-        let leads = quorum.leader == Some(self.identity.broker_id);
-        metrics.quorum_leader.set(i64::from(leads));
+        let is_quorum_leader = quorum.leader == Some(self.identity.broker_id);
+        metrics.quorum_leader.set(i64::from(is_quorum_leader));
     }
 }

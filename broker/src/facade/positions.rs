@@ -26,14 +26,14 @@ impl Broker {
         position: Position,
     ) -> Result<ResolvedPosition, BrokerError> {
         match partition {
-            Route::Local(partition) => self.resolve_one(partition, position).await,
+            Route::Local(partition) => self.resolve_local(partition, position).await,
             Route::Remote(remote) => self.forwarding().resolve(remote, position).await,
         }
     }
 
     /// Resolves a position in a local partition. Timestamps are looked up in the tier first,
     /// because it holds the older records.
-    pub(super) async fn resolve_one(
+    pub(super) async fn resolve_local(
         &self,
         partition: &PartitionRef,
         position: Position,

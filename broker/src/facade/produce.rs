@@ -170,28 +170,28 @@ impl Broker {
         request: RecordsRequest,
     ) -> Result<Vec<ProduceResult>, BrokerError> {
         let appends = self
-            .split(principal, request)?
+            .split_by_partition(principal, request)?
             .into_iter()
             .map(|append| self.produce(append));
         Ok(futures::future::join_all(appends).await)
     }
 
-    fn split(
+    fn split_by_partition(
         &self,
         principal: &Principal,
         request: RecordsRequest,
     ) -> Result<Vec<ProduceRequest>, BrokerError> {
         let image = self.image();
         let topic = self.topic(&image, principal, Action::Produce, &request.topic)?;
-        let partitions = topic.partitions.len() as u32;
+        let partition_count = topic.partitions.len() as u32;
         let next = &self.shared.next_partition;
-        let keyless = next.fetch_add(1, Ordering::Relaxed) % u64::from(partitions);
+        let keyless_partition = next.fetch_add(1, Ordering::Relaxed) % u64::from(partition_count);
         let compression = request.compression.unwrap_or(self.compression_of(topic));
         let mut parts: BTreeMap<i32, Vec<(Record, bool)>> = BTreeMap::new();
         for (record, has_timestamp) in request.records {
             let partition = request.partition.unwrap_or_else(|| match &record.key {
-                Some(key) => partition_for_key(key, partitions) as i32,
-                None => keyless as i32,
+                Some(key) => partition_for_key(key, partition_count) as i32,
+                None => keyless_partition as i32,
             });
             parts
                 .entry(partition)
@@ -257,7 +257,7 @@ impl Broker {
 
     /// Allocates the id of a new produce stream.
     pub fn open_stream(&self) -> OrderStream {
-        OrderStream(self.shared.next_stream.fetch_add(1, Ordering::Relaxed))
+        OrderStream(self.shared.next_stream_id.fetch_add(1, Ordering::Relaxed))
     }
 
     /// Notifies the given partitions, and any remote leaders, that a stream has ended.
@@ -283,7 +283,7 @@ impl Broker {
         }
         let name =
             ProducerName::parse(name, &self.settings.default_namespace).map_err(|source| {
-                BrokerError::Name {
+                BrokerError::InvalidName {
                     field: "producer_name",
                     source,
                 }

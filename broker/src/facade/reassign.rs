@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use headwater_core::ids::TopicId;
 use headwater_core::limits::MOVES_PER_COMMAND_MAX;
 use headwater_core::metadata::{
-    Command, ElectLeaders, Election, ElectionKind, Image, MoveReplicas, ReplicaMove,
+    Command, ElectLeaders, ElectionKind, ElectionOutcome, Image, MoveReplicas, ReplicaMove,
 };
 use headwater_log::PartitionKey;
 
@@ -88,11 +88,15 @@ impl Broker {
         principal: &Principal,
         kind: ElectionKind,
         partitions: &[PartitionKey],
-    ) -> Result<Vec<Option<Election>>, BrokerError> {
+    ) -> Result<Vec<Option<ElectionOutcome>>, BrokerError> {
         self.authorize(principal, Action::Administer, Resource::Cluster)?;
         let before = self.image();
-        let has_winner =
-            |key: &PartitionKey| matches!(before.election(*key, kind), Some(Election::Winner(_)));
+        let has_winner = |key: &PartitionKey| {
+            matches!(
+                before.evaluate_election(*key, kind),
+                Some(ElectionOutcome::Winner(_))
+            )
+        };
         let electable: Vec<PartitionKey> = partitions.iter().copied().filter(has_winner).collect();
         if kind == ElectionKind::Unclean && !electable.is_empty() {
             let partitions = electable.len();
@@ -104,11 +108,13 @@ impl Broker {
             self.propose_at_level(command).await?;
         }
         let after = self.image();
-        let outcome = |key: &PartitionKey| match before.election(*key, kind)? {
+        let outcome = |key: &PartitionKey| match before.evaluate_election(*key, kind)? {
             // The candidate may have failed before the command was applied.
-            Election::Winner(_) => Some(match after.election(*key, kind)? {
-                Election::NotNeeded => Election::Winner(after.partition(*key)?.leader?),
-                _ => Election::NoCandidate,
+            ElectionOutcome::Winner(_) => Some(match after.evaluate_election(*key, kind)? {
+                ElectionOutcome::NotNeeded => {
+                    ElectionOutcome::Winner(after.partition(*key)?.leader?)
+                }
+                _ => ElectionOutcome::NoCandidate,
             }),
             unchanged => Some(unchanged),
         };

@@ -7,7 +7,7 @@ use crate::peer::fan_out::RemoteBrokers;
 use crate::peer::replica_service::{LocalReplicas, LogDir};
 
 impl Broker {
-    pub(crate) fn remote(&self) -> RemoteBrokers<'_> {
+    pub(crate) fn remote_brokers(&self) -> RemoteBrokers<'_> {
         RemoteBrokers {
             metadata: &self.metadata,
             forwarding: self.forwarding.as_deref(),
@@ -40,7 +40,7 @@ impl Broker {
         let handle = self
             .registry
             .get(key)
-            .filter(|_| self.metadata.holds(key))?;
+            .filter(|_| self.metadata.is_replica_of(key))?;
         handle.active_producers().await
     }
 }

@@ -87,7 +87,7 @@ impl Broker {
     /// Returns a broker's client address, or an empty string if it is unknown.
     pub fn client_address(&self, broker: BrokerId) -> String {
         if broker == self.identity.broker_id {
-            return self.advertised.clone();
+            return self.advertised_address.clone();
         }
         let image = self.image();
         let addresses = image.broker(broker).map(|broker| &broker.addresses);
@@ -160,7 +160,7 @@ impl Broker {
         let Some(current) = image.partition(key) else {
             return BrokerError::TopicNotFound {
                 topic: partition.topic.to_string(),
-                nearest: Vec::new(),
+                similar_topics: Vec::new(),
             };
         };
         match current.leader {
@@ -192,14 +192,14 @@ impl Broker {
 }
 
 fn index_of(topic: &Topic, partition: i32) -> Result<PartitionIdx, BrokerError> {
-    let partitions = topic.partitions.len() as u32;
+    let partition_count = topic.partitions.len() as u32;
     u32::try_from(partition)
         .ok()
-        .filter(|index| *index < partitions)
+        .filter(|index| *index < partition_count)
         .map(PartitionIdx)
         .ok_or_else(|| BrokerError::PartitionNotFound {
             topic: topic.name.to_string(),
             partition,
-            partitions,
+            partition_count,
         })
 }

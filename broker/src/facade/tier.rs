@@ -14,7 +14,7 @@ use super::Broker;
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::PartitionRef;
-use crate::tier::{BrokerTier, TierStatusSnapshot, head};
+use crate::tier::{BrokerTier, TierStatusSnapshot, head_from_metadata};
 
 /// The tier status of one partition.
 pub struct PartitionTier {
@@ -32,9 +32,9 @@ pub struct PartitionTier {
     /// Size on the local disk.
     pub local_bytes: u64,
     /// Bytes and segments in the tier; `None` if the manifest is currently unreadable.
-    pub tiered: Option<(u64, u64)>,
+    pub tiered_size: Option<(u64, u64)>,
     /// Number of segments that are being uploaded or are not yet in a manifest.
-    pub uploading: usize,
+    pub uploading_count: usize,
     /// The error that blocks uploads or makes the manifest unreadable.
     pub error: Option<String>,
 }
@@ -67,12 +67,16 @@ impl Broker {
         let state = self.tier_state().unwrap_or_default();
         let mut targets = Vec::new();
         for topic in self.tier_topics(&image, principal, topics)? {
-            let tiering = self.tier.is_some() && self.effective(topic).tiering;
+            let tiering = self.tier.is_some() && self.effective_config(topic).tiering;
             for (index, partition) in topic.partitions.iter().enumerate() {
                 let Ok(partition_ref) = self.partition_of(topic, index as i32) else {
                     continue;
                 };
-                targets.push((partition_ref, tiering, partition.tier.map(head)));
+                targets.push((
+                    partition_ref,
+                    tiering,
+                    partition.tier.map(head_from_metadata),
+                ));
             }
         }
         let deadline = Instant::now() + timeout;
@@ -93,8 +97,8 @@ impl Broker {
                     head,
                     high_watermark: published.high_watermark,
                     local_bytes: published.size_bytes,
-                    tiered,
-                    uploading: uploading.unwrap_or_default(),
+                    tiered_size: tiered,
+                    uploading_count: uploading.unwrap_or_default(),
                     error: blocked.map(|failure| failure.reason).or(unreadable),
                 })
             }
@@ -121,7 +125,7 @@ impl Broker {
                 let pages = manifest
                     .pages
                     .iter()
-                    .map(|page| (page.segment_bytes, u64::from(page.entries)));
+                    .map(|page| (page.segment_bytes, u64::from(page.entry_count)));
                 let entries = manifest
                     .entries
                     .iter()

@@ -42,7 +42,7 @@ impl Broker {
         if batch.bytes().len() * ratio <= VALIDATE_INLINE_BYTES_MAX {
             result = unless_too_large(validate_inline(&batch).await);
         }
-        let validations = &self.shared.validations;
+        let validations = &self.shared.validation_permits;
         if result.is_none() {
             let bytes_max = VALIDATE_BUFFERED_BYTES_MAX;
             let decoding = Decoding::Buffered { bytes_max };

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Topic;
 use headwater_log::PartitionKey;
-use headwater_tier::{Depth, Head, Problem, ProblemKind};
+use headwater_tier::{Head, ObjectProblem, ProblemKind, VerifyDepth};
 use tokio::sync::mpsc;
 
 use super::Broker;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
-use crate::tier::{BrokerTier, head};
+use crate::tier::{BrokerTier, head_from_metadata};
 
 /// An event emitted during a verification.
 pub enum VerifyEvent {
@@ -27,7 +27,7 @@ pub enum VerifyEvent {
         /// `namespace/name`.
         topic: String,
         partition: u32,
-        problem: Problem,
+        problem: ObjectProblem,
         /// Whether this broker leads the partition and its disk still has these records.
         held_locally: bool,
     },
@@ -37,11 +37,11 @@ pub enum VerifyEvent {
 #[derive(Default)]
 pub struct VerifySummary {
     /// Partitions with objects in the tier that were checked.
-    pub partitions: u64,
+    pub checked_count: u64,
     /// Partitions that were skipped because this broker's metadata was stale.
-    pub unchecked: u64,
+    pub skipped_count: u64,
     /// Partitions whose checksums all match, formatted as finding subjects.
-    pub intact: Vec<String>,
+    pub intact_partitions: Vec<String>,
 }
 
 struct Target {
@@ -55,10 +55,10 @@ struct Cancelled;
 struct Verifier<'a> {
     broker: &'a Broker,
     tier: &'a BrokerTier,
-    depth: Depth,
+    depth: VerifyDepth,
     events: &'a mpsc::Sender<VerifyEvent>,
-    objects: u64,
-    bytes: u64,
+    checked_objects: u64,
+    checked_bytes: u64,
     summary: VerifySummary,
 }
 
@@ -69,7 +69,7 @@ impl Broker {
         &self,
         principal: &Principal,
         topics: &[String],
-        depth: Depth,
+        depth: VerifyDepth,
         events: mpsc::Sender<VerifyEvent>,
     ) -> Result<VerifySummary, BrokerError> {
         let tier = self.tier()?;
@@ -88,8 +88,8 @@ impl Broker {
             tier,
             depth,
             events: &events,
-            objects: 0,
-            bytes: 0,
+            checked_objects: 0,
+            checked_bytes: 0,
             summary: VerifySummary::default(),
         };
         tokio::select! {
@@ -99,7 +99,7 @@ impl Broker {
     }
 
     fn current_head(&self, key: PartitionKey) -> Option<Head> {
-        self.image().partition(key)?.tier.map(head)
+        self.image().partition(key)?.tier.map(head_from_metadata)
     }
 
     /// Counts objects and bytes. A partition with an unreadable manifest counts as empty; the
@@ -144,7 +144,7 @@ impl Verifier<'_> {
     async fn verify_partition(&mut self, target: &Target) -> Result<(), Cancelled> {
         // A stale head lacks new objects, and may reference objects that were legitimately deleted.
         if self.is_stale() {
-            self.summary.unchecked += 1;
+            self.summary.skipped_count += 1;
             return Ok(());
         }
         let Some(head) = self.broker.current_head(target.key) else {
@@ -161,7 +161,7 @@ impl Verifier<'_> {
         for entry in &entries {
             if let Some(problem) = tier.verify_entry(target.key, entry, self.depth).await {
                 if self.is_stale() {
-                    self.summary.unchecked += 1;
+                    self.summary.skipped_count += 1;
                     return Ok(());
                 }
                 // Retention may have deleted the object since the manifest was read, so report it
@@ -172,15 +172,18 @@ impl Verifier<'_> {
                     self.report(target, problem).await?;
                 }
             }
-            self.objects += 1;
-            self.bytes += entry.object_bytes();
-            self.send(VerifyEvent::Progress(self.objects, self.bytes))
-                .await?;
+            self.checked_objects += 1;
+            self.checked_bytes += entry.object_bytes();
+            self.send(VerifyEvent::Progress(
+                self.checked_objects,
+                self.checked_bytes,
+            ))
+            .await?;
         }
-        self.summary.partitions += 1;
-        if is_intact && self.depth == Depth::Checksum {
+        self.summary.checked_count += 1;
+        if is_intact && self.depth == VerifyDepth::Checksum {
             let subject = format!("{}/{}", target.topic, target.key.index);
-            self.summary.intact.push(subject);
+            self.summary.intact_partitions.push(subject);
         }
         Ok(())
     }
@@ -190,11 +193,11 @@ impl Verifier<'_> {
         self.broker.session.is_expired(now_ms)
     }
 
-    async fn report(&self, target: &Target, problem: Problem) -> Result<(), Cancelled> {
+    async fn report(&self, target: &Target, problem: ObjectProblem) -> Result<(), Cancelled> {
         let (broker, partition) = (self.broker, target.key.index);
         if problem.kind != ProblemKind::Unreadable {
             broker.metrics.tier_problems.inc();
-            let Problem { range, object, .. } = &problem;
+            let ObjectProblem { range, object, .. } = &problem;
             let lost = Finding::lost_object(&target.topic, partition, range, object);
             broker.findings.add(lost);
         }

@@ -38,13 +38,13 @@ impl Backup {
             return;
         }
         let image = parts.metadata.image();
-        let leads = |partition: u32| {
+        let is_leader_of = |partition: u32| {
             let topic = image.groups_topic();
             let key = topic.map(|topic| topic.partition(PartitionIdx(partition)));
             let partition = key.and_then(|key| image.partition(key));
             partition.is_some_and(|partition| partition.leader == Some(parts.metadata.own_id()))
         };
-        self.written.retain(|&partition, _| leads(partition));
+        self.written.retain(|&partition, _| is_leader_of(partition));
         let mut coordinators: BTreeMap<u32, Vec<GroupOffsets>> = BTreeMap::new();
         for group in groups {
             let partition = group.summary.key.partition(GROUPS_TOPIC_PARTITIONS);
@@ -57,7 +57,7 @@ impl Backup {
         for partition in self.written.keys() {
             coordinators.entry(*partition).or_default();
         }
-        coordinators.retain(|&partition, _| leads(partition));
+        coordinators.retain(|&partition, _| is_leader_of(partition));
         for (partition, offsets) in coordinators {
             let bytes = Bytes::from(GroupOffsets::encode(&offsets));
             let is_due = self.written.get(&partition).is_none_or(|(at, written)| {

@@ -25,7 +25,7 @@ use crate::runtime::limits::{COORDINATOR_QUERIES_MAX, COORDINATOR_WAIT};
 /// Handle to this broker's coordinators.
 #[derive(Default)]
 pub struct Groups {
-    running: watch::Sender<BTreeMap<u32, Coordinator>>,
+    coordinators: watch::Sender<BTreeMap<u32, Coordinator>>,
     pub(super) watchers: MemberWatchers,
     pub(super) topics: TopologyCache,
     /// Set while offsets from a backup are committed.
@@ -48,7 +48,7 @@ impl Groups {
         partition: PartitionIdx,
         input: impl FnOnce(Ticket) -> Input + Send + 'static,
     ) -> Result<Response, Rejection> {
-        let mut running = self.running.subscribe();
+        let mut running = self.coordinators.subscribe();
         let started = running.wait_for(|running| running.contains_key(&partition.0));
         let queries = match timeout(COORDINATOR_WAIT, started).await {
             Ok(Ok(running)) => running[&partition.0].queries.clone(),
@@ -67,7 +67,7 @@ impl Groups {
 
     /// Returns the partitions of the groups topic whose coordinators run on this broker.
     pub(super) fn partitions(&self) -> Vec<u32> {
-        self.running.borrow().keys().copied().collect()
+        self.coordinators.borrow().keys().copied().collect()
     }
 
     /// Returns the group findings of the last evaluation.
@@ -98,7 +98,7 @@ pub(crate) async fn run(
     loop {
         topology.mark_unchanged();
         let led = led_partitions(&parts.metadata);
-        groups.running.send_if_modified(|running| {
+        groups.coordinators.send_if_modified(|running| {
             let before = running.len();
             running.retain(|partition, running| led.get(partition) == Some(&running.epoch));
             let mut is_changed = running.len() != before;
@@ -124,7 +124,7 @@ pub(crate) async fn run(
             () = &mut stopped => break,
         }
     }
-    groups.running.send_replace(BTreeMap::new());
+    groups.coordinators.send_replace(BTreeMap::new());
     drivers.join_all().await;
 }
 

@@ -65,7 +65,7 @@ impl Driver {
 
     pub(super) async fn run(mut self) {
         loop {
-            let ended = match self.replay().await {
+            let flow = match self.replay().await {
                 Ok((partition, replay)) => self.coordinate(partition, replay).await,
                 Err(error) => {
                     let partition = self.partition.0;
@@ -73,7 +73,7 @@ impl Driver {
                     ControlFlow::Continue(())
                 }
             };
-            if ended.is_break() || self.reject_during_backoff().await.is_break() {
+            if flow.is_break() || self.reject_during_backoff().await.is_break() {
                 return;
             }
         }
@@ -81,7 +81,7 @@ impl Driver {
 
     /// Loads the groups by replaying the log.
     async fn replay(&self) -> Result<(Arc<PartitionHandle>, Replay), LoadError> {
-        let partition = self.find().ok_or(LoadError::Offline)?;
+        let partition = self.led_partition().ok_or(LoadError::Offline)?;
         partition.publisher.wait_opened().await;
         let published = partition.published().ok_or(LoadError::Offline)?;
         let read = move || {
@@ -101,7 +101,7 @@ impl Driver {
     }
 
     /// The coordinator's partition, if this broker leads it.
-    fn find(&self) -> Option<Arc<PartitionHandle>> {
+    fn led_partition(&self) -> Option<Arc<PartitionHandle>> {
         let image = self.parts.metadata.image();
         let key = image.groups_topic()?.partition(self.partition);
         let is_leader = image.partition(key)?.leader == Some(self.parts.metadata.own_id());
@@ -120,7 +120,7 @@ impl Driver {
         topology.mark_unchanged();
         let topics = || groups.topics.get(&parts.metadata.image());
         let coordinator = Coordinator::new(parts.config, replay, topics(), &context(&parts));
-        let (appended, mut outcomes) = mpsc::unbounded_channel();
+        let (outcome_sender, mut outcomes) = mpsc::unbounded_channel();
         let mut running = ActiveCoordinator {
             groups: groups.clone(),
             parts: parts.clone(),
@@ -128,9 +128,9 @@ impl Driver {
             coordinator,
             pending_replies: HashMap::new(),
             next_ticket: 0,
-            append_outcomes: appended,
+            append_outcomes: outcome_sender,
             appends_in_flight: 0,
-            memory: parts.state_memory.account(),
+            memory: parts.state_memory.new_account(),
             last_memory_warning: None,
         };
         let mut tick = interval(COORDINATOR_TICK);
@@ -282,7 +282,7 @@ impl ActiveCoordinator {
     /// Logs a rate-limited warning if a request hit the group memory limit. Kafka clients receive
     /// only an error code, so the broker's log is the only place that shows the remedy.
     fn warn_if_out_of_memory(&mut self, response: &Result<Response, Rejection>) {
-        let is_limit = |error: &&Rejection| matches!(error, Rejection::TooManyGroups { .. });
+        let is_limit = |error: &&Rejection| matches!(error, Rejection::MemoryLimitExceeded { .. });
         let error = match response {
             Ok(
                 Response::Partitions(results)
@@ -335,6 +335,6 @@ fn context(parts: &CoordinatorParts) -> StepContext {
         storage_full: parts.storage.is_full_for_groups(),
         wall_clock_suspect: parts.clock.is_suspect(),
         lease_expired: !parts.session.has_lease(now.monotonic_ms),
-        within_grace: parts.session.is_within_grace(now.monotonic_ms),
+        within_lease_grace_period: parts.session.is_within_grace(now.monotonic_ms),
     }
 }

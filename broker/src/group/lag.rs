@@ -18,7 +18,7 @@ use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROU
 use crate::runtime::metrics::{GroupLag, GroupTopic};
 
 /// Samples the groups until `stopped` completes.
-pub(crate) async fn watch(
+pub(crate) async fn run_monitor(
     coordinators: Arc<Groups>,
     parts: Arc<MonitorParts>,
     stopped: impl Future<Output = ()>,
@@ -43,10 +43,10 @@ pub(crate) async fn watch(
             offsets = remote_offsets(&parts, &groups) => offsets,
             () = &mut stopped => return,
         };
-        let sampling_broker = parts.clone();
+        let sampler_parts = parts.clone();
         // Record timestamps are read from the disk.
         let sampled =
-            tokio::task::spawn_blocking(move || sample_groups(&sampling_broker, &groups, &remote));
+            tokio::task::spawn_blocking(move || sample_groups(&sampler_parts, &groups, &remote));
         let samples = sampled.await.expect("sampling does not panic");
         let now_ms = parts.clock.now().monotonic_ms;
         if let Some(findings) = windows.observe(now_ms, &samples) {
@@ -91,7 +91,7 @@ async fn remote_offsets(
 ) -> BTreeMap<PartitionKey, Range<Offset>> {
     let image = parts.metadata.image();
     let committed = groups.iter().flat_map(|group| &group.offsets);
-    let not_local = committed.filter(|(key, _)| !parts.metadata.holds(*key));
+    let not_local = committed.filter(|(key, _)| !parts.metadata.is_replica_of(*key));
     let leaders: BTreeSet<_> = not_local
         .filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))))
         .collect();
@@ -135,7 +135,7 @@ fn sample_groups(
             let published = parts
                 .registry
                 .get(*partition)
-                .filter(|_| parts.metadata.holds(*partition))
+                .filter(|_| parts.metadata.is_replica_of(*partition))
                 .and_then(|handle| handle.published());
             let local = published
                 .as_ref()
@@ -143,11 +143,11 @@ fn sample_groups(
             let Some((topic, offsets)) = topic.zip(local.as_ref().or(remote.get(partition))) else {
                 continue;
             };
-            let next = committed.offset.max(offsets.start);
-            let lag = offsets.end.get().saturating_sub(next.get());
-            let since_ms = published
+            let next_offset = committed.offset.max(offsets.start);
+            let lag = offsets.end.get().saturating_sub(next_offset.get());
+            let oldest_timestamp_ms = published
                 .filter(|_| lag > 0)
-                .and_then(|published| published.view.batch_timestamp(next));
+                .and_then(|published| published.view.batch_timestamp(next_offset));
             let name = GroupTopic {
                 namespace: key.namespace().to_owned(),
                 group: key.name().to_owned(),
@@ -156,8 +156,10 @@ fn sample_groups(
             if lags.len() < GROUP_SERIES_MAX || lags.contains_key(&name) {
                 let total = lags.entry(name).or_default();
                 total.records += lag;
-                let waited_ms = since_ms.map_or(0, |since_ms| now_ms.saturating_sub(since_ms));
-                total.ms = total.ms.max(waited_ms.max(0) as u64);
+                let waited_ms = oldest_timestamp_ms.map_or(0, |oldest_timestamp_ms| {
+                    now_ms.saturating_sub(oldest_timestamp_ms)
+                });
+                total.age_ms = total.age_ms.max(waited_ms.max(0) as u64);
             }
             let progress = PartitionSample {
                 name: format!("{}/{}", topic.name, partition.index),

@@ -17,6 +17,6 @@ mod windows;
 pub(crate) use backup::RESTORED_OFFSETS_FILE;
 pub use coordinators::Groups;
 pub(crate) use coordinators::run;
-pub(crate) use lag::watch;
+pub(crate) use lag::run_monitor;
 pub(crate) use parts::{CoordinatorParts, MonitorParts};
 pub use watchers::AssignmentWatch;

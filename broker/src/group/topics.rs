@@ -17,7 +17,13 @@ impl TopologyCache {
         if newest.0 < revision {
             let topics = image.topics().map(|topic| {
                 let (id, partitions) = (topic.id, topic.partitions.len() as u32);
-                (topic.name.clone(), TopicInfo { id, partitions })
+                (
+                    topic.name.clone(),
+                    TopicInfo {
+                        id,
+                        partition_count: partitions,
+                    },
+                )
             });
             *newest = (revision, Arc::new(Topology::new(topics)));
         }

@@ -40,7 +40,7 @@ struct WindowStats {
     previous_lag_max: Option<u64>,
 }
 
-struct Group {
+struct GroupStats {
     start_epoch: GroupEpoch,
     partitions: BTreeMap<PartitionKey, WindowStats>,
 }
@@ -48,7 +48,7 @@ struct Group {
 /// Statistics of all groups over the current window.
 #[derive(Default)]
 pub(super) struct Windows {
-    groups: BTreeMap<GroupKey, Group>,
+    groups: BTreeMap<GroupKey, GroupStats>,
     ends_at_ms: u64,
 }
 
@@ -61,10 +61,13 @@ impl Windows {
     ) -> Option<Vec<Finding>> {
         self.groups.retain(|group, _| samples.contains_key(group));
         for (key, sample) in samples {
-            let group = self.groups.entry(key.clone()).or_insert_with(|| Group {
-                start_epoch: sample.epoch,
-                partitions: BTreeMap::new(),
-            });
+            let group = self
+                .groups
+                .entry(key.clone())
+                .or_insert_with(|| GroupStats {
+                    start_epoch: sample.epoch,
+                    partitions: BTreeMap::new(),
+                });
             group
                 .partitions
                 .retain(|partition, _| sample.partitions.contains_key(partition));
@@ -122,12 +125,13 @@ impl WindowStats {
     }
 }
 
-impl Group {
+impl GroupStats {
     fn evaluate(&self, key: &GroupKey, sample: &GroupSample) -> Option<Finding> {
         let minutes = GROUP_WINDOW.as_secs() / 60;
-        let assignments = sample.epoch.0 - self.start_epoch.0;
-        if assignments > GROUP_REBALANCES_PER_WINDOW_MAX {
-            let message = format!("the group rebalanced {assignments} times in {minutes} minutes");
+        let rebalance_count = sample.epoch.0 - self.start_epoch.0;
+        if rebalance_count > GROUP_REBALANCES_PER_WINDOW_MAX {
+            let message =
+                format!("the group rebalanced {rebalance_count} times in {minutes} minutes");
             return Some(Finding::new(
                 FindingReason::GroupRestless,
                 key.as_str(),
@@ -150,8 +154,8 @@ impl Group {
                 }
                 _ => continue,
             };
-            let is_worse = worst.is_none_or(|(known, other)| {
-                (reason.severity(), progress.lag) > (known.severity(), other.lag)
+            let is_worse = worst.is_none_or(|(worst_reason, worst_sample)| {
+                (reason.severity(), progress.lag) > (worst_reason.severity(), worst_sample.lag)
             });
             if is_worse {
                 worst = Some((reason, progress));
@@ -189,7 +193,7 @@ mod tests {
         let mut windows = Windows::default();
         let group = GroupKey::new("shop", "billing").unwrap();
         let partition = TopicId(Uuid::nil()).partition(PartitionIdx(3));
-        let mut found = Vec::new();
+        let mut last_findings = Vec::new();
         for (minute, (offset, lag)) in (1..).zip(partition_stats) {
             let progress = PartitionSample {
                 name: "shop/orders/3".to_owned(),
@@ -206,10 +210,10 @@ mod tests {
                 let texts = findings
                     .iter()
                     .map(|it| format!("{} {}", it.reason.name(), it.message));
-                found = texts.collect();
+                last_findings = texts.collect();
             }
         }
-        found
+        last_findings
     }
 
     #[test]

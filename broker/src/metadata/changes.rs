@@ -11,21 +11,21 @@ use headwater_log::PartitionKey;
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Changes {
     /// Partitions of which the broker now holds a replica.
-    pub(super) opened: Vec<PartitionKey>,
+    pub(super) added_replicas: Vec<PartitionKey>,
     /// Existing partitions of which the broker no longer holds a replica.
-    pub(super) removed: Vec<PartitionKey>,
+    pub(super) removed_replicas: Vec<PartitionKey>,
     /// Partitions in which the broker's role has changed, for example its epoch or its peers.
-    pub(super) roles: Vec<PartitionKey>,
+    pub(super) changed_roles: Vec<PartitionKey>,
     /// Topics whose settings have changed.
-    pub(super) configured: Vec<TopicId>,
+    pub(super) reconfigured_topics: Vec<TopicId>,
     /// Partitions whose tier head has changed.
-    pub(super) tiered: Vec<PartitionKey>,
+    pub(super) changed_tier_heads: Vec<PartitionKey>,
     /// Deleted topics that had a replica here, with their partition counts.
-    pub(super) deleted: Vec<(TopicId, u32)>,
+    pub(super) deleted_topics: Vec<(TopicId, u32)>,
     /// Topics with a replica here that were both created and deleted between the two images.
-    pub(super) unseen: Vec<TopicId>,
+    pub(super) transient_topics: Vec<TopicId>,
     /// Whether topics, leaders or brokers have changed, which clients must learn.
-    pub(super) topology: bool,
+    pub(super) has_topology_changed: bool,
 }
 
 /// The two images being compared for one broker.
@@ -63,8 +63,8 @@ impl Changes {
                         !same_defaults || previous.config != topic.config || in_sync.0 != in_sync.1
                     });
                     if configured {
-                        changes.configured.push(topic.id);
-                        changes.topology = true;
+                        changes.reconfigured_topics.push(topic.id);
+                        changes.has_topology_changed = true;
                     }
                     changes.diff_topic(&images, previous, topic);
                 }
@@ -72,14 +72,14 @@ impl Changes {
         }
         let is_deleted = |topic: &&Topic| after.topic_by_id(topic.id).is_none();
         for topic in before.all_topics().filter(is_deleted) {
-            changes.topology = true;
+            changes.has_topology_changed = true;
             let mut partitions = topic.partitions.iter();
             if partitions.any(|partition| partition.replicas.contains(&own_id)) {
                 let partitions = topic.partitions.len() as u32;
-                changes.deleted.push((topic.id, partitions));
+                changes.deleted_topics.push((topic.id, partitions));
             }
         }
-        changes.unseen = changes.unseen(&images);
+        changes.transient_topics = changes.find_transient_topics(&images);
         let brokers = |image: &Image| -> Vec<_> {
             let registered = image.brokers();
             let client_view = |broker: &Broker| {
@@ -92,19 +92,19 @@ impl Changes {
             };
             registered.map(client_view).collect()
         };
-        changes.topology |= brokers(before) != brokers(after);
+        changes.has_topology_changed |= brokers(before) != brokers(after);
         changes
     }
 
     /// Whether there are files to unlink or deletions to confirm.
     pub(super) fn needs_cleanup(&self) -> bool {
-        !self.deleted.is_empty() || !self.unseen.is_empty()
+        !self.deleted_topics.is_empty() || !self.transient_topics.is_empty()
     }
 
     /// Returns the topics that were both created and deleted between the two images. The search is
     /// skipped at startup, which finds all deleted topics anyway, and for consecutive revisions,
     /// because one command cannot both create and delete a topic.
-    fn unseen(&self, images: &ImagePair<'_>) -> Vec<TopicId> {
+    fn find_transient_topics(&self, images: &ImagePair<'_>) -> Vec<TopicId> {
         let ImagePair {
             before,
             after,
@@ -117,10 +117,16 @@ impl Changes {
         }
         let already_deleted: BTreeSet<TopicId> =
             before.deleted_topics().map(|(id, _)| id).collect();
-        let is_deleted = |id| self.deleted.iter().any(|(deleted, _)| *deleted == id);
+        let is_deleted = |id| {
+            self.deleted_topics
+                .iter()
+                .any(|(deleted, _)| *deleted == id)
+        };
         after
             .deleted_topics()
-            .filter(|(id, marker)| marker.brokers.contains(own_id) && !already_deleted.contains(id))
+            .filter(|(id, marker)| {
+                marker.pending_brokers.contains(own_id) && !already_deleted.contains(id)
+            })
             .map(|(id, _)| id)
             .filter(|id| !is_deleted(*id))
             .collect()
@@ -141,29 +147,29 @@ impl Changes {
         before: Option<&Partition>,
         after: &Partition,
     ) {
-        let is_here = after.replicas.contains(&images.own_id);
+        let is_local = after.replicas.contains(&images.own_id);
         let Some(before) = before else {
-            self.topology = true;
-            if is_here {
-                self.opened.push(key);
+            self.has_topology_changed = true;
+            if is_local {
+                self.added_replicas.push(key);
             }
             return;
         };
-        self.topology |= (before.leader, before.epoch) != (after.leader, after.epoch);
-        match (before.replicas.contains(&images.own_id), is_here) {
+        self.has_topology_changed |= (before.leader, before.epoch) != (after.leader, after.epoch);
+        match (before.replicas.contains(&images.own_id), is_local) {
             (false, false) => return,
-            (false, true) => return self.opened.push(key),
-            (true, false) => return self.removed.push(key),
+            (false, true) => return self.added_replicas.push(key),
+            (true, false) => return self.removed_replicas.push(key),
             (true, true) => {}
         }
         if (images.have_peers_changed || before != after)
-            && Role::of(images.before, before, images.own_id)
-                != Role::of(images.after, after, images.own_id)
+            && Role::from_metadata(images.before, before, images.own_id)
+                != Role::from_metadata(images.after, after, images.own_id)
         {
-            self.roles.push(key);
+            self.changed_roles.push(key);
         }
         if before.tier != after.tier {
-            self.tiered.push(key);
+            self.changed_tier_heads.push(key);
         }
     }
 }
@@ -217,7 +223,7 @@ mod tests {
                 id: TOPIC,
                 name: TopicName::parse("orders", "default").unwrap(),
                 default_namespace: "default".to_owned(),
-                partitions: 2,
+                partition_count: 2,
                 replication_factor: None,
                 assignments: Vec::new(),
                 config: TopicConfig::default(),
@@ -229,7 +235,7 @@ mod tests {
         image
     }
 
-    fn after(image: &Image, command: &Command) -> Changes {
+    fn changes_after(image: &Image, command: &Command) -> Changes {
         let mut after = image.clone();
         after.apply(command).unwrap();
         Changes::diff(image, &after, OWN)
@@ -242,22 +248,22 @@ mod tests {
     #[test]
     fn startup_opens_all_local_partitions() {
         let changes = Changes::diff(&Image::default(), &cluster(), OWN);
-        assert_eq!(changes.opened, [key(0), key(1)]);
-        assert!(changes.topology);
+        assert_eq!(changes.added_replicas, [key(0), key(1)]);
+        assert!(changes.has_topology_changed);
         let other = Changes::diff(&Image::default(), &cluster(), BrokerId(2));
-        assert!(other.opened.is_empty());
+        assert!(other.added_replicas.is_empty());
     }
 
     #[test]
     fn a_topic_is_grown_configured_and_deleted() {
         let image = cluster();
         let revision = image.topic_by_id(TOPIC).unwrap().revision;
-        let grown = after(
+        let grown = changes_after(
             &image,
             &Command::UpdateTopic(UpdateTopic {
                 id: TOPIC,
                 expected_revision: revision,
-                partitions: Some(3),
+                partition_count: Some(3),
                 replication_factor: None,
                 assignments: Vec::new(),
                 config: TopicConfig {
@@ -267,16 +273,16 @@ mod tests {
             }),
         );
         assert_eq!(
-            (grown.opened, grown.configured),
+            (grown.added_replicas, grown.reconfigured_topics),
             (vec![key(2)], vec![TOPIC])
         );
         let delete = DeleteTopic {
             id: TOPIC,
             tiered: false,
         };
-        let deleted = after(&image, &Command::DeleteTopic(delete));
-        assert_eq!(deleted.deleted, [(TOPIC, 2)]);
-        assert!(deleted.topology);
+        let deleted = changes_after(&image, &Command::DeleteTopic(delete));
+        assert_eq!(deleted.deleted_topics, [(TOPIC, 2)]);
+        assert!(deleted.has_topology_changed);
     }
 
     #[test]
@@ -288,7 +294,7 @@ mod tests {
             id,
             name: TopicName::parse("brief", "default").unwrap(),
             default_namespace: "default".to_owned(),
-            partitions: 1,
+            partition_count: 1,
             replication_factor: None,
             assignments: Vec::new(),
             config: TopicConfig::default(),
@@ -300,8 +306,8 @@ mod tests {
             after.apply(&Command::DeleteTopic(delete)).unwrap();
         }
         let changes = Changes::diff(&image, &after, OWN);
-        assert_eq!(changes.unseen, [id]);
-        assert_eq!(changes.deleted, [(TOPIC, 2)]);
+        assert_eq!(changes.transient_topics, [id]);
+        assert_eq!(changes.deleted_topics, [(TOPIC, 2)]);
     }
 
     #[test]
@@ -321,13 +327,16 @@ mod tests {
             broker: OWN,
             heads: vec![head],
         };
-        let tiered = after(&image, &Command::CommitTierHeads(commit));
-        assert_eq!((tiered.tiered, tiered.topology), (vec![key(1)], false));
+        let tiered = changes_after(&image, &Command::CommitTierHeads(commit));
+        assert_eq!(
+            (tiered.changed_tier_heads, tiered.has_topology_changed),
+            (vec![key(1)], false)
+        );
         let alive = Command::ConfirmIncarnation(ConfirmIncarnation {
             broker: OWN,
             epoch: image.broker(OWN).unwrap().epoch,
             incarnation: IncarnationId(Uuid::from_u128(5)),
         });
-        assert_eq!(after(&image, &alive), Changes::default());
+        assert_eq!(changes_after(&image, &alive), Changes::default());
     }
 }

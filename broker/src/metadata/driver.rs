@@ -75,7 +75,10 @@ impl Driver {
                 match proposal {
                     Proposal::Command { command, reply } => group.push((*command, reply)),
                     Proposal::Quorum(event) => self.handle_event(event),
-                    Proposal::Claimed { by, broker } => self.stop_if_single_broker(by, broker),
+                    Proposal::ClaimedByOtherCluster {
+                        cluster: by,
+                        broker,
+                    } => self.stop_if_single_broker(by, broker),
                     Proposal::Stop { done } => stop = Some(done),
                 }
             }
@@ -122,7 +125,7 @@ impl Driver {
         match &mut self.backend {
             Backend::Local(local) => {
                 let (commands, replies): (Vec<Command>, Vec<Reply>) = group.into_iter().unzip();
-                match with_reserve(&self.failure.storage, || local.propose_all(&commands)) {
+                match retry_with_reserve(&self.failure.storage, || local.propose_all(&commands)) {
                     Ok(results) => {
                         publish(local.image(), &self.image, &self.image_changed);
                         for (reply, result) in replies.into_iter().zip(results) {
@@ -136,7 +139,7 @@ impl Driver {
                 for (command, reply) in group {
                     member.propose(&command, reply);
                 }
-                match with_reserve(&self.failure.storage, || member.step()) {
+                match retry_with_reserve(&self.failure.storage, || member.step()) {
                     Ok(()) => {
                         publish(member.image(), &self.image, &self.image_changed);
                         member.send_replies();
@@ -197,7 +200,7 @@ impl Driver {
 /// Runs `write`. If the disk is full, releases the reserved disk space and retries once. Metadata
 /// must stay writable on a full disk, because freeing space itself takes a command, such as a topic
 /// deletion or a tier head commit that allows local copies to be dropped.
-fn with_reserve<T>(
+fn retry_with_reserve<T>(
     storage: &OnceLock<Arc<Storage>>,
     mut write: impl FnMut() -> Result<T, MetadataError>,
 ) -> Result<T, MetadataError> {

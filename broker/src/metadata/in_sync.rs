@@ -7,7 +7,7 @@ use crate::storage::replication::InSyncProposals;
 /// because partition leaders request an undecided change again.
 pub async fn run(proposals: &InSyncProposals, metadata: &MetadataHandle) {
     loop {
-        let change = proposals.next(metadata.own_id()).await;
+        let change = proposals.next_command(metadata.own_id()).await;
         match metadata.propose(change).await {
             Ok(result) => {
                 for (key, rejected) in result.rejected {

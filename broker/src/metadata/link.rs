@@ -18,7 +18,7 @@ pub(crate) type StartTransport =
 /// The transport's handle to the metadata thread. Unlike a [`super::MetadataHandle`], it does not
 /// keep that thread alive.
 pub(crate) struct QuorumLink {
-    pub(crate) own: BrokerId,
+    pub(crate) own_id: BrokerId,
     pub(crate) image: Arc<ArcSwap<Image>>,
     pub(super) proposals: mpsc::WeakUnboundedSender<Proposal>,
 }

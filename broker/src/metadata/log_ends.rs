@@ -20,18 +20,20 @@ pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Find
     let own_id = metadata.own_id();
     let mut topology = metadata.watch_topology();
     // Leaderless partitions whose log end was requested, with their loss epoch at that time.
-    let mut electing = BTreeMap::new();
+    let mut pending_elections = BTreeMap::new();
     loop {
         topology.mark_unchanged();
         let image = metadata.image();
         let awaited: Vec<_> = image.awaited_log_ends(own_id).collect();
         for key in &awaited {
             if let Some(partition) = image.partition(*key) {
-                electing.entry(*key).or_insert(partition.loss_epoch);
+                pending_elections
+                    .entry(*key)
+                    .or_insert(partition.loss_epoch);
             }
         }
-        electing.retain(|key, before| match image.partition(*key) {
-            Some(partition) if partition.loss_epoch > *before => {
+        pending_elections.retain(|key, previous_loss_epoch| match image.partition(*key) {
+            Some(partition) if partition.loss_epoch > *previous_loss_epoch => {
                 add_finding(findings, &image, *key);
                 false
             }
@@ -63,12 +65,12 @@ async fn report(
     image: &Image,
     keys: &[PartitionKey],
 ) -> bool {
-    let Some(own_id) = image.broker(metadata.own_id()) else {
+    let Some(own_broker) = image.broker(metadata.own_id()) else {
         return true;
     };
     // Wait until the image is reconciled. After that, no local replica still acts as leader, so the
     // log ends cannot change.
-    metadata.reconciled().await;
+    metadata.wait_reconciled().await;
     let mut ends = Vec::with_capacity(keys.len());
     for &key in keys {
         if let Some(partition) = registry.get(key)
@@ -78,7 +80,7 @@ async fn report(
         }
     }
     let command = Command::ReportLogEnds(ReportLogEnds {
-        broker: own_id.peer(),
+        broker: own_broker.peer(),
         ends,
     });
     match metadata.propose(command).await {

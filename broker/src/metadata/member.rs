@@ -110,7 +110,7 @@ impl Member {
                 let _ = reply.send(self.quorum.resign(&context));
             }
             MemberEvent::Forwarded { ticket, forwarded } => {
-                self.pending.on_forwarded(ticket, forwarded);
+                self.pending.outcome(ticket, forwarded);
             }
         }
     }
@@ -128,7 +128,7 @@ impl Member {
 
     /// Logs one warning when the quorum has had no leader for a full session timeout. A normal
     /// election takes less time than that.
-    fn warn_if_lost(&mut self, now_ms: u64, status: &Status) {
+    fn warn_if_quorum_lost(&mut self, now_ms: u64, status: &Status) {
         if let Some(leader) = status.leader {
             self.last_leader = Some((leader, now_ms));
         } else if let Some((last_leader, seen_ms)) = self
@@ -155,8 +155,8 @@ impl Member {
             self.execute(output);
         }
         let status = self.quorum.status(&context);
-        self.pending.expire(context.now_ms, status.applied);
-        self.warn_if_lost(context.now_ms, &status);
+        self.pending.expire(context.now_ms, status.applied_index);
+        self.warn_if_quorum_lost(context.now_ms, &status);
         self.parts.session.update(&status);
         self.parts.status.send_if_modified(|published| {
             let is_changed = (published.term, published.leader, &published.voters)

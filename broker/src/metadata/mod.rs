@@ -68,7 +68,7 @@ pub struct QuorumLeadership {
     /// A monotonic time T such that every entry committed before T is in the local image, and at
     /// which the quorum still recognised this process as this broker. [`u64::MAX`] in a
     /// single-broker cluster, because no other broker can change the metadata.
-    pub confirmed_ms: u64,
+    pub confirmed_at_ms: u64,
     /// Whether this broker leads the quorum.
     pub is_quorum_leader: bool,
 }
@@ -80,10 +80,18 @@ type Reply = oneshot::Sender<Decision>;
 
 /// A message to the backend's thread.
 enum Proposal {
-    Command { command: Box<Command>, reply: Reply },
+    Command {
+        command: Box<Command>,
+        reply: Reply,
+    },
     Quorum(MemberEvent),
-    Claimed { by: ClusterId, broker: BrokerId },
-    Stop { done: oneshot::Sender<()> },
+    ClaimedByOtherCluster {
+        cluster: ClusterId,
+        broker: BrokerId,
+    },
+    Stop {
+        done: oneshot::Sender<()>,
+    },
 }
 
 /// The backend with which the metadata thread starts.
@@ -103,12 +111,12 @@ pub(crate) struct Membership {
 }
 
 /// A running metadata backend whose reconciler has not started yet.
-pub(crate) struct ReconcilerStarter {
+pub(crate) struct PendingReconciler {
     failure: Arc<Failure>,
     link: reconcile::Link,
 }
 
-impl ReconcilerStarter {
+impl PendingReconciler {
     /// Starts the thread that reconciles every newer image. `reconciler` has already reconciled the
     /// current one.
     pub(crate) fn start(
@@ -150,7 +158,7 @@ impl MetadataHandle {
         own_id: BrokerId,
         clock: Clock,
         session: Session,
-    ) -> std::io::Result<(MetadataHandle, ReconcilerStarter)> {
+    ) -> std::io::Result<(MetadataHandle, PendingReconciler)> {
         let image = match &initial {
             InitialBackend::Local(local) => local.image(),
             InitialBackend::Quorum(quorum) => quorum.image(),
@@ -160,14 +168,14 @@ impl MetadataHandle {
             InitialBackend::Local(_) => BTreeSet::new(),
             InitialBackend::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
         });
-        let (changed, topology) = watch::channel(0);
-        let (done, reconciled) = watch::channel(0);
+        let (topology_sender, topology) = watch::channel(0);
+        let (reconciled_sender, reconciled) = watch::channel(0);
         let (proposals, mailbox) = mpsc::unbounded_channel();
         let (image_changed, images) = threads::channel();
-        let is_alone = matches!(initial, InitialBackend::Local(_));
+        let is_single_broker = matches!(initial, InitialBackend::Local(_));
         let (status, quorum) = watch::channel(Status {
-            leader: is_alone.then_some(own_id),
-            fresh_as_of_ms: is_alone.then_some(u64::MAX),
+            leader: is_single_broker.then_some(own_id),
+            fresh_as_of_ms: is_single_broker.then_some(u64::MAX),
             voters: Voters::single(own_id),
             ..Status::default()
         });
@@ -188,7 +196,7 @@ impl MetadataHandle {
         let bootstrap = membership.map(|membership| {
             let link = QuorumLink {
                 image: image.clone(),
-                own: own_id,
+                own_id,
                 proposals: proposals.downgrade(),
             };
             (membership.start_transport)(link, outgoing);
@@ -213,8 +221,8 @@ impl MetadataHandle {
             image: image.clone(),
             image_changed: images,
             proposals: proposals.downgrade(),
-            topology: changed,
-            reconciled: done,
+            topology: topology_sender,
+            reconciled: reconciled_sender,
         };
         let handle = MetadataHandle {
             image,
@@ -227,7 +235,7 @@ impl MetadataHandle {
             logged_addresses,
             producer_ids: Arc::default(),
         };
-        Ok((handle, ReconcilerStarter { failure, link }))
+        Ok((handle, PendingReconciler { failure, link }))
     }
 
     /// Returns the quorum's status. A single broker is its own leader.
@@ -249,9 +257,12 @@ impl MetadataHandle {
 
     /// Reports that a broker of another cluster has contacted this process as one of its members.
     /// If this broker is a single-broker cluster, it shuts down.
-    pub(crate) fn claimed_by(&self, cluster: ClusterId) {
+    pub(crate) fn report_claimed_by(&self, cluster: ClusterId) {
         let (by, broker) = (cluster, self.own_id);
-        drop(self.proposals.send(Proposal::Claimed { by, broker }));
+        drop(self.proposals.send(Proposal::ClaimedByOtherCluster {
+            cluster: by,
+            broker,
+        }));
     }
 
     /// Appends another broker's command to the log. Returns `None` if this broker does not lead the
@@ -274,13 +285,13 @@ impl MetadataHandle {
     pub fn leadership(&self) -> QuorumLeadership {
         let status = self.quorum.borrow();
         QuorumLeadership {
-            confirmed_ms: status.fresh_as_of_ms.unwrap_or(0),
+            confirmed_at_ms: status.fresh_as_of_ms.unwrap_or(0),
             is_quorum_leader: status.leader == Some(self.own_id),
         }
     }
 
     /// Returns a revision that increases with every change of topics, leaders or brokers.
-    pub fn topology(&self) -> u64 {
+    pub fn topology_revision(&self) -> u64 {
         *self.topology.borrow()
     }
 
@@ -291,7 +302,7 @@ impl MetadataHandle {
 
     /// Whether the metadata lists this broker as a replica of the partition. An open log does not
     /// imply that: a removed replica stays open for a while, but is stale.
-    pub fn holds(&self, key: PartitionKey) -> bool {
+    pub fn is_replica_of(&self, key: PartitionKey) -> bool {
         let (image, own_id) = (self.image(), self.own_id);
         image
             .partition(key)
@@ -299,7 +310,7 @@ impl MetadataHandle {
     }
 
     /// Returns a message if this broker has been permanently removed from the cluster.
-    pub fn retired(&self) -> Option<String> {
+    pub fn decommission_message(&self) -> Option<String> {
         let own_id = self.own_id;
         self.image()
             .broker(own_id)
@@ -352,7 +363,7 @@ impl MetadataHandle {
     }
 
     /// Waits until the partitions have been opened and closed to match the current image.
-    pub async fn reconciled(&self) {
+    pub async fn wait_reconciled(&self) {
         let revision = self.image().revision().0;
         let mut reconciled = self.reconciled.clone();
         // Fails only if the broker is shutting down.

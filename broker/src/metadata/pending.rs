@@ -31,7 +31,7 @@ pub(super) struct PendingCommands {
     replies: Vec<(Reply, Decision)>,
     /// Results of recently committed entries. A forwarded command can be applied here before the
     /// leader's response says at which position it was appended; its result is then looked up here.
-    decided: VecDeque<(Position, Result<Applied, Rejected>)>,
+    recent_results: VecDeque<(Position, Result<Applied, Rejected>)>,
 }
 
 struct PendingCommand {
@@ -97,8 +97,8 @@ impl PendingCommands {
         Some((leader?, pending_command.command.clone()))
     }
 
-    pub(super) fn on_forwarded(&mut self, ticket: Ticket, on_forwarded: ForwardOutcome) {
-        match on_forwarded {
+    pub(super) fn outcome(&mut self, ticket: Ticket, outcome: ForwardOutcome) {
+        match outcome {
             ForwardOutcome::Appended(at) => self.on_appended(ticket, at),
             ForwardOutcome::NotAppended => {
                 if let Some(pending_command) = self.commands.get_mut(&ticket) {
@@ -110,7 +110,10 @@ impl PendingCommands {
     }
 
     pub(super) fn on_appended(&mut self, ticket: Ticket, at: Position) {
-        let decision = self.decided.iter().find(|(position, _)| *position == at);
+        let decision = self
+            .recent_results
+            .iter()
+            .find(|(position, _)| *position == at);
         if let Some((_, result)) = decision {
             let result = result.clone();
             self.reply(ticket, result.map_err(BrokerError::from));
@@ -138,8 +141,8 @@ impl PendingCommands {
         if let Some(ticket) = own_ticket {
             return self.reply(ticket, result.map_err(BrokerError::from));
         }
-        self.decided.truncate(QUORUM_DECISIONS_KEPT - 1);
-        self.decided.push_front((at, result));
+        self.recent_results.truncate(QUORUM_DECISIONS_KEPT - 1);
+        self.recent_results.push_front((at, result));
     }
 
     /// Fails commands that timed out, and those whose result is unknown because this broker
@@ -208,7 +211,7 @@ mod tests {
         let mut pending = PendingCommands::default();
         let (ticket, mut response) = propose(&mut pending);
         pending.on_committed(at(2, 9), Some(Ok(Applied::NoChange)));
-        pending.on_forwarded(ticket, ForwardOutcome::Appended(at(2, 9)));
+        pending.outcome(ticket, ForwardOutcome::Appended(at(2, 9)));
         pending.send_replies();
         assert_eq!(response.try_recv().unwrap().unwrap(), Applied::NoChange);
     }

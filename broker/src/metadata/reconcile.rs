@@ -36,7 +36,7 @@ pub struct Reconciler {
     /// Background sync interval for durability `replicated`.
     pub background_sync_ms: u64,
     /// `None` without a tier; otherwise whether the tier shares the data directory's disk.
-    pub tier: Option<bool>,
+    pub tier_shares_disk: Option<bool>,
     /// Partitions of this broker.
     pub registry: Arc<Registry>,
     /// Deleted topics and replicas whose files still exist.
@@ -47,9 +47,9 @@ pub struct Reconciler {
     /// The last reconciled image.
     pub image: Arc<Image>,
     /// Replicas whose logs could not be opened.
-    pub unopened: HashSet<PartitionKey>,
+    pub unopened_replicas: HashSet<PartitionKey>,
     /// Replicas that moved away. Their logs stay open until the leader has confirmed that it holds their records.
-    pub removed: HashSet<PartitionKey>,
+    pub removed_replicas: HashSet<PartitionKey>,
 }
 
 /// The channels between the reconciler and the metadata thread.
@@ -76,10 +76,10 @@ impl Reconciler {
     /// Reconciles each newest image until the channel is closed, and removes files in between.
     pub(super) fn run(mut self, link: &Link) {
         let mut has_trash = true;
-        let (mut repair_due, mut reported) = (Instant::now(), None);
+        let (mut repair_due, mut pending_report) = (Instant::now(), None);
         loop {
             if Instant::now() >= repair_due {
-                has_trash |= self.repair(link, &mut reported);
+                has_trash |= self.repair(link, &mut pending_report);
                 has_trash |= self.dispose();
                 repair_due = Instant::now() + REPAIR_INTERVAL;
             }
@@ -100,10 +100,10 @@ impl Reconciler {
             link.image_changed.try_iter().for_each(drop);
             let image = link.image.load_full();
             let revision = image.revision().0;
-            has_trash |= !self.removed.is_empty();
+            has_trash |= !self.removed_replicas.is_empty();
             let changes = self.reconcile(image, false);
             has_trash |= changes.needs_cleanup();
-            if changes.topology {
+            if changes.has_topology_changed {
                 link.topology.send_replace(revision);
             }
             link.reconciled.send_replace(revision);
@@ -116,25 +116,36 @@ impl Reconciler {
         let changes = Changes::diff(&self.image, &image, self.own_id);
         self.image = image;
         // Apply settings before roles, because a new leader needs the current minimum ISR.
-        for topic in &changes.configured {
+        for topic in &changes.reconfigured_topics {
             self.configure(*topic);
         }
         // Tiered ranges are also sent before roles, because a new leader must continue after the
         // tier's end offset, and tiered records may no longer be on the local disk.
-        changes.tiered.iter().for_each(|key| self.send_tiered(*key));
-        changes.roles.iter().for_each(|key| self.send_role(*key));
-        self.update_removed(&changes.removed);
+        changes
+            .changed_tier_heads
+            .iter()
+            .for_each(|key| self.send_tiered_range(*key));
+        changes
+            .changed_roles
+            .iter()
+            .for_each(|key| self.send_role(*key));
+        self.update_removed(&changes.removed_replicas);
         let is_new = |key: &PartitionKey| self.registry.get(*key).is_none();
-        let opened: Vec<_> = changes.opened.iter().copied().filter(is_new).collect();
+        let opened: Vec<_> = changes
+            .added_replicas
+            .iter()
+            .copied()
+            .filter(is_new)
+            .collect();
         self.open(&opened, clean);
-        for &(topic, partitions) in &changes.deleted {
+        for &(topic, partitions) in &changes.deleted_topics {
             self.delete(topic, partitions);
         }
         self.trash
-            .await_confirmation(changes.unseen.iter().map(|topic| topic.0));
+            .await_confirmation(changes.transient_topics.iter().map(|topic| topic.0));
         self.metrics.topics.set(self.image.topics().count() as i64);
         self.metrics.partitions.set(self.registry.count() as i64);
-        if changes.topology {
+        if changes.has_topology_changed {
             let partitions = self.image.all_topics().flat_map(|topic| &topic.partitions);
             let led = partitions.filter(|partition| partition.leader == Some(self.own_id));
             self.metrics.leaders.set(led.count() as i64);
@@ -142,7 +153,7 @@ impl Reconciler {
         changes
     }
 
-    fn send_tiered(&self, key: PartitionKey) {
+    fn send_tiered_range(&self, key: PartitionKey) {
         let partition = self.image.partition(key);
         if let Some(tiered) = partition.and_then(|partition| self.tiered_range(partition)) {
             let shard = self.registry.shard_of(key);
@@ -152,7 +163,7 @@ impl Reconciler {
 
     fn send_role(&self, key: PartitionKey) {
         if let Some(partition) = self.image.partition(key) {
-            let role = Role::of(&self.image, partition, self.own_id);
+            let role = Role::from_metadata(&self.image, partition, self.own_id);
             self.registry.shard_of(key).send(Message::Role(key, role));
         }
     }
@@ -171,7 +182,7 @@ impl Reconciler {
             .collect();
         for (topic, key, opened) in opened.into_iter().rev() {
             match opened {
-                Ok(Ok(report)) => self.report(&topic, key.index, &report),
+                Ok(Ok(report)) => self.raise_recovery_findings(&topic, key.index, &report),
                 Ok(Err(error)) => self.mark_offline(&topic, key, &error),
                 Err(_) => self.mark_offline(&topic, key, &LogError::Failed),
             }
@@ -186,9 +197,9 @@ impl Reconciler {
         let open = OpenRequest {
             publisher: handle.publisher.clone(),
             config: self.replica_config(topic),
-            role: Role::of(&self.image, partition, self.own_id),
+            role: Role::from_metadata(&self.image, partition, self.own_id),
             tiered: self.tiered_range(partition),
-            clean,
+            was_clean_shutdown: clean,
             done,
         };
         self.registry
@@ -206,11 +217,11 @@ impl Reconciler {
         Some(TieredRange {
             start: head.start,
             // Without a tier only the local copies are readable, so none may be dropped.
-            end: match self.tier {
+            end: match self.tier_shares_disk {
                 Some(_) => head.end,
                 None => Offset::ZERO,
             },
-            eager: self.tier == Some(true),
+            eager_local_deletion: self.tier_shares_disk == Some(true),
         })
     }
 
@@ -241,7 +252,7 @@ impl Reconciler {
     /// files are released.
     fn close(&mut self, keys: impl Iterator<Item = PartitionKey>) {
         let local = keys.filter(|&key| {
-            if self.unopened.remove(&key) {
+            if self.unopened_replicas.remove(&key) {
                 self.metrics.partitions_offline.dec();
             }
             self.registry.remove(key)
@@ -270,14 +281,14 @@ impl Reconciler {
                 return false;
             }
         };
-        if let (Some(topic), Some(proposals)) = (step.finished, link.proposals.upgrade()) {
+        if let (Some(topic), Some(proposals)) = (step.finished_topic, link.proposals.upgrade()) {
             let (id, broker) = (TopicId(topic), self.own_id);
             let confirm = Command::ConfirmTopicDeleted { id, broker };
             if let Ok(Err(error)) = send(&proposals, confirm).blocking_recv() {
                 tracing::warn!(%topic, %error, "the deletion of a topic could not be confirmed");
             }
         }
-        step.more
+        step.has_more
     }
 
     fn replica_config(&self, topic: &Topic) -> ReplicaConfig {
@@ -291,7 +302,7 @@ impl Reconciler {
             min_in_sync: effective.min_in_sync_replicas as usize,
             background_sync_ms: self.background_sync_ms,
             uses_reserve: self.image.groups_topic() == Some(topic.id),
-            tiering: self.tier.is_some() && effective.tiering,
+            tiering: self.tier_shares_disk.is_some() && effective.tiering,
             local_retention_ms: effective.local_retention_ms.bound(),
             local_retention_bytes: effective.local_retention_bytes.bound(),
             log: LogConfig {
@@ -312,7 +323,7 @@ impl Reconciler {
     }
 
     fn mark_offline(&mut self, topic: &str, key: PartitionKey, error: &LogError) {
-        self.unopened.insert(key);
+        self.unopened_replicas.insert(key);
         self.metrics.partitions_offline.inc();
         let offline = Finding::new(
             FindingReason::PartitionOffline,
@@ -327,13 +338,18 @@ impl Reconciler {
     }
 
     /// Raises findings for a recovery report.
-    fn report(&self, topic: &str, partition: u32, report: &RecoveryReport) {
+    fn raise_recovery_findings(
+        &self,
+        topic: &str,
+        partition: u32,
+        raise_recovery_findings: &RecoveryReport,
+    ) {
         let finding =
             |reason, message: String| Finding::new(reason, format!("{topic}/{partition}"), message);
-        for range in &report.damaged {
+        for range in &raise_recovery_findings.damaged {
             self.findings.add(Finding::damage(topic, partition, range));
         }
-        if let Some(truncation) = report
+        if let Some(truncation) = raise_recovery_findings
             .truncation
             .as_ref()
             .filter(|truncation| truncation.nonzero_bytes > 0)
@@ -342,7 +358,7 @@ impl Reconciler {
                 "{} bytes after offset {} were not a complete batch and were truncated",
                 truncation.bytes, truncation.offset
             );
-            self.findings.add(if report.mark_lost {
+            self.findings.add(if raise_recovery_findings.mark_lost {
 Finding {
                     severity: Severity::Critical,
                     remedy: "check the disk; compare with the producers' records".to_owned(),
@@ -360,17 +376,17 @@ finding(
                 )
 });
         }
-        if report.start_lost {
+        if raise_recovery_findings.start_lost {
             let message = "the recorded log start could not be read; deleted records may reappear";
             self.findings
                 .add(finding(FindingReason::LogStartLost, message.to_owned()));
         }
-        if report.epochs_rebuilt {
+        if raise_recovery_findings.epochs_rebuilt {
             let message = "the epochs file was damaged and has been rebuilt from the batches";
             self.findings
                 .add(finding(FindingReason::EpochsRebuilt, message.to_owned()));
         }
-        if report.mark_lost {
+        if raise_recovery_findings.mark_lost {
             let message = "both sync marks were damaged; the whole log is treated as synced";
             self.findings
                 .add(finding(FindingReason::SyncMarkLost, message.to_owned()));

@@ -36,7 +36,7 @@ pub type PeerChannel = InterceptedService<Channel, AuthInterceptor>;
 /// A class of traffic between brokers. Each class has its own connection to a peer, so that a stall
 /// in one class does not block the others.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Traffic {
+pub enum TrafficClass {
     /// Raft messages, proposals and joins.
     Quorum,
     /// Followers' fetches.
@@ -47,21 +47,22 @@ pub enum Traffic {
     Calls,
 }
 
-impl Traffic {
+impl TrafficClass {
     /// Number of connections that one peer opens.
-    pub(crate) const KINDS: usize = 4;
+    pub(crate) const COUNT: usize = 4;
 
     /// Returns the class whose connection carries this traffic.
     ///
     /// Brokers below feature level [`SAFETY_LEVEL`] accept only a fixed number of connections. If
     /// one connection per class would exceed that number, all traffic to a peer shares the quorum's
     /// connection until the cluster is upgraded.
-    fn in_cluster(self, image: &Image) -> Traffic {
-        let fits = || (image.brokers().count() + 1) * Traffic::KINDS <= INTERNAL_CONNECTIONS_MAX;
+    fn effective_class(self, image: &Image) -> TrafficClass {
+        let fits =
+            || (image.brokers().count() + 1) * TrafficClass::COUNT <= INTERNAL_CONNECTIONS_MAX;
         if image.feature_level() >= SAFETY_LEVEL || fits() {
             self
         } else {
-            Traffic::Quorum
+            TrafficClass::Quorum
         }
     }
 }
@@ -71,11 +72,11 @@ pub struct Peers {
     secret: Arc<Secret>,
     /// The sum of the receive windows for fetch responses from all leaders.
     follower_windows_bytes: u64,
-    channels: Mutex<HashMap<(String, Traffic), PeerChannel>>,
-    cluster: Arc<OnceLock<ClusterId>>,
+    channels: Mutex<HashMap<(String, TrafficClass), PeerChannel>>,
+    cluster_id: Arc<OnceLock<ClusterId>>,
     /// The addresses that brokers sent in their own quorum messages. They take precedence over the
     /// metadata, which may be stale or, on a new broker, still empty.
-    reported: Mutex<HashMap<BrokerId, ReportedAddress>>,
+    reported_addresses: Mutex<HashMap<BrokerId, ReportedAddress>>,
 }
 
 /// An address that overrides the metadata until the broker's registration changes.
@@ -99,33 +100,33 @@ impl Peers {
         Peers {
             secret,
             follower_windows_bytes,
-            cluster: Arc::default(),
+            cluster_id: Arc::default(),
             channels: Mutex::default(),
-            reported: Mutex::default(),
+            reported_addresses: Mutex::default(),
         }
     }
 
     /// Returns the quorum's connection to a broker, or `None` if its internal address is unknown.
     /// Must be called within a Tokio runtime.
     pub fn quorum_channel(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
-        self.for_traffic(image, broker, Traffic::Quorum)
+        self.channel_for(image, broker, TrafficClass::Quorum)
     }
 
     /// Returns the connection to a broker for a kind of traffic.
-    pub fn for_traffic(
+    pub fn channel_for(
         &self,
         image: &Image,
         broker: BrokerId,
-        traffic: Traffic,
+        traffic: TrafficClass,
     ) -> Option<PeerChannel> {
         let reported = self.reported_address(image, broker);
         let address = match &reported {
             Some(address) => address,
             None => image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?,
         };
-        let traffic = traffic.in_cluster(image);
+        let traffic = traffic.effective_class(image);
         let window_bytes = match traffic {
-            Traffic::Replication => {
+            TrafficClass::Replication => {
                 follower_window_bytes(self.follower_windows_bytes, image.brokers().count())
             }
             _ => HTTP2_STREAM_WINDOW_BYTES,
@@ -134,19 +135,22 @@ impl Peers {
     }
 
     /// Returns this broker's cluster id, or `None` until it has formed or joined a cluster.
-    pub(crate) fn cluster(&self) -> Option<ClusterId> {
-        self.cluster.get().copied()
+    pub(crate) fn cluster_id(&self) -> Option<ClusterId> {
+        self.cluster_id.get().copied()
     }
 
     /// Sets the cluster id that all later requests carry. Only the first call has an effect,
     /// because a data directory never changes its cluster.
-    pub(crate) fn set_cluster(&self, cluster: ClusterId) {
-        self.cluster.get_or_init(|| cluster);
+    pub(crate) fn set_cluster_id(&self, cluster: ClusterId) {
+        self.cluster_id.get_or_init(|| cluster);
     }
 
     /// Queries the process at `address` for its cluster id and, if it has registered, its broker
     /// id.
-    pub(crate) async fn identify(&self, address: &str) -> Option<(ClusterId, Option<BrokerId>)> {
+    pub(crate) async fn query_identity(
+        &self,
+        address: &str,
+    ) -> Option<(ClusterId, Option<BrokerId>)> {
         let mut client = BrokerServiceClient::new(self.channel_to_address(address)?);
         let response = timeout(
             PEER_IDENTIFY_TIMEOUT,
@@ -166,27 +170,32 @@ impl Peers {
             address: address.to_owned(),
             registration: registration(image, broker),
         };
-        self.reported.lock().insert(broker, entry);
+        self.reported_addresses.lock().insert(broker, entry);
     }
 
     fn reported_address(&self, image: &Image, broker: BrokerId) -> Option<String> {
-        let reported = self.reported.lock();
+        let reported = self.reported_addresses.lock();
         let entry = reported.get(&broker)?;
         (entry.registration == registration(image, broker)).then(|| entry.address.clone())
     }
 
     /// Returns the connection to `host:port`, or `None` if the address is invalid.
     pub fn channel_to_address(&self, address: &str) -> Option<PeerChannel> {
-        self.connect(address, Traffic::Quorum, HTTP2_STREAM_WINDOW_BYTES)
+        self.connect(address, TrafficClass::Quorum, HTTP2_STREAM_WINDOW_BYTES)
     }
 
-    fn connect(&self, address: &str, traffic: Traffic, window_bytes: u32) -> Option<PeerChannel> {
+    fn connect(
+        &self,
+        address: &str,
+        traffic: TrafficClass,
+        window_bytes: u32,
+    ) -> Option<PeerChannel> {
         let key = (address.to_owned(), traffic);
         let mut channels = self.channels.lock();
         if let Some(channel) = channels.get(&key) {
             return Some(channel.clone());
         }
-        let channel = self.open(address, window_bytes)?;
+        let channel = self.open_channel(address, window_bytes)?;
         channels.insert(key, channel.clone());
         Some(channel)
     }
@@ -194,10 +203,10 @@ impl Peers {
     /// Opens a dedicated connection, so that a stalled probe blocks no other traffic.
     pub(crate) fn connect_dedicated(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
         let address = image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?;
-        self.open(address, HTTP2_STREAM_WINDOW_BYTES)
+        self.open_channel(address, HTTP2_STREAM_WINDOW_BYTES)
     }
 
-    fn open(&self, address: &str, window_bytes: u32) -> Option<PeerChannel> {
+    fn open_channel(&self, address: &str, window_bytes: u32) -> Option<PeerChannel> {
         let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
         let channel = endpoint
             .connect_timeout(PEER_CONNECT_TIMEOUT)
@@ -207,7 +216,7 @@ impl Peers {
             .initial_stream_window_size(window_bytes)
             .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
             .connect_lazy();
-        let interceptor = AuthInterceptor(self.secret.clone(), self.cluster.clone());
+        let interceptor = AuthInterceptor(self.secret.clone(), self.cluster_id.clone());
         Some(InterceptedService::new(channel, interceptor))
     }
 }

@@ -25,7 +25,7 @@ const ISOLATED: &str = "this broker cannot reach the quorum, which may be workin
 /// Whether this broker can reach the metadata quorum and, if not, whether the rest of the cluster
 /// can.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Contact {
+pub enum QuorumConnectivity {
     /// The broker is in contact with the quorum, or lost contact only a moment ago.
     #[default]
     Connected,
@@ -37,12 +37,12 @@ pub enum Contact {
 
 /// The result of probing another voter.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Probe {
+enum ProbeResult {
     InQuorum,
     /// The voter has no quorum either, or is known to be down.
     NotInQuorum,
     /// No response. A dead host and a broken network are indistinguishable.
-    Silent,
+    Unresponsive,
 }
 
 /// Whether this broker has an unexpired session and knows the quorum's leader. Always true for a
@@ -58,23 +58,24 @@ pub(crate) struct MonitorParts {
     pub(crate) session: Session,
     pub(crate) clock: Clock,
     pub(crate) forwarding: Option<Arc<Forwarding>>,
-    pub(crate) contact: watch::Sender<Contact>,
+    pub(crate) contact: watch::Sender<QuorumConnectivity>,
 }
 
 /// Periodically checks the connection to the quorum, and publishes the result and the broker's
 /// readiness. Never returns.
 pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readiness>) {
-    let mut previous = Contact::Connected;
+    let mut previous = QuorumConnectivity::Connected;
     loop {
         sleep(CONTACT_POLL_INTERVAL).await;
         let observed = observe(&parts).await;
         // Report a lost quorum only after two consecutive observations. Brokers learn of a new
         // quorum leader at different times, so a single observation may be a false alarm.
         let repeated = std::mem::replace(&mut previous, observed) == observed;
-        if !repeated && observed != Contact::Connected {
+        if !repeated && observed != QuorumConnectivity::Connected {
             continue;
         }
-        let update = |contact: &mut Contact| std::mem::replace(contact, observed) != observed;
+        let update =
+            |contact: &mut QuorumConnectivity| std::mem::replace(contact, observed) != observed;
         if parts.contact.send_if_modified(update) {
             tracing::info!(contact = ?observed, "contact with the quorum has changed");
         }
@@ -82,7 +83,7 @@ pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readin
         // preserved.
         let isolated = Readiness::NotReady(ISOLATED.to_owned());
         let (from, to) = match observed {
-            Contact::Isolated => (Readiness::Ready, isolated),
+            QuorumConnectivity::Isolated => (Readiness::Ready, isolated),
             _ => (isolated, Readiness::Ready),
         };
         readiness.send_if_modified(|readiness| {
@@ -95,41 +96,44 @@ pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readin
     }
 }
 
-async fn observe(parts: &MonitorParts) -> Contact {
+async fn observe(parts: &MonitorParts) -> QuorumConnectivity {
     let is_connected = || in_quorum(&parts.metadata, &parts.session, &parts.clock);
     if is_connected() {
-        return Contact::Connected;
+        return QuorumConnectivity::Connected;
     }
     let voters = parts.metadata.quorum().voters.current.clone();
     let others = voters.iter().filter(|id| **id != parts.metadata.own_id());
     let probes = join_all(others.map(|id| probe(parts, *id))).await;
     if is_connected() {
-        Contact::Connected
+        QuorumConnectivity::Connected
     } else {
         classify(voters.len(), &probes)
     }
 }
 
-fn classify(voters: usize, probes: &[Probe]) -> Contact {
-    let silent = probes.iter().filter(|it| **it == Probe::Silent).count();
-    if probes.contains(&Probe::InQuorum) || silent > voters / 2 {
-        Contact::Isolated
+fn classify(voter_count: usize, probes: &[ProbeResult]) -> QuorumConnectivity {
+    let unresponsive_count = probes
+        .iter()
+        .filter(|it| **it == ProbeResult::Unresponsive)
+        .count();
+    if probes.contains(&ProbeResult::InQuorum) || unresponsive_count > voter_count / 2 {
+        QuorumConnectivity::Isolated
     } else {
-        Contact::NoQuorum
+        QuorumConnectivity::NoQuorum
     }
 }
 
-async fn probe(parts: &MonitorParts, peer: BrokerId) -> Probe {
+async fn probe(parts: &MonitorParts, peer: BrokerId) -> ProbeResult {
     let Some(Ok(channel)) = parts.forwarding.as_ref().map(|it| it.channel(peer)) else {
-        return Probe::NotInQuorum;
+        return ProbeResult::NotInQuorum;
     };
     let mut client = ClusterServiceClient::new(channel);
     let response = client.get_cluster(GetClusterRequest {});
     match timeout(CONTACT_PROBE_TIMEOUT, response).await {
-        Ok(Ok(cluster)) if cluster.get_ref().in_quorum == Some(true) => Probe::InQuorum,
-        Ok(Ok(_)) => Probe::NotInQuorum,
-        Ok(Err(status)) if is_down(&status) => Probe::NotInQuorum,
-        Ok(Err(_)) | Err(_) => Probe::Silent,
+        Ok(Ok(cluster)) if cluster.get_ref().in_quorum == Some(true) => ProbeResult::InQuorum,
+        Ok(Ok(_)) => ProbeResult::NotInQuorum,
+        Ok(Err(status)) if is_down(&status) => ProbeResult::NotInQuorum,
+        Ok(Err(_)) | Err(_) => ProbeResult::Unresponsive,
     }
 }
 
@@ -146,14 +150,23 @@ fn is_down(status: &Status) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::Probe::{InQuorum, NotInQuorum, Silent};
+    use super::ProbeResult::{InQuorum, NotInQuorum, Unresponsive};
     use super::*;
 
     #[test]
     fn a_broker_is_isolated_only_if_the_others_can_be_a_majority() {
-        assert_eq!(classify(3, &[InQuorum, NotInQuorum]), Contact::Isolated);
-        assert_eq!(classify(3, &[Silent, Silent]), Contact::Isolated);
-        assert_eq!(classify(3, &[Silent, NotInQuorum]), Contact::NoQuorum);
-        assert_eq!(classify(2, &[Silent]), Contact::NoQuorum);
+        assert_eq!(
+            classify(3, &[InQuorum, NotInQuorum]),
+            QuorumConnectivity::Isolated
+        );
+        assert_eq!(
+            classify(3, &[Unresponsive, Unresponsive]),
+            QuorumConnectivity::Isolated
+        );
+        assert_eq!(
+            classify(3, &[Unresponsive, NotInQuorum]),
+            QuorumConnectivity::NoQuorum
+        );
+        assert_eq!(classify(2, &[Unresponsive]), QuorumConnectivity::NoQuorum);
     }
 }

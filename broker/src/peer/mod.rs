@@ -18,4 +18,4 @@ pub mod replication;
 pub(crate) mod rpc;
 
 pub(crate) use connections::CLUSTER_HEADER;
-pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers, Traffic};
+pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers, TrafficClass};

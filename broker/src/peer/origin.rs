@@ -8,7 +8,7 @@ use tonic::{Request, Status};
 use uuid::Uuid;
 
 use crate::peer::CLUSTER_HEADER;
-use crate::peer::rpc::status::rejected;
+use crate::peer::rpc::status::status_with_reason;
 
 /// The sender of a request on the internal listener, according to its headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ impl Origin {
             Ok(cluster) => Ok(Origin::Broker(ClusterId(cluster))),
             Err(_) => {
                 let message = format!("{CLUSTER_HEADER}: specify the cluster's UUID");
-                Err(rejected(Reason::InvalidField, message))
+                Err(status_with_reason(Reason::InvalidField, message))
             }
         }
     }
@@ -64,7 +64,7 @@ impl Origin {
             ),
             _ => return Ok(()),
         };
-        Err(rejected(Reason::WrongCluster, message))
+        Err(status_with_reason(Reason::WrongCluster, message))
     }
 }
 

@@ -12,30 +12,30 @@ use tonic::{Request, Response, Status};
 
 use crate::config::Settings;
 use crate::metadata::MetadataHandle;
-use crate::peer::rpc::status::{rejected, status};
+use crate::peer::rpc::status::{status, status_with_reason};
 
-pub(crate) struct Peer {
+pub(crate) struct PeerServer {
     pub(crate) settings: Arc<Settings>,
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
 }
 
-impl Peer {
+impl PeerServer {
     /// Returns the metadata handle. Fails if this broker has no metadata yet, or belongs to a
     /// cluster other than `cluster_id`.
     fn metadata(&self, cluster_id: &str) -> Result<MetadataHandle, Status> {
-        let starting = || rejected(Reason::NotServing, "this broker has no metadata yet");
+        let starting = || status_with_reason(Reason::NotServing, "this broker has no metadata yet");
         let metadata = self.metadata.borrow().clone().ok_or_else(starting)?;
         let own_cluster = metadata.image().cluster().ok_or_else(starting)?.id;
         if own_cluster.to_string() != cluster_id {
             let message = format!("cluster_id: this broker belongs to cluster {own_cluster}");
-            return Err(rejected(Reason::WrongCluster, message));
+            return Err(status_with_reason(Reason::WrongCluster, message));
         }
         Ok(metadata)
     }
 }
 
 #[tonic::async_trait]
-impl PeerService for Peer {
+impl PeerService for PeerServer {
     async fn get_topic_defaults(
         &self,
         request: Request<v1::GetTopicDefaultsRequest>,
@@ -44,7 +44,7 @@ impl PeerService for Peer {
         let metadata = self.metadata(&request.cluster_id)?;
         if metadata.own_id().0 as i32 != request.broker_id {
             let message = format!("broker_id: this is broker {}", metadata.own_id());
-            return Err(rejected(Reason::InvalidField, message));
+            return Err(status_with_reason(Reason::InvalidField, message));
         }
         let command = Command::SetTopicDefaults(self.settings.topics.for_cluster());
         let command = EncodedCommand::encode(&command, &metadata.image())

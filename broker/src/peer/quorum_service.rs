@@ -15,11 +15,11 @@ use tonic::{Request, Response, Status, Streaming};
 use super::origin::Origin;
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
-use crate::peer::rpc::status::{rejected, status};
+use crate::peer::rpc::status::{status, status_with_reason};
 use crate::runtime::limits::FOREIGN_WARNING_INTERVAL;
 
 /// The server for `QuorumService`. It rejects requests until this broker has metadata.
-pub(crate) struct Quorum {
+pub(crate) struct QuorumServer {
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     pub(crate) peers: Arc<Peers>,
     /// Becomes `true` when the broker stops.
@@ -28,10 +28,12 @@ pub(crate) struct Quorum {
     pub(crate) warned_at: Mutex<Option<Instant>>,
 }
 
-impl Quorum {
+impl QuorumServer {
     fn metadata(&self) -> Result<(MetadataHandle, ClusterId), Status> {
-        let metadata = self.metadata.borrow().clone().zip(self.peers.cluster());
-        metadata.ok_or_else(|| rejected(Reason::NotServing, "this broker has no metadata yet"))
+        let metadata = self.metadata.borrow().clone().zip(self.peers.cluster_id());
+        metadata.ok_or_else(|| {
+            status_with_reason(Reason::NotServing, "this broker has no metadata yet")
+        })
     }
 
     /// Accepts a stream if its first message is addressed to this broker and comes from its
@@ -45,7 +47,7 @@ impl Quorum {
         let (own_id, address) = (metadata.own_id(), &first.address);
         if ![0, own_id.0 as i32].contains(&first.recipient_id) {
             let message = format!("recipient_id: this is broker {own_id}");
-            return Err(rejected(Reason::BrokerNotFound, message));
+            return Err(status_with_reason(Reason::BrokerNotFound, message));
         }
         let cluster = match origin {
             Origin::Broker(cluster) => cluster,
@@ -53,16 +55,16 @@ impl Quorum {
             // level cannot show whether a missing id is acceptable, because a starting broker has
             // an old image, or none.
             Origin::UnidentifiedBroker | Origin::Operator => {
-                let identity = self.peers.identify(address).await;
+                let identity = self.peers.query_identity(address).await;
                 let message = format!("address: {address} does not report a cluster id");
                 let (cluster, _) =
-                    identity.ok_or_else(|| rejected(Reason::WrongCluster, message))?;
+                    identity.ok_or_else(|| status_with_reason(Reason::WrongCluster, message))?;
                 cluster
             }
         };
         if let Err(status) = Origin::Broker(cluster).check(own_cluster, &metadata.image()) {
             self.warn_foreign_cluster(cluster, address);
-            metadata.claimed_by(cluster);
+            metadata.report_claimed_by(cluster);
             return Err(status);
         }
         Ok(metadata)
@@ -78,7 +80,7 @@ impl Quorum {
 }
 
 #[tonic::async_trait]
-impl QuorumService for Quorum {
+impl QuorumService for QuorumServer {
     async fn join(
         &self,
         request: Request<v1::JoinRequest>,
@@ -92,7 +94,7 @@ impl QuorumService for Quorum {
         let command = EncodedCommand::from_bytes(request.into_inner().command);
         let command = command.and_then(|command| command.decode());
         let Command::RegisterBroker(register) = command.map_err(malformed)? else {
-            return Err(rejected(
+            return Err(status_with_reason(
                 Reason::InvalidField,
                 "command: expected a broker registration",
             ));
@@ -155,5 +157,5 @@ impl QuorumService for Quorum {
 }
 
 fn malformed(error: WireError) -> Status {
-    rejected(Reason::InvalidRequest, error.to_string())
+    status_with_reason(Reason::InvalidRequest, error.to_string())
 }

@@ -17,18 +17,20 @@ use tonic::Status;
 
 use crate::metadata::{ForwardOutcome, Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
-use crate::runtime::limits::{QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_REDIAL};
+use crate::runtime::limits::{
+    QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_RECONNECT_BACKOFF,
+};
 
 /// Returns a callback that spawns the quorum's transport task. `address` is this broker's internal
 /// listener, as `host:port`.
-pub(crate) fn starter(peers: Arc<Peers>, address: String) -> StartTransport {
-    Box::new(|link, parcels| {
+pub(crate) fn transport_factory(peers: Arc<Peers>, address: String) -> StartTransport {
+    Box::new(|link, outgoing| {
         let transport = Transport {
             peers,
             address,
             link,
         };
-        tokio::spawn(transport.run(parcels));
+        tokio::spawn(transport.run(outgoing));
     })
 }
 
@@ -74,12 +76,12 @@ impl Transport {
         while let Some(first) = messages.recv().await {
             if let Some(mut client) = self.client(to) {
                 let (sender, requests) = mpsc::channel(1);
-                let sent = client.deliver(ReceiverStream::new(requests));
-                let fill = async {
+                let delivery = client.deliver(ReceiverStream::new(requests));
+                let send_messages = async {
                     let mut next = Some(first);
                     while let Some(message) = next {
                         let request = v1::DeliverRequest {
-                            broker_id: self.link.own.0 as i32,
+                            broker_id: self.link.own_id.0 as i32,
                             address: self.address.clone(),
                             message: message.encode().into(),
                             recipient_id: to.0 as i32,
@@ -91,13 +93,13 @@ impl Transport {
                     }
                 };
                 tokio::select! {
-                    ended = sent => if let Err(error) = ended {
+                    ended = delivery => if let Err(error) = ended {
                         tracing::debug!(%to, %error, "cannot reach a broker of the quorum");
                     },
-                    () = fill => {}
+                    () = send_messages => {}
                 }
             }
-            tokio::time::sleep(QUORUM_REDIAL).await;
+            tokio::time::sleep(QUORUM_RECONNECT_BACKOFF).await;
         }
     }
 
@@ -124,7 +126,7 @@ impl Transport {
         };
         if matches!(forwarded, ForwardOutcome::NotAppended) {
             // Back off, because the next leader is not known immediately.
-            tokio::time::sleep(QUORUM_REDIAL).await;
+            tokio::time::sleep(QUORUM_RECONNECT_BACKOFF).await;
         }
         self.link.complete(ticket, forwarded);
     }

@@ -14,7 +14,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use crate::runtime::clock::boot_id;
-use crate::tier::metadata_head;
+use crate::tier::head_to_metadata;
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
 
 /// The state of the survivor's copy of a partition, according to its own metadata.
@@ -122,7 +122,7 @@ impl Recovery {
         let heads = image.all_partitions().map(|(key, it)| (key, it.tier));
         for (key, current) in heads.collect::<Vec<_>>() {
             let newest = bucket::newest_manifest(&*store, cluster.0, key).await?;
-            let Some(head) = newest.found.map(|it| metadata_head(it.head())) else {
+            let Some(head) = newest.value.map(|it| head_to_metadata(it.head())) else {
                 continue;
             };
             if current.is_none_or(|current| head.number > current.number && head.end >= current.end)
@@ -149,7 +149,7 @@ impl Recovery {
                 });
             }
         }
-        let (commands_for_writes, commands_for_replicas) = commands(image);
+        let (commands_for_writes, commands_for_replicas) = follow_up_commands(image);
         let backup = format!("metadata.before-recovery-{}-{}", last.term, last.index);
         Plan {
             broker_id: self.own_id.0,
@@ -170,7 +170,7 @@ impl Recovery {
     /// must be run again.
     pub fn apply(self) -> anyhow::Result<()> {
         let backup = self.plan().backup_dir;
-        let image = self.survivor.image.clone().recovered(self.own_id)?;
+        let image = self.survivor.image.clone().into_recovered(self.own_id)?;
         back_up(&self.dir, &backup)
             .with_context(|| format!("copying the metadata to {}", backup.display()))?;
         Ok(self.survivor.form_quorum(self.own_id, &image)?)
@@ -187,7 +187,7 @@ fn local_copy(partition: &Partition, own_id: BrokerId) -> LocalCopy {
     }
 }
 
-fn commands(image: &Image) -> (Vec<String>, Vec<String>) {
+fn follow_up_commands(image: &Image) -> (Vec<String>, Vec<String>) {
     let (mut writes, mut replicas) = (Vec::new(), Vec::new());
     for topic in image.topics().filter(|it| it.replication_factor > 1) {
         let edit = format!("headwater topic edit {}", topic.name);

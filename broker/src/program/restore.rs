@@ -29,11 +29,11 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_core::ids::{ClusterId, ProducerId};
 use headwater_core::metadata::TierHead;
 use headwater_log::highest_producer_id;
-use headwater_tier::{CacheLimits, Depth, Manifest, Store, Tier};
+use headwater_tier::{CacheLimits, Manifest, Store, Tier, VerifyDepth};
 use uuid::Uuid;
 
 pub(crate) use directory::check_finished;
-pub use release::{ReleaseOptions, release};
+pub use release::{ReleaseOptions, release_hold};
 pub use report::{
     HoldReport, LoweredOffset, PartitionReport, ProblemReport, RestoreReport, TopicReport,
     UnreadableObject, VanishedTopic,
@@ -43,7 +43,7 @@ use crate::tier::store::{self, StoreMetrics, StoreOptions};
 use directory::{DirectoryState, UnfinishedRestore};
 use groups::RestoredGroups;
 use partition::{PartitionScan, ScanProgress};
-use source::Source;
+use source::SourceMetadata;
 
 /// Cache for manifests, pages and footers, and for the batches after the newest producer snapshot.
 const CACHE: CacheLimits = CacheLimits {
@@ -175,24 +175,24 @@ async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> 
         }
     };
     let credentials = options.credentials_dir.as_deref();
-    let store = open(&options.from, credentials, &options.data_dir).await?;
+    let store = open_store(&options.from, credentials, &options.data_dir).await?;
     let resumed_cluster = unfinished.as_ref().map(|unfinished| unfinished.new_cluster);
     let requested_cluster = unfinished
         .as_ref()
         .map_or(options.cluster, |unfinished| Some(unfinished.cluster));
-    let cluster = source::choose(&store, &url, requested_cluster, resumed_cluster).await?;
+    let cluster = source::select_cluster(&store, &url, requested_cluster, resumed_cluster).await?;
     let new_cluster = resumed_cluster.unwrap_or_else(Uuid::new_v4);
     let restore = Restore {
         url,
-        old: Tier::new(store.clone(), cluster, CACHE),
-        new: Tier::new(store, new_cluster, CACHE),
+        old_tier: Tier::new(store.clone(), cluster, CACHE),
+        new_tier: Tier::new(store, new_cluster, CACHE),
         options,
     };
     restore.run().await
 }
 
 /// Opens the store with the old cluster's objects, and checks access by listing one.
-async fn open(
+async fn open_store(
     from: &str,
     credentials_dir: Option<&Path>,
     data_dir: &Path,
@@ -223,14 +223,14 @@ struct Restore {
     options: RestoreOptions,
     url: String,
     /// The old cluster's objects. Read-only, except for the fence or the hold.
-    old: Tier,
+    old_tier: Tier,
     /// The new cluster's objects.
-    new: Tier,
+    new_tier: Tier,
 }
 
 /// The result of scanning the bucket.
 struct BucketScan {
-    source: Source,
+    source: SourceMetadata,
     partition_scans: Vec<PartitionScan>,
     groups: RestoredGroups,
 }
@@ -239,9 +239,9 @@ impl Restore {
     async fn run(self) -> anyhow::Result<RestoreReport> {
         let RestoreOptions { adopt, dry_run, .. } = self.options;
         let depth = if self.options.checksums {
-            Depth::Checksum
+            VerifyDepth::Checksum
         } else {
-            Depth::Length
+            VerifyDepth::Length
         };
         if dry_run {
             let scan = self.scan_bucket(Some(depth)).await?;
@@ -259,7 +259,7 @@ impl Restore {
         // A manifest or page may have become unreadable since the adoption check. In that case the
         // objects are not adopted, and an operator must decide what to do.
         let adopted = adopt && scan.first_unreadable().is_none();
-        let report = self.report(&scan, adopted, &protected.holds);
+        let report = self.report(&scan, adopted, &protected.held_clusters);
         self.stop_if_requested(Step::Manifests)?;
         let manifests = self.write_manifests(&scan).await?;
         self.stop_if_requested(Step::Logs)?;
@@ -267,9 +267,9 @@ impl Restore {
             .iter()
             .map(|manifest| (manifest.key, manifest.head()));
         let plan = directory::Plan {
-            cluster: ClusterId(self.new.cluster()),
-            adopted: adopted.then_some(ClusterId(self.old.cluster())),
-            next_producer: scan.next_producer(),
+            cluster: ClusterId(self.new_tier.cluster()),
+            adopted: adopted.then_some(ClusterId(self.old_tier.cluster())),
+            next_producer: scan.next_producer_id(),
             groups: scan.groups.offsets,
             image: scan.source.image,
             heads: heads.collect(),
@@ -286,24 +286,24 @@ impl Restore {
         Ok(report)
     }
 
-    fn unfinished(&self) -> UnfinishedRestore {
+    fn marker_contents(&self) -> UnfinishedRestore {
         UnfinishedRestore {
             from: self.url.clone(),
-            cluster: self.old.cluster(),
-            new_cluster: self.new.cluster(),
+            cluster: self.old_tier.cluster(),
+            new_cluster: self.new_tier.cluster(),
             adopt: self.options.adopt,
         }
     }
 
     /// Scans the bucket. Without a `depth`, reads only manifests and pages.
-    async fn scan_bucket(&self, depth: Option<Depth>) -> anyhow::Result<BucketScan> {
-        let source = Source::read(self.old.store(), self.old.cluster()).await?;
+    async fn scan_bucket(&self, depth: Option<VerifyDepth>) -> anyhow::Result<BucketScan> {
+        let source = SourceMetadata::read(self.old_tier.store(), self.old_tier.cluster()).await?;
         let partitions = source.partitions();
         let counters = ScanProgress::new(partitions.len(), self.options.progress.clone());
         let partition_scans = partitions.into_iter().map(|(topic, key, committed)| {
             let counters = &counters;
             async move {
-                partition::scan(&self.old, key, committed, depth, counters)
+                partition::scan(&self.old_tier, key, committed, depth, counters)
                     .await
                     .with_context(|| format!("scanning {topic}/{}", key.index))
             }
@@ -313,7 +313,7 @@ impl Restore {
             .try_collect()
             .await?;
         partition_scans.sort_by_key(|partition_scan| partition_scan.key);
-        let groups = RestoredGroups::read(&self.old, &source.image, &partition_scans).await?;
+        let groups = RestoredGroups::read(&self.old_tier, &source.image, &partition_scans).await?;
         Ok(BucketScan {
             source,
             partition_scans,
@@ -329,7 +329,7 @@ impl Restore {
         let total = manifests.clone().count();
         let mut written = Vec::with_capacity(total);
         let mut writes = stream::iter(manifests)
-            .map(|manifest| self.new.write_first(manifest))
+            .map(|manifest| self.new_tier.write_first_manifest(manifest))
             .buffer_unordered(PARTITION_CONCURRENCY);
         while let Some(manifest) = writes.next().await {
             written.push(manifest.context("writing the new cluster's first manifests")?);
@@ -343,13 +343,13 @@ impl Restore {
 
     fn report(&self, scan: &BucketScan, adopted: bool, holds: &[Uuid]) -> RestoreReport {
         let start = start_command(&self.options);
-        let holder = self.new.cluster().to_string();
+        let holder = self.new_tier.cluster().to_string();
         let hold = |&cluster| HoldReport {
             cluster_id: cluster,
-            release_command: release::command(&self.options, cluster, &holder),
+            release_command: release::release_command(&self.options, cluster, &holder),
         };
         RestoreReport::new(
-            &self.unfinished(),
+            &self.marker_contents(),
             self.options.dry_run,
             adopted,
             scan,
@@ -379,7 +379,7 @@ impl BucketScan {
         let mut unreadable = self
             .partition_scans
             .iter()
-            .filter_map(|partition_scan| partition_scan.unreadable.as_deref());
+            .filter_map(|partition_scan| partition_scan.unreadable_object.as_deref());
         unreadable.next()
     }
 
@@ -393,15 +393,19 @@ impl BucketScan {
     }
 
     /// Returns a producer id above every id of the old cluster.
-    fn next_producer(&self) -> ProducerId {
+    fn next_producer_id(&self) -> ProducerId {
         let snapshots = self
             .partition_scans
             .iter()
             .filter_map(|partition_scan| partition_scan.seed.producers.as_deref());
-        let seen = snapshots.filter_map(highest_producer_id).max();
-        let after_seen = seen.map_or(0, |seen| seen.saturating_add(1));
-        let known = self.source.image.next_producer().0;
-        ProducerId(known.max(after_seen).saturating_add(PRODUCER_ID_GAP))
+        let highest_seen = snapshots.filter_map(highest_producer_id).max();
+        let after_seen = highest_seen.map_or(0, |highest_seen| highest_seen.saturating_add(1));
+        let next_in_metadata = self.source.image.next_producer_id().0;
+        ProducerId(
+            next_in_metadata
+                .max(after_seen)
+                .saturating_add(PRODUCER_ID_GAP),
+        )
     }
 }
 

@@ -20,8 +20,8 @@ mod unfence;
 
 use futures::future::BoxFuture;
 
-pub use self::running::Running;
-use self::stages::Listening;
+pub use self::running::RunningBroker;
+use self::stages::ListenersBound;
 use crate::config::Settings;
 use crate::runtime::auth::{AllowAll, Authorizer};
 
@@ -33,7 +33,7 @@ use crate::runtime::auth::{AllowAll, Authorizer};
 /// # Errors
 /// When the data directory is in use, damaged, or unformed with no means to form or join a cluster,
 /// or when an address cannot be bound.
-pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<Running>> {
+pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
     start_with_authorizer(settings, Box::new(AllowAll))
 }
 
@@ -43,12 +43,12 @@ pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<Running>> 
 pub fn start_with_authorizer(
     settings: Settings,
     authorizer: Box<dyn Authorizer>,
-) -> BoxFuture<'static, anyhow::Result<Running>> {
+) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
     Box::pin(async {
-        let listening = Listening::bind(settings)?;
-        let identified = listening.identify().await?;
-        let formed = identified.form().await?;
-        let opened = formed.open().await?;
+        let listening = ListenersBound::bind(settings)?;
+        let identified = listening.lock_directory().await?;
+        let formed = identified.form_or_join().await?;
+        let opened = formed.open_logs().await?;
         opened.serve(authorizer).await
     })
 }

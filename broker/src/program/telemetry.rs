@@ -4,7 +4,7 @@ use std::io;
 
 use tracing_subscriber::util::{SubscriberInitExt, TryInitError};
 
-use crate::config::log_filter::filter;
+use crate::config::log_filter::parse_filter;
 use crate::config::{LogFormat, Logging};
 
 /// Installs the global subscriber that logs to standard error.
@@ -12,7 +12,7 @@ use crate::config::{LogFormat, Logging};
 /// # Errors
 /// When the process already has a subscriber.
 pub fn init(logging: &Logging) -> Result<(), TryInitError> {
-    let filter = filter(&logging.level).expect("the level was parsed with the settings");
+    let filter = parse_filter(&logging.level).expect("the level was parsed with the settings");
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(io::stderr);

@@ -22,7 +22,7 @@ use crate::runtime::auth::ResourceKind;
 pub enum BrokerError {
     /// A request field is invalid.
     #[error("{field}: {message}")]
-    Invalid {
+    InvalidField {
         /// Path of the field, as in the proto.
         field: String,
         /// The problem, the limit and the remedy.
@@ -30,7 +30,7 @@ pub enum BrokerError {
     },
     /// A setting is invalid.
     #[error("{name} {problem}")]
-    Setting {
+    InvalidSetting {
         /// Name of the setting in the request's protocol.
         name: String,
         /// The problem, the limit and the remedy, phrased to follow the name.
@@ -38,7 +38,7 @@ pub enum BrokerError {
     },
     /// A name is invalid.
     #[error("{field}: {source}")]
-    Name {
+    InvalidName {
         /// Path of the field, as in the proto.
         field: &'static str,
         source: NameError,
@@ -55,12 +55,12 @@ pub enum BrokerError {
     },
     /// The bytes are not a valid batch, or the records do not form one.
     #[error("the batch is not valid: {0}")]
-    Batch(#[from] RecordError),
-    #[error("topic {topic} does not exist{}", suggestion(nearest))]
+    InvalidBatch(#[from] RecordError),
+    #[error("topic {topic} does not exist{}", suggestion(similar_topics))]
     TopicNotFound {
         topic: String,
         /// Similar names of existing topics.
-        nearest: Vec<String>,
+        similar_topics: Vec<String>,
     },
     /// The requested topic was deleted, and a new topic has the same name.
     #[error("topic {topic} was deleted and created again, with id {id}")]
@@ -69,12 +69,12 @@ pub enum BrokerError {
         /// Id of the current topic.
         id: Uuid,
     },
-    #[error("topic {topic} has partitions 0 to {}, not {partition}", partitions - 1)]
+    #[error("topic {topic} has partitions 0 to {}, not {partition}", partition_count - 1)]
     PartitionNotFound {
         topic: String,
         partition: i32,
         /// The topic's partition count.
-        partitions: u32,
+        partition_count: u32,
     },
     /// The partition exists, but its log could not be opened.
     #[error("partition {partition} of topic {topic} is offline; GetHealth says why")]
@@ -104,7 +104,7 @@ pub enum BrokerError {
         /// Structured error details, by name.
         details: HashMap<String, String>,
         /// The unreadable offsets, if the error is a data loss.
-        lost: Option<Range<Offset>>,
+        lost_range: Option<Range<Offset>>,
     },
     /// The reader's leader epoch differs from the leader's.
     #[error("leader epoch is {}, the request says {}", actual.0, requested.0)]
@@ -130,14 +130,14 @@ pub enum BrokerError {
     },
     /// Reading from the log failed.
     #[error("reading topic {topic}, partition {partition} failed: {source}")]
-    Read {
+    LogRead {
         topic: String,
         partition: u32,
         source: LogError,
     },
     /// A batch is intact but cannot be decoded.
     #[error("a batch of topic {topic}, partition {partition} cannot be decoded: {source}")]
-    Unreadable {
+    UndecodableBatch {
         topic: String,
         partition: u32,
         /// Offsets of the batch's records.
@@ -146,7 +146,7 @@ pub enum BrokerError {
     },
     /// Reading from the tier failed.
     #[error("reading topic {topic}, partition {partition} failed: {source}")]
-    Tier {
+    TierRead {
         topic: String,
         partition: u32,
         source: TierError,
@@ -210,7 +210,7 @@ impl From<group::Rejection> for BrokerError {
 impl BrokerError {
     /// Creates an error for an invalid request field.
     pub fn invalid(field: impl Into<String>, message: impl Into<String>) -> BrokerError {
-        BrokerError::Invalid {
+        BrokerError::InvalidField {
             field: field.into(),
             message: message.into(),
         }
@@ -219,7 +219,7 @@ impl BrokerError {
 
 impl From<KafkaConfigError> for BrokerError {
     fn from(error: KafkaConfigError) -> BrokerError {
-        BrokerError::Setting {
+        BrokerError::InvalidSetting {
             name: error.key,
             problem: error.problem,
         }
@@ -230,11 +230,11 @@ impl BrokerError {
     /// Returns the stable, machine-readable reason.
     pub fn reason(&self) -> Reason {
         match self {
-            BrokerError::Invalid { .. } => Reason::InvalidField,
-            BrokerError::Setting { .. } => Reason::InvalidConfig,
-            BrokerError::Name { .. } => Reason::InvalidName,
+            BrokerError::InvalidField { .. } => Reason::InvalidField,
+            BrokerError::InvalidSetting { .. } => Reason::InvalidConfig,
+            BrokerError::InvalidName { .. } => Reason::InvalidName,
             BrokerError::SimilarTopicName { .. } => Reason::TopicNameCollides,
-            BrokerError::Batch(_) => Reason::InvalidBatch,
+            BrokerError::InvalidBatch(_) => Reason::InvalidBatch,
             BrokerError::TopicNotFound { .. } => Reason::TopicNotFound,
             BrokerError::TopicReplaced { .. } => Reason::TopicReplaced,
             BrokerError::PartitionNotFound { .. } => Reason::PartitionNotFound,
@@ -248,16 +248,16 @@ impl BrokerError {
             } if requested_epoch < actual => Reason::FencedLeaderEpoch,
             BrokerError::WrongEpoch { .. } => Reason::UnknownLeaderEpoch,
             BrokerError::OffsetOutOfRange { .. } => Reason::OffsetOutOfRange,
-            BrokerError::Read { source, .. } => match source {
+            BrokerError::LogRead { source, .. } => match source {
                 LogError::DataLoss { .. } => Reason::DataLoss,
                 _ => Reason::ReadFailed,
             },
-            BrokerError::Tier { source, .. } => match source {
+            BrokerError::TierRead { source, .. } => match source {
                 TierError::DataLoss { .. } => Reason::DataLoss,
                 TierError::Damaged { .. } => Reason::TierManifestDamaged,
                 _ => Reason::TierUnavailable,
             },
-            BrokerError::Unreadable { .. } => Reason::DataLoss,
+            BrokerError::UndecodableBatch { .. } => Reason::DataLoss,
             BrokerError::TierNotConfigured => Reason::TierNotConfigured,
             BrokerError::Metadata(rejected) => rejected.reason(),
             BrokerError::NoQuorum => Reason::QuorumLost,
@@ -284,10 +284,10 @@ impl BrokerError {
     /// Returns the path of the invalid field, if any.
     pub fn field(&self) -> Option<&str> {
         match self {
-            BrokerError::Invalid { field, .. } => Some(field),
-            BrokerError::Setting { name, .. } => Some(name),
-            BrokerError::Name { field, .. } => Some(field),
-            BrokerError::Batch(_) => Some("batch"),
+            BrokerError::InvalidField { field, .. } => Some(field),
+            BrokerError::InvalidSetting { name, .. } => Some(name),
+            BrokerError::InvalidName { field, .. } => Some(field),
+            BrokerError::InvalidBatch(_) => Some("batch"),
             BrokerError::Rejected { rejection, .. } => rejection.field(),
             BrokerError::Metadata(rejected) => rejected.field(),
             BrokerError::Group(rejection) => rejection.field(),
@@ -296,18 +296,20 @@ impl BrokerError {
     }
 
     /// Returns the unreadable offsets if the error is a data loss. Readers can resume after them.
-    pub fn lost(&self) -> Option<&Range<Offset>> {
+    pub fn lost_range(&self) -> Option<&Range<Offset>> {
         match self {
-            BrokerError::Unreadable { range, .. }
-            | BrokerError::Read {
+            BrokerError::UndecodableBatch { range, .. }
+            | BrokerError::LogRead {
                 source: LogError::DataLoss { range },
                 ..
             }
-            | BrokerError::Tier {
+            | BrokerError::TierRead {
                 source: TierError::DataLoss { range, .. },
                 ..
             } => Some(range),
-            BrokerError::Remote { lost, .. } => lost.as_ref(),
+            BrokerError::Remote {
+                lost_range: lost, ..
+            } => lost.as_ref(),
             _ => None,
         }
     }
@@ -315,7 +317,10 @@ impl BrokerError {
     /// Returns the machine-readable error details, by name.
     pub fn details(&self) -> ErrorDetails {
         let mut details = match self {
-            BrokerError::TopicNotFound { topic, nearest } => {
+            BrokerError::TopicNotFound {
+                topic,
+                similar_topics: nearest,
+            } => {
                 vec![("topic", topic.clone()), ("nearest", nearest.join(","))]
             }
             BrokerError::TopicReplaced { topic, id } => {
@@ -324,7 +329,7 @@ impl BrokerError {
             BrokerError::PartitionNotFound {
                 topic,
                 partition,
-                partitions,
+                partition_count: partitions,
             } => vec![
                 ("topic", topic.clone()),
                 ("partition", partition.to_string()),
@@ -343,7 +348,7 @@ impl BrokerError {
                 ("log_start_offset", start.to_string()),
                 ("high_watermark", end.to_string()),
             ],
-            BrokerError::Tier {
+            BrokerError::TierRead {
                 source: TierError::DataLoss { object, .. } | TierError::Damaged { object, .. },
                 ..
             } => vec![("object", object.clone())],
@@ -356,7 +361,7 @@ impl BrokerError {
         if let BrokerError::Remote { .. } = self {
             return details;
         }
-        if let Some(range) = self.lost() {
+        if let Some(range) = self.lost_range() {
             details.push(("from_offset", range.start.to_string()));
             details.push(("to_offset", range.end.to_string()));
         }
@@ -370,13 +375,13 @@ impl BrokerError {
         | BrokerError::OffsetOutOfRange {
             topic, partition, ..
         }
-        | BrokerError::Read {
+        | BrokerError::LogRead {
             topic, partition, ..
         }
-        | BrokerError::Unreadable {
+        | BrokerError::UndecodableBatch {
             topic, partition, ..
         }
-        | BrokerError::Tier {
+        | BrokerError::TierRead {
             topic, partition, ..
         } = self
         {

@@ -67,7 +67,7 @@ impl Finding {
     /// Adapts a finding about lost writes to a multi-broker cluster, where only partitions without
     /// another replica have lost records. If there are no such partitions, downgrades the finding
     /// to a warning. On a single broker, returns it unchanged.
-    pub fn in_cluster(self, image: &Image, own_id: BrokerId, cause: &str) -> Finding {
+    pub fn for_cluster(self, image: &Image, own_id: BrokerId, cause: &str) -> Finding {
         if image.brokers().count() < 2 {
             return self;
         }

@@ -39,12 +39,12 @@ pub(crate) struct LifecycleHandle {
     pub(crate) status: watch::Receiver<BrokerStatus>,
     /// Accepts the request to form or join a cluster; the first one wins. The receiver is dropped
     /// once the broker belongs to a cluster.
-    pub(crate) admissions: mpsc::Sender<Admission>,
+    pub(crate) bootstrap_requests: mpsc::Sender<BootstrapRequest>,
 }
 
 /// A request for an unformed broker to enter a cluster.
 #[derive(Clone, Debug)]
-pub(crate) enum Admission {
+pub(crate) enum BootstrapRequest {
     /// Form this cluster.
     Form(ClusterId),
     /// Join the brokers at these internal addresses.

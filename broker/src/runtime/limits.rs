@@ -467,11 +467,11 @@ pub const QUORUM_PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 pub const PEER_IDENTIFY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Minimum time between warnings about brokers of another cluster, which reconnect every
-/// [`QUORUM_REDIAL`].
+/// [`QUORUM_RECONNECT_BACKOFF`].
 pub const FOREIGN_WARNING_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Backoff before reconnecting to an unreachable broker.
-pub const QUORUM_REDIAL: Duration = Duration::from_millis(100);
+pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
 
 /// Maximum number of quorum messages queued for one broker. Further ones are dropped; Raft resends
 /// them.

@@ -1,6 +1,6 @@
 //! The broker's memory: the limit, its division into shares, and reservations.
 //!
-//! Each share has its own type, and none can exhaust another: received requests ([`Ingest`]),
+//! Each share has its own type, and none can exhaust another: received requests ([`IngestBudget`]),
 //! unsent responses ([`ResponseBudget`]), and the cluster's internal work ([`PeerBudget`]), which
 //! continues however busy clients are.
 
@@ -19,7 +19,7 @@ mod tests;
 pub use followers::FollowerMemory;
 pub use groups::{GroupAccount, GroupMemory};
 pub use held::HeldMemory;
-pub use requests::{Ingest, PeerBudget};
+pub use requests::{IngestBudget, PeerBudget};
 pub use responses::{ResponseBudget, ResponseMemory};
 pub use split::{
     BASELINE_BYTES, CONNECTION_BYTES, IN_FLIGHT_BYTES_MIN, LimitSource, MemoryLimit,
@@ -29,13 +29,13 @@ pub use split::{
 /// The shares from which requests and responses reserve memory.
 pub struct Memory {
     /// Client requests, until they are completed.
-    pub ingest: Ingest,
+    pub ingest: IngestBudget,
     /// Responses to clients, until they are sent.
     pub responses: ResponseBudget,
     /// The cluster's internal requests, until they are completed.
     pub peers: PeerBudget,
     /// Requests forwarded by other brokers, until they are completed.
-    pub forwarded: Ingest,
+    pub forwarded: IngestBudget,
     /// Fetch responses from leaders, until their batches are appended.
     pub followers: FollowerMemory,
     /// State of the consumer groups coordinated here.
@@ -47,10 +47,10 @@ impl Memory {
     /// tier reads.
     pub fn new(split: &MemorySplit, has_tier: bool) -> Memory {
         Memory {
-            ingest: Ingest::new(split.produce_bytes),
+            ingest: IngestBudget::new(split.produce_bytes),
             responses: ResponseBudget::new(split.fetch_bytes, has_tier),
             peers: PeerBudget::new(split.peers_bytes / 2),
-            forwarded: Ingest::new(split.peers_bytes / 2),
+            forwarded: IngestBudget::new(split.peers_bytes / 2),
             followers: FollowerMemory::new(split.followers_bytes - split.follower_windows_bytes()),
             groups: GroupMemory::new(split.groups_bytes),
         }

@@ -46,16 +46,16 @@ struct VersionLabel {
 /// All metrics of one broker.
 #[derive(Clone, Debug)]
 pub struct Metrics {
-    produced: Traffic,
-    fetched: Traffic,
+    produced: TrafficMetrics,
+    fetched: TrafficMetrics,
     /// Produced batches that were rejected.
-    rejected: Counter,
+    rejected_batches: Counter,
     errors: Family<ReasonLabel, Counter>,
     request_seconds: Family<MethodLabel, Histogram>,
     append_seconds: Histogram,
     sync_seconds: Histogram,
     sync_partitions: Histogram,
-    recovery: Recovery,
+    recovery: RecoveryMetrics,
     /// Local segments deleted by retention, delete-records or after upload.
     pub segments_deleted: Counter,
     /// Bytes of the deleted segments.
@@ -118,7 +118,7 @@ pub struct Metrics {
 
 /// Traffic counters for one direction.
 #[derive(Clone, Debug)]
-struct Traffic {
+struct TrafficMetrics {
     records: Counter,
     batches: Counter,
     bytes: Counter,
@@ -126,7 +126,7 @@ struct Traffic {
 
 /// Results of log recovery.
 #[derive(Clone, Debug)]
-struct Recovery {
+struct RecoveryMetrics {
     scanned_bytes: Counter,
     truncated_bytes: Counter,
     truncated_partitions: Counter,
@@ -144,9 +144,10 @@ impl Metrics {
         let version = env!("CARGO_PKG_VERSION");
         build.get_or_create(&VersionLabel { version }).set(1);
         let metrics = Metrics {
-            produced: Traffic::register(registrar, "produced", "appended for clients"),
-            fetched: Traffic::register(registrar, "fetched", "sent to clients"),
-            rejected: registrar.add("refused_batches", "Produced batches that were rejected"),
+            produced: TrafficMetrics::register(registrar, "produced", "appended for clients"),
+            fetched: TrafficMetrics::register(registrar, "fetched", "sent to clients"),
+            rejected_batches: registrar
+                .add("refused_batches", "Produced batches that were rejected"),
             errors: registrar.add("errors", "Errors returned to clients, by reason"),
             request_seconds: registrar.add_seconds(
                 "request_duration",
@@ -163,12 +164,12 @@ impl Metrics {
                 "Duration of one group commit, which syncs several partitions together",
                 latency_histogram(),
             ),
-            sync_partitions: registrar.add_as(
+            sync_partitions: registrar.add_metric(
                 "sync_partitions",
                 "Partitions synced in one group commit",
                 Histogram::new(exponential_buckets(1.0, 2.0, 12)),
             ),
-            recovery: Recovery::register(registrar),
+            recovery: RecoveryMetrics::register(registrar),
             segments_deleted: registrar
                 .add("segments_deleted", "Segments deleted from the local disk"),
             deleted_bytes: registrar.add_bytes(
@@ -268,7 +269,7 @@ impl Metrics {
         if appended {
             self.produced.observe(records.into(), 1, bytes);
         } else {
-            self.rejected.inc();
+            self.rejected_batches.inc();
         }
     }
 
@@ -319,31 +320,46 @@ struct Registrar<'a>(&'a mut Registry);
 
 impl Registrar<'_> {
     fn add<M: Metric + Clone + Default>(&mut self, name: impl Into<String>, help: &str) -> M {
-        self.add_as(name, help, M::default())
+        self.add_metric(name, help, M::default())
     }
 
-    fn add_as<M: Metric + Clone>(&mut self, name: impl Into<String>, help: &str, metric: M) -> M {
+    fn add_metric<M: Metric + Clone>(
+        &mut self,
+        name: impl Into<String>,
+        help: &str,
+        metric: M,
+    ) -> M {
         self.0.register(name, help, metric.clone());
         metric
     }
 
     fn add_bytes<M: Metric + Clone + Default>(&mut self, name: &str, help: &str) -> M {
-        self.add_with(name, help, Unit::Bytes, M::default())
+        self.add_with_unit(name, help, Unit::Bytes, M::default())
     }
 
     fn add_seconds<M: Metric + Clone>(&mut self, name: &str, help: &str, metric: M) -> M {
-        self.add_with(name, help, Unit::Seconds, metric)
+        self.add_with_unit(name, help, Unit::Seconds, metric)
     }
 
-    fn add_with<M: Metric + Clone>(&mut self, name: &str, help: &str, unit: Unit, metric: M) -> M {
+    fn add_with_unit<M: Metric + Clone>(
+        &mut self,
+        name: &str,
+        help: &str,
+        unit: Unit,
+        metric: M,
+    ) -> M {
         self.0.register_with_unit(name, help, unit, metric.clone());
         metric
     }
 }
 
-impl Traffic {
-    fn register(registrar: &mut Registrar<'_>, direction: &str, description: &str) -> Traffic {
-        Traffic {
+impl TrafficMetrics {
+    fn register(
+        registrar: &mut Registrar<'_>,
+        direction: &str,
+        description: &str,
+    ) -> TrafficMetrics {
+        TrafficMetrics {
             records: registrar.add(
                 format!("{direction}_records"),
                 &format!("Records {description}"),
@@ -363,9 +379,9 @@ impl Traffic {
     }
 }
 
-impl Recovery {
-    fn register(registrar: &mut Registrar<'_>) -> Recovery {
-        Recovery {
+impl RecoveryMetrics {
+    fn register(registrar: &mut Registrar<'_>) -> RecoveryMetrics {
+        RecoveryMetrics {
             scanned_bytes: registrar
                 .add_bytes("recovery_scanned", "Bytes scanned during log recovery"),
             truncated_bytes: registrar.add_bytes(

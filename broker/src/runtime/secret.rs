@@ -8,7 +8,7 @@ use anyhow::{Context as _, ensure};
 use subtle::ConstantTimeEq as _;
 
 /// Length of a secret: 32 bytes in hexadecimal.
-const DIGITS: usize = 64;
+const SECRET_HEX_DIGITS: usize = 64;
 
 /// Minimum interval between rereads of the file, so that callers with a wrong secret cannot keep
 /// the disk busy.
@@ -60,8 +60,8 @@ impl Secret {
             .lock()
             .unwrap_or_else(|poisoned| poisoned.into_inner());
         let matches = |cached: &str| bool::from(cached.as_bytes().ct_eq(candidate.as_bytes()));
-        let fresh = now.saturating_duration_since(cached.read_at) < READ_INTERVAL;
-        if matches(&cached.secret) || fresh {
+        let is_fresh = now.saturating_duration_since(cached.read_at) < READ_INTERVAL;
+        if matches(&cached.secret) || is_fresh {
             return matches(&cached.secret);
         }
         cached.read_at = now;
@@ -77,8 +77,8 @@ fn read(file: &Path) -> anyhow::Result<String> {
         .with_context(|| format!("cannot read internal.secret_file {}", file.display()))?;
     let secret = text.trim();
     ensure!(
-        secret.len() == DIGITS && secret.bytes().all(|byte| byte.is_ascii_hexdigit()),
-        "internal.secret_file {} does not hold a secret: write {DIGITS} hexadecimal digits",
+        secret.len() == SECRET_HEX_DIGITS && secret.bytes().all(|byte| byte.is_ascii_hexdigit()),
+        "internal.secret_file {} does not hold a secret: write {SECRET_HEX_DIGITS} hexadecimal digits",
         file.display()
     );
     Ok(secret.to_owned())

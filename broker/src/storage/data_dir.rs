@@ -28,7 +28,7 @@ pub struct Storage {
     copied_bytes: AtomicI64,
     /// Bytes that the groups topic may still write while the disk is full and all other records are
     /// rejected.
-    groups_bytes: AtomicI64,
+    groups_allowance_bytes: AtomicI64,
     limits: GuardLimits,
     failed: AtomicBool,
     failure: watch::Sender<Option<String>>,
@@ -45,7 +45,7 @@ impl Storage {
             headroom_bytes: AtomicI64::new(i64::MAX),
             reserved_bytes: AtomicI64::new(0),
             copied_bytes: AtomicI64::new(0),
-            groups_bytes: AtomicI64::new(groups_share(limits)),
+            groups_allowance_bytes: AtomicI64::new(groups_share(limits)),
             limits,
             failed: AtomicBool::new(false),
             failure: watch::channel(None).0,
@@ -66,7 +66,7 @@ impl Storage {
 
     /// Whether group records are rejected too.
     pub fn is_full_for_groups(&self) -> bool {
-        self.is_full() && self.groups_bytes.load(Ordering::Relaxed) <= 0
+        self.is_full() && self.groups_allowance_bytes.load(Ordering::Relaxed) <= 0
     }
 
     /// Returns the low and high water marks.
@@ -165,7 +165,7 @@ impl Storage {
             tracing::error!(free_bytes, "the disk is full; rejecting produce requests");
         } else {
             let share = groups_share(self.limits);
-            self.groups_bytes.store(share, Ordering::Relaxed);
+            self.groups_allowance_bytes.store(share, Ordering::Relaxed);
             tracing::info!(
                 free_bytes,
                 "the disk has free space again; accepting produce requests"
@@ -188,7 +188,8 @@ impl Storage {
     pub fn charge_groups(&self, bytes: usize) {
         if self.is_full() {
             let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
-            self.groups_bytes.fetch_sub(bytes, Ordering::Relaxed);
+            self.groups_allowance_bytes
+                .fetch_sub(bytes, Ordering::Relaxed);
         }
     }
 
@@ -198,7 +199,7 @@ impl Storage {
         let released = self.guard.lock().release_reserve();
         self.set_full(true);
         if !released.is_ok_and(|bytes| 0 < bytes) {
-            self.groups_bytes.store(0, Ordering::Relaxed);
+            self.groups_allowance_bytes.store(0, Ordering::Relaxed);
         }
     }
 
@@ -258,9 +259,9 @@ fn groups_share(limits: GuardLimits) -> i64 {
 
 /// Fails the directory if the thread that holds this guard panics. Its callers would otherwise wait
 /// forever.
-pub struct FailsOnPanic(pub Arc<Storage>);
+pub struct FailOnPanicGuard(pub Arc<Storage>);
 
-impl Drop for FailsOnPanic {
+impl Drop for FailOnPanicGuard {
     fn drop(&mut self) {
         if std::thread::panicking() {
             self.0.fail_with("a storage thread has panicked");
@@ -340,7 +341,7 @@ mod tests {
     fn a_thread_that_panics_fails_the_directory() {
         let storage = Storage::with_headroom(Arc::new(SimDisk::new(1)), 1 << 20);
         let run_thread = |panics: bool| {
-            let guard = FailsOnPanic(storage.clone());
+            let guard = FailOnPanicGuard(storage.clone());
             let thread = std::thread::spawn(move || {
                 let _guard = guard;
                 assert!(!panics, "planned");

@@ -37,7 +37,7 @@ impl Session {
     /// Updates the session from the status after a quorum step.
     pub(crate) fn update(&self, status: &Status) {
         let sent_ms = status.confirmed_ms.unwrap_or(0);
-        let lease_ms = status.lease_ms.unwrap_or(0);
+        let lease_ms = status.lease_renewed_at_ms.unwrap_or(0);
         self.lease_ms.store(lease_ms, Ordering::Release);
         self.last_confirmed_ms.fetch_max(sent_ms, Ordering::AcqRel);
         self.confirmed_ms.store(sent_ms, Ordering::Release);

@@ -62,14 +62,14 @@ impl TopicDeletions {
     pub(super) fn record_result(
         &mut self,
         id: TopicId,
-        objects: Option<usize>,
+        deleted_count: Option<usize>,
         now_ms: u64,
     ) -> bool {
         self.running = None;
         let Some(topic) = self.topics.get_mut(&id) else {
             return false;
         };
-        match (objects, topic.empty_since_ms) {
+        match (deleted_count, topic.empty_since_ms) {
             (Some(0), Some(_)) => return true,
             (Some(0), None) => topic.empty_since_ms = Some(now_ms),
             // There may be more objects.

@@ -7,7 +7,7 @@ mod commit;
 mod completion;
 mod jobs;
 mod maintenance;
-mod slot;
+mod partition_state;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use uuid::Uuid;
 use super::deleted::TopicDeletions;
 use super::snapshots::Snapshots;
 use super::superseded::SupersededObjects;
-use super::{BrokerTier, head, members};
+use super::{BrokerTier, head_from_metadata, members};
 use crate::metadata::{MetadataHandle, QuorumLeadership};
 use crate::runtime::clock::Clock;
 use crate::runtime::limits::{
@@ -41,7 +41,7 @@ use crate::storage::partition::handle::PartitionHandle;
 use crate::storage::partition::registry::Registry;
 
 use self::jobs::Completion;
-use self::slot::{Slot, backlog, log_state};
+use self::partition_state::{PartitionState, backlog, log_state};
 
 /// The dependencies of a [`Driver`].
 pub struct DriverParts {
@@ -56,7 +56,7 @@ pub struct DriverParts {
     /// Defaults for settings that a topic does not specify.
     pub defaults: EffectiveConfig,
     /// Interval between retention checks.
-    pub retain_interval_ms: u64,
+    pub retention_check_interval_ms: u64,
 }
 
 /// Drives the tier until the broker stops.
@@ -67,25 +67,25 @@ pub struct Driver {
     /// This broker's quorum role, and the time when the quorum last confirmed that its metadata is
     /// current. Updated by `refresh_image`.
     leadership: QuorumLeadership,
-    slots: HashMap<PartitionKey, Slot>,
-    running: JoinSet<Completion>,
+    partitions: HashMap<PartitionKey, PartitionState>,
+    running_jobs: JoinSet<Completion>,
     /// Heads waiting to be committed.
     proposals: Vec<Proposal>,
-    committing: bool,
-    commit_at_ms: u64,
+    is_committing: bool,
+    next_commit_at_ms: u64,
     topic_deletions: TopicDeletions,
     snapshots: Snapshots,
     superseded: SupersededObjects,
-    probing: bool,
-    probe_at_ms: u64,
-    checking_holds: bool,
-    check_holds_at_ms: u64,
-    uploads: Arc<Semaphore>,
-    small_requests: Arc<Semaphore>,
+    is_probing: bool,
+    next_probe_at_ms: u64,
+    is_checking_holds: bool,
+    next_hold_check_at_ms: u64,
+    upload_permits: Arc<Semaphore>,
+    small_request_permits: Arc<Semaphore>,
     /// Number of uploads and manifest writes in flight, by topic.
-    writing: HashMap<TopicId, usize>,
+    writes_in_flight: HashMap<TopicId, usize>,
     /// Number of uploads in flight or waiting for a permit.
-    uploading: usize,
+    upload_count: usize,
     /// Partitions to poll before the next tick.
     woken: HashSet<PartitionKey>,
     wake_at: Option<Instant>,
@@ -101,28 +101,28 @@ impl Driver {
                 .expect("a broker is registered before it serves")
                 .epoch
                 .0,
-            process: Uuid::new_v4(),
+            process_id: Uuid::new_v4(),
         };
         Driver {
             owner,
             leadership: parts.metadata.leadership(),
-            uploads: Arc::new(Semaphore::new(parts.tier.settings.upload_concurrency)),
-            small_requests: Arc::new(Semaphore::new(TIER_SMALL_REQUESTS_MAX)),
+            upload_permits: Arc::new(Semaphore::new(parts.tier.settings.upload_concurrency)),
+            small_request_permits: Arc::new(Semaphore::new(TIER_SMALL_REQUESTS_MAX)),
             parts,
-            slots: HashMap::new(),
-            running: JoinSet::new(),
+            partitions: HashMap::new(),
+            running_jobs: JoinSet::new(),
             proposals: Vec::new(),
-            committing: false,
-            commit_at_ms: 0,
+            is_committing: false,
+            next_commit_at_ms: 0,
             topic_deletions: TopicDeletions::default(),
             snapshots: Snapshots::default(),
             superseded: SupersededObjects::default(),
-            probing: false,
-            probe_at_ms: 0,
-            checking_holds: false,
-            check_holds_at_ms: 0,
-            writing: HashMap::new(),
-            uploading: 0,
+            is_probing: false,
+            next_probe_at_ms: 0,
+            is_checking_holds: false,
+            next_hold_check_at_ms: 0,
+            writes_in_flight: HashMap::new(),
+            upload_count: 0,
             woken: HashSet::new(),
             wake_at: None,
         }
@@ -165,7 +165,7 @@ impl Driver {
                     let image = self.refresh_image();
                     self.poll_partitions(&image, true).await;
                 }
-                Some(completion) = self.running.join_next() => match completion {
+                Some(completion) = self.running_jobs.join_next() => match completion {
                     Ok(completion) => self.on_completion(completion),
                     Err(error) => self.reset(&error.to_string()),
                 },
@@ -177,7 +177,7 @@ impl Driver {
     fn refresh_image(&mut self) -> Arc<Image> {
         self.leadership = self.parts.metadata.leadership();
         let image = self.parts.metadata.image();
-        let members = members(&image, self.leadership.confirmed_ms);
+        let members = members(&image, self.leadership.confirmed_at_ms);
         self.parts.tier.fence.update_members(members);
         image
     }
@@ -185,14 +185,14 @@ impl Driver {
     /// Returns whether the quorum has recently confirmed that this broker's metadata is current,
     /// and thus that it still leads the partitions that the metadata says it leads.
     fn is_confirmed(&self, now_ms: u64) -> bool {
-        now_ms.saturating_sub(self.leadership.confirmed_ms) <= CONFIRMED_AGE_MS_MAX
+        now_ms.saturating_sub(self.leadership.confirmed_at_ms) <= CONFIRMED_AGE_MS_MAX
     }
 
     async fn tick(&mut self) {
         self.commit();
         let image = self.refresh_image();
         let (state, broker) = (&self.parts.tier.state, self.parts.broker);
-        self.slots.retain(|key, slot| {
+        self.partitions.retain(|key, slot| {
             let partition = image.partition(*key);
             let is_led = partition.is_some_and(|partition| slot.is_led_by(partition, broker));
             if !is_led {
@@ -202,7 +202,7 @@ impl Driver {
         });
         self.poll_partitions(&image, false).await;
         self.run_maintenance(&image);
-        self.report();
+        self.publish_status();
     }
 
     /// Plans the woken partitions, or all that may have work.
@@ -218,8 +218,7 @@ impl Driver {
         }
         let handles = if only_woken {
             keys.iter()
-                .map(|key| self.parts.registry.get(*key))
-                .flatten()
+                .filter_map(|key| self.parts.registry.get(*key))
                 .collect()
         } else {
             self.parts.registry.handles()
@@ -256,7 +255,7 @@ impl Driver {
             let Some(published) = handle.published() else {
                 continue;
             };
-            let Some(epoch) = published.leader_epoch else {
+            let Some(epoch) = published.serving_epoch else {
                 continue;
             };
             let topic = image.topic_by_id(TopicId(key.topic));
@@ -270,15 +269,16 @@ impl Driver {
             if (partition.leader, partition.leader_epoch) != (Some(self.parts.broker), epoch) {
                 continue;
             }
-            let current_head = partition.tier.map(head);
-            let slot = self.slots.get(&key);
+            let current_head = partition.tier.map(head_from_metadata);
+            let slot = self.partitions.get(&key);
             if slot.is_none_or(|slot| slot.partition.leader_epoch() != epoch) {
                 let policy = self.policy(image, topic);
                 let jitter_ms = rand::rng().random_range(0..=policy.gc_interval_ms / 4);
                 let partition = Partition::new(key, epoch, current_head, now, &policy, jitter_ms);
-                self.slots.insert(key, Slot::new(partition, topic.revision));
+                self.partitions
+                    .insert(key, PartitionState::new(partition, topic.revision));
             }
-            let Some(slot) = self.slots.get_mut(&key) else {
+            let Some(slot) = self.partitions.get_mut(&key) else {
                 continue;
             };
             if slot.is_due(&published, current_head, topic.revision, now.monotonic_ms) {
@@ -308,7 +308,7 @@ impl Driver {
             tiering: effective.tiering,
             retention: Retention { ms, bytes },
             wall_clock_suspect: self.parts.clock.is_suspect(),
-            retain_interval_ms: self.parts.retain_interval_ms,
+            retain_interval_ms: self.parts.retention_check_interval_ms,
             grace_ms: settings.gc_grace.as_millis() as u64,
             gc_interval_ms: settings.gc_interval.as_millis() as u64,
             clusters,
@@ -325,18 +325,18 @@ impl Driver {
         };
         let mut policy = self.policy(image, topic);
         policy.tiering &= !self.parts.tier.is_private || partition.replicas.len() == 1;
-        let Some(slot) = self.slots.get_mut(&key) else {
+        let Some(slot) = self.partitions.get_mut(&key) else {
             return;
         };
         let log = log_state(&view);
-        let current_head = partition.tier.map(head);
+        let current_head = partition.tier.map(head_from_metadata);
         slot.backlog = backlog(&log, current_head, policy.tiering);
         slot.tiering = policy.tiering;
         // If many uploads are already waiting, defer this one instead of queueing it in memory.
-        policy.tiering &= self.uploading < TIER_UPLOADS_WAITING_MAX;
+        policy.tiering &= self.upload_count < TIER_UPLOADS_WAITING_MAX;
         let now = self.parts.clock.now();
         let new_uuid = &mut Uuid::new_v4;
-        let confirmed_ms = self.leadership.confirmed_ms;
+        let confirmed_ms = self.leadership.confirmed_at_ms;
         let actions = slot
             .partition
             .plan(current_head, confirmed_ms, &log, &policy, now, new_uuid);
@@ -349,7 +349,7 @@ impl Driver {
 
     /// Schedules a partition to be polled soon.
     fn wake(&mut self, key: PartitionKey) {
-        if let Some(slot) = self.slots.get_mut(&key) {
+        if let Some(slot) = self.partitions.get_mut(&key) {
             slot.is_dirty = true;
             self.woken.insert(key);
             self.wake_at
@@ -362,42 +362,49 @@ impl Driver {
     /// collection waits for the full grace period again.
     fn reset(&mut self, error: &str) {
         tracing::error!(error, "a tier task has failed; restarting it");
-        self.running.abort_all();
-        self.running = JoinSet::new();
-        self.slots.clear();
+        self.running_jobs.abort_all();
+        self.running_jobs = JoinSet::new();
+        self.partitions.clear();
         self.proposals.clear();
-        self.writing.clear();
-        self.uploading = 0;
-        self.committing = false;
-        self.probing = false;
+        self.writes_in_flight.clear();
+        self.upload_count = 0;
+        self.is_committing = false;
+        self.is_probing = false;
         self.topic_deletions = TopicDeletions::default();
         self.snapshots = Snapshots::default();
         self.superseded = SupersededObjects::default();
-        self.checking_holds = false;
+        self.is_checking_holds = false;
     }
 
-    fn report(&self) {
-        let mut sum = (0, 0, None::<i64>);
-        for slot in self.slots.values() {
+    fn publish_status(&self) {
+        let mut backlog = (0, 0, None::<i64>);
+        for slot in self.partitions.values() {
             let (bytes, segments, since_ms) = slot.backlog;
-            sum.0 += bytes;
-            sum.1 += segments;
-            sum.2 = sum.2.into_iter().chain(since_ms).min();
+            backlog.0 += bytes;
+            backlog.1 += segments;
+            backlog.2 = backlog.2.into_iter().chain(since_ms).min();
         }
-        self.parts.tier.state.set_backlog(sum.0, sum.1, sum.2);
-        let garbage = self.slots.values().map(|slot| slot.garbage).sum();
+        self.parts
+            .tier
+            .state
+            .set_backlog(backlog.0, backlog.1, backlog.2);
+        let garbage = self
+            .partitions
+            .values()
+            .map(|slot| slot.garbage_objects)
+            .sum();
         let uploading = self
-            .slots
+            .partitions
             .iter()
-            .map(|(&key, slot)| (key, slot.partition.uploading()))
+            .map(|(&key, slot)| (key, slot.partition.pending_upload_count()))
             .filter(|(_, segments)| *segments > 0)
             .collect();
         self.parts.tier.state.set_pending(garbage, uploading);
         let metrics = &self.parts.metrics;
-        metrics.tier_backlog_bytes.set(sum.0 as i64);
-        metrics.tier_backlog_segments.set(sum.1 as i64);
+        metrics.tier_backlog_bytes.set(backlog.0 as i64);
+        metrics.tier_backlog_segments.set(backlog.1 as i64);
         let wall_ms = self.parts.clock.now().wall_ms;
-        let age_ms = sum.2.map_or(0, |ms| wall_ms.saturating_sub(ms).max(0));
+        let age_ms = backlog.2.map_or(0, |ms| wall_ms.saturating_sub(ms).max(0));
         metrics.tier_backlog_age_seconds.set(age_ms / 1_000);
         let is_failing = self.parts.tier.state.is_failing();
         metrics.tier_unreachable.set(i64::from(is_failing));

@@ -58,7 +58,7 @@ pub struct BrokerTier {
     pub state: Arc<TierState>,
     /// Limits concurrent reads from the tier. The limit is separate from that of other work, so
     /// that a consumer of old data blocks nothing else.
-    pub reads: Semaphore,
+    pub read_permits: Semaphore,
     /// Prefetches data for sequential readers.
     pub read_ahead: ReadAhead,
     /// Whether the store has passed the capability probe. Nothing is written to the store until it
@@ -95,7 +95,7 @@ impl BrokerTier {
             url: store::redacted(&settings.url),
             fence: FenceWatch::default(),
             state,
-            reads: Semaphore::new(TIER_READS_MAX),
+            read_permits: Semaphore::new(TIER_READS_MAX),
             read_ahead: ReadAhead::new(limits.chunk_bytes),
             probed: AtomicBool::new(false),
             tier: Tier::new(store, cluster.0, limits),
@@ -179,18 +179,18 @@ pub(crate) fn members(image: &Image, confirmed_ms: u64) -> Members {
         confirmed_ms,
         revision: image.revision().0,
         epochs: epochs.collect(),
-        next_broker: image.next_broker().0,
+        next_broker_id: image.next_broker_id().0,
     }
 }
 
 /// Converts a head from the metadata's type to the tier's.
-pub fn head(head: TierHead) -> Head {
+pub fn head_from_metadata(head_from_metadata: TierHead) -> Head {
     let TierHead {
         number,
         leader_epoch,
         start,
         end,
-    } = head;
+    } = head_from_metadata;
     Head {
         number,
         leader_epoch,
@@ -200,7 +200,7 @@ pub fn head(head: TierHead) -> Head {
 }
 
 /// Converts a head from the tier's type to the metadata's.
-pub(crate) fn metadata_head(head: Head) -> TierHead {
+pub(crate) fn head_to_metadata(head: Head) -> TierHead {
     let Head {
         number,
         leader_epoch,

@@ -22,7 +22,7 @@ const READER_IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// chunk would be fetched several times.
 pub struct ReadAhead {
     /// The total budget: half of the cache. The other half holds the chunks being read.
-    bytes: u64,
+    budget_bytes: u64,
     permits: Semaphore,
     last_reads: Mutex<HashMap<PartitionKey, Instant>>,
 }
@@ -31,7 +31,7 @@ impl ReadAhead {
     /// Creates the budget for a cache of `cache_bytes`.
     pub(super) fn new(cache_bytes: u64) -> ReadAhead {
         ReadAhead {
-            bytes: cache_bytes / 2,
+            budget_bytes: cache_bytes / 2,
             permits: Semaphore::new(TIER_READ_AHEADS_MAX),
             last_reads: Mutex::default(),
         }
@@ -53,7 +53,7 @@ impl ReadAhead {
             .unwrap_or_else(PoisonError::into_inner);
         recent.retain(|_, read| now.duration_since(*read) < READER_IDLE_TIMEOUT);
         recent.insert(key, now);
-        (self.bytes / recent.len() as u64).min(BYTES_MAX)
+        (self.budget_bytes / recent.len() as u64).min(BYTES_MAX)
     }
 }
 

@@ -15,11 +15,11 @@ const TOPIC_DELAY_MS: u64 = 1_000;
 /// Tracks which metadata has been uploaded.
 #[derive(Default)]
 pub(super) struct Snapshots {
-    written: Option<Revision>,
-    topics: HashMap<TopicId, Revision>,
+    uploaded_revision: Option<Revision>,
+    uploaded_topic_revisions: HashMap<TopicId, Revision>,
     last_planned_ms: Option<u64>,
     /// The topics of the update in flight, if any.
-    running: Option<Vec<TopicId>>,
+    topics_in_flight: Option<Vec<TopicId>>,
 }
 
 /// The metadata objects to upload.
@@ -34,7 +34,7 @@ impl Snapshots {
     /// Returns the update to upload now, if one is due.
     pub(super) fn plan(&mut self, image: &Image, interval_ms: u64, now_ms: u64) -> Option<Update> {
         let revision = image.revision();
-        if self.running.is_some() || self.written == Some(revision) {
+        if self.topics_in_flight.is_some() || self.uploaded_revision == Some(revision) {
             return None;
         }
         let min_interval_ms = if image.topics().all(|topic| self.is_uploaded(topic)) {
@@ -49,7 +49,8 @@ impl Snapshots {
             return None;
         }
         self.last_planned_ms = Some(now_ms);
-        self.topics.retain(|&id, _| image.topic_by_id(id).is_some());
+        self.uploaded_topic_revisions
+            .retain(|&id, _| image.topic_by_id(id).is_some());
         let changed = image.topics().filter(|topic| !self.is_uploaded(topic));
         let topics: Vec<_> = changed
             .map(|topic| {
@@ -61,7 +62,7 @@ impl Snapshots {
                 (topic.id, snapshot)
             })
             .collect();
-        self.running = Some(topics.iter().map(|(id, _)| *id).collect());
+        self.topics_in_flight = Some(topics.iter().map(|(id, _)| *id).collect());
         Some(Update {
             topics,
             snapshot: Snapshot {
@@ -73,23 +74,23 @@ impl Snapshots {
 
     /// Returns whether the bucket has the topic's current revision.
     fn is_uploaded(&self, topic: &Topic) -> bool {
-        self.topics.get(&topic.id) == Some(&topic.revision)
+        self.uploaded_topic_revisions.get(&topic.id) == Some(&topic.revision)
     }
 
     /// Whether an object of this topic is being written.
     pub(super) fn is_writing(&self, topic: TopicId) -> bool {
-        self.running
+        self.topics_in_flight
             .as_ref()
             .is_some_and(|topics| topics.contains(&topic))
     }
 
     /// Records the result of an upload. A failed one is retried.
     pub(super) fn record_result(&mut self, update: &Update, success: bool) {
-        self.running = None;
+        self.topics_in_flight = None;
         if success {
-            self.written = Some(Revision(update.snapshot.revision));
+            self.uploaded_revision = Some(Revision(update.snapshot.revision));
             let topics = update.topics.iter();
-            self.topics
+            self.uploaded_topic_revisions
                 .extend(topics.map(|(id, topic)| (*id, Revision(topic.revision))));
         }
     }
@@ -141,7 +142,7 @@ mod tests {
             id: TopicId(Uuid::from_u128(10 + number)),
             name: TopicName::parse(&format!("t{number}"), "default").unwrap(),
             default_namespace: "default".to_owned(),
-            partitions: 1,
+            partition_count: 1,
             replication_factor: None,
             assignments: Vec::new(),
             config: TopicConfig::default(),

@@ -54,7 +54,7 @@ pub struct TierStatusSnapshot {
     /// The last error and its time.
     pub last_error: Option<(String, i64)>,
     /// The reason why the store failed the last capability probe; see [`super::store::probe()`].
-    pub unusable: Option<String>,
+    pub unusable_reason: Option<String>,
     /// The cluster that has adopted this cluster's objects.
     pub fenced_by: Option<String>,
     /// Whether another process of this cluster has taken ownership of the objects.
@@ -144,14 +144,14 @@ impl TierState {
         let unusable = permanent.map(with_remedy);
         let mut inner = self.lock();
         if let Some(why) = &unusable
-            && inner.status.unusable.is_none()
+            && inner.status.unusable_reason.is_none()
         {
             tracing::error!(
                 why,
                 "the object store is unusable; nothing is written to the tier"
             );
         }
-        inner.status.unusable = unusable;
+        inner.status.unusable_reason = unusable;
         inner.needs_probe &= result.is_err();
     }
 
@@ -167,7 +167,7 @@ impl TierState {
     pub(super) fn record_ownership_loss(&self, error: &TierError) -> bool {
         let status = &mut self.lock().status;
         match error {
-            TierError::Fenced { by } => {
+            TierError::Fenced { adopter: by } => {
                 if status.fenced_by.is_none() {
                     tracing::error!(
                         by,

@@ -67,9 +67,9 @@ pub struct StoreOptions {
     /// Part size of a multipart upload.
     pub part_bytes: usize,
     /// Maximum parts of one object in flight. One more is buffered in memory.
-    pub parts_max: usize,
+    pub parts_in_flight_max: usize,
     /// Interval between checks of the credential files for changes.
-    pub credentials_interval: Duration,
+    pub credentials_check_interval: Duration,
 }
 
 impl Default for StoreOptions {
@@ -82,8 +82,8 @@ impl Default for StoreOptions {
             reads_max: 64,
             writes_max: 32,
             part_bytes: PART_BYTES,
-            parts_max: 2,
-            credentials_interval: Duration::from_secs(10),
+            parts_in_flight_max: 2,
+            credentials_check_interval: Duration::from_secs(10),
         }
     }
 }
@@ -115,7 +115,7 @@ pub fn open(
 }
 
 /// Validates a store URL.
-pub fn check(url: &str) -> anyhow::Result<()> {
+pub fn validate_url(url: &str) -> anyhow::Result<()> {
     StoreUrl::parse(url).map(drop)
 }
 

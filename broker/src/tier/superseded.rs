@@ -9,15 +9,15 @@ use headwater_core::ids::TopicId;
 #[derive(Default)]
 pub(super) struct SupersededObjects {
     /// The monotonic time at which each topic is due for a check.
-    due: HashMap<TopicId, u64>,
+    due_at_ms: HashMap<TopicId, u64>,
     /// Whether a check is in flight. One at a time is enough, because no client waits for it.
-    running: bool,
+    is_running: bool,
 }
 
 impl SupersededObjects {
     /// Records that newer objects were written for these topics.
     pub(super) fn record_changes(&mut self, topics: impl Iterator<Item = TopicId>, now_ms: u64) {
-        self.due.extend(topics.map(|id| (id, now_ms)));
+        self.due_at_ms.extend(topics.map(|id| (id, now_ms)));
     }
 
     /// Returns the next topic to check. Forgets the topics for which `exists` is false.
@@ -26,24 +26,27 @@ impl SupersededObjects {
         now_ms: u64,
         exists: impl Fn(TopicId) -> bool,
     ) -> Option<TopicId> {
-        self.due.retain(|&id, _| exists(id));
-        if self.running {
+        self.due_at_ms.retain(|&id, _| exists(id));
+        if self.is_running {
             return None;
         }
-        let mut due = self.due.iter().filter(|&(_, &due_ms)| due_ms <= now_ms);
+        let mut due = self
+            .due_at_ms
+            .iter()
+            .filter(|&(_, &due_ms)| due_ms <= now_ms);
         let id = due.next().map(|(&id, _)| id)?;
-        self.due.remove(&id);
-        self.running = true;
+        self.due_at_ms.remove(&id);
+        self.is_running = true;
         Some(id)
     }
 
     /// Records a completed check. `next_check_ms` is the time of the next one, if objects remain.
     pub(super) fn record_check(&mut self, id: TopicId, next_check_ms: Option<u64>) {
-        self.running = false;
+        self.is_running = false;
         if let Some(next_check_ms) = next_check_ms {
             // If the topic changed during the check, it already has an earlier due time. Keep that
             // one.
-            self.due.entry(id).or_insert(next_check_ms);
+            self.due_at_ms.entry(id).or_insert(next_check_ms);
         }
     }
 }

@@ -26,7 +26,7 @@ impl Authorizer for DenyPrefixes {
 
 /// Starts a broker with topic `t` and the groups `a`, `g` and `z`, which have offsets in it, and
 /// then denies `resources`.
-async fn denying(resources: &[&'static str]) -> Harness {
+async fn start_denying(resources: &[&'static str]) -> Harness {
     let (dir, denied) = (tempfile::tempdir().unwrap(), DenyPrefixes::default());
     let settings = [("listen.kafka", "127.0.0.1:0"), ("tier.url", "fs:")];
     let settings = broker_settings(dir.path(), &settings).unwrap();
@@ -84,7 +84,7 @@ async fn call_raw(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> St
 
 #[tokio::test]
 async fn every_grpc_method_is_authorized() {
-    let harness = denying(&[""]).await;
+    let harness = start_denying(&[""]).await;
     let topic = || {
         message!(Topic {
             name: "t",
@@ -193,7 +193,7 @@ async fn kafka_clients_get_the_error_code_of_the_denied_resource() {
     const TOPIC: i16 = 29;
     const GROUP: i16 = 30;
     const CLUSTER: i16 = 31;
-    let harness = denying(&[""]).await;
+    let harness = start_denying(&[""]).await;
     let mut client = Client::connect(&harness).await;
     assert_eq!(metadata(&mut client, None).await.topics, []);
     assert_eq!(
@@ -252,7 +252,7 @@ async fn kafka_clients_get_the_error_code_of_the_denied_resource() {
 
 #[tokio::test]
 async fn a_group_description_omits_denied_topics() {
-    let harness = denying(&["topic"]).await;
+    let harness = start_denying(&["topic"]).await;
     let mut groups = GroupServiceClient::new(harness.channel.clone());
     let group = groups
         .get_group(message!(GetGroupRequest { group: "g" }))
@@ -266,7 +266,7 @@ async fn a_group_description_omits_denied_topics() {
 
 #[tokio::test]
 async fn a_page_of_groups_skips_denied_groups() {
-    let harness = denying(&["group default/a", "group default/g"]).await;
+    let harness = start_denying(&["group default/a", "group default/g"]).await;
     let mut groups = GroupServiceClient::new(harness.channel.clone());
     let page = groups
         .list_groups(message!(ListGroupsRequest { page_size: 1 }))

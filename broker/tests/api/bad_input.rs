@@ -199,11 +199,11 @@ async fn corrupt_batches_are_rejected_and_not_stored() {
         )
         .await;
     }
-    let twice = [intact.clone(), intact].concat();
+    let two_batches = [intact.clone(), intact].concat();
     let h = &mut harness;
     check_produce(
         h,
-        encoded(twice),
+        encoded(two_batches),
         Code::InvalidArgument,
         "INVALID_BATCH",
         "batch",
@@ -556,19 +556,19 @@ async fn oversized_metadata_fails_only_its_call() {
 async fn half_open_and_idle_streams_block_no_other_client() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
-    let mut silent = Vec::new();
+    let mut idle_streams = Vec::new();
     for _ in 0..50 {
         let (sender, receiver) = tokio::sync::mpsc::channel::<v1::ProduceStreamRequest>(1);
         let stream = tokio_stream::wrappers::ReceiverStream::new(receiver);
         let mut client = harness.producer.clone();
-        silent.push((
+        idle_streams.push((
             sender,
             tokio::spawn(async move { client.produce_stream(stream).await }),
         ));
     }
     harness.produce("t", 0, &["a"]).await;
     assert_eq!(harness.values("t", 0).await, ["a"]);
-    drop(silent);
+    drop(idle_streams);
 }
 
 #[tokio::test]
@@ -580,7 +580,7 @@ async fn a_stalled_reader_blocks_no_other_client() {
         harness.produce("t", 0, &[&value]).await;
     }
     let address = format!("http://{}", harness.broker.client_address());
-    let mut slow = Vec::new();
+    let mut stalled_streams = Vec::new();
     for _ in 0..20 {
         let channel = Channel::from_shared(address.clone())
             .unwrap()
@@ -597,11 +597,11 @@ async fn a_stalled_reader_blocks_no_other_client() {
             encoding: v1::Encoding::Batches.into(),
             ..v1::SubscribeRequest::default()
         };
-        slow.push(consumer.subscribe(request).await.unwrap().into_inner());
+        stalled_streams.push(consumer.subscribe(request).await.unwrap().into_inner());
     }
     assert_eq!(harness.values("t", 0).await.len(), 100);
     harness.produce("t", 0, &["and on"]).await;
-    drop(slow);
+    drop(stalled_streams);
 }
 
 #[tokio::test]

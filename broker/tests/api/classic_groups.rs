@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use headwater_broker::facade::{Broker, ClassicJoin};
 use headwater_broker::runtime::auth::{Action, Principal};
-use headwater_core::group::classic::{Caller, Join, Joined, MemberAssignment, Protocol, Sync};
+use headwater_core::group::classic::{
+    Caller, JoinRequest, JoinResponse, MemberAssignment, Protocol, SyncRequest,
+};
 use headwater_core::group::limits::CLASSIC_ASSIGNMENTS_BYTES_MAX;
 use headwater_core::group::{
     Client, CommittedOffset, GroupKey, GroupKind, GroupState, Progress, Subscription,
@@ -16,9 +18,9 @@ use headwater_record::Offset;
 
 use super::*;
 
-fn join(client: &str) -> Join {
+fn join(client: &str) -> JoinRequest {
     let topic = TopicName::parse("orders", "default").unwrap();
-    Join {
+    JoinRequest {
         member: None,
         instance: None,
         client: Client {
@@ -38,8 +40,8 @@ fn join(client: &str) -> Join {
     }
 }
 
-fn rejoin(joined: &Joined) -> Join {
-    Join {
+fn rejoin(joined: &JoinResponse) -> JoinRequest {
+    JoinRequest {
         member: Some(joined.member.clone()),
         ..join("again")
     }
@@ -63,7 +65,7 @@ impl GroupClient {
         }
     }
 
-    async fn join(&self, join: Join) -> Joined {
+    async fn join(&self, join: JoinRequest) -> JoinResponse {
         let joined = self.broker.join_classic(&self.principal, &self.group, join);
         match joined.await.unwrap() {
             ClassicJoin::Joined(joined) => *joined,
@@ -71,7 +73,11 @@ impl GroupClient {
         }
     }
 
-    async fn sync(&self, joined: &Joined, assignments: Vec<(&Joined, PartitionKey)>) -> Bytes {
+    async fn sync(
+        &self,
+        joined: &JoinResponse,
+        assignments: Vec<(&JoinResponse, PartitionKey)>,
+    ) -> Bytes {
         let assignments = assignments.into_iter().map(|(to, partition)| {
             let assigned = MemberAssignment {
                 bytes: Bytes::from(format!("partition {}", partition.index)),
@@ -79,7 +85,7 @@ impl GroupClient {
             };
             (to.member.clone(), assigned)
         });
-        let sync = Sync {
+        let sync = SyncRequest {
             caller: caller(joined),
             protocol_type: None,
             protocol: None,
@@ -89,7 +95,7 @@ impl GroupClient {
         synced.await.unwrap().assignment
     }
 
-    async fn heartbeat(&self, joined: &Joined) -> Result<(), Reason> {
+    async fn heartbeat(&self, joined: &JoinResponse) -> Result<(), Reason> {
         self.broker
             .heartbeat_classic(&self.principal, &self.group, caller(joined))
             .await
@@ -103,7 +109,7 @@ impl GroupClient {
     }
 }
 
-fn caller(joined: &Joined) -> Caller {
+fn caller(joined: &JoinResponse) -> Caller {
     Caller {
         member: joined.member.clone(),
         instance: None,
@@ -119,10 +125,12 @@ async fn classic_members_share_partitions_and_continue_after_a_restart() {
     harness.produce("orders", 1, &["a", "b", "c"]).await;
     let client = GroupClient::of(&harness);
 
-    let alone = client.join(join("first")).await;
-    let (one, two) = (client.partition(0), client.partition(1));
+    let sole_member = client.join(join("first")).await;
+    let (partition_0, partition_1) = (client.partition(0), client.partition(1));
     assert_eq!(
-        client.sync(&alone, vec![(&alone, one)]).await,
+        client
+            .sync(&sole_member, vec![(&sole_member, partition_0)])
+            .await,
         "partition 0"
     );
 
@@ -134,18 +142,18 @@ async fn classic_members_share_partitions_and_continue_after_a_restart() {
         let assignment = second.sync(&joined, Vec::new()).await;
         (joined, assignment)
     });
-    while client.heartbeat(&alone).await != Err(Reason::RebalanceInProgress) {}
-    let leader = client.join(rejoin(&alone)).await;
+    while client.heartbeat(&sole_member).await != Err(Reason::RebalanceInProgress) {}
+    let leader = client.join(rejoin(&sole_member)).await;
     let other = leader
         .members
         .iter()
         .find(|member| member.id != leader.member);
-    let other = Joined {
+    let other = JoinResponse {
         member: other.expect("two have joined").id.clone(),
         ..leader.clone()
     };
     client
-        .sync(&leader, vec![(&leader, one), (&other, two)])
+        .sync(&leader, vec![(&leader, partition_0), (&other, partition_1)])
         .await;
     let (other, assignment) = second.await.unwrap();
     assert_eq!(assignment, "partition 1");
@@ -157,18 +165,18 @@ async fn classic_members_share_partitions_and_continue_after_a_restart() {
         sentinel: None,
     };
     let (broker, principal, group) = (&client.broker, &client.principal, &client.group);
-    let offsets = vec![(two, committed.clone())];
+    let offsets = vec![(partition_1, committed.clone())];
     let results = broker.commit_classic(principal, group, caller(&other), offsets);
     assert_eq!(results.await.unwrap(), [Ok(())]);
-    let offsets = broker.group_offsets(principal, group, Some(vec![one, two]));
+    let offsets = broker.group_offsets(principal, group, Some(vec![partition_0, partition_1]));
     assert_eq!(
         offsets.await.unwrap(),
         [
-            (one, Progress::NoOffset),
-            (two, Progress::Committed(committed))
+            (partition_0, Progress::NoOffset),
+            (partition_1, Progress::Committed(committed))
         ]
     );
-    let view = broker.group(principal, group).await.unwrap();
+    let view = broker.group_view(principal, group).await.unwrap();
     let entry = view
         .partitions
         .iter()
@@ -196,18 +204,18 @@ async fn a_rebalance_does_not_wait_for_a_disconnected_client() {
     let mut harness = Harness::start_with(&[("groups.first_rebalance_delay", "0s")]).await;
     harness.create("orders", 2).await;
     let client = GroupClient::of(&harness);
-    let alone = client.join(join("first")).await;
+    let sole_member = client.join(join("first")).await;
     let disconnected = client.clone();
-    let join_briefly = Join {
+    let short_session_join = JoinRequest {
         session_timeout_ms: 1_000,
         ..join("gone")
     };
-    let disconnected = tokio::spawn(async move { disconnected.join(join_briefly).await });
-    client.sync(&alone, Vec::new()).await;
-    while client.heartbeat(&alone).await != Err(Reason::RebalanceInProgress) {}
+    let disconnected = tokio::spawn(async move { disconnected.join(short_session_join).await });
+    client.sync(&sole_member, Vec::new()).await;
+    while client.heartbeat(&sole_member).await != Err(Reason::RebalanceInProgress) {}
     disconnected.abort();
     // The coordinator needs a moment to notice that the other member has disconnected.
-    let mut leader = client.join(rejoin(&alone)).await;
+    let mut leader = client.join(rejoin(&sole_member)).await;
     while leader.members.len() > 1 {
         client.sync(&leader, Vec::new()).await;
         leader = client.join(rejoin(&leader)).await;
@@ -263,7 +271,7 @@ async fn the_largest_assignment_is_forwarded_to_the_coordinator_and_back() {
         bytes: assignment.clone(),
         partitions: Vec::new(),
     };
-    let sync = Sync {
+    let sync = SyncRequest {
         caller: caller(&joined),
         protocol_type: None,
         protocol: None,

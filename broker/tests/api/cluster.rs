@@ -24,15 +24,18 @@ pub(super) async fn start(dirs: Vec<TempDir>) -> Vec<Harness> {
 }
 
 /// Like `start`, with extra settings.
-pub(super) async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec<Harness> {
+pub(super) async fn start_with(
+    dirs: Vec<TempDir>,
+    extra_settings: &[(&str, &str)],
+) -> Vec<Harness> {
     let first = format!("127.0.0.1:{}", port::free_port());
     let start = |(number, dir): (usize, TempDir)| {
         let first = first.clone();
         async move {
             let name = format!("broker-{number}");
             match number {
-                0 => start_one(dir, &name, ("true", &first, "none"), more).await,
-                _ => start_one(dir, &name, ("false", "127.0.0.1:0", &first), more).await,
+                0 => start_one(dir, &name, ("true", &first, "none"), extra_settings).await,
+                _ => start_one(dir, &name, ("false", "127.0.0.1:0", &first), extra_settings).await,
             }
         }
     };
@@ -60,7 +63,7 @@ async fn start_one(
     dir: TempDir,
     name: &str,
     (form, internal, join): (&str, &str, &str),
-    more: &[(&str, &str)],
+    extra_settings: &[(&str, &str)],
 ) -> Harness {
     let secret = dir.path().join("secret");
     std::fs::write(&secret, SECRET).unwrap();
@@ -74,7 +77,7 @@ async fn start_one(
         ("listen.kafka", "127.0.0.1:0"),
         ("listen.kafka_brokers", "one"),
     ];
-    Harness::start_on(dir, &[&settings, more].concat()).await
+    Harness::start_on(dir, &[&settings, extra_settings].concat()).await
 }
 
 /// Starts a new broker that joins the cluster at `first`.
@@ -139,7 +142,7 @@ pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32
     values
 }
 
-async fn grow(harness: &mut Harness, topic: &str) {
+async fn raise_replication_factor(harness: &mut Harness, topic: &str) {
     let update = v1::UpdateTopicRequest {
         topic: Some(v1::Topic {
             name: topic.to_owned(),
@@ -158,7 +161,7 @@ async fn grow(harness: &mut Harness, topic: &str) {
 async fn the_topic_of_an_old_broker_grows_to_three_replicas_and_outlives_it() {
     for old in ["data-0.1", "data-0.1-level-3"] {
         let mut brokers = start(vec![fixture(old), empty_dir(), empty_dir()]).await;
-        grow(&mut brokers[0], "kept").await;
+        raise_replication_factor(&mut brokers[0], "kept").await;
         wait_for_partitions(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
         let first = brokers.remove(0);
         let stopped_id = broker_id(&first);
@@ -175,7 +178,7 @@ async fn the_topic_of_an_old_broker_grows_to_three_replicas_and_outlives_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_released_broker_with_a_tier_grows_once_all_brokers_reach_the_tier() {
+async fn a_broker_from_an_old_release_gets_more_replicas_only_with_a_shared_tier() {
     let mut private = start_with(
         vec![fixture("data-0.1-level-2"), empty_dir()],
         &[("tier.url", "fs:")],
@@ -199,7 +202,7 @@ async fn a_released_broker_with_a_tier_grows_once_all_brokers_reach_the_tier() {
     std::fs::rename(old.path().join("tier"), shared.path()).unwrap();
     let url = format!("fs://{}", shared.path().display());
     let mut brokers = start_with(vec![old, empty_dir(), empty_dir()], &[("tier.url", &url)]).await;
-    grow(&mut brokers[0], "kept").await;
+    raise_replication_factor(&mut brokers[0], "kept").await;
     wait_for_partitions(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
     let first = brokers.remove(0);
     let stopped_id = broker_id(&first);
@@ -286,13 +289,15 @@ async fn recover_fixture(cluster: &str) -> Vec<Harness> {
 
 /// Makes a data directory look as it would after a power failure: the broker did not shut down
 /// cleanly, and the host has rebooted.
-pub(super) fn lose_power(dir: &Path, broker: BrokerId) {
+pub(super) fn simulate_power_failure(dir: &Path, broker: BrokerId) {
     let disk = Arc::new(OsDisk::open(dir).unwrap());
     let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "an earlier boot").unwrap();
-    let known = identity.incarnations()[0];
+    let previous_incarnation = identity.incarnations()[0];
     let next = IncarnationId(Uuid::new_v4());
     identity.begin_incarnation(next, 0).unwrap();
-    identity.confirm(known, broker).unwrap();
+    identity
+        .confirm_registration(previous_incarnation, broker)
+        .unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -319,7 +324,7 @@ async fn after_a_power_failure_a_replicated_topic_recovers_automatically() {
         .map(|Harness { dir, broker, .. }| async {
             let id = broker.facade().id();
             broker.stop().await.unwrap();
-            lose_power(dir.path(), id);
+            simulate_power_failure(dir.path(), id);
             dir
         });
     let mut brokers = start(join_all(stopped).await).await;

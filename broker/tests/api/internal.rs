@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_broker::Running;
+use headwater_broker::RunningBroker;
 use headwater_broker::config::Settings;
 use headwater_core::ids::{ClusterId, IncarnationId, StorageId};
 use headwater_core::metadata::Identity;
@@ -33,10 +33,10 @@ type Authenticated =
     InterceptedService<Channel, Box<dyn FnMut(Request<()>) -> Result<Request<()>, Status> + Send>>;
 
 /// A starting broker whose internal port is known in advance.
-struct Starting {
+struct StartingBroker {
     dir: TempDir,
     port: u16,
-    broker: JoinHandle<anyhow::Result<Running>>,
+    broker: JoinHandle<anyhow::Result<RunningBroker>>,
 }
 
 fn settings(dir: &Path, port: u16) -> Settings {
@@ -56,18 +56,18 @@ fn settings(dir: &Path, port: u16) -> Settings {
     .unwrap()
 }
 
-fn start_on(dir: TempDir) -> Starting {
+fn start_on(dir: TempDir) -> StartingBroker {
     let port = crate::port::free_port();
     let settings = settings(dir.path(), port);
     let broker = tokio::spawn(headwater_broker::start(settings));
-    Starting { dir, port, broker }
+    StartingBroker { dir, port, broker }
 }
 
-fn start() -> Starting {
+fn start() -> StartingBroker {
     start_on(tempfile::tempdir().unwrap())
 }
 
-impl Starting {
+impl StartingBroker {
     /// Connects as soon as the listener is up.
     async fn channel(&self) -> Channel {
         let address = format!("http://127.0.0.1:{}", self.port);
@@ -136,7 +136,7 @@ async fn an_unformed_broker_waits_and_is_formed_by_one_idempotent_call() {
         (Code::FailedPrecondition, "WRONG_CLUSTER")
     );
 
-    let Starting { dir, broker, .. } = starting;
+    let StartingBroker { dir, broker, .. } = starting;
     broker.await.unwrap().unwrap().stop().await.unwrap();
 
     // The next start needs no FormCluster call.
@@ -267,7 +267,7 @@ async fn a_vanished_operator_does_not_delay_shutdown() {
 
 #[tokio::test]
 async fn a_broker_waits_for_a_directory_that_another_broker_holds() {
-    let Starting { dir, broker, .. } = {
+    let StartingBroker { dir, broker, .. } = {
         let starting = start();
         let storage = starting.describe().await.storage_id;
         starting.form(CLUSTER, &storage).await.unwrap();

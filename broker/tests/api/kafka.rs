@@ -128,7 +128,7 @@ async fn a_fetch_waits_for_records() {
 }
 
 #[tokio::test]
-async fn a_topic_has_one_name_and_a_loopback_client_is_advertised_loopback() {
+async fn a_topic_has_one_kafka_name_and_loopback_clients_get_a_loopback_address() {
     let (mut harness, mut kafka) = start(&[]).await;
     for topic in ["orders", "shop/orders", "server.schema.table"] {
         harness.create(topic, 1).await;

@@ -40,7 +40,7 @@ mod topics;
 use std::path::Path;
 
 use bytes::Bytes;
-use headwater_broker::Running;
+use headwater_broker::RunningBroker;
 use headwater_broker::config::Settings;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
@@ -57,7 +57,7 @@ use tonic_types::StatusExt as _;
 /// A broker with its own data directory, and clients for it.
 struct Harness {
     dir: TempDir,
-    broker: Running,
+    broker: RunningBroker,
     channel: Channel,
     producer: ProducerServiceClient<Channel>,
     consumer: ConsumerServiceClient<Channel>,
@@ -92,7 +92,7 @@ impl Harness {
         Harness::connect(dir, headwater_broker::start(settings).await.unwrap()).await
     }
 
-    async fn connect(dir: TempDir, broker: Running) -> Harness {
+    async fn connect(dir: TempDir, broker: RunningBroker) -> Harness {
         let address = format!("http://{}", broker.client_address());
         let channel = Channel::from_shared(address)
             .unwrap()
@@ -220,7 +220,7 @@ impl Harness {
     }
 }
 
-async fn start_broker(dir: &Path, settings: &[(&str, &str)]) -> anyhow::Result<Running> {
+async fn start_broker(dir: &Path, settings: &[(&str, &str)]) -> anyhow::Result<RunningBroker> {
     headwater_broker::start(broker_settings(dir, settings)?).await
 }
 

@@ -6,7 +6,7 @@ use headwater_wait::Wait;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::chart::{self, Query, Scraped};
+use super::chart::{self, Query, ScrapedMetrics};
 use super::cluster::{empty_dir, start, wait_for_partitions};
 use super::*;
 
@@ -66,7 +66,7 @@ async fn the_chart_uses_only_metrics_and_labels_that_a_broker_exposes() {
 
     let monitor = chart::broker_pod_monitor();
     let added = &monitor["spec"]["podMetricsEndpoints"][0]["relabelings"][0]["targetLabel"];
-    let scraped = Scraped::new(&text, &["namespace", "pod", added.as_str().unwrap()]);
+    let scraped = ScrapedMetrics::new(&text, &["namespace", "pod", added.as_str().unwrap()]);
     for query in chart::queries()
         .iter()
         .filter(|query| !query.is_for_operator())
@@ -77,7 +77,7 @@ async fn the_chart_uses_only_metrics_and_labels_that_a_broker_exposes() {
 
 #[test]
 fn the_query_check_detects_wrong_metrics_labels_and_values() {
-    let scraped = Scraped::new("lag{pod=\"x\",group=\"a\"} 1\n", &["pod"]);
+    let scraped = ScrapedMetrics::new("lag{pod=\"x\",group=\"a\"} 1\n", &["pod"]);
     for (expr, text, expected) in [
         ("max by (exported_pod) (lag{pod=\"$pod\"})", "", None),
         ("rate(lag[5m]) / lags", "", Some("no metric lags")),

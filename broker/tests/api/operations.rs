@@ -40,7 +40,7 @@ async fn await_image(harness: &Harness, predicate: impl Fn(&Image) -> bool) {
     Wait::seconds(30)
         .every_ms(20)
         .until("a change of the metadata", async || {
-            let (image, quorum) = (broker.image(), broker.quorum());
+            let (image, quorum) = (broker.image(), broker.quorum_status());
             if predicate(&image) {
                 return Ok(());
             }
@@ -78,7 +78,7 @@ async fn await_leadership(brokers: &[Harness], partition: i32, leader: BrokerId)
         .find(|broker| broker_id(broker) == leader)
         .unwrap();
     await_image(broker, leads).await;
-    broker.broker.metadata().reconciled().await;
+    broker.broker.metadata().wait_reconciled().await;
 }
 
 fn leads(broker: BrokerId) -> impl Fn(&Partition) -> bool {
@@ -91,11 +91,14 @@ async fn draining_undraining_and_decommissioning_a_broker_loses_no_record() {
     produce(&mut brokers, "a").await;
     let last = broker_id(&brokers[2]);
     let broker_id = last.0 as i32;
-    let led = |image: &Image| {
+    let led_count = |image: &Image| {
         let partitions = image.topics().next().unwrap().partitions.clone();
-        partitions.iter().filter(|one| leads(last)(one)).count()
+        partitions
+            .iter()
+            .filter(|partition| leads(last)(partition))
+            .count()
     };
-    assert_eq!(led(&brokers[0].broker.image()), 1);
+    assert_eq!(led_count(&brokers[0].broker.image()), 1);
 
     let drain = |validate_only| v1::DrainBrokerRequest {
         broker_id,
@@ -104,10 +107,14 @@ async fn draining_undraining_and_decommissioning_a_broker_loses_no_record() {
     let planned = brokers[0].cluster.drain_broker(drain(true)).await.unwrap();
     let moves = planned.into_inner().plan.unwrap().moves;
     assert_eq!((moves.len(), moves[0].leader_before), (1, broker_id));
-    assert_eq!(led(&brokers[0].broker.image()), 1, "nothing has happened");
+    assert_eq!(
+        led_count(&brokers[0].broker.image()),
+        1,
+        "nothing has happened"
+    );
     // Any broker accepts the request.
     brokers[1].cluster.drain_broker(drain(false)).await.unwrap();
-    await_image(&brokers[0], |image| led(image) == 0).await;
+    await_image(&brokers[0], |image| led_count(image) == 0).await;
     produce(&mut brokers, "b").await;
 
     let undrain = v1::UndrainBrokerRequest {
@@ -115,7 +122,7 @@ async fn draining_undraining_and_decommissioning_a_broker_loses_no_record() {
         validate_only: false,
     };
     brokers[0].cluster.undrain_broker(undrain).await.unwrap();
-    await_image(&brokers[0], |image| led(image) == 1).await;
+    await_image(&brokers[0], |image| led_count(image) == 1).await;
     produce(&mut brokers, "c").await;
 
     let leave = v1::DecommissionBrokerRequest {
@@ -221,7 +228,11 @@ async fn a_replacement_broker_takes_over_the_lost_replicas_and_is_rebalanced() {
         .unwrap();
     let leads_one = |image: &Image| {
         let partitions = &image.topics().next().unwrap().partitions;
-        partitions.iter().filter(|one| leads(new)(one)).count() == 1
+        partitions
+            .iter()
+            .filter(|partition| leads(new)(partition))
+            .count()
+            == 1
     };
     await_image(&brokers[0], leads_one).await;
     produce(&mut brokers, "c").await;

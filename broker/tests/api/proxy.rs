@@ -213,16 +213,16 @@ async fn a_kafka_client_that_knows_one_address_reaches_the_whole_cluster() {
     let brokers = three_brokers().await;
     for (number, harness) in brokers.iter().enumerate() {
         let mut kafka = Client::connect(harness).await;
-        let known = metadata(&mut kafka, Some(&["t0", "t1", "t2"])).await;
-        let nodes: Vec<_> = known
+        let cluster_metadata = metadata(&mut kafka, Some(&["t0", "t1", "t2"])).await;
+        let nodes: Vec<_> = cluster_metadata
             .brokers
             .iter()
             .map(|broker| broker.node_id.0)
             .collect();
         assert_eq!(nodes, [0]);
         let address = harness.broker.kafka_address().unwrap();
-        assert_eq!(known.brokers[0].port, i32::from(address.port()));
-        for topic in &known.topics {
+        assert_eq!(cluster_metadata.brokers[0].port, i32::from(address.port()));
+        for topic in &cluster_metadata.topics {
             assert_eq!(topic.partitions[0].leader_id.0, 0);
         }
         for topic in ["t0", "t1", "t2"] {
@@ -319,7 +319,7 @@ async fn every_broker_returns_the_start_of_an_added_partition_to_a_kafka_group()
             harness.broker.image().revision() >= revision
         })
         .await;
-        harness.broker.metadata().reconciled().await;
+        harness.broker.metadata().wait_reconciled().await;
     }
     for harness in &brokers {
         let topic = OffsetFetchRequestTopic::default()

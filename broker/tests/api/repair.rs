@@ -13,7 +13,7 @@ use headwater_log::{Journal, Log, OsDisk};
 use headwater_wait::Wait;
 
 use super::cluster::{
-    broker_id, empty_dir, lose_power, start, wait_for_partitions, wait_for_voters,
+    broker_id, empty_dir, simulate_power_failure, start, wait_for_partitions, wait_for_voters,
 };
 use super::old_data::{copy, fixture};
 use super::*;
@@ -21,7 +21,7 @@ use super::*;
 const VALUES: [&str; 3] = ["first", "second", "third"];
 
 /// Creates topic `t` with one batch for each of `VALUES`. Returns its leader's index in `brokers`.
-async fn fill(brokers: &mut [Harness]) -> usize {
+async fn create_and_fill_topic(brokers: &mut [Harness]) -> usize {
     brokers[0].create("t", 1).await;
     wait_for_full_isr(brokers).await;
     for value in VALUES {
@@ -90,7 +90,7 @@ async fn stop(brokers: Vec<Harness>) -> Vec<TempDir> {
 async fn a_leader_that_finds_damage_steps_down_and_is_rebuilt() {
     let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("data-0.1-level-5/{broker}")));
     let mut brokers = start(dirs.into()).await;
-    let leader = fill(&mut brokers).await;
+    let leader = create_and_fill_topic(&mut brokers).await;
     let (path, before) = (segment(&brokers[leader]), partition(&brokers[leader]));
     let intact = fs::read(&path).unwrap();
     assert!(damage(&path));
@@ -129,7 +129,7 @@ async fn a_leader_whose_log_does_not_open_steps_down_and_returns_after_a_restart
     );
     for broker in &brokers {
         wait_for_partitions(broker, "t", |partition| partition.offline == [broken]).await;
-        broker.broker.metadata().reconciled().await;
+        broker.broker.metadata().wait_reconciled().await;
     }
     brokers[1].produce("t", 0, &VALUES).await;
 
@@ -166,24 +166,26 @@ async fn a_replica_is_not_elected_after_a_power_failure_that_damaged_its_journal
         for value in VALUES {
             brokers[0].produce("t", 0, &[value]).await;
         }
-        let images = [0, 1].map(|number| {
+        let crash_copies = [0, 1].map(|number| {
             let image = empty_dir();
             copy(brokers[number].dir.path(), image.path());
-            lose_power(image.path(), broker_id(&brokers[number]));
+            simulate_power_failure(image.path(), broker_id(&brokers[number]));
             image
         });
-        for journal in fs::read_dir(images[0].path().join("journal")).unwrap() {
+        for journal in fs::read_dir(crash_copies[0].path().join("journal")).unwrap() {
             damage(&journal.unwrap().path());
         }
-        let disk = OsDisk::open(images[0].path()).unwrap();
-        Journal::has_lost_frames(&disk).unwrap().then_some(images)
+        let disk = OsDisk::open(crash_copies[0].path()).unwrap();
+        Journal::has_lost_frames(&disk)
+            .unwrap()
+            .then_some(crash_copies)
     };
-    let images = Wait::seconds(60)
+    let crash_copies = Wait::seconds(60)
         .until("a needed frame is damaged", crash)
         .await;
     stop(brokers).await;
 
-    let brokers = start(images.into()).await;
+    let brokers = start(crash_copies.into()).await;
     assert!(has_finding(&brokers[0], FindingReason::JournalDamaged));
     assert_eq!(partition(&brokers[0]).leader, None);
 }
@@ -191,7 +193,7 @@ async fn a_replica_is_not_elected_after_a_power_failure_that_damaged_its_journal
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_was_rebuilt_under_load_leads_again() {
     let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
-    let leader = fill(&mut brokers).await;
+    let leader = create_and_fill_topic(&mut brokers).await;
     let before = partition(&brokers[leader]);
     let writers: Vec<_> = (0..4)
         .map(|_| {
@@ -226,7 +228,7 @@ async fn a_replica_that_was_rebuilt_under_load_leads_again() {
         .await
         .unwrap();
     wait_for_partitions(&brokers[leader], "t", |now| now.leader == before.leader).await;
-    brokers[leader].broker.metadata().reconciled().await;
+    brokers[leader].broker.metadata().wait_reconciled().await;
     brokers[leader].produce("t", 0, &["last"]).await;
     assert_eq!(
         partition(&brokers[leader]).isr.len(),

@@ -31,14 +31,19 @@ use super::s3_server::S3Server;
 use super::{Harness, earliest, offset, reason};
 
 /// Intervals short enough for a test.
-const QUICK: [(&str, &str); 3] = [
+const SHORT_INTERVALS: [(&str, &str); 3] = [
     ("tier.commit_interval", "250ms"),
     ("storage.retention_check_interval", "200ms"),
     ("tier.gc_grace", "1m"),
 ];
 
 /// Settings for a tier in the data directory.
-pub(super) const FS: [(&str, &str); 4] = [("tier.url", "fs:"), QUICK[0], QUICK[1], QUICK[2]];
+pub(super) const FS: [(&str, &str); 4] = [
+    ("tier.url", "fs:"),
+    SHORT_INTERVALS[0],
+    SHORT_INTERVALS[1],
+    SHORT_INTERVALS[2],
+];
 
 /// The smallest segment size that a topic may have.
 const SEGMENT_BYTES: i64 = 64 << 10;
@@ -64,7 +69,7 @@ impl Bucket {
     }
 
     fn settings(&self) -> Vec<(String, String)> {
-        let quick = QUICK.map(|(key, text)| (key.to_owned(), text.to_owned()));
+        let quick = SHORT_INTERVALS.map(|(key, text)| (key.to_owned(), text.to_owned()));
         let dir = self.credentials.path().to_str().unwrap().to_owned();
         let mut settings = vec![
             ("tier.url".to_owned(), self.server.url("p")),
@@ -88,7 +93,7 @@ impl Bucket {
 
     /// Starts a broker with `records` records in topic `t`. All but the last segment are only in
     /// this bucket, and nothing is cached.
-    async fn cold(&self, records: usize) -> Harness {
+    async fn start_with_cold_topic(&self, records: usize) -> Harness {
         let mut harness = self.broker().await;
         harness.create_with("t", 1, small_segments()).await.unwrap();
         harness.fill("t", 0, 0..records).await;
@@ -165,8 +170,8 @@ fn values(range: std::ops::Range<usize>) -> Vec<String> {
 
 /// Asserts that no two objects have the same base offset, so nothing was uploaded twice.
 fn assert_no_duplicates(segments: &[String]) {
-    let upload = "-00000000-0000-0000-0000-000000000000".len();
-    let ids = segments.iter().map(|key| &key[..key.len() - upload]);
+    let upload_id_len = "-00000000-0000-0000-0000-000000000000".len();
+    let ids = segments.iter().map(|key| &key[..key.len() - upload_id_len]);
     let distinct: HashSet<&str> = ids.collect();
     assert_eq!(distinct.len(), segments.len(), "{segments:#?}");
 }
@@ -181,7 +186,7 @@ impl Harness {
         }
     }
 
-    async fn tier_of(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
+    async fn tier_status(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
         let request = v1::GetTierStatusRequest {
             topics: vec![topic.to_owned()],
         };
@@ -197,7 +202,7 @@ impl Harness {
     }
 
     /// Waits until all sealed segments are in the tier.
-    async fn upload(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
+    async fn wait_for_uploads(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
         self.settle_if(topic, |_| true).await
     }
 
@@ -212,7 +217,7 @@ impl Harness {
                 && condition(partition)
         };
         WAIT.until("the tier settles", async || {
-            observe(self.tier_of(topic).await, |status| {
+            observe(self.tier_status(topic).await, |status| {
                 status.iter().all(is_settled)
             })
         })
@@ -253,7 +258,7 @@ impl Harness {
 
     /// Returns a client with its own connection, so that other clients' stalled calls do not block
     /// it.
-    async fn reader(&self) -> ConsumerServiceClient<Channel> {
+    async fn dedicated_consumer(&self) -> ConsumerServiceClient<Channel> {
         let address = format!("http://{}", self.broker.client_address());
         let channel = Channel::from_shared(address).unwrap().connect().await;
         ConsumerServiceClient::new(channel.unwrap()).max_decoding_message_size(usize::MAX)

@@ -80,20 +80,20 @@ fn collect(value: &Value, queries: &mut Vec<Query>) {
 type Labels = BTreeMap<String, BTreeSet<String>>;
 
 /// The metrics of one target, as Prometheus stores them.
-pub(crate) struct Scraped(BTreeMap<String, Labels>);
+pub(crate) struct ScrapedMetrics(BTreeMap<String, Labels>);
 
-impl Scraped {
+impl ScrapedMetrics {
     /// Parses a scrape, and adds the `up` metric and the target's labels as Prometheus does. If a
     /// metric already has a label with the name of a target label, the metric's label gets the
     /// prefix `exported_`.
-    pub(crate) fn new(text: &str, target: &[&str]) -> Scraped {
+    pub(crate) fn new(text: &str, target: &[&str]) -> ScrapedMetrics {
         let mut metrics = BTreeMap::<String, Labels>::new();
         for line in text
             .lines()
             .filter(|line| !line.starts_with('#'))
             .chain(["up 1"])
         {
-            let (name, rest) = word(line);
+            let (name, rest) = split_identifier(line);
             let labels = metrics.entry(name.to_owned()).or_default();
             labels.extend(
                 target
@@ -112,7 +112,7 @@ impl Scraped {
                     .insert(value.to_owned());
             }
         }
-        Scraped(metrics)
+        ScrapedMetrics(metrics)
     }
 
     /// Fails with the first metric, label or label value of the query that does not exist.
@@ -120,7 +120,7 @@ impl Scraped {
         let (mut metrics, mut groupings) = (Vec::new(), Vec::<Vec<&str>>::new());
         let mut rest = query.expr.as_str();
         while let Some(start) = rest.find(|c: char| c.is_ascii_alphabetic() || c == '[') {
-            let (name, after) = word(&rest[start..]);
+            let (name, after) = split_identifier(&rest[start..]);
             rest = after.trim_start();
             if name.is_empty() {
                 rest = rest.split_once(']').unwrap().1;
@@ -167,7 +167,7 @@ impl Scraped {
 }
 
 /// Splits off a leading identifier.
-fn word(text: &str) -> (&str, &str) {
+fn split_identifier(text: &str) -> (&str, &str) {
     let end = text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_');
     text.split_at(end.unwrap_or(text.len()))
 }
@@ -177,9 +177,12 @@ fn matchers(text: &str) -> (Vec<(&str, &str)>, &str) {
     let Some((list, rest)) = text.strip_prefix('{').and_then(|text| text.split_once('}')) else {
         return (Vec::new(), text);
     };
-    let pairs = list
-        .split(',')
-        .map(|pair| (word(pair.trim()).0, pair.split('"').nth(1).unwrap()));
+    let pairs = list.split(',').map(|pair| {
+        (
+            split_identifier(pair.trim()).0,
+            pair.split('"').nth(1).unwrap(),
+        )
+    });
     (pairs.collect(), rest)
 }
 
@@ -187,7 +190,7 @@ fn matchers(text: &str) -> (Vec<(&str, &str)>, &str) {
 fn shown_labels(text: &str) -> Vec<&str> {
     text.split("{{")
         .skip(1)
-        .map(|action| word(action.trim().trim_start_matches("$labels.")).0)
+        .map(|action| split_identifier(action.trim().trim_start_matches("$labels.")).0)
         .filter(|label| !label.is_empty())
         .collect()
 }

@@ -21,8 +21,8 @@ pub(super) struct State {
     pub(super) objects: BTreeMap<String, StoredObject>,
     pub(super) uploads: BTreeMap<String, BTreeMap<u32, Bytes>>,
     pub(super) faults: Vec<Fault>,
-    pub(super) requests: BTreeMap<&'static str, u64>,
-    pub(super) page_objects: usize,
+    pub(super) request_counts: BTreeMap<&'static str, u64>,
+    pub(super) page_size: usize,
     pub(super) ignores_conditions: bool,
     /// Current and peak number of requests that [`FaultKind::Slow`] delays.
     slow_requests: usize,
@@ -42,8 +42,8 @@ impl Default for State {
             objects: BTreeMap::new(),
             uploads: BTreeMap::new(),
             faults: Vec::new(),
-            requests: BTreeMap::new(),
-            page_objects: 1000,
+            request_counts: BTreeMap::new(),
+            page_size: 1000,
             ignores_conditions: false,
             slow_requests: 0,
             peak_slow_requests: 0,
@@ -90,7 +90,7 @@ pub(super) async fn handle(state: &Arc<Mutex<State>>, request: &Request) -> Http
     let key = prefix.unwrap_or(&request.key);
     let fault_kind = {
         let mut state = state.lock().unwrap();
-        *state.requests.entry(name).or_default() += 1;
+        *state.request_counts.entry(name).or_default() += 1;
         state
             .faults
             .iter_mut()
@@ -229,7 +229,7 @@ impl State {
         if range.is_empty() {
             return Ok(with_headers(stored.bytes.clone(), stored.headers()));
         }
-        let Range { start, end } = range_of(range, size).ok_or(S3Error("InvalidRange"))?;
+        let Range { start, end } = parse_range(range, size).ok_or(S3Error("InvalidRange"))?;
         let mut response = with_headers(stored.bytes.slice(start..end), stored.headers());
         *response.status_mut() = StatusCode::PARTIAL_CONTENT;
         let part = format!("bytes {start}-{}/{size}", end - 1);
@@ -272,10 +272,10 @@ impl State {
         let param = |name: &str| request.query.get(name).filter(|value| !value.is_empty());
         let prefix = param("prefix").cloned().unwrap_or_default();
         let by_directory = param("delimiter").is_some();
-        let page = param("max-keys")
+        let page_size = param("max-keys")
             .and_then(|max_keys| max_keys.parse().ok())
             .unwrap_or(1000)
-            .min(self.page_objects);
+            .min(self.page_size);
         // The continuation token is the last key of the previous page. If that page ended with a
         // directory, the token is a key that sorts after everything in that directory.
         let after = param("continuation-token").or(param("start-after"));
@@ -289,7 +289,7 @@ impl State {
             let Some((key, stored)) = next.filter(|(key, _)| key.starts_with(&prefix)) else {
                 break;
             };
-            if listed == page {
+            if listed == page_size {
                 result.is_truncated = true;
                 break;
             }
@@ -350,7 +350,7 @@ fn with_headers(
 
 /// Parses a range such as `bytes=2-5` for an object of `length` bytes. Returns `None` if it starts
 /// past the end.
-fn range_of(text: &str, length: usize) -> Option<Range<usize>> {
+fn parse_range(text: &str, length: usize) -> Option<Range<usize>> {
     let (first, last) = text.strip_prefix("bytes=")?.split_once('-')?;
     let start = first.parse().ok()?;
     let end = match last {

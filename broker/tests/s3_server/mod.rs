@@ -33,24 +33,24 @@ pub(crate) struct S3Server {
     address: SocketAddr,
     access_key: String,
     secret_key: String,
-    keys: Keys,
+    credentials: SharedCredentials,
     state: Arc<Mutex<State>>,
     _tasks: JoinSet<()>,
 }
 
 /// The currently valid access key and secret.
-type Keys = Arc<Mutex<(String, String)>>;
+type SharedCredentials = Arc<Mutex<(String, String)>>;
 
 /// Handles one request, including invalid ones.
 async fn handle_request(
     request: http::Request<hyper::body::Incoming>,
-    keys: Keys,
+    keys: SharedCredentials,
     state: Arc<Mutex<State>>,
 ) -> Result<HttpResponse, hyper::Error> {
     let (parts, body) = request.into_parts();
     let body = body.collect().await?.to_bytes();
     let (access_key, secret_key) = keys.lock().unwrap().clone();
-    match Request::read(parts, body, (&access_key, &secret_key)) {
+    match Request::parse(parts, body, (&access_key, &secret_key)) {
         Ok(request) => Ok(bucket::handle(&state, &request).await),
         Err(rejected) => Ok(rejected.into()),
     }
@@ -59,11 +59,12 @@ async fn handle_request(
 impl S3Server {
     pub(crate) async fn start() -> S3Server {
         let (access_key, secret_key) = ("good-key".to_owned(), "good-secret".to_owned());
-        let keys = Keys::new(Mutex::new((access_key.clone(), secret_key.clone())));
+        let keys = SharedCredentials::new(Mutex::new((access_key.clone(), secret_key.clone())));
         let state = Arc::new(Mutex::new(State::default()));
-        let (known, stored) = (keys.clone(), state.clone());
-        let service =
-            service_fn(move |request| handle_request(request, known.clone(), stored.clone()));
+        let (server_keys, server_state) = (keys.clone(), state.clone());
+        let service = service_fn(move |request| {
+            handle_request(request, server_keys.clone(), server_state.clone())
+        });
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let mut tasks = JoinSet::new();
@@ -85,7 +86,7 @@ impl S3Server {
             address,
             access_key,
             secret_key,
-            keys,
+            credentials: keys,
             state,
             _tasks: tasks,
         }
@@ -109,14 +110,14 @@ impl S3Server {
 
     /// Writes the credential files for `tier.credentials_dir`.
     pub(crate) fn write_credentials(&self, dir: &Path) {
-        let (access_key, secret_key) = self.keys.lock().unwrap().clone();
+        let (access_key, secret_key) = self.credentials.lock().unwrap().clone();
         std::fs::write(dir.join("access_key_id"), access_key).unwrap();
         std::fs::write(dir.join("secret_access_key"), secret_key).unwrap();
     }
 
     /// Replaces the valid credentials.
     pub(crate) fn rotate_keys(&self, access_key: &str, secret_key: &str) {
-        *self.keys.lock().unwrap() = (access_key.to_owned(), secret_key.to_owned());
+        *self.credentials.lock().unwrap() = (access_key.to_owned(), secret_key.to_owned());
     }
 
     /// Injects a fault. Faults are matched in the order of injection.
@@ -137,14 +138,18 @@ impl S3Server {
     }
 
     /// Sets the maximum number of objects per listing page.
-    pub(crate) fn set_page(&self, objects: usize) {
-        self.state.lock().unwrap().page_objects = objects;
+    pub(crate) fn set_page_size(&self, objects: usize) {
+        self.state.lock().unwrap().page_size = objects;
     }
 
     /// Returns the number of requests so far for an S3 operation, such as `GetObject`.
-    pub(crate) fn requests(&self, operation: &str) -> u64 {
+    pub(crate) fn request_count(&self, operation: &str) -> u64 {
         let state = self.state.lock().unwrap();
-        state.requests.get(operation).copied().unwrap_or_default()
+        state
+            .request_counts
+            .get(operation)
+            .copied()
+            .unwrap_or_default()
     }
 
     /// Returns the peak number of concurrently delayed requests since faults were last cleared.
@@ -158,12 +163,12 @@ impl S3Server {
     }
 
     /// Returns the number of multipart uploads that were neither completed nor aborted.
-    pub(crate) fn uploads(&self) -> usize {
+    pub(crate) fn pending_upload_count(&self) -> usize {
         self.state.lock().unwrap().uploads.len()
     }
 
     /// Deletes an object out of band, to simulate its loss.
-    pub(crate) fn lose(&self, key: &str) {
+    pub(crate) fn lose_object(&self, key: &str) {
         assert!(self.state.lock().unwrap().objects.remove(key).is_some());
     }
 

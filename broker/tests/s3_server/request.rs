@@ -12,12 +12,12 @@ use super::BUCKET;
 use super::response::S3Error;
 
 /// The characters that Signature Version 4 percent-encodes in query values and in paths.
-const VALUE: &AsciiSet = &NON_ALPHANUMERIC
+const QUERY_ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
-const PATH: &AsciiSet = &VALUE.remove(b'/');
+const PATH_ENCODE_SET: &AsciiSet = &QUERY_ENCODE_SET.remove(b'/');
 
 /// A request to the bucket.
 pub(super) struct Request {
@@ -31,7 +31,7 @@ pub(super) struct Request {
 
 impl Request {
     /// Parses a request and verifies that it was signed with the given credentials.
-    pub(super) fn read(
+    pub(super) fn parse(
         parts: Parts,
         body: Bytes,
         (access_key, secret_key): (&str, &str),
@@ -96,14 +96,14 @@ impl Request {
         let headers = signed
             .split(';')
             .map(|name| format!("{name}:{}\n", self.header(name).trim()));
-        let encode = |text| utf8_percent_encode(text, VALUE);
+        let encode = |text| utf8_percent_encode(text, QUERY_ENCODE_SET);
         let query = self
             .query
             .iter()
             .map(|(name, value)| format!("{}={}", encode(name), encode(value)));
         let canonical = [
             self.method.to_string(),
-            utf8_percent_encode(path, PATH).to_string(),
+            utf8_percent_encode(path, PATH_ENCODE_SET).to_string(),
             query.collect::<Vec<_>>().join("&"),
             headers.collect::<String>(),
             signed.to_owned(),

@@ -45,7 +45,7 @@ async fn clusters_and_topics_are_discovered_by_directory_not_by_object() {
     assert_eq!(topics.len(), 3);
     // One listing for the clusters, one for the topics, and one per topic for the objects directly
     // under its prefix.
-    assert_eq!(server.listings(), 2 + 3);
+    assert_eq!(server.take_listing_count(), 2 + 3);
 }
 
 #[tokio::test]
@@ -61,7 +61,7 @@ async fn a_long_listing_costs_as_many_requests_as_it_has_pages() {
         last = Some(end.key.clone());
     }
     assert_eq!(seen, 2_000);
-    let listings = server.listings();
+    let listings = server.take_listing_count();
     assert!(listings <= 2_000 / 100 + 1, "{listings}");
     // A listing does not depend on where a previous one ended.
     let after_last = store.list("", last.as_deref(), 10).await.unwrap();
@@ -86,17 +86,17 @@ async fn a_topic_is_deleted_from_an_account_that_lists_directories_as_blobs() {
     let owner = Owner {
         broker: 1,
         epoch: 1,
-        process: Uuid::from_u128(1),
+        process_id: Uuid::from_u128(1),
     };
     fence.take_over(&tier, owner).await.unwrap();
-    let before = server.blobs();
+    let before = server.blob_count();
     let topic = Uuid::from_u128(2);
     let now_ms = || 0;
     let delete = || tier.delete_topic(CLUSTER, topic, 20, &fence, &now_ms);
     assert_eq!(delete().await.unwrap(), 20);
     assert_eq!(delete().await.unwrap(), 10);
     assert_eq!(delete().await.unwrap(), 0);
-    assert_eq!(server.blobs(), before - 30);
+    assert_eq!(server.blob_count(), before - 30);
     let topics: Vec<Uuid> = bucket::topics(&*store, CLUSTER)
         .await
         .unwrap()

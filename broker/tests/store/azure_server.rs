@@ -99,12 +99,12 @@ impl AzureServer {
     }
 
     /// Returns the number of blobs, excluding directories.
-    pub(crate) fn blobs(&self) -> usize {
+    pub(crate) fn blob_count(&self) -> usize {
         self.state.lock().unwrap().blobs.len()
     }
 
     /// Returns the number of listing requests since the last call.
-    pub(crate) fn listings(&self) -> usize {
+    pub(crate) fn take_listing_count(&self) -> usize {
         std::mem::take(&mut self.state.lock().unwrap().listings)
     }
 }

@@ -65,7 +65,7 @@ async fn upload(store: &dyn Store, key: &str, bytes: Bytes) -> Option<StoreError
     writer.close().await.err().map(|error| error.kind)
 }
 
-fn big() -> Bytes {
+fn large_payload() -> Bytes {
     (0..12u32 << 20).map(|n| (n % 249) as u8).collect()
 }
 
@@ -73,14 +73,14 @@ fn big() -> Bytes {
 async fn s3_passes_the_store_contract_suite() {
     let harness = Harness::start().await;
     // Small pages, so that every listing has several.
-    harness.server.set_page(3);
+    harness.server.set_page_size(3);
     let stores = Cell::new(0);
     suite::run(async || {
         stores.set(stores.get() + 1);
         harness.open(&format!("run/{}", stores.get()))
     })
     .await;
-    let uploads = harness.server.uploads();
+    let uploads = harness.server.pending_upload_count();
     assert!(
         uploads <= 1,
         "{uploads}: only the upload dropped without an abort may remain"
@@ -154,7 +154,7 @@ async fn the_probe_detects_each_missing_permission() {
         harness.server.clear_faults();
     }
     store::probe_multipart(&*store, Uuid::nil()).await.unwrap();
-    assert_eq!(harness.server.uploads(), 0);
+    assert_eq!(harness.server.pending_upload_count(), 0);
 }
 
 #[tokio::test]
@@ -221,11 +221,11 @@ async fn transient_faults_are_retried() {
         assert_eq!(store.stat("k").await.unwrap().size_bytes, 4);
         assert_eq!(store.list("", None, 10).await.unwrap().len(), 1);
         store.delete("k").await.unwrap();
-        assert_eq!(upload(&*store, "big", big()).await, None);
-        assert!(store.read("big", 0..12 << 20).await.unwrap() == big());
+        assert_eq!(upload(&*store, "big", large_payload()).await, None);
+        assert!(store.read("big", 0..12 << 20).await.unwrap() == large_payload());
         store.delete("big").await.unwrap();
         for operation in operations {
-            assert!(3 <= harness.server.requests(operation), "{operation}");
+            assert!(3 <= harness.server.request_count(operation), "{operation}");
         }
     }
 }
@@ -257,7 +257,7 @@ async fn persistent_faults_are_reported_with_their_kind() {
         harness.server.inject(Fault::every(fault_kind));
         let put = store.put_if_absent("k", Bytes::new()).await.unwrap_err();
         assert_eq!(put.kind, kind, "{put}");
-        assert_eq!(upload(&*store, "u", big()).await, Some(kind));
+        assert_eq!(upload(&*store, "u", large_payload()).await, Some(kind));
         for result in [
             store.read("k", 0..1).await.err(),
             store.list("", None, 1).await.err(),
@@ -292,7 +292,7 @@ async fn requests_to_a_hanging_server_time_out() {
     assert_eq!(error.kind, StoreErrorKind::Unavailable, "{error}");
     let error = store.read("k", 0..1).await.unwrap_err();
     assert_eq!(error.kind, StoreErrorKind::Unavailable, "{error}");
-    assert!(upload(&*store, "u", big()).await.is_some());
+    assert!(upload(&*store, "u", large_payload()).await.is_some());
     assert!(started.elapsed() < Duration::from_secs(10));
     harness.server.clear_faults();
     assert_eq!(default_store.read("k", 0..1).await.unwrap(), "x");
@@ -316,10 +316,10 @@ async fn a_lost_completion_response_fails_the_upload_but_the_object_may_exist() 
     let store = harness.open("p");
     let fault = Fault::once(FaultKind::LostResponse, "CompleteMultipartUpload");
     harness.server.inject(fault);
-    let kind = upload(&*store, "u", big()).await;
+    let kind = upload(&*store, "u", large_payload()).await;
     assert_eq!(kind, Some(StoreErrorKind::Unavailable));
-    assert!(store.read("u", 0..12 << 20).await.unwrap() == big());
-    assert_eq!(harness.server.uploads(), 0);
+    assert!(store.read("u", 0..12 << 20).await.unwrap() == large_payload());
+    assert_eq!(harness.server.pending_upload_count(), 0);
 }
 
 #[tokio::test]
@@ -328,13 +328,13 @@ async fn an_upload_that_fails_or_is_aborted_leaves_no_parts() {
     let store = harness.open("p");
     let fault = Fault::every(FaultKind::InternalError).times(u64::MAX);
     harness.server.inject(fault.on_key("never"));
-    assert!(upload(&*store, "never", big()).await.is_some());
+    assert!(upload(&*store, "never", large_payload()).await.is_some());
     let once = Fault::once(FaultKind::Denied, "CompleteMultipartUpload");
     harness.server.inject(once);
-    assert!(upload(&*store, "denied", big()).await.is_some());
+    assert!(upload(&*store, "denied", large_payload()).await.is_some());
     let mut writer = store.create("aborted").await.unwrap();
-    writer.write(big()).await.unwrap();
+    writer.write(large_payload()).await.unwrap();
     writer.abort().await;
-    assert_eq!(harness.server.uploads(), 0);
+    assert_eq!(harness.server.pending_upload_count(), 0);
     assert!(harness.server.keys().is_empty());
 }

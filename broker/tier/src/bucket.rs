@@ -78,12 +78,12 @@ impl Tier {
     }
 
     /// Deletes all but the newest `count` objects under a prefix. Never deletes `just_written`.
-    async fn prune(&self, prefix: &str, written: &str, count: usize) -> Result<(), TierError> {
+    async fn prune(&self, prefix: &str, just_written: &str, count: usize) -> Result<(), TierError> {
         let existing = list_all(self.store(), prefix).await?;
         let surplus = existing.len().saturating_sub(count);
         // The object just written can have the lowest key, if this process was started from older
         // metadata than the bucket has seen. It must be kept even then.
-        let others = existing.iter().filter(|other| *other != written);
+        let others = existing.iter().filter(|other| *other != just_written);
         for other in others.take(surplus) {
             self.store().delete(other).await?;
         }
@@ -152,7 +152,7 @@ impl Tier {
     /// Writes and verifies this cluster's first manifest of a partition restored from another
     /// cluster's objects. It has no parent and takes the first free number. Manifests with lower
     /// numbers are leftovers of an unfinished restore and are ignored.
-    pub async fn write_first(&self, manifest: &Manifest) -> Result<Manifest, TierError> {
+    pub async fn write_first_manifest(&self, manifest: &Manifest) -> Result<Manifest, TierError> {
         let (cluster, key) = (self.cluster(), manifest.key);
         let mut manifest = Manifest {
             cluster,
@@ -167,7 +167,7 @@ impl Tier {
                 Err(error) if error.kind == StoreErrorKind::Exists => continue,
                 put => put?,
             }
-            self.verify_small(&object, &bytes).await?;
+            self.verify_by_read_back(&object, &bytes).await?;
             return Ok(manifest);
         }
         Err(TierError::Damaged {
@@ -180,7 +180,7 @@ impl Tier {
 /// The newest readable object of a kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Newest<T> {
-    pub found: Option<T>,
+    pub value: Option<T>,
     /// Keys of newer objects that were unreadable, with the reason.
     pub skipped: Vec<(String, String)>,
 }
@@ -275,13 +275,16 @@ async fn newest<T>(
         match decode(&bytes) {
             Ok(found) => {
                 let found = Some(found);
-                return Ok(Newest { found, skipped });
+                return Ok(Newest {
+                    value: found,
+                    skipped,
+                });
             }
             Err(reason) => skipped.push((object, reason)),
         }
     }
     Ok(Newest {
-        found: None,
+        value: None,
         skipped,
     })
 }
@@ -326,5 +329,8 @@ pub async fn newest_manifest(
             Err(_) => {}
         }
     }
-    Ok(Newest { found, skipped })
+    Ok(Newest {
+        value: found,
+        skipped,
+    })
 }

@@ -13,7 +13,7 @@ use crate::limits::MANIFEST_NUMBERS_TRIED_MAX;
 use crate::manifest::{Entry, Head, Manifest, PageRef, encode_page};
 use crate::store::StoreErrorKind;
 use crate::tier::{Tier, damaged};
-use crate::upload::Uploaded;
+use crate::upload::UploadedSegment;
 
 /// A manifest to be written.
 #[derive(Clone, Debug)]
@@ -26,17 +26,17 @@ pub struct CommitJob {
     /// Entries entirely below this offset are omitted.
     pub log_start: Offset,
     /// The segments after the parent's end, in order.
-    pub uploaded: Vec<Uploaded>,
+    pub uploaded: Vec<UploadedSegment>,
     /// UUID for the first new page, if one is needed. Further pages use the numerically following
     /// UUIDs, so those must be unused too.
-    pub page: Uuid,
+    pub first_page_id: Uuid,
 }
 
 impl CommitJob {
     /// Returns the UUIDs for the job's pages, in order. A job can fill several pages, but at most
     /// one per segment.
-    pub fn pages(&self) -> impl Iterator<Item = Uuid> + use<> {
-        let first = self.page.as_u128();
+    pub fn page_ids(&self) -> impl Iterator<Item = Uuid> + use<> {
+        let first = self.first_page_id.as_u128();
         let step = planted::substitute(Bug::PageTwice, 1, 0);
         (0..self.uploaded.len() as u128)
             .map(move |at| Uuid::from_u128(first.wrapping_add(at * step)))
@@ -68,8 +68,8 @@ impl Tier {
             }
         };
         manifest.advance(job.log_start.min(manifest.end));
-        let mut pages = job.pages();
-        for Uploaded { entry, epochs } in &job.uploaded {
+        let mut pages = job.page_ids();
+        for UploadedSegment { entry, epochs } in &job.uploaded {
             if entry.start > manifest.end {
                 // This segment leaves a gap after the manifest's end. The gap is below the log
                 // start, where no reader can reach it, so the tier can restart at this segment.
@@ -106,7 +106,10 @@ impl Tier {
         let object = keys::manifest(manifest.cluster, manifest.key, manifest.number);
         let bytes = manifest.encode();
         match self.store().put_if_absent(&object, bytes.clone()).await {
-            Ok(()) => self.verify_small(&object, &bytes).await.map(|()| true),
+            Ok(()) => self
+                .verify_by_read_back(&object, &bytes)
+                .await
+                .map(|()| true),
             // The number was taken by an earlier attempt, by this leader or another, whose response
             // was lost. That manifest is never read or trusted; the caller tries the next number.
             Err(error) if error.kind == StoreErrorKind::Exists => {
@@ -135,14 +138,18 @@ impl Tier {
             Err(error) if error.kind == StoreErrorKind::Exists => {}
             Err(error) => return Err(error.into()),
         }
-        self.verify_small(&object, &frame).await?;
+        self.verify_by_read_back(&object, &frame).await?;
         manifest.pages.push(page);
         Ok(())
     }
 
     /// Reads a manifest or page back and compares it with the bytes sent. Records cannot be found
     /// without these objects, so they are verified as strictly as the records.
-    pub(crate) async fn verify_small(&self, object: &str, sent: &Bytes) -> Result<(), TierError> {
+    pub(crate) async fn verify_by_read_back(
+        &self,
+        object: &str,
+        sent: &Bytes,
+    ) -> Result<(), TierError> {
         let stored = self.store().read(object, 0..sent.len() as u64 + 1).await?;
         if planted::substitute(Bug::SkipVerifyManifest, stored == *sent, true) {
             Ok(())
@@ -162,11 +169,11 @@ fn page_ref(entries: &[Entry], number: u64, upload: Uuid, origin: Uuid, frame: &
     let latest: Option<Vec<i64>> = entries.iter().map(|entry| entry.latest_append_ms).collect();
     PageRef {
         number,
-        upload,
-        origin,
+        upload_id: upload,
+        origin_cluster: origin,
         start: first.start,
         end: last.end,
-        entries: entries.len() as u32,
+        entry_count: entries.len() as u32,
         segment_bytes: entries.iter().map(Entry::counted_bytes).sum(),
         frame_bytes: frame.len() as u64,
         crc: crc32c(frame),

@@ -45,10 +45,10 @@ pub enum TierError {
     #[error("the deletion was delayed for {delay_ms} ms and was aborted")]
     Delayed { delay_ms: u64 },
     /// Another cluster has adopted this cluster's objects.
-    #[error("the objects of this cluster were adopted by cluster {by}; the tier is read only")]
+    #[error("the objects of this cluster were adopted by cluster {adopter}; the tier is read only")]
     Fenced {
         /// Id of the adopting cluster, as recorded in the fence object.
-        by: String,
+        adopter: String,
     },
     /// Another process of this cluster has taken ownership of the objects.
     #[error(
@@ -69,9 +69,9 @@ pub enum TierError {
     )]
     UnknownOwner { broker: u32, epoch: u64 },
     /// Another cluster was restored from this cluster's objects and holds them.
-    #[error("the objects of this cluster are held by cluster {by}; nothing is deleted")]
+    #[error("the objects of this cluster are held by cluster {holder}; nothing is deleted")]
     Held {
         /// The restored cluster, or one of them if there are several.
-        by: String,
+        holder: String,
     },
 }

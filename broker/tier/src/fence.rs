@@ -27,7 +27,7 @@ pub struct FenceWatch {
     ownership: Mutex<Option<Ownership>>,
     members: Mutex<Members>,
     /// Monotonic time of the last check that found neither a fence nor a newer owner.
-    clear_at_ms: Mutex<Option<u64>>,
+    last_passed_check_ms: Mutex<Option<u64>>,
     last_hold_check: Mutex<Option<HoldCheck>>,
 }
 
@@ -37,7 +37,7 @@ struct HoldCheck {
     /// Monotonic time at which the check started.
     at_ms: u64,
     /// One of the holders, if any.
-    by: Option<String>,
+    holder: Option<String>,
 }
 
 impl FenceWatch {
@@ -83,7 +83,7 @@ impl FenceWatch {
     /// # Panics
     /// If this process has not taken ownership.
     pub async fn check(&self, tier: &Tier, now_ms: u64) -> Result<(), TierError> {
-        let clear_at_ms = *locked(&self.clear_at_ms);
+        let clear_at_ms = *locked(&self.last_passed_check_ms);
         if clear_at_ms.is_some_and(|at| now_ms.saturating_sub(at) < FENCE_AGE_MS_MAX / 2) {
             return Ok(());
         }
@@ -91,19 +91,23 @@ impl FenceWatch {
         let ownership = ownership.expect("ownership is taken before the first check");
         let fenced_by = tier.fenced_by(tier.cluster()).await?;
         if let Some(by) = planted::substitute(Bug::FenceIgnored, fenced_by, None) {
-            return Err(TierError::Fenced { by });
+            return Err(TierError::Fenced { adopter: by });
         }
         let members = locked(&self.members).clone();
         let checked = tier.check_newer_owners(ownership.clone(), &members).await;
-        self.update_ownership(planted::substitute(Bug::OwnerIgnored, checked, Ok(ownership))?);
-        *locked(&self.clear_at_ms) = Some(now_ms);
+        self.update_ownership(planted::substitute(
+            Bug::OwnerIgnored,
+            checked,
+            Ok(ownership),
+        )?);
+        *locked(&self.last_passed_check_ms) = Some(now_ms);
         Ok(())
     }
 
     /// Returns whether the last check is too old to authorize an action, which must then be
     /// aborted.
     pub fn is_stale(&self, now_ms: u64) -> bool {
-        let clear_at_ms = *locked(&self.clear_at_ms);
+        let clear_at_ms = *locked(&self.last_passed_check_ms);
         clear_at_ms.is_none_or(|at| now_ms.saturating_sub(at) > FENCE_AGE_MS_MAX)
     }
 
@@ -129,11 +133,11 @@ impl FenceWatch {
                 let at_ms = now_ms();
                 let holds = self.check_holds(tier, at_ms).await?;
                 let by = holds.into_iter().next().map(|hold| hold.holder);
-                HoldCheck { at_ms, by }
+                HoldCheck { at_ms, holder: by }
             }
         };
-        if let Some(by) = last_check.by {
-            return Err(TierError::Held { by });
+        if let Some(by) = last_check.holder {
+            return Err(TierError::Held { holder: by });
         }
         let now_ms = now_ms();
         if self.is_stale(now_ms) || now_ms.saturating_sub(last_check.at_ms) > FENCE_AGE_MS_MAX {
@@ -157,7 +161,7 @@ impl FenceWatch {
         if last.as_ref().is_none_or(|last| last.at_ms <= now_ms) {
             *last = Some(HoldCheck {
                 at_ms: now_ms,
-                by: holds.first().map(|hold| hold.holder.clone()),
+                holder: holds.first().map(|hold| hold.holder.clone()),
             });
         }
         Ok(holds)
@@ -204,7 +208,9 @@ impl Tier {
             Ok(()) => Ok(()),
             Err(error) if error.kind == StoreErrorKind::Exists => {
                 match self.fenced_by(cluster).await? {
-                    Some(by) if by != self.cluster().to_string() => Err(TierError::Fenced { by }),
+                    Some(by) if by != self.cluster().to_string() => {
+                        Err(TierError::Fenced { adopter: by })
+                    }
                     _ => Ok(()),
                 }
             }

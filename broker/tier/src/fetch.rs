@@ -29,12 +29,12 @@ impl Tier {
     pub async fn read(
         &self,
         key: PartitionKey,
-        number: u64,
+        manifest_number: u64,
         from: Offset,
         limit: Offset,
         bytes_max: usize,
     ) -> Result<ReadSlice, TierError> {
-        let manifest = self.manifest(key, number).await?;
+        let manifest = self.manifest(key, manifest_number).await?;
         let mut pieces: Vec<Bytes> = Vec::new();
         let (mut at, mut bytes) = (from, 0);
         if from < limit && from >= manifest.end {
@@ -48,7 +48,7 @@ impl Tier {
         while at < limit.min(manifest.end) && (bytes < bytes_max || pieces.is_empty()) {
             let read = async {
                 let entry = self.entry_at(&manifest, at).await?;
-                let object = self.object(&manifest, entry).await;
+                let object = self.open_object(&manifest, entry).await;
                 let remaining = bytes_max.saturating_sub(bytes);
                 object
                     .read(at, limit.min(entry.end), remaining, pieces.is_empty())
@@ -81,16 +81,22 @@ impl Tier {
 
     /// Prefetches up to `bytes` of the object that contains `from`, and the start of the next
     /// object if that reaches the end. Best effort.
-    pub async fn read_ahead(&self, key: PartitionKey, number: u64, from: Offset, bytes: u64) {
+    pub async fn read_ahead(
+        &self,
+        key: PartitionKey,
+        manifest_number: u64,
+        from: Offset,
+        bytes: u64,
+    ) {
         let prefetch = async {
-            let manifest = self.manifest(key, number).await?;
+            let manifest = self.manifest(key, manifest_number).await?;
             let entry = self.entry_at(&manifest, from).await?;
-            let object = self.object(&manifest, entry).await;
+            let object = self.open_object(&manifest, entry).await;
             let position = u64::from(object.locate(from).0.position);
             object.chunks(position, bytes as usize).await?;
             if position + bytes >= entry.segment_bytes && entry.end < manifest.end {
                 let next = self.entry_at(&manifest, entry.end).await?;
-                let object = self.object(&manifest, next).await;
+                let object = self.open_object(&manifest, next).await;
                 object.chunks(0, CHUNK_BYTES as usize).await?;
             }
             Ok::<(), TierError>(())
@@ -117,7 +123,7 @@ impl Tier {
 
     /// Opens a segment object for reading. If its footer is unusable, the object is scanned from
     /// its first batch instead of using the footer's index.
-    async fn object<'a>(&'a self, manifest: &'a Manifest, entry: Entry) -> ObjectReader<'a> {
+    async fn open_object<'a>(&'a self, manifest: &'a Manifest, entry: Entry) -> ObjectReader<'a> {
         let footer = self.footer(manifest.key, &entry).await;
         let footer = footer.inspect_err(|error| {
             tracing::warn!(%error, "cannot use an object's footer; reading the object from its start");
@@ -206,15 +212,15 @@ impl ObjectReader<'_> {
             None => CHUNK_BYTES,
         };
         let mut window = self
-            .bytes(position, skip_bytes_max as usize + bytes_max)
+            .read_bytes(position, skip_bytes_max as usize + bytes_max)
             .await?;
         // Skip to the batch that contains `from`, reading only headers.
         let header = loop {
             if window.len() < BatchHeader::SIZE_BYTES {
-                window = self.bytes(position, CHUNK_BYTES as usize).await?;
+                window = self.read_bytes(position, CHUNK_BYTES as usize).await?;
             }
             let header = self.header(&window, offset).ok_or_else(|| {
-                self.loss(
+                self.data_loss(
                     offset..self.next_indexed_offset(offset),
                     "has an invalid batch header",
                 )
@@ -227,7 +233,7 @@ impl ObjectReader<'_> {
             window = if header.size_bytes <= window.len() {
                 window.slice(header.size_bytes..)
             } else {
-                self.bytes(position, CHUNK_BYTES as usize).await?
+                self.read_bytes(position, CHUNK_BYTES as usize).await?
             };
         };
         if header.size_bytes > bytes_max && !at_least_one {
@@ -239,13 +245,13 @@ impl ObjectReader<'_> {
         let wanted = header.size_bytes.max(bytes_max);
         let remaining = (self.entry.segment_bytes - position) as usize;
         if window.len() < wanted.min(remaining) {
-            window = self.bytes(position, wanted).await?;
+            window = self.read_bytes(position, wanted).await?;
         }
         let first_offset = offset;
         let mut valid_bytes = 0;
         while offset < limit && (valid_bytes == 0 || valid_bytes < bytes_max) {
             let rest = window.slice(valid_bytes..);
-            let Some(header) = self.verified(&rest, offset) else {
+            let Some(header) = self.verified_header(&rest, offset) else {
                 break;
             };
             let size = header.size_bytes;
@@ -257,7 +263,7 @@ impl ObjectReader<'_> {
         }
         if valid_bytes == 0 {
             let range = first_offset.max(self.entry.start)..header.end_offset().min(self.entry.end);
-            return Err(self.loss(range, "fails verification"));
+            return Err(self.data_loss(range, "fails verification"));
         }
         Ok(ReadSlice {
             bytes: window.slice(..valid_bytes),
@@ -288,7 +294,7 @@ impl ObjectReader<'_> {
 
     /// Returns the header of the batch at the start of `bytes`, if the whole batch passes
     /// verification.
-    fn verified(&self, bytes: &Bytes, offset: Offset) -> Option<BatchHeader> {
+    fn verified_header(&self, bytes: &Bytes, offset: Offset) -> Option<BatchHeader> {
         let header = self.header(bytes, offset)?;
         let is_valid = self.batch(bytes, offset).is_some();
         let is_complete = header.size_bytes <= bytes.len();
@@ -305,7 +311,7 @@ impl ObjectReader<'_> {
 
     /// Reads `len` bytes of the segment, or fewer at its end. A range within one chunk is not
     /// copied.
-    async fn bytes(&self, position: u64, len: usize) -> Result<Bytes, TierError> {
+    async fn read_bytes(&self, position: u64, len: usize) -> Result<Bytes, TierError> {
         let chunks = self.chunks(position, len).await?;
         match <[Bytes; 1]>::try_from(chunks) {
             Ok([one]) => Ok(one),
@@ -344,7 +350,9 @@ impl ObjectReader<'_> {
 
     fn store_error(&self, error: StoreError) -> TierError {
         match error.kind {
-            StoreErrorKind::NotFound => self.loss(self.entry.start..self.entry.end, "is missing"),
+            StoreErrorKind::NotFound => {
+                self.data_loss(self.entry.start..self.entry.end, "is missing")
+            }
             _ => error.into(),
         }
     }
@@ -359,7 +367,7 @@ impl ObjectReader<'_> {
         }
     }
 
-    fn loss(&self, range: std::ops::Range<Offset>, detail: &str) -> TierError {
+    fn data_loss(&self, range: std::ops::Range<Offset>, detail: &str) -> TierError {
         TierError::DataLoss {
             range: range.start.max(self.entry.start)..range.end.min(self.entry.end),
             object: self.entry.object_key(self.key),

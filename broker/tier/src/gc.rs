@@ -28,7 +28,7 @@ pub struct GcJob {
     pub as_of_ms: u64,
     /// Numbers of the live manifests: the head, and those that were the head within the grace
     /// period.
-    pub keep: Vec<u64>,
+    pub live_manifests: Vec<u64>,
     /// Uploads in flight or waiting for a manifest, and the pages of the manifest in flight.
     pub in_progress: HashSet<Uuid>,
     /// Minimum age, by the store's clock, of an object to delete.
@@ -36,7 +36,7 @@ pub struct GcJob {
     /// Clusters whose prefixes are collected: this one, and an adopted one.
     pub clusters: Vec<Uuid>,
     /// A fresh UUID that names the temporary object written to read the store's clock.
-    pub clock: Uuid,
+    pub clock_object_id: Uuid,
 }
 
 /// The result of a garbage collection.
@@ -60,16 +60,16 @@ impl Tier {
         fence: &FenceWatch,
         now_ms: &(dyn Fn() -> u64 + Send + Sync),
     ) -> Result<GcReport, TierError> {
-        let lowest = job.keep.iter().min().copied().unwrap_or(0);
+        let lowest = job.live_manifests.iter().min().copied().unwrap_or(0);
         let mut referenced = HashSet::new();
-        for &number in &job.keep {
+        for &number in &job.live_manifests {
             let manifest = self.manifest(job.key, number).await?;
-            referenced.extend(manifest.pages.iter().map(|page| page.upload));
+            referenced.extend(manifest.pages.iter().map(|page| page.upload_id));
             referenced.extend(
                 self.entries(&manifest)
                     .await?
                     .iter()
-                    .map(|entry| entry.upload),
+                    .map(|entry| entry.upload_id),
             );
         }
         let is_garbage = |object: PartitionObject| match object {
@@ -78,7 +78,7 @@ impl Tier {
             }
             PartitionObject::Manifest(number) => number < lowest,
         };
-        let store_now_ms = self.store_time(job.clock).await?;
+        let store_now_ms = self.store_time(job.clock_object_id).await?;
         // The job's lists of live objects are as of `as_of_ms`. That is safe only if every object
         // old enough to delete already existed then. If the job was delayed by a whole grace
         // period, objects uploaded since, by this process or another leader, could be old enough
@@ -90,7 +90,11 @@ impl Tier {
         let mut report = GcReport::default();
         // Clean up clock objects only in a random fraction of the runs: leftovers are rare, and
         // each check costs a request.
-        if job.clock.as_u128().is_multiple_of(CLOCK_CLEANUP_PERIOD) {
+        if job
+            .clock_object_id
+            .as_u128()
+            .is_multiple_of(CLOCK_CLEANUP_PERIOD)
+        {
             self.delete_old_clock_objects(store_now_ms, job.grace_ms, &mut report)
                 .await?;
         }

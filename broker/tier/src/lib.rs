@@ -41,5 +41,5 @@ pub use partition::{Action, Damage, Failure, LogState, Partition, Policy, Propos
 pub use retain::{RetainJob, Retention};
 pub use store::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 pub use tier::{CacheLimits, Tier};
-pub use upload::{SegmentSource, UploadJob, Uploaded};
-pub use verify::{Depth, Problem, ProblemKind};
+pub use upload::{SegmentSource, UploadJob, UploadedSegment};
+pub use verify::{ObjectProblem, ProblemKind, VerifyDepth};

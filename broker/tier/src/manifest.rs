@@ -33,9 +33,9 @@ pub struct Entry {
     pub base_offset: Offset,
     /// The leader epoch that uploaded it.
     pub leader_epoch: LeaderEpoch,
-    pub upload: Uuid,
+    pub upload_id: Uuid,
     /// The cluster that wrote it.
-    pub origin: Uuid,
+    pub origin_cluster: Uuid,
     /// First offset served from this object.
     pub start: Offset,
     /// Offset after the last one served from this object.
@@ -70,11 +70,11 @@ impl Entry {
 
     pub fn object_key(&self, key: PartitionKey) -> String {
         keys::segment(
-            self.origin,
+            self.origin_cluster,
             key,
             self.base_offset,
             self.leader_epoch,
-            self.upload,
+            self.upload_id,
         )
     }
 }
@@ -84,14 +84,14 @@ impl Entry {
 pub struct PageRef {
     /// Number of the manifest that it was created for.
     pub number: u64,
-    pub upload: Uuid,
+    pub upload_id: Uuid,
     /// The cluster that wrote it.
-    pub origin: Uuid,
+    pub origin_cluster: Uuid,
     /// First offset that it covers.
     pub start: Offset,
     /// Offset after the last one that it covers.
     pub end: Offset,
-    pub entries: u32,
+    pub entry_count: u32,
     /// Sum of [`Entry::counted_bytes`] of its entries.
     pub segment_bytes: u64,
     /// Length of the page's frame.
@@ -109,7 +109,7 @@ pub struct PageRef {
 
 impl PageRef {
     pub fn object_key(&self, key: PartitionKey) -> String {
-        keys::page(self.origin, key, self.number, self.upload)
+        keys::page(self.origin_cluster, key, self.number, self.upload_id)
     }
 }
 
@@ -237,8 +237,8 @@ impl Manifest {
         if at.unwrap_or(self.start) != self.end {
             return Err(format!("does not reach its end {}", self.end));
         }
-        let mut uploads: Vec<Uuid> = self.entries.iter().map(|entry| entry.upload).collect();
-        uploads.extend(self.pages.iter().map(|page| page.upload));
+        let mut uploads: Vec<Uuid> = self.entries.iter().map(|entry| entry.upload_id).collect();
+        uploads.extend(self.pages.iter().map(|page| page.upload_id));
         let count = uploads.len();
         uploads.sort_unstable();
         uploads.dedup();

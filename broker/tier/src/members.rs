@@ -18,7 +18,7 @@ pub struct Owner {
     pub epoch: u64,
     /// A random id of the process. The epoch alone does not identify a process, because two
     /// diverged copies of the metadata can assign the same epoch.
-    pub process: Uuid,
+    pub process_id: Uuid,
 }
 
 /// The brokers of a cluster, as seen by one of them.
@@ -33,7 +33,7 @@ pub struct Members {
     pub epochs: BTreeMap<u32, u64>,
     /// The next broker id to be allocated. A lower id that is missing from `epochs` belongs to a
     /// retired broker.
-    pub next_broker: u32,
+    pub next_broker_id: u32,
 }
 
 impl Members {
@@ -43,7 +43,7 @@ impl Members {
             confirmed_ms: u64::MAX,
             revision: u64::MAX,
             epochs: BTreeMap::new(),
-            next_broker: 0,
+            next_broker_id: 0,
         }
     }
 
@@ -64,11 +64,11 @@ impl Members {
     /// but has only an older registration for the broker, the process was registered in a diverged
     /// copy of the metadata. Owners of retired brokers are always accepted, because the metadata no
     /// longer has their epochs to compare with.
-    pub(crate) fn check(&self, other: Owner) -> Result<(), TierError> {
+    pub(crate) fn check_peer(&self, other: Owner) -> Result<(), TierError> {
         let Owner { broker, epoch, .. } = other;
         let registered = match self.epochs.get(&broker) {
             Some(registered) => *registered,
-            None if broker < self.next_broker => return Ok(()),
+            None if broker < self.next_broker_id => return Ok(()),
             None => 0,
         };
         if planted::substitute(Bug::OwnerOfAnyHistory, epoch <= registered, true) {

@@ -9,8 +9,8 @@ use crate::limits::INDEX_INTERVAL_BYTES;
 use crate::wire::{offset, uuid};
 use crate::{frame, wire};
 
-const FOOTER: [u8; 4] = *b"HWTF";
-const TRAILER: [u8; 4] = *b"HWTO";
+const FOOTER_MAGIC: [u8; 4] = *b"HWTF";
+const TRAILER_MAGIC: [u8; 4] = *b"HWTO";
 const VERSION: u32 = 1;
 
 /// Length of the trailer.
@@ -24,7 +24,7 @@ pub struct IndexEntry {
     /// Byte position of the batch.
     pub position: u32,
     /// Largest timestamp of all earlier batches in the segment.
-    pub max_before_ms: i64,
+    pub max_timestamp_before_ms: i64,
 }
 
 impl IndexEntry {
@@ -32,7 +32,7 @@ impl IndexEntry {
     pub const FIRST: IndexEntry = IndexEntry {
         relative_offset: 0,
         position: 0,
-        max_before_ms: i64::MIN,
+        max_timestamp_before_ms: i64::MIN,
     };
 }
 
@@ -71,14 +71,18 @@ impl Footer {
             base_offset: self.base_offset.get(),
             end_offset: self.end_offset.get(),
             leader_epoch: self.leader_epoch.0,
-            epochs: wire::epochs(&self.epochs),
+            epochs: wire::epochs_to_wire(&self.epochs),
             index_offsets: self
                 .index
                 .iter()
                 .map(|entry| entry.relative_offset)
                 .collect(),
             index_positions: self.index.iter().map(|entry| entry.position).collect(),
-            index_max_before_ms: self.index.iter().map(|entry| entry.max_before_ms).collect(),
+            index_max_before_ms: self
+                .index
+                .iter()
+                .map(|entry| entry.max_timestamp_before_ms)
+                .collect(),
             max_timestamp_ms: self.max_timestamp_ms,
             append_marks: self
                 .append_markers
@@ -91,12 +95,12 @@ impl Footer {
             latest_append_ms: self.latest_append_ms,
             producers: self.producers.clone(),
         };
-        frame::encode(FOOTER, &message)
+        frame::encode(FOOTER_MAGIC, &message)
     }
 
     /// Decodes a footer's frame, or describes the problem.
     pub fn decode(bytes: &[u8]) -> Result<Footer, String> {
-        let message: wire::Footer = frame::decode(FOOTER, bytes)?;
+        let message: wire::Footer = frame::decode(FOOTER_MAGIC, bytes)?;
         let offsets = message.index_offsets.iter();
         let rest = message
             .index_positions
@@ -105,7 +109,7 @@ impl Footer {
         let entry = |(&relative_offset, (&position, &max_before_ms))| IndexEntry {
             relative_offset,
             position,
-            max_before_ms,
+            max_timestamp_before_ms: max_before_ms,
         };
         let index: Vec<IndexEntry> = offsets.zip(rest).map(entry).collect();
         let is_increasing = index
@@ -123,7 +127,7 @@ impl Footer {
             base_offset: offset(message.base_offset)?,
             end_offset: offset(message.end_offset)?,
             leader_epoch: LeaderEpoch(message.leader_epoch),
-            epochs: wire::read_epochs(&message.epochs)?,
+            epochs: wire::epochs_from_wire(&message.epochs)?,
             index,
             max_timestamp_ms: message.max_timestamp_ms,
             append_markers: message
@@ -151,7 +155,7 @@ impl Footer {
     pub fn locate_time(&self, timestamp_ms: i64) -> IndexEntry {
         let next_index = self
             .index
-            .partition_point(|entry| entry.max_before_ms < timestamp_ms);
+            .partition_point(|entry| entry.max_timestamp_before_ms < timestamp_ms);
         next_index
             .checked_sub(1)
             .and_then(|at| self.index.get(at))
@@ -177,7 +181,7 @@ impl Trailer {
         bytes.extend_from_slice(&self.footer_bytes.to_le_bytes());
         bytes.extend_from_slice(&self.crc.to_le_bytes());
         bytes.extend_from_slice(&VERSION.to_le_bytes());
-        bytes.extend_from_slice(&TRAILER);
+        bytes.extend_from_slice(&TRAILER_MAGIC);
         bytes.into()
     }
 }
@@ -225,7 +229,7 @@ impl Indexer {
             self.entries.push(IndexEntry {
                 relative_offset: u32::try_from(relative).unwrap_or(u32::MAX),
                 position: u32::try_from(self.position).unwrap_or(u32::MAX),
-                max_before_ms: self.max_timestamp_ms,
+                max_timestamp_before_ms: self.max_timestamp_ms,
             });
             self.last_entry_position = self.position;
         }
@@ -248,7 +252,7 @@ mod tests {
         let entry = |relative_offset, position, max_before_ms| IndexEntry {
             relative_offset,
             position,
-            max_before_ms,
+            max_timestamp_before_ms: max_before_ms,
         };
         let footer = Footer {
             cluster: Uuid::from_u128(1),

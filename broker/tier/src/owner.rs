@@ -20,7 +20,7 @@ use crate::store::{StoreErrorKind, list_all};
 use crate::tier::Tier;
 use crate::{frame, keys, wire};
 
-const OWNER: [u8; 4] = *b"HWTN";
+const OWNER_MAGIC: [u8; 4] = *b"HWTN";
 /// Maximum size of an owner object. It lists every broker in under 64 bytes each, and a cluster has
 /// at most 10,000 brokers.
 const OWNER_BYTES_MAX: u64 = 1 << 20;
@@ -68,7 +68,7 @@ impl Ownership {
         self.peers.clear();
         for &other in last.peers.iter().chain([&last.owner]) {
             if other.broker != self.own_process.broker {
-                members.check(other)?;
+                members.check_peer(other)?;
                 if members.is_registered(other) {
                     self.peers.insert(other.broker, other);
                 }
@@ -85,14 +85,14 @@ impl Ownership {
 
     /// Records a newer owner as a peer. Fails if that owner replaces this process.
     fn add_peer(&mut self, other: Owner, members: &Members) -> Result<(), TierError> {
-        if other.process == self.own_process.process {
+        if other.process_id == self.own_process.process_id {
             // This process wrote the object itself, in an attempt whose response was lost.
             return Ok(());
         }
         if other.broker == self.own_process.broker {
             return Err(TierError::Superseded);
         }
-        members.check(other)?;
+        members.check_peer(other)?;
         let previous = self.peers.insert(other.broker, other);
         // Two processes of one broker can only have the same epoch if copies of the metadata have
         // diverged.
@@ -108,7 +108,7 @@ impl Ownership {
             peers: self.peers.values().map(to_wire).collect(),
             ..to_wire(&self.own_process)
         };
-        frame::encode(OWNER, &message)
+        frame::encode(OWNER_MAGIC, &message)
     }
 }
 
@@ -137,9 +137,9 @@ impl Tier {
                 break;
             }
         }
-        let next = listed.last().map_or(1, |last| last.saturating_add(1));
-        let kept = members.owners_kept();
-        for number in next..next.saturating_add(kept) {
+        let first_free_number = listed.last().map_or(1, |last| last.saturating_add(1));
+        let owners_kept = members.owners_kept();
+        for number in first_free_number..first_free_number.saturating_add(owners_kept) {
             let key = keys::owner(self.cluster(), number);
             let bytes = ownership.encode();
             match self.store().put_if_absent(&key, bytes.clone()).await {
@@ -153,14 +153,14 @@ impl Tier {
                 }
                 put => put?,
             }
-            self.verify_small(&key, &bytes).await?;
-            self.prune_owners(&listed, number, kept).await;
+            self.verify_by_read_back(&key, &bytes).await?;
+            self.prune_owners(&listed, number, owners_kept).await;
             ownership.checked_up_to = number;
             return Ok(ownership);
         }
         Err(TierError::Damaged {
-            object: keys::owner(self.cluster(), next),
-            detail: format!("and {kept} numbers after it are taken"),
+            object: keys::owner(self.cluster(), first_free_number),
+            detail: format!("and {owners_kept} numbers after it are taken"),
         })
     }
 
@@ -232,13 +232,13 @@ fn to_wire(owner: &Owner) -> wire::Owner {
     wire::Owner {
         broker_epoch: owner.epoch,
         broker: owner.broker,
-        process: owner.process.into(),
+        process: owner.process_id.into(),
         peers: Vec::new(),
     }
 }
 
 fn decode(bytes: &[u8]) -> Result<OwnerRecord, String> {
-    let message: wire::Owner = frame::decode(OWNER, bytes)?;
+    let message: wire::Owner = frame::decode(OWNER_MAGIC, bytes)?;
     Ok(OwnerRecord {
         owner: from_wire(&message)?,
         peers: message
@@ -255,7 +255,7 @@ fn from_wire(message: &wire::Owner) -> Result<Owner, String> {
     Ok(Owner {
         broker: if is_legacy { 1 } else { message.broker },
         epoch: message.broker_epoch,
-        process: if is_legacy {
+        process_id: if is_legacy {
             Uuid::nil()
         } else {
             wire::uuid(&message.process)?

@@ -21,7 +21,7 @@ use crate::gc::{GcJob, GcReport};
 use crate::limits::{PARTITION_UPLOADS_MAX, RETRY_MS_MAX, RETRY_MS_MIN, TRIM_INTERVAL_MS};
 use crate::manifest::Head;
 use crate::retain::{RetainJob, Retention};
-use crate::upload::{UploadJob, Uploaded};
+use crate::upload::{UploadJob, UploadedSegment};
 
 /// The state of a partition's log, as input to a plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +30,7 @@ pub struct LogState {
     pub log_start: Offset,
     /// First offset on the local disk.
     pub local_start: Offset,
-    pub committed: Offset,
+    pub high_watermark: Offset,
     /// Sealed local segments that end at or below both high watermark and synced end, oldest first.
     pub sealed: Vec<SealedSegment>,
     /// Bytes of the segments after those in `sealed`.
@@ -59,7 +59,7 @@ pub struct Policy {
 impl Policy {
     /// Returns how long a new leader waits before its first garbage collection. It does not know
     /// the heads from before it became leader, and readers may still be using their objects.
-    fn first_grace_ms(&self) -> u64 {
+    fn initial_grace_ms(&self) -> u64 {
         planted::substitute(Bug::SweepAtOnce, self.grace_ms, 0)
     }
 }
@@ -71,7 +71,7 @@ pub enum Action {
     /// [`crate::Tier::upload`], then [`Partition::on_uploaded`].
     Upload(UploadJob),
     /// [`crate::Tier::write_manifest`], then [`Partition::on_manifest_written`].
-    Write(CommitJob),
+    WriteManifest(CommitJob),
     /// [`crate::Tier::retain`], then [`Partition::on_retention_checked`].
     Retain(RetainJob),
     /// [`crate::Tier::collect_garbage`], then [`Partition::on_gc_finished`].
@@ -93,7 +93,7 @@ struct Upload {
     end: Offset,
     id: Uuid,
     /// `None` while the upload is in flight.
-    result: Option<Uploaded>,
+    result: Option<UploadedSegment>,
 }
 
 /// The cause of a failed attempt.
@@ -124,17 +124,17 @@ pub struct Partition {
     leader_since_ms: u64,
     /// Numbers of heads that have been replaced, each with the monotonic time until which that
     /// head's objects must be kept.
-    replaced: VecDeque<(u64, u64)>,
+    replaced_heads: VecDeque<(u64, u64)>,
     /// Contiguous uploads, keyed by the first offset that each serves.
     uploads: BTreeMap<Offset, Upload>,
     /// The pages that the manifest in flight may reference; `None` if there is no such manifest.
-    writing: Option<Vec<Uuid>>,
+    manifest_in_flight: Option<Vec<Uuid>>,
     /// Pages of manifests whose commit was rejected or abandoned. Such a commit may still take
     /// effect until the head changes, so the pages must not be garbage collected before then.
     abandoned_pages: Vec<Uuid>,
-    retaining: bool,
+    retention_check_running: bool,
     gc_running: bool,
-    failures: u32,
+    consecutive_failures: u32,
     retry_at_ms: u64,
     retain_at_ms: u64,
     trim_at_ms: u64,
@@ -159,17 +159,17 @@ impl Partition {
             leader_epoch,
             head,
             leader_since_ms: now.monotonic_ms,
-            replaced: VecDeque::new(),
+            replaced_heads: VecDeque::new(),
             uploads: BTreeMap::new(),
-            writing: None,
+            manifest_in_flight: None,
             abandoned_pages: Vec::new(),
-            retaining: false,
+            retention_check_running: false,
             gc_running: false,
-            failures: 0,
+            consecutive_failures: 0,
             retry_at_ms: 0,
             retain_at_ms: 0,
             trim_at_ms: 0,
-            gc_at_ms: now.monotonic_ms + policy.first_grace_ms() + jitter_ms,
+            gc_at_ms: now.monotonic_ms + policy.initial_grace_ms() + jitter_ms,
             last_error: None,
             fenced: false,
         }
@@ -200,7 +200,7 @@ impl Partition {
     }
 
     /// Returns the number of segments that are being uploaded or waiting for their manifest.
-    pub fn uploading(&self) -> usize {
+    pub fn pending_upload_count(&self) -> usize {
         self.uploads.len()
     }
 
@@ -218,7 +218,10 @@ impl Partition {
     /// Returns whether no job is in flight.
     pub fn is_idle(&self) -> bool {
         let uploading = self.uploads.values().any(|upload| upload.result.is_none());
-        !(uploading || self.writing.is_some() || self.retaining || self.gc_running)
+        !(uploading
+            || self.manifest_in_flight.is_some()
+            || self.retention_check_running
+            || self.gc_running)
     }
 
     /// Returns the actions to execute now. `head` is from metadata that was current at
@@ -250,7 +253,7 @@ impl Partition {
     /// Adopts the head from the metadata, and drops the uploads that the new head includes or has
     /// made obsolete.
     fn update_head(&mut self, head: Option<Head>, policy: &Policy, now: Now) {
-        self.replaced
+        self.replaced_heads
             .retain(|&(_, until_ms)| until_ms > now.monotonic_ms);
         if head == self.head {
             return;
@@ -258,9 +261,9 @@ impl Partition {
         if let Some(old) = self.head {
             let grace_ms = planted::substitute(Bug::SweepForgetsReplaced, policy.grace_ms, 0);
             let until_ms = now.monotonic_ms + grace_ms;
-            self.replaced.push_back((old.number, until_ms));
-            let moved = head.is_some_and(|head| head.start > old.start);
-            if moved {
+            self.replaced_heads.push_back((old.number, until_ms));
+            let start_advanced = head.is_some_and(|head| head.start > old.start);
+            if start_advanced {
                 self.gc_at_ms = self.gc_at_ms.min(until_ms + 1);
             }
         }
@@ -276,7 +279,7 @@ impl Partition {
         new_uuid: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
     ) {
-        let mut next = self.upload_end();
+        let mut next_offset = self.upload_end();
         let in_flight = |uploads: &BTreeMap<Offset, Upload>| {
             uploads
                 .values()
@@ -287,12 +290,12 @@ impl Partition {
             if in_flight(&self.uploads) >= PARTITION_UPLOADS_MAX {
                 break;
             }
-            let reached = next.unwrap_or(Offset::ZERO);
-            if segment.end_offset <= reached.max(log.log_start) {
+            let covered_end = next_offset.unwrap_or(Offset::ZERO);
+            if segment.end_offset <= covered_end.max(log.log_start) {
                 continue;
             }
-            let start = match next {
-                Some(next) if segment.base_offset <= next => next,
+            let start = match next_offset {
+                Some(next_offset) if segment.base_offset <= next_offset => next_offset,
                 // Records between the tier's end and this segment have been deleted. Skip the gap
                 // only once all earlier uploads are committed, so that the pending uploads stay
                 // contiguous.
@@ -311,14 +314,14 @@ impl Partition {
                 result: None,
             };
             self.uploads.insert(start, upload);
-            next = Some(segment.end_offset);
+            next_offset = Some(segment.end_offset);
             actions.push(Action::Upload(UploadJob {
                 key: self.key,
                 leader_epoch: self.leader_epoch,
                 base_offset: segment.base_offset,
                 end_offset: segment.end_offset,
                 start,
-                upload: id,
+                upload_id: id,
             }));
         }
     }
@@ -330,19 +333,20 @@ impl Partition {
         new_uuid: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
     ) {
-        if self.writing.is_some() {
+        if self.manifest_in_flight.is_some() {
             return;
         }
         let is_next =
             |upload: &&Upload| planted::substitute(Bug::ManifestGap, upload.result.is_some(), true);
         let ready = self.uploads.values().take_while(is_next);
-        let uploaded: Vec<Uploaded> = ready.filter_map(|upload| upload.result.clone()).collect();
-        let trims = self.head.is_some_and(|head| {
+        let uploaded: Vec<UploadedSegment> =
+            ready.filter_map(|upload| upload.result.clone()).collect();
+        let needs_trim = self.head.is_some_and(|head| {
             head.start < log.log_start
                 && head.start < head.end
                 && now.monotonic_ms >= self.trim_at_ms
         });
-        if uploaded.is_empty() && !trims {
+        if uploaded.is_empty() && !needs_trim {
             return;
         }
         let job = CommitJob {
@@ -351,12 +355,13 @@ impl Partition {
             parent: self.head,
             log_start: log.log_start,
             uploaded,
-            page: new_uuid(),
+            first_page_id: new_uuid(),
         };
-        let pages = planted::substitute(Bug::SweepForgetsPages, job.pages().collect(), Vec::new());
-        self.writing = Some(pages);
+        let pages =
+            planted::substitute(Bug::SweepForgetsPages, job.page_ids().collect(), Vec::new());
+        self.manifest_in_flight = Some(pages);
         self.trim_at_ms = now.monotonic_ms + TRIM_INTERVAL_MS;
-        actions.push(Action::Write(job));
+        actions.push(Action::WriteManifest(job));
     }
 
     fn plan_retain(
@@ -366,7 +371,7 @@ impl Partition {
         now: Now,
         actions: &mut Vec<Action>,
     ) {
-        if self.retaining || now.monotonic_ms < self.retain_at_ms {
+        if self.retention_check_running || now.monotonic_ms < self.retain_at_ms {
             return;
         }
         let mut retention = policy.retention;
@@ -376,7 +381,7 @@ impl Partition {
         if retention == Retention::default() {
             return;
         }
-        self.retaining = true;
+        self.retention_check_running = true;
         self.retain_at_ms = now.monotonic_ms + policy.retain_interval_ms;
         actions.push(Action::Retain(RetainJob {
             key: self.key,
@@ -385,7 +390,7 @@ impl Partition {
             local_start: log.local_start,
             sealed: log.sealed.clone(),
             active_bytes: log.active_bytes,
-            committed: log.committed,
+            high_watermark: log.high_watermark,
             retention,
             now,
         }));
@@ -403,17 +408,17 @@ impl Partition {
         // and the objects could still be needed.
         let Some(head) = self.head else { return };
         let leader_for_ms = now.monotonic_ms.saturating_sub(self.leader_since_ms);
-        let is_new = leader_for_ms < policy.first_grace_ms();
+        let is_new = leader_for_ms < policy.initial_grace_ms();
         if self.gc_running || is_new || now.monotonic_ms < self.gc_at_ms {
             return;
         }
         self.gc_running = true;
         self.gc_at_ms = now.monotonic_ms + policy.gc_interval_ms;
-        let replaced = self.replaced.iter().map(|&(number, _)| number);
+        let replaced = self.replaced_heads.iter().map(|&(number, _)| number);
         let uploads = self.uploads.values();
         let uploads = planted::substitute(Bug::SweepForgetsUploads, uploads, Default::default());
         let pages = self
-            .writing
+            .manifest_in_flight
             .iter()
             .flatten()
             .chain(&self.abandoned_pages)
@@ -421,11 +426,11 @@ impl Partition {
         actions.push(Action::CollectGarbage(GcJob {
             key: self.key,
             as_of_ms: confirmed_ms.min(now.monotonic_ms),
-            keep: replaced.chain([head.number]).collect(),
+            live_manifests: replaced.chain([head.number]).collect(),
             in_progress: uploads.map(|upload| upload.id).chain(pages).collect(),
             grace_ms: policy.grace_ms,
             clusters: policy.clusters.clone(),
-            clock: new_uuid(),
+            clock_object_id: new_uuid(),
         }));
     }
 
@@ -433,11 +438,11 @@ impl Partition {
     pub fn on_uploaded(
         &mut self,
         job: &UploadJob,
-        result: Result<Uploaded, TierError>,
+        result: Result<UploadedSegment, TierError>,
         now: Now,
         jitter: u64,
     ) {
-        let is_expected = |upload: &Upload| upload.id == job.upload;
+        let is_expected = |upload: &Upload| upload.id == job.upload_id;
         if !self.uploads.get(&job.start).is_some_and(is_expected) {
             return;
         }
@@ -472,7 +477,7 @@ impl Partition {
                 head,
             }),
             Err(error) => {
-                self.writing = None;
+                self.manifest_in_flight = None;
                 self.record_failure(&error, now, jitter);
                 None
             }
@@ -481,9 +486,9 @@ impl Partition {
 
     /// Records that a proposed head was accepted, rejected or abandoned. An accepted head is passed
     /// in with the next call to `plan`.
-    pub fn on_commit_result(&mut self, rejected: Option<&str>, now: Now, jitter: u64) {
-        let pages = self.writing.take();
-        match rejected {
+    pub fn on_commit_result(&mut self, rejection_reason: Option<&str>, now: Now, jitter: u64) {
+        let pages = self.manifest_in_flight.take();
+        match rejection_reason {
             None => self.record_success(),
             Some(reason) => {
                 self.abandoned_pages.extend(pages.into_iter().flatten());
@@ -509,7 +514,7 @@ impl Partition {
         now: Now,
         jitter: u64,
     ) -> Option<Offset> {
-        self.retaining = false;
+        self.retention_check_running = false;
         match result {
             Ok(start) => {
                 if start.is_some() {
@@ -545,7 +550,7 @@ impl Partition {
     }
 
     fn record_success(&mut self) {
-        self.failures = 0;
+        self.consecutive_failures = 0;
         self.last_error = None;
     }
 
@@ -566,8 +571,8 @@ impl Partition {
 
     /// Doubles the backoff up to its limit, with a jitter of ±50%.
     fn back_off(&mut self, failure: Failure, now: Now, jitter: u64) {
-        let backoff_ms = (RETRY_MS_MIN << self.failures.min(16)).min(RETRY_MS_MAX);
-        self.failures = self.failures.saturating_add(1);
+        let backoff_ms = (RETRY_MS_MIN << self.consecutive_failures.min(16)).min(RETRY_MS_MAX);
+        self.consecutive_failures = self.consecutive_failures.saturating_add(1);
         self.retry_at_ms = now.monotonic_ms + backoff_ms / 2 + jitter % backoff_ms;
         self.last_error = Some(failure);
     }

@@ -34,7 +34,7 @@ pub struct RetainJob {
     /// Bytes of the segments after those in `sealed`.
     pub active_bytes: u64,
     /// The high watermark. Nothing above it is deleted.
-    pub committed: Offset,
+    pub high_watermark: Offset,
     pub retention: Retention,
     pub now: Now,
 }
@@ -139,11 +139,11 @@ fn deletable_prefix(
     let mut remaining_bytes = total_bytes;
     let mut start = None;
     for unit in units {
-        let surplus = job.retention.bytes.is_some_and(|retention_bytes| {
+        let exceeds_size_limit = job.retention.bytes.is_some_and(|retention_bytes| {
             remaining_bytes.saturating_sub(unit.bytes) >= retention_bytes
         });
         let expired = job.now.is_expired(unit.latest_append_ms, job.retention.ms);
-        if !(surplus || expired) || unit.end > job.committed {
+        if !(exceeds_size_limit || expired) || unit.end > job.high_watermark {
             break;
         }
         remaining_bytes -= unit.bytes;

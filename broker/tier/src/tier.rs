@@ -167,7 +167,7 @@ impl Tier {
     ) -> Result<Arc<Manifest>, TierError> {
         let load = async {
             let object = keys::manifest(self.cluster, key, number);
-            let bytes = self.read_small(&object, FRAME_BYTES_MAX).await?;
+            let bytes = self.read_metadata_object(&object, FRAME_BYTES_MAX).await?;
             let manifest = Manifest::decode(&bytes)
                 .and_then(|manifest| {
                     if manifest.key == key && manifest.number == number {
@@ -198,7 +198,7 @@ impl Tier {
 
     /// Evicts a page from the cache.
     pub(crate) fn evict_page(&self, page: &PageRef) {
-        self.meta.remove(&MetaKey::Page(page.upload));
+        self.meta.remove(&MetaKey::Page(page.upload_id));
     }
 
     /// Returns the validated entries of a page.
@@ -210,12 +210,12 @@ impl Tier {
         let load = async {
             let object = page.object_key(key);
             let bytes = self
-                .read_small(&object, page.frame_bytes.min(FRAME_BYTES_MAX))
+                .read_metadata_object(&object, page.frame_bytes.min(FRAME_BYTES_MAX))
                 .await?;
             let entries = decode_page(&bytes, page).map_err(damaged(&object))?;
             Ok(Meta::Page(Arc::new(entries)))
         };
-        match self.meta(MetaKey::Page(page.upload), load).await? {
+        match self.meta(MetaKey::Page(page.upload_id), load).await? {
             Meta::Page(entries) => Ok(entries),
             _ => unreachable!("the cache key determines the variant"),
         }
@@ -247,7 +247,7 @@ impl Tier {
             });
             Ok(Meta::Footer(Arc::new(footer.map_err(damaged(&object))?)))
         };
-        match self.meta(MetaKey::Footer(entry.upload), load).await? {
+        match self.meta(MetaKey::Footer(entry.upload_id), load).await? {
             Meta::Footer(footer) => Ok(footer),
             _ => unreachable!("the cache key determines the variant"),
         }
@@ -266,13 +266,13 @@ impl Tier {
             let end = (start + CHUNK_BYTES).min(entry.segment_bytes);
             self.store.read(&entry.object_key(key), start..end).await
         };
-        let at = (entry.upload, number);
+        let at = (entry.upload_id, number);
         self.chunks.get_or_insert_async(&at, load).await
     }
 
     /// Evicts a chunk that failed verification.
     pub(crate) fn evict_chunk(&self, entry: &Entry, number: u32) {
-        self.chunks.remove(&(entry.upload, number));
+        self.chunks.remove(&(entry.upload_id, number));
     }
 
     async fn meta(
@@ -283,7 +283,7 @@ impl Tier {
         self.meta.get_or_insert_async(&key, load).await
     }
 
-    async fn read_small(&self, object: &str, bytes_max: u64) -> Result<Bytes, TierError> {
+    async fn read_metadata_object(&self, object: &str, bytes_max: u64) -> Result<Bytes, TierError> {
         match self.store.read(object, 0..bytes_max).await {
             Err(error) if error.kind == crate::StoreErrorKind::NotFound => {
                 Err(damaged(object)("is missing".to_owned()))

@@ -34,7 +34,7 @@ pub struct UploadJob {
     /// earlier records are stored but not served from this object.
     pub start: Offset,
     /// A fresh UUID for the object's key.
-    pub upload: Uuid,
+    pub upload_id: Uuid,
 }
 
 /// Reads the local segment to upload.
@@ -50,7 +50,7 @@ pub trait SegmentSource: Send {
 
 /// An uploaded and verified object that no manifest references yet.
 #[derive(Clone, Debug)]
-pub struct Uploaded {
+pub struct UploadedSegment {
     /// The entry to add to the manifest for this object.
     pub entry: Entry,
     /// The leader epochs of the object's batches.
@@ -64,14 +64,14 @@ impl Tier {
         &self,
         job: &UploadJob,
         source: &mut dyn SegmentSource,
-    ) -> Result<Uploaded, TierError> {
+    ) -> Result<UploadedSegment, TierError> {
         let cluster = self.cluster();
         let object = keys::segment(
             cluster,
             job.key,
             job.base_offset,
             job.leader_epoch,
-            job.upload,
+            job.upload_id,
         );
         let context = source.context().await?;
         let epochs = Epochs::from_entries(&context.epochs).unwrap_or_default();
@@ -132,8 +132,8 @@ impl Tier {
         let entry = Entry {
             base_offset: job.base_offset,
             leader_epoch: job.leader_epoch,
-            upload: job.upload,
-            origin: cluster,
+            upload_id: job.upload_id,
+            origin_cluster: cluster,
             start: job.start,
             end: job.end_offset,
             segment_bytes,
@@ -145,7 +145,7 @@ impl Tier {
         };
         let verified = self.verify_object(job.key, &entry).await;
         planted::substitute(Bug::SkipVerify, verified, Ok(()))?;
-        Ok(Uploaded { entry, epochs })
+        Ok(UploadedSegment { entry, epochs })
     }
 
     /// Checks an object's length against its entry, and reads all of it to verify the checksum.
@@ -155,15 +155,15 @@ impl Tier {
             object: object.clone(),
             detail,
         };
-        let got = self.store().stat(&object).await?.size_bytes;
+        let actual = self.store().stat(&object).await?.size_bytes;
         let expected = entry.object_bytes();
-        if got != expected {
-            return Err(unverified(format!("has {got} bytes, not {expected}")));
+        if actual != expected {
+            return Err(unverified(format!("has {actual} bytes, not {expected}")));
         }
-        let covered = entry.segment_bytes + u64::from(entry.footer_bytes);
-        let pieces = (0..covered).step_by(VERIFY_PIECE_BYTES as usize);
+        let checksummed_bytes = entry.segment_bytes + u64::from(entry.footer_bytes);
+        let pieces = (0..checksummed_bytes).step_by(VERIFY_PIECE_BYTES as usize);
         let read = |start: u64| {
-            let end = (start + VERIFY_PIECE_BYTES).min(covered);
+            let end = (start + VERIFY_PIECE_BYTES).min(checksummed_bytes);
             self.store().read(&object, start..end)
         };
         let crc = stream::iter(pieces)
@@ -175,7 +175,10 @@ impl Tier {
         if crc.await? != entry.crc {
             return Err(unverified("the checksum differs".to_owned()));
         }
-        let trailer = self.store().read(&object, covered..expected).await?;
+        let trailer = self
+            .store()
+            .read(&object, checksummed_bytes..expected)
+            .await?;
         let expected_trailer = Trailer {
             segment_bytes: entry.segment_bytes,
             footer_bytes: entry.footer_bytes,

@@ -12,7 +12,7 @@ use crate::tier::Tier;
 
 /// The thoroughness of a verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Depth {
+pub enum VerifyDepth {
     /// Checks existence and length, with one small request per object.
     Length,
     /// Reads all bytes and verifies their checksums.
@@ -21,7 +21,7 @@ pub enum Depth {
 
 /// A missing or damaged object.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Problem {
+pub struct ObjectProblem {
     pub object: String,
     /// The offsets that are unreadable as a result.
     pub range: Range<Offset>,
@@ -42,9 +42,9 @@ pub enum ProblemKind {
     Unreadable,
 }
 
-impl Problem {
+impl ObjectProblem {
     /// Converts an error that affects the records in `range`.
-    pub fn from_error(error: &TierError, range: Range<Offset>) -> Problem {
+    pub fn from_error(error: &TierError, range: Range<Offset>) -> ObjectProblem {
         problem(error, range)
     }
 }
@@ -55,7 +55,7 @@ impl Tier {
         &self,
         key: PartitionKey,
         head: Head,
-    ) -> Result<Vec<Entry>, Problem> {
+    ) -> Result<Vec<Entry>, ObjectProblem> {
         let lost = |error: TierError| problem(&error, head.start..head.end);
         // Bypass the cache, which would hide objects missing from the store.
         self.evict_manifest(key, head.number);
@@ -71,12 +71,12 @@ impl Tier {
         &self,
         key: PartitionKey,
         entry: &Entry,
-        depth: Depth,
-    ) -> Option<Problem> {
+        depth: VerifyDepth,
+    ) -> Option<ObjectProblem> {
         let object = entry.object_key(key);
         let range = entry.start..entry.end;
         let report = |kind, detail: String| {
-            Some(Problem {
+            Some(ObjectProblem {
                 object: object.clone(),
                 range: range.clone(),
                 kind,
@@ -97,20 +97,20 @@ impl Tier {
             }
             Ok(_) => {}
         }
-        if depth == Depth::Length {
+        if depth == VerifyDepth::Length {
             return None;
         }
         match self.verify_object(key, entry).await {
             Ok(()) => None,
             Err(error) => {
-                let Problem { kind, detail, .. } = problem(&error, range.clone());
+                let ObjectProblem { kind, detail, .. } = problem(&error, range.clone());
                 report(kind, detail)
             }
         }
     }
 }
 
-fn problem(error: &TierError, range: Range<Offset>) -> Problem {
+fn problem(error: &TierError, range: Range<Offset>) -> ObjectProblem {
     let (object, kind) = match error {
         TierError::Unverified { object, .. } => (object.clone(), ProblemKind::Checksum),
         TierError::Damaged { object, detail } if detail == "is missing" => {
@@ -122,7 +122,7 @@ fn problem(error: &TierError, range: Range<Offset>) -> Problem {
         TierError::Store(store) => (store.key.clone(), ProblemKind::Unreadable),
         _ => (String::new(), ProblemKind::Unreadable),
     };
-    Problem {
+    ObjectProblem {
         object,
         range,
         kind,

@@ -15,17 +15,17 @@ mod generated {
 }
 
 /// Converts epochs to their wire form.
-pub(crate) fn epochs(epochs: &Epochs) -> Vec<Epoch> {
+pub(crate) fn epochs_to_wire(epochs_to_wire: &Epochs) -> Vec<Epoch> {
     let epoch = |&(epoch, start): &(LeaderEpoch, Offset)| Epoch {
         epoch: epoch.0,
         start: start.get(),
     };
-    epochs.entries().iter().map(epoch).collect()
+    epochs_to_wire.entries().iter().map(epoch).collect()
 }
 
 /// Converts epochs from their wire form. As with the other decoders here, the error is a phrase
 /// that follows the object's name, such as "has an invalid id".
-pub(crate) fn read_epochs(epochs: &[Epoch]) -> Result<Epochs, String> {
+pub(crate) fn epochs_from_wire(epochs: &[Epoch]) -> Result<Epochs, String> {
     let pair = |epoch: &Epoch| Ok((LeaderEpoch(epoch.epoch), offset(epoch.start)?));
     let pairs = epochs
         .iter()

@@ -66,9 +66,9 @@ impl Contexts {
         if let Some(dir) = path.parent() {
             std::fs::create_dir_all(dir).map_err(|error| file_error("write", path, error))?;
         }
-        let new = path.with_extension("yaml.new");
-        std::fs::write(&new, text)
-            .and_then(|()| std::fs::rename(&new, path))
+        let temp_path = path.with_extension("yaml.new");
+        std::fs::write(&temp_path, text)
+            .and_then(|()| std::fs::rename(&temp_path, path))
             .map_err(|error| file_error("write", path, error))
     }
 
@@ -77,9 +77,12 @@ impl Contexts {
         if activate {
             self.current = Some(context.name.clone());
         }
-        let known = self.contexts.iter_mut();
-        match known.into_iter().find(|known| known.name == context.name) {
-            Some(known) => *known = context,
+        let existing = self.contexts.iter_mut();
+        match existing
+            .into_iter()
+            .find(|existing| existing.name == context.name)
+        {
+            Some(existing) => *existing = context,
             None => self.contexts.push(context),
         }
     }
@@ -176,7 +179,7 @@ impl Target {
                 let context = contexts.get(name)?;
                 namespace = namespace.or_else(|| context.namespace.clone());
                 return Ok(Target {
-                    location: context.place.clone(),
+                    location: context.location.clone(),
                     origin: format!("context {name}"),
                     namespace,
                 });
@@ -190,7 +193,7 @@ impl Target {
     }
 
     /// Qualifies a topic name with the target's namespace, unless it already has one.
-    pub(crate) fn topic(&self, name: &str) -> String {
+    pub(crate) fn qualify_name(&self, name: &str) -> String {
         match &self.namespace {
             Some(namespace) if !name.contains('/') => format!("{namespace}/{name}"),
             _ => name.to_owned(),
@@ -205,7 +208,7 @@ mod tests {
     fn contexts() -> Contexts {
         let context = |name: &str, namespace: Option<&str>| Context {
             name: name.to_owned(),
-            place: Location::Endpoint(format!("{name}:7650")),
+            location: Location::Endpoint(format!("{name}:7650")),
             namespace: namespace.map(str::to_owned),
         };
         Contexts {
@@ -250,11 +253,11 @@ mod tests {
     fn context_namespace_applies_unless_overridden() {
         let work = selection(Some("work"), None, None);
         let target = Target::resolve(&work, &Selection::default(), &contexts()).unwrap();
-        assert_eq!(target.topic("orders"), "shop/orders");
-        assert_eq!(target.topic("bank/orders"), "bank/orders");
+        assert_eq!(target.qualify_name("orders"), "shop/orders");
+        assert_eq!(target.qualify_name("bank/orders"), "bank/orders");
         let env = selection(None, None, Some("lab"));
         let target = Target::resolve(&work, &env, &contexts()).unwrap();
-        assert_eq!(target.topic("orders"), "lab/orders");
+        assert_eq!(target.qualify_name("orders"), "lab/orders");
     }
 
     #[test]

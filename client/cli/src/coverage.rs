@@ -37,7 +37,7 @@ struct Unanswered {
 #[derive(Serialize)]
 struct Report<'a, A> {
     #[serde(flatten)]
-    answer: &'a A,
+    body: &'a A,
     #[serde(flatten)]
     coverage: &'a Coverage,
 }
@@ -45,7 +45,10 @@ struct Report<'a, A> {
 impl Session {
     /// Connects to a broker that will compile a cluster-wide report, preferring one that can reach
     /// the metadata quorum.
-    pub(crate) async fn reporter(&self, action: &str) -> Outcome<(Admin, Target, Coverage)> {
+    pub(crate) async fn connect_for_report(
+        &self,
+        action: &str,
+    ) -> Outcome<(Admin, Target, Coverage)> {
         let (admin, target) = self.admin(action).await?;
         let reporter = admin.reporter().await;
         let (admin, cluster) = reporter.map_err(|error| Failure::from_client(action, &error))?;
@@ -96,29 +99,29 @@ impl Coverage {
         print(
             format,
             &Report {
-                answer: output,
+                body: output,
                 coverage,
             },
         )
     }
 
     fn gaps(&self) -> Vec<String> {
-        let by = self.answered_by;
+        let reporting_broker = self.answered_by;
         let mut gaps = Vec::new();
         if self.stale {
             gaps.push(format!(
-                "! broker {by} made this report without contact to the quorum; it may be out of \
+                "! broker {reporting_broker} made this report without contact to the quorum; it may be out of \
                  date"
             ));
         }
         if self.single_broker {
             gaps.push(format!(
-                "! broker {by} runs an older version and reports only on itself"
+                "! broker {reporting_broker} runs an older version and reports only on itself"
             ));
         }
         for Unanswered { broker_id, error } in &self.unanswered {
             gaps.push(format!(
-                "! broker {broker_id} did not answer broker {by}: {error}"
+                "! broker {broker_id} did not answer broker {reporting_broker}: {error}"
             ));
         }
         gaps
@@ -127,18 +130,18 @@ impl Coverage {
 
 impl<A: Printable> Printable for Report<'_, A> {
     fn table(&self) -> String {
-        let mut parts = vec![self.answer.table(), self.coverage.gaps().join("\n")];
+        let mut parts = vec![self.body.table(), self.coverage.gaps().join("\n")];
         parts.retain(|part| !part.is_empty());
         parts.join("\n\n")
     }
 
     fn names(&self) -> Vec<String> {
-        self.answer.names()
+        self.body.names()
     }
 }
 
 /// Formats a number that may be unknown.
-pub(crate) fn format_known(value: Option<i64>, format: impl Fn(u64) -> String) -> String {
+pub(crate) fn format_or_unknown(value: Option<i64>, format: impl Fn(u64) -> String) -> String {
     value
         .and_then(|value| u64::try_from(value).ok())
         .map_or_else(|| UNKNOWN.to_owned(), format)

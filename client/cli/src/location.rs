@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[serde(try_from = "StoredContext", into = "StoredContext")]
 pub(crate) struct Context {
     pub(crate) name: String,
-    pub(crate) place: Location,
+    pub(crate) location: Location,
     /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
 }
@@ -94,7 +94,7 @@ impl TryFrom<StoredContext> for Context {
         };
         Ok(Context {
             name,
-            place: location,
+            location,
             namespace,
         })
     }
@@ -102,7 +102,7 @@ impl TryFrom<StoredContext> for Context {
 
 impl From<Context> for StoredContext {
     fn from(context: Context) -> StoredContext {
-        let (endpoint, kubernetes) = match context.place {
+        let (endpoint, kubernetes) = match context.location {
             Location::Endpoint(endpoint) => (Some(endpoint), None),
             Location::Kubernetes(kubernetes) => (None, Some(kubernetes)),
         };
@@ -123,7 +123,7 @@ pub(crate) mod tests {
     pub(crate) fn demo() -> Context {
         Context {
             name: "demo".to_owned(),
-            place: Location::Kubernetes(KubernetesCluster {
+            location: Location::Kubernetes(KubernetesCluster {
                 cluster: "demo".to_owned(),
                 namespace: "shop".to_owned(),
                 context: Some("kind".to_owned()),
@@ -136,7 +136,7 @@ pub(crate) mod tests {
     #[test]
     fn files_without_kubernetes_are_read_as_before() {
         let context: Context = serde_yaml::from_str("name: home\nendpoint: home:7650\n").unwrap();
-        assert_eq!(context.place, Location::Endpoint("home:7650".to_owned()));
+        assert_eq!(context.location, Location::Endpoint("home:7650".to_owned()));
         assert_eq!(context.namespace, None);
     }
 
@@ -147,7 +147,7 @@ pub(crate) mod tests {
         assert_eq!(serde_yaml::to_string(&demo()).unwrap(), text);
         assert_eq!(serde_yaml::from_str::<Context>(text).unwrap(), demo());
         assert_eq!(
-            demo().place.to_string(),
+            demo().location.to_string(),
             "Cluster shop/demo of kube context kind"
         );
     }

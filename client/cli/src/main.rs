@@ -59,11 +59,11 @@ fn main() -> ExitCode {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     match PROGRAMS.iter().find(|(start, _)| name.starts_with(start)) {
         Some((_, program)) => program(),
-        None => command_line(),
+        None => run_cli(),
     }
 }
 
-fn command_line() -> ExitCode {
+fn run_cli() -> ExitCode {
     let (global, command) = args::parse();
     let session = Session::new(global);
     init_logging(session.verbose);

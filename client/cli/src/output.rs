@@ -87,10 +87,10 @@ fn unprintable(error: impl std::error::Error) -> Failure {
     Failure::new("cannot format the output").why(error.to_string())
 }
 
-/// Renders a borderless table. `right` lists the right-aligned columns.
+/// Renders a borderless table. `right_aligned` lists the right-aligned columns.
 pub(crate) fn columns(
     header: &[&str],
-    right: &[usize],
+    right_aligned: &[usize],
     rows: impl IntoIterator<Item = Vec<String>>,
 ) -> String {
     let mut table = Table::new();
@@ -101,7 +101,7 @@ pub(crate) fn columns(
     table.add_rows(rows);
     for (index, column) in table.column_iter_mut().enumerate() {
         column.set_padding((0, 3));
-        if right.contains(&index) {
+        if right_aligned.contains(&index) {
             column.set_cell_alignment(CellAlignment::Right);
         }
     }

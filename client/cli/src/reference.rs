@@ -4,14 +4,14 @@ use clap::{Arg, Command, CommandFactory as _};
 use headwater_settings::TOPIC_SETTINGS;
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/cli.md");
-const BEGIN: &str = "<!-- commands -->\n";
+const COMMANDS_START_MARKER: &str = "<!-- commands -->\n";
 
 #[test]
 fn the_documentation_lists_every_command() {
     let page = std::fs::read_to_string(PAGE).unwrap();
-    let (introduction, _) = page.split_once(BEGIN).unwrap();
+    let (introduction, _) = page.split_once(COMMANDS_START_MARKER).unwrap();
     let expected = format!(
-        "{introduction}{BEGIN}{}{}<!-- end of commands -->\n",
+        "{introduction}{COMMANDS_START_MARKER}{}{}<!-- end of commands -->\n",
         section(&[], &crate::args::command()),
         section(&[], &headwater_broker::program::args::Args::command()),
     );

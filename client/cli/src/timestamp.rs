@@ -142,7 +142,7 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
             .map_err(out_of_range);
     };
     let civil = pieces.date().to_datetime(time);
-    let written = pieces.to_numeric_offset();
+    let explicit_offset = pieces.to_numeric_offset();
     // `Z` and `-00:00` mean that the time is in UTC. They make no claim about the zone's offset, so
     // they are not compared with it.
     let is_instant = pieces.offset().is_some_and(|offset| match offset {
@@ -151,7 +151,7 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
     });
     let offset = match zone.to_ambiguous_timestamp(civil).offset() {
         _ if is_instant => jiff::tz::Offset::UTC,
-        AmbiguousOffset::Unambiguous { offset } if written.is_none_or(|it| it == offset) => offset,
+        AmbiguousOffset::Unambiguous { offset } if explicit_offset.is_none_or(|it| it == offset) => offset,
         AmbiguousOffset::Unambiguous { offset } => {
             return Err(format!(
                 "has the wrong offset: at that time the zone has {offset}; remove the offset or the zone"
@@ -163,7 +163,7 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
             ));
         }
         AmbiguousOffset::Fold { before, after } => {
-            written.filter(|it| [before, after].contains(it)).ok_or_else(|| {
+            explicit_offset.filter(|it| [before, after].contains(it)).ok_or_else(|| {
                 format!("occurs twice, because the clocks go back; write the offset {before} or {after} before the zone")
             })?
         }

@@ -20,13 +20,13 @@ pub enum ResetTo {
 }
 
 /// Splits `name` or `namespace/name` into namespace and name.
-fn split(group: &str) -> (String, String) {
+fn split_group_name(group: &str) -> (String, String) {
     let (namespace, name) = group.split_once('/').unwrap_or(("", group));
     (namespace.to_owned(), name.to_owned())
 }
 
 /// Converts a selection of partitions by topic. An empty partition list selects the whole topic.
-fn partitions(selection: &[(String, Vec<u32>)]) -> Vec<v1::TopicPartitions> {
+fn selection_to_wire(selection: &[(String, Vec<u32>)]) -> Vec<v1::TopicPartitions> {
     let topic = |(topic, partitions): &(String, Vec<u32>)| v1::TopicPartitions {
         topic: topic.clone(),
         partitions: partitions.iter().copied().map(partition_number).collect(),
@@ -41,13 +41,13 @@ impl Admin {
         let mut groups = Vec::new();
         let mut page_token = String::new();
         loop {
-            let request = self.transport().unary(v1::ListGroupsRequest {
+            let request = self.transport().unary_request(v1::ListGroupsRequest {
                 namespace: namespace.unwrap_or_default().to_owned(),
                 page_token: page_token.clone(),
                 ..v1::ListGroupsRequest::default()
             });
             let response =
-                self.into_response(self.transport().group_service().list_groups(request).await)?;
+                self.unwrap_response(self.transport().group_service().list_groups(request).await)?;
             groups.extend(response.groups);
             if response.next_page_token.is_empty() {
                 return Ok(groups);
@@ -62,27 +62,27 @@ impl Admin {
 
     /// Describes a group: its members, their assignments, and the lag of each partition.
     pub async fn get_group(&self, group: &str) -> Result<GetGroupResponse, Error> {
-        let (namespace, group) = split(group);
+        let (namespace, group) = split_group_name(group);
         let request = self
             .transport()
-            .unary(v1::GetGroupRequest { namespace, group });
-        self.into_response(self.transport().group_service().get_group(request).await)
+            .unary_request(v1::GetGroupRequest { namespace, group });
+        self.unwrap_response(self.transport().group_service().get_group(request).await)
     }
 
     /// Deletes a group and its committed offsets. The group must have no members.
     pub async fn delete_group(&self, group: &str) -> Result<(), Error> {
-        let (namespace, group) = split(group);
+        let (namespace, group) = split_group_name(group);
         let request = self
             .transport()
-            .unary(v1::DeleteGroupRequest { namespace, group });
+            .unary_request(v1::DeleteGroupRequest { namespace, group });
         let deleted = self.transport().group_service().delete_group(request).await;
-        self.into_response(deleted).map(drop)
+        self.unwrap_response(deleted).map(drop)
     }
 
     /// Returns the committed offsets of a group.
     pub async fn group_offsets(&self, group: &str) -> Result<Vec<GroupOffset>, Error> {
-        let (namespace, group) = split(group);
-        let request = self.transport().unary(v1::FetchOffsetsRequest {
+        let (namespace, group) = split_group_name(group);
+        let request = self.transport().unary_request(v1::FetchOffsetsRequest {
             namespace,
             group,
             partitions: Vec::new(),
@@ -92,7 +92,7 @@ impl Admin {
             .group_service()
             .fetch_offsets(request)
             .await;
-        Ok(self.into_response(response)?.offsets)
+        Ok(self.unwrap_response(response)?.offsets)
     }
 
     /// Resets the committed offsets of a group, which must have no members.
@@ -107,11 +107,11 @@ impl Admin {
         to: ResetTo,
         validate_only: bool,
     ) -> Result<Vec<ResetOffset>, Error> {
-        let (namespace, group) = split(group);
-        let request = self.transport().unary(v1::ResetOffsetsRequest {
+        let (namespace, group) = split_group_name(group);
+        let request = self.transport().unary_request(v1::ResetOffsetsRequest {
             namespace,
             group,
-            partitions: partitions(selection),
+            partitions: selection_to_wire(selection),
             to: Some(match to {
                 ResetTo::Position(position) => To::Position(position.into()),
                 ResetTo::Shift(by) => To::Shift(by),
@@ -123,6 +123,6 @@ impl Admin {
             .group_service()
             .reset_offsets(request)
             .await;
-        Ok(self.into_response(response)?.offsets)
+        Ok(self.unwrap_response(response)?.offsets)
     }
 }

@@ -13,8 +13,8 @@ use crate::wire::partition_number;
 impl Admin {
     /// Returns the state of the metadata quorum: its leader, term and voters.
     pub async fn quorum(&self) -> Result<GetQuorumResponse, Error> {
-        let request = self.transport().unary(v1::GetQuorumRequest {});
-        self.into_response(self.transport().cluster_service().get_quorum(request).await)
+        let request = self.transport().unary_request(v1::GetQuorumRequest {});
+        self.unwrap_response(self.transport().cluster_service().get_quorum(request).await)
     }
 
     /// Moves leadership off a broker and stops placing new replicas on it.
@@ -22,11 +22,11 @@ impl Admin {
     /// Returns the planned moves, which continue in the background. With `validate_only`, nothing
     /// is changed.
     pub async fn drain_broker(&self, broker_id: i32, validate_only: bool) -> Result<Plan, Error> {
-        let request = self.transport().unary(v1::DrainBrokerRequest {
+        let request = self.transport().unary_request(v1::DrainBrokerRequest {
             broker_id,
             validate_only,
         });
-        let response = self.into_response(
+        let response = self.unwrap_response(
             self.transport()
                 .cluster_service()
                 .drain_broker(request)
@@ -39,11 +39,11 @@ impl Admin {
     ///
     /// With `validate_only`, returns the plan without changing anything.
     pub async fn undrain_broker(&self, broker_id: i32, validate_only: bool) -> Result<Plan, Error> {
-        let request = self.transport().unary(v1::UndrainBrokerRequest {
+        let request = self.transport().unary_request(v1::UndrainBrokerRequest {
             broker_id,
             validate_only,
         });
-        let response = self.into_response(
+        let response = self.unwrap_response(
             self.transport()
                 .cluster_service()
                 .undrain_broker(request)
@@ -61,12 +61,14 @@ impl Admin {
         broker_id: i32,
         validate_only: bool,
     ) -> Result<Plan, Error> {
-        let request = self.transport().unary(v1::DecommissionBrokerRequest {
-            broker_id,
-            validate_only,
-        });
+        let request = self
+            .transport()
+            .unary_request(v1::DecommissionBrokerRequest {
+                broker_id,
+                validate_only,
+            });
         let mut service = self.transport().cluster_service();
-        let response = self.into_response(service.decommission_broker(request).await)?;
+        let response = self.unwrap_response(service.decommission_broker(request).await)?;
         required(response.plan, "DecommissionBrokerResponse.plan")
     }
 
@@ -83,13 +85,13 @@ impl Admin {
         accept_loss: bool,
         validate_only: bool,
     ) -> Result<ReplaceBrokerResponse, Error> {
-        let request = self.transport().unary(v1::ReplaceBrokerRequest {
+        let request = self.transport().unary_request(v1::ReplaceBrokerRequest {
             broker_id,
             replacement_id: replacement.unwrap_or(0),
             accept_loss,
             validate_only,
         });
-        self.into_response(
+        self.unwrap_response(
             self.transport()
                 .cluster_service()
                 .replace_broker(request)
@@ -103,9 +105,9 @@ impl Admin {
     /// is changed.
     pub async fn rebalance_partitions(&self, validate_only: bool) -> Result<Plan, Error> {
         let request = v1::RebalancePartitionsRequest { validate_only };
-        let request = self.transport().unary(request);
+        let request = self.transport().unary_request(request);
         let mut service = self.transport().cluster_service();
-        let response = self.into_response(service.rebalance_partitions(request).await)?;
+        let response = self.unwrap_response(service.rebalance_partitions(request).await)?;
         required(response.plan, "RebalancePartitionsResponse.plan")
     }
 
@@ -120,13 +122,13 @@ impl Admin {
         replicas: &[i32],
         validate_only: bool,
     ) -> Result<Plan, Error> {
-        let request = self.transport().unary(v1::MovePartitionRequest {
+        let request = self.transport().unary_request(v1::MovePartitionRequest {
             topic: topic.to_owned(),
             partition: partition_number(partition),
             replicas: replicas.to_vec(),
             validate_only,
         });
-        let response = self.into_response(
+        let response = self.unwrap_response(
             self.transport()
                 .cluster_service()
                 .move_partition(request)
@@ -146,14 +148,14 @@ impl Admin {
         broker_id: i32,
         validate_only: bool,
     ) -> Result<Plan, Error> {
-        let request = self.transport().unary(v1::ElectLeaderRequest {
+        let request = self.transport().unary_request(v1::ElectLeaderRequest {
             topic: topic.to_owned(),
             partition: partition_number(partition),
             broker_id,
             accept_loss: true,
             validate_only,
         });
-        let response = self.into_response(
+        let response = self.unwrap_response(
             self.transport()
                 .cluster_service()
                 .elect_leader(request)

@@ -21,8 +21,10 @@ impl Admin {
     /// respond.
     pub async fn describe_partitions(&self, topic: &str) -> Result<ListPartitionsResponse, Error> {
         let topic = topic.to_owned();
-        let request = self.transport().unary(v1::ListPartitionsRequest { topic });
-        self.into_response(
+        let request = self
+            .transport()
+            .unary_request(v1::ListPartitionsRequest { topic });
+        self.unwrap_response(
             self.transport()
                 .topic_service()
                 .list_partitions(request)
@@ -42,12 +44,12 @@ impl Admin {
             partition: partition_number(*partition),
             position: Some((*position).into()),
         };
-        let request = self.transport().unary(v1::ListOffsetsRequest {
+        let request = self.transport().unary_request(v1::ListOffsetsRequest {
             topic: topic.to_owned(),
             partitions: queries.iter().map(to_wire).collect(),
         });
         let response = self.transport().topic_service().list_offsets(request).await;
-        check_entry_count(queries.len(), self.into_response(response)?.offsets)
+        check_entry_count(queries.len(), self.unwrap_response(response)?.offsets)
     }
 
     /// Deletes the records before an offset in each of the given partitions, by advancing the log
@@ -64,7 +66,7 @@ impl Admin {
             partition: partition_number(*partition),
             before_offset: offset.map_or(-1, wire_offset),
         };
-        let request = self.transport().unary(v1::DeleteRecordsRequest {
+        let request = self.transport().unary_request(v1::DeleteRecordsRequest {
             topic: topic.to_owned(),
             partitions: before.iter().map(to_wire).collect(),
         });
@@ -73,7 +75,7 @@ impl Admin {
             .topic_service()
             .delete_records(request)
             .await;
-        check_entry_count(before.len(), self.into_response(response)?.partitions)
+        check_entry_count(before.len(), self.unwrap_response(response)?.partitions)
     }
 }
 

@@ -60,7 +60,7 @@ impl Admin {
         let Ok((better, _)) = self.reporter().await else {
             return false;
         };
-        if better.transport().is(self.transport()) {
+        if better.transport().is_same_connection(self.transport()) {
             return false;
         }
         let address = &better.brokers.config().endpoint;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::start::{self, Topic};
 use super::streams::Streams;
-use super::subscription::Settings;
+use super::subscription::StreamSettings;
 use crate::backoff::Backoff;
 use crate::client::Client;
 use crate::consumer::Consumer;
@@ -165,7 +165,7 @@ impl ConsumerBuilder {
         let named = self.partitions.iter().map(|(name, ..)| name);
         for name in self.topics.iter().map(|(name, _)| name).chain(named) {
             if !topics.contains_key(name) {
-                topics.insert(name.clone(), start::topic(&admin, name).await?);
+                topics.insert(name.clone(), start::lookup_topic(&admin, name).await?);
             }
         }
         let mut subscribed_topics = Vec::new();
@@ -200,7 +200,7 @@ impl ConsumerBuilder {
     pub(crate) fn empty(self) -> Result<Consumer, Error> {
         let config = self.client.config();
         let admin = self.client.admin();
-        let settings = Settings {
+        let settings = StreamSettings {
             brokers: self.client.brokers().with_window(self.buffer_bytes_max)?,
             admin: admin.clone(),
             backoff: Backoff::new(config),

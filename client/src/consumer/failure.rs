@@ -47,15 +47,15 @@ impl Consumer {
 
     /// Temporarily excludes a partition, or a whole topic, from the subscription.
     fn exclude(&mut self, topic: &str, partition: Option<u32>) {
-        let mut is_new = false;
+        let mut newly_excluded = false;
         for cursor in &mut self.cursors {
             let is_affected = partition.is_none_or(|partition| partition == cursor.partition);
             if *cursor.full_name == *topic && is_affected && cursor.is_subscribed() {
                 cursor.is_excluded = true;
-                is_new = true;
+                newly_excluded = true;
             }
         }
-        if is_new && self.cursors.iter().any(PartitionCursor::is_subscribed) {
+        if newly_excluded && self.cursors.iter().any(PartitionCursor::is_subscribed) {
             self.streams.skip_backoff();
             self.retry_at = Some(Instant::now() + limits::PARTITION_RETRY_DELAY);
         }
@@ -88,7 +88,7 @@ impl Consumer {
                     OnOutOfRange::Earliest => cursor.position = log_start_offset,
                     OnOutOfRange::Latest => cursor.position = high_watermark,
                     OnOutOfRange::Error => {
-                        cursor.stopped = Some(error.clone());
+                        cursor.stop_error = Some(error.clone());
                         return Err(error);
                     }
                 }
@@ -102,7 +102,7 @@ impl Consumer {
     fn damaged_range(&self, error: &BrokerError) -> Option<(usize, DamagedRange)> {
         let detail = |name: &str| error.metadata.get(name);
         let partition = detail("partition")?.parse().ok()?;
-        let index = self.find_wire(detail("topic")?, partition)?;
+        let index = self.cursor_index_from_wire(detail("topic")?, partition)?;
         let damage = DamagedRange {
             start_offset: detail("from_offset")?.parse().ok()?,
             end_offset: detail("to_offset")?.parse().ok()?,
@@ -120,7 +120,7 @@ impl Consumer {
             cursor.advance(end);
             return Ok(());
         }
-        cursor.stopped = Some(error.clone());
+        cursor.stop_error = Some(error.clone());
         Err(error)
     }
 }

@@ -25,12 +25,12 @@ impl Consumer {
         let hint = || {
             let broker = error.broker()?;
             let partition = broker.metadata.get("partition")?.parse().ok()?;
-            let index = self.find(broker.metadata.get("topic")?, partition)?;
+            let index = self.cursor_index(broker.metadata.get("topic")?, partition)?;
             Some((index, error.leader()?))
         };
         if let Some((index, leader)) = hint() {
             let leader = Some(leader.into());
-            self.streams.restart_from(&leader);
+            self.streams.restart_leader(&leader);
             self.cursors[index].leader = leader;
         }
     }

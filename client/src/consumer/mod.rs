@@ -18,7 +18,7 @@ use headwater_record::Batch;
 
 pub use config::{ConsumerBuilder, OnOutOfRange};
 
-use self::partition::Decoded;
+use self::partition::DecodedRecords;
 pub(crate) use self::partition::PartitionCursor;
 use self::start::Topic;
 use self::streams::Streams;
@@ -95,10 +95,10 @@ impl Consumer {
             };
             let cursor = &mut self.cursors[data.cursor];
             let bytes = data.message.batches.clone();
-            let Decoded {
+            let DecodedRecords {
                 records,
                 next_offset,
-            } = match cursor.new_records(bytes, self.decoded_bytes_max) {
+            } = match cursor.decode_unread_records(bytes, self.decoded_bytes_max) {
                 Ok(decoded) => decoded,
                 Err(error) => return Err(self.on_unreadable(data.cursor, error)),
             };
@@ -133,7 +133,7 @@ impl Consumer {
                 return Ok(None);
             };
             let cursor = &mut self.cursors[data.cursor];
-            let batches = match cursor.new_batches(data.message.batches) {
+            let batches = match cursor.unread_batches(data.message.batches) {
                 Ok(batches) => batches,
                 Err(error) => return Err(self.on_unreadable(data.cursor, error)),
             };
@@ -183,19 +183,19 @@ impl Consumer {
         partition: u32,
         position: Position,
     ) -> Result<(), Error> {
-        let topic = start::topic(&self.admin, topic).await?;
+        let topic = start::lookup_topic(&self.admin, topic).await?;
         let starts = BTreeMap::from([(partition, position)]);
         let new = start::create_cursors(&self.admin, &topic, &starts, false).await?;
         for new in new {
-            match self.find(&topic.full_name, partition) {
+            match self.cursor_index(&topic.full_name, partition) {
                 Some(index) => {
                     let cursor = &mut self.cursors[index];
                     cursor.position = new.position;
                     cursor.leader = new.leader;
-                    cursor.stopped = None;
+                    cursor.stop_error = None;
                     cursor.is_excluded = false;
                 }
-                None => self.add(vec![new]),
+                None => self.add_cursors(vec![new]),
             }
         }
         self.streams.restart();
@@ -204,7 +204,7 @@ impl Consumer {
 
     /// Stops reading a partition.
     pub(crate) fn remove_partition(&mut self, full_name: &str, partition: u32) {
-        if let Some(index) = self.find(full_name, partition) {
+        if let Some(index) = self.cursor_index(full_name, partition) {
             self.cursors.remove(index);
             self.streams.restart();
         }
@@ -248,13 +248,13 @@ impl Consumer {
                     let stopped = self
                         .cursors
                         .iter()
-                        .find_map(|cursor| cursor.stopped.clone());
+                        .find_map(|cursor| cursor.stop_error.clone());
                     return stopped.map_or(Ok(None), Err);
                 }
                 self.retry_excluded();
             }
-            self.refresh().await?;
-            let event = match self.streams.next(&self.cursors).await {
+            self.discover_new_partitions().await?;
+            let event = match self.streams.next_event(&self.cursors).await {
                 Ok(Some(event)) => event,
                 Ok(None) => continue,
                 Err(error) => {
@@ -276,7 +276,9 @@ impl Consumer {
                 Event::Leaders(metadata) => self.update_leaders(&metadata),
                 Event::Heartbeat(partitions) => {
                     for data in &partitions {
-                        if let Some(index) = self.find_wire(&data.topic, data.partition) {
+                        if let Some(index) =
+                            self.cursor_index_from_wire(&data.topic, data.partition)
+                        {
                             self.cursors[index].update_bounds(data);
                         }
                     }
@@ -286,7 +288,7 @@ impl Consumer {
     }
 
     async fn on_data(&mut self, data: v1::PartitionData) -> Result<Option<FetchedData>, Error> {
-        let index = self.find_wire(&data.topic, data.partition);
+        let index = self.cursor_index_from_wire(&data.topic, data.partition);
         if let Some(error) = data.error {
             let mut error = Error::from(error);
             if let Error::Broker(broker) = &mut error {
@@ -295,7 +297,7 @@ impl Consumer {
                     .metadata
                     .insert("partition".to_owned(), data.partition.to_string());
             }
-            self.streams.end(&error);
+            self.streams.close_last_stream(&error);
             self.on_stream_error(error).await?;
             return Ok(None);
         }
@@ -311,55 +313,55 @@ impl Consumer {
         ) else {
             return Err(self.on_unreadable(index, Error::protocol("an offset is negative")));
         };
-        let wanted = self.cursors[index].is_active();
+        let is_active = self.cursors[index].is_active();
         let data = FetchedData {
             cursor: index,
             message: data,
             next_offset,
             high_watermark,
         };
-        Ok(wanted.then_some(data))
+        Ok(is_active.then_some(data))
     }
 
     /// Checks subscribed topics for new partitions once the refresh interval has passed.
-    async fn refresh(&mut self) -> Result<(), Error> {
+    async fn discover_new_partitions(&mut self) -> Result<(), Error> {
         if self.subscribed_topics.is_empty() || self.refreshed_at.elapsed() < self.refresh_interval
         {
             return Ok(());
         }
         self.refreshed_at = Instant::now();
         for index in 0..self.subscribed_topics.len() {
-            let known = &mut self.subscribed_topics[index];
-            match new_partitions(&self.admin, known).await {
+            let topic = &mut self.subscribed_topics[index];
+            match new_partitions(&self.admin, topic).await {
                 Ok(added) if added.is_empty() => {}
                 // Add the cursors before the next await, because the caller may cancel the future
                 // there and they would be lost.
                 Ok(added) => {
-                    self.add(added);
+                    self.add_cursors(added);
                     self.streams.restart();
                 }
                 Err(error) => {
-                    tracing::debug!(%error, topic = %known.name, "cannot refresh the topic's partitions")
+                    tracing::debug!(%error, topic = %topic.name, "cannot refresh the topic's partitions")
                 }
             }
         }
         Ok(())
     }
 
-    fn add(&mut self, cursors: Vec<PartitionCursor>) {
+    fn add_cursors(&mut self, cursors: Vec<PartitionCursor>) {
         self.cursors.extend(cursors);
         self.cursors
             .sort_by(|a, b| (&a.full_name, a.partition).cmp(&(&b.full_name, b.partition)));
     }
 
-    fn find(&self, full_name: &str, partition: u32) -> Option<usize> {
+    fn cursor_index(&self, full_name: &str, partition: u32) -> Option<usize> {
         let key = (full_name, partition);
         let compare = |cursor: &PartitionCursor| (&*cursor.full_name, cursor.partition).cmp(&key);
         self.cursors.binary_search_by(compare).ok()
     }
 
-    fn find_wire(&self, full_name: &str, partition: i32) -> Option<usize> {
-        self.find(full_name, u32::try_from(partition).ok()?)
+    fn cursor_index_from_wire(&self, full_name: &str, partition: i32) -> Option<usize> {
+        self.cursor_index(full_name, u32::try_from(partition).ok()?)
     }
 }
 
@@ -373,13 +375,16 @@ struct FetchedData {
 }
 
 /// Creates cursors at the earliest offset for partitions that were added to a topic.
-async fn new_partitions(admin: &Admin, known: &mut Topic) -> Result<Vec<PartitionCursor>, Error> {
-    let current = start::topic(admin, &known.name).await?;
-    let starts = (known.partitions..current.partitions)
+async fn new_partitions(
+    admin: &Admin,
+    subscribed: &mut Topic,
+) -> Result<Vec<PartitionCursor>, Error> {
+    let current = start::lookup_topic(admin, &subscribed.name).await?;
+    let starts = (subscribed.partitions..current.partitions)
         .map(|it| (it, Position::Earliest))
         .collect();
     let cursors = start::create_cursors(admin, &current, &starts, false).await?;
-    known.partitions = known.partitions.max(current.partitions);
+    subscribed.partitions = subscribed.partitions.max(current.partitions);
     Ok(cursors)
 }
 

@@ -26,13 +26,13 @@ pub(crate) struct PartitionCursor {
     /// Next offset to be read.
     pub(crate) position: u64,
     /// The exclusive end offset, if any.
-    pub(super) until: Option<u64>,
+    pub(super) end_offset: Option<u64>,
     /// As last reported by the broker.
     pub(super) log_start_offset: Option<u64>,
     /// As last reported by the broker.
     pub(super) high_watermark: Option<u64>,
     /// The error that stopped this partition, until the next seek.
-    pub(super) stopped: Option<Error>,
+    pub(super) stop_error: Option<Error>,
     /// Temporarily excluded from the subscription after an error.
     pub(super) is_excluded: bool,
 }
@@ -48,7 +48,7 @@ pub(super) struct DamagedRange {
 
 /// The records decoded from one partition's data in a fetch response.
 #[derive(Debug)]
-pub(crate) struct Decoded {
+pub(crate) struct DecodedRecords {
     pub(crate) records: Vec<ConsumerRecord>,
     /// The offset at which to resume in the same response, if it was only partly decoded.
     pub(crate) next_offset: Option<u64>,
@@ -75,21 +75,21 @@ impl PartitionCursor {
             partition,
             leader: None,
             position,
-            until: None,
+            end_offset: None,
             log_start_offset: None,
             high_watermark: None,
-            stopped: None,
+            stop_error: None,
             is_excluded: false,
         }
     }
 
     pub(super) fn is_at_end(&self) -> bool {
-        self.until.is_some_and(|until| self.position >= until)
+        self.end_offset.is_some_and(|until| self.position >= until)
     }
 
     /// Whether the partition is neither stopped nor at its end.
     pub(super) fn is_active(&self) -> bool {
-        self.stopped.is_none() && !self.is_at_end()
+        self.stop_error.is_none() && !self.is_at_end()
     }
 
     /// Whether the partition belongs in the subscription.
@@ -105,19 +105,19 @@ impl PartitionCursor {
 
     /// Advances the position, but never backwards or past the end offset.
     pub(crate) fn advance(&mut self, next_offset: u64) {
-        let end = self.until.unwrap_or(u64::MAX);
+        let end = self.end_offset.unwrap_or(u64::MAX);
         self.position = next_offset.min(end).max(self.position);
     }
 
     /// Returns the batches of a response that contain unread records.
-    pub(super) fn new_batches(&self, bytes: Bytes) -> Result<Vec<Batch>, Error> {
+    pub(super) fn unread_batches(&self, bytes: Bytes) -> Result<Vec<Batch>, Error> {
         let mut remaining = bytes.len();
         let mut new = Vec::new();
         for batch in headwater_record::batches(bytes) {
             let batch = batch.map_err(|error| self.unreadable(error))?;
             let header = batch.header();
             remaining -= header.size_bytes;
-            let end = self.until.unwrap_or(u64::MAX);
+            let end = self.end_offset.unwrap_or(u64::MAX);
             if header.end_offset().get() > self.position && header.base_offset.get() < end {
                 new.push(batch);
             }
@@ -130,12 +130,12 @@ impl PartitionCursor {
 
     /// Decodes the records from the position onwards, skipping control records, within the limits
     /// of `decoded_bytes_max` and [`limits::DECODED_RECORDS_MAX`].
-    pub(crate) fn new_records(
+    pub(crate) fn decode_unread_records(
         &self,
         bytes: Bytes,
         decoded_bytes_max: usize,
-    ) -> Result<Decoded, Error> {
-        let batches = self.new_batches(bytes)?;
+    ) -> Result<DecodedRecords, Error> {
+        let batches = self.unread_batches(bytes)?;
         let count = batches
             .iter()
             .map(|batch| batch.header().record_count as usize)
@@ -153,7 +153,7 @@ impl PartitionCursor {
                 break;
             }
         }
-        Ok(Decoded {
+        Ok(DecodedRecords {
             records,
             next_offset,
         })
@@ -195,7 +195,7 @@ impl PartitionCursor {
         if is_compressed {
             budget.bytes -= decoded.decoded_bytes();
         }
-        let wanted = self.position..self.until.unwrap_or(u64::MAX);
+        let wanted = self.position..self.end_offset.unwrap_or(u64::MAX);
         for stored in decoded {
             let stored = stored.map_err(|error| self.unreadable(error))?;
             let offset = stored.offset.get();
@@ -274,7 +274,7 @@ mod tests {
 
     fn new_cursor(position: u64, until: Option<u64>) -> PartitionCursor {
         PartitionCursor {
-            until,
+            end_offset: until,
             ..PartitionCursor::new("t".into(), "default/t".into(), 0, position)
         }
     }
@@ -282,7 +282,7 @@ mod tests {
     fn check(position: u64, until: Option<u64>, offsets: &[u64]) {
         let bytes = [batch(10, 3), batch(13, 3)].concat().into();
         let records = new_cursor(position, until)
-            .new_records(bytes, 0)
+            .decode_unread_records(bytes, 0)
             .expect("all is well-formed")
             .records;
         let got: Vec<u64> = records.iter().map(|record| record.offset).collect();
@@ -317,7 +317,7 @@ mod tests {
         // A single record is returned even if it exceeds the limit.
         for (position, next_offset) in [(0, Some(1)), (1, None)] {
             let decoded = new_cursor(position, None)
-                .new_records(bytes.clone(), 0)
+                .decode_unread_records(bytes.clone(), 0)
                 .expect("all is well-formed");
             assert_eq!(
                 (decoded.records.len(), decoded.next_offset),
@@ -331,7 +331,7 @@ mod tests {
         let complete = batch(0, 3);
         let truncated = complete.slice(..complete.len() - 1);
         let error = new_cursor(0, None)
-            .new_records(truncated, 0)
+            .decode_unread_records(truncated, 0)
             .expect_err("the batch is truncated");
         assert!(matches!(error, Error::Unreadable { .. }), "{error:?}");
     }
@@ -342,7 +342,7 @@ mod tests {
         let last = bytes.len() - 1;
         bytes[last] ^= 1;
         let error = new_cursor(0, None)
-            .new_records(bytes.into(), 0)
+            .decode_unread_records(bytes.into(), 0)
             .expect_err("the checksum differs");
         assert!(matches!(error, Error::Unreadable { .. }), "{error:?}");
     }

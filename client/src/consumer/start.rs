@@ -29,7 +29,7 @@ pub(super) struct Topic {
 }
 
 /// Looks up a topic's partitions and leaders.
-pub(super) async fn topic(admin: &Admin, name: &str) -> Result<Topic, Error> {
+pub(super) async fn lookup_topic(admin: &Admin, name: &str) -> Result<Topic, Error> {
     let metadata = admin.metadata(&[name]).await?;
     let Some(entry) = metadata.topics.first() else {
         return Err(Error::NoSuchTopic {
@@ -64,10 +64,10 @@ pub(super) async fn create_cursors(
         .iter()
         .map(|(it, position)| (*it, *position))
         .collect();
-    let positions = offsets(admin, &topic.name, &queries).await?;
+    let positions = resolve_offsets(admin, &topic.name, &queries).await?;
     let ends = if until_latest {
         let queries: Vec<_> = starts.keys().map(|it| (*it, Position::Latest)).collect();
-        offsets(admin, &topic.name, &queries)
+        resolve_offsets(admin, &topic.name, &queries)
             .await?
             .into_iter()
             .map(Some)
@@ -83,10 +83,10 @@ pub(super) async fn create_cursors(
         partition: *partition,
         leader: topic.leaders[*partition as usize].clone(),
         position,
-        until,
+        end_offset: until,
         log_start_offset: None,
         high_watermark: None,
-        stopped: None,
+        stop_error: None,
         is_excluded: false,
     });
     Ok(cursors.collect())
@@ -107,14 +107,14 @@ pub(super) async fn bounds(
             .map(move |it| (it.partition, position))
             .collect::<Vec<_>>()
     };
-    let log_starts = offsets(admin, &first.full_name, &all(Position::Earliest)).await?;
-    let high_watermarks = offsets(admin, &first.full_name, &all(Position::Latest)).await?;
+    let log_starts = resolve_offsets(admin, &first.full_name, &all(Position::Earliest)).await?;
+    let high_watermarks = resolve_offsets(admin, &first.full_name, &all(Position::Latest)).await?;
     Ok(log_starts.into_iter().zip(high_watermarks).collect())
 }
 
 /// Resolves positions to offsets. An explicit offset is returned without validation: it may be in
 /// range by the time it is fetched, and otherwise the fetch reports the error.
-async fn offsets(
+async fn resolve_offsets(
     admin: &Admin,
     topic: &str,
     queries: &[(u32, Position)],
@@ -135,7 +135,7 @@ async fn offsets(
         _ => responses
             .next()
             .ok_or_else(|| Error::protocol("the response does not have one entry for each request"))
-            .and_then(offset),
+            .and_then(offset_from_response),
     };
     queries
         .iter()
@@ -143,7 +143,7 @@ async fn offsets(
         .collect()
 }
 
-fn offset(response: PartitionOffset) -> Result<u64, Error> {
+fn offset_from_response(response: PartitionOffset) -> Result<u64, Error> {
     match response.error {
         Some(error) => Err(error.into()),
         None => u64::try_from(response.offset)

@@ -6,14 +6,14 @@ use futures::future::select_all;
 use headwater_proto::v1;
 
 use super::partition::PartitionCursor;
-use super::subscription::{Event, Settings, Subscription};
+use super::subscription::{Event, StreamSettings, Subscription};
 use crate::brokers::Leader;
 use crate::error::Error;
 
 /// One stream per leader, opened on demand.
 #[derive(Debug)]
 pub(super) struct Streams {
-    settings: Settings,
+    settings: StreamSettings,
     /// Polled round-robin: the stream that most recently yielded an event is moved to the end.
     streams: Vec<Subscription>,
     /// Whether `streams` matches the current set of leaders.
@@ -23,7 +23,7 @@ pub(super) struct Streams {
 }
 
 impl Streams {
-    pub(super) fn new(settings: Settings) -> Streams {
+    pub(super) fn new(settings: StreamSettings) -> Streams {
         Streams {
             settings,
             streams: Vec::new(),
@@ -41,7 +41,7 @@ impl Streams {
 
     /// Restarts the stream from `leader`, so that it includes a partition that has moved to that
     /// leader.
-    pub(super) fn restart_from(&mut self, leader: &Leader) {
+    pub(super) fn restart_leader(&mut self, leader: &Leader) {
         self.streams
             .iter_mut()
             .filter(|stream| stream.leader() == leader)
@@ -56,10 +56,10 @@ impl Streams {
 
     /// Closes the stream that yielded the most recent event, because that event reported `error`.
     /// The stream reopens after a backoff.
-    pub(super) fn end(&mut self, error: &Error) {
+    pub(super) fn close_last_stream(&mut self, error: &Error) {
         self.is_reconciled = false;
         if let Some(last) = self.streams.last_mut() {
-            last.end(Some(error));
+            last.close(Some(error));
         }
     }
 
@@ -74,7 +74,7 @@ impl Streams {
     /// # Errors
     ///
     /// Returns the error that ended a stream. The next call reopens it.
-    pub(super) async fn next(
+    pub(super) async fn next_event(
         &mut self,
         cursors: &[PartitionCursor],
     ) -> Result<Option<Event>, Error> {
@@ -85,9 +85,11 @@ impl Streams {
             self.reconcile(cursors);
         }
         let (event, index) = match self.streams.as_mut_slice() {
-            [only] => (only.next(cursors).await, 0),
+            [only] => (only.next_event(cursors).await, 0),
             streams => {
-                let nexts = streams.iter_mut().map(|it| Box::pin(it.next(cursors)));
+                let nexts = streams
+                    .iter_mut()
+                    .map(|it| Box::pin(it.next_event(cursors)));
                 let (event, index, _) = select_all(nexts).await;
                 (event, index)
             }

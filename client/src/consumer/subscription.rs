@@ -14,23 +14,23 @@ use crate::backoff::Backoff;
 use crate::brokers::{Brokers, Leader, leaders};
 use crate::error::Error;
 use crate::limits;
-use crate::task::{Task, optional};
+use crate::task::{Task, await_if_some};
 use crate::transport::Transport;
 use crate::types::Metadata;
 use crate::wire::{partition_number, wire_offset};
 
 /// Path of the gRPC method.
-const SUBSCRIBE: &str = "/headwater.v1.ConsumerService/Subscribe";
+const SUBSCRIBE_PATH: &str = "/headwater.v1.ConsumerService/Subscribe";
 
 /// Maximum interval between the broker's heartbeats.
-const HEARTBEAT_MAX: Duration = Duration::from_secs(5);
+const HEARTBEAT_INTERVAL_MAX: Duration = Duration::from_secs(5);
 
 /// Maximum heartbeat interval if the cluster has several brokers. It is shorter because a silent
 /// stream triggers a leader lookup.
-const HEARTBEAT_IN_CLUSTER_MAX: Duration = Duration::from_secs(1);
+const MULTI_BROKER_HEARTBEAT_INTERVAL_MAX: Duration = Duration::from_secs(1);
 
 /// Number of missed heartbeats after which the broker is presumed dead.
-const HEARTBEATS_MISSED: u32 = 3;
+const MISSED_HEARTBEATS_MAX: u32 = 3;
 
 /// An event from a subscription.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ pub(super) enum Event {
 
 /// Settings shared by all streams of a consumer.
 #[derive(Clone, Debug)]
-pub(super) struct Settings {
+pub(super) struct StreamSettings {
     pub(super) brokers: Brokers,
     pub(super) admin: Admin,
     pub(super) backoff: Backoff,
@@ -58,7 +58,7 @@ pub(super) struct Settings {
 /// A stream from one broker, opened on demand.
 #[derive(Debug)]
 pub(super) struct Subscription {
-    settings: Settings,
+    settings: StreamSettings,
     leader: Leader,
     stream: Option<(Transport, ResponseStream)>,
     /// The task that is opening the stream. A spawned task keeps running if the caller cancels its
@@ -91,7 +91,7 @@ enum OpenOutcome {
 }
 
 impl Subscription {
-    pub(super) fn new(settings: Settings, leader: Leader) -> Subscription {
+    pub(super) fn new(settings: StreamSettings, leader: Leader) -> Subscription {
         let now = Instant::now();
         Subscription {
             backoff: settings.backoff,
@@ -118,16 +118,17 @@ impl Subscription {
     }
 
     /// Closes the stream, possibly after a failure. It reopens after a backoff.
-    pub(super) fn end(&mut self, error: Option<&Error>) {
+    pub(super) fn close(&mut self, error: Option<&Error>) {
         self.stream = None;
         let mut delay = self.backoff.next_delay();
-        let is_gone = |error: &Error| {
+        let suggests_leader_change = |error: &Error| {
             error
                 .broker()
                 .is_none_or(|broker| broker.reason == "NOT_LEADER")
         };
-        let may_move = self.leader.is_some() || self.settings.brokers.has_multiple();
-        self.needs_leader_lookup = may_move && error.is_some_and(is_gone);
+        let leader_may_change =
+            self.leader.is_some() || self.settings.brokers.has_multiple_brokers();
+        self.needs_leader_lookup = leader_may_change && error.is_some_and(suggests_leader_change);
         if self.needs_leader_lookup {
             delay = delay.min(limits::LEADER_LOOKUP_INTERVAL);
         }
@@ -145,13 +146,13 @@ impl Subscription {
     /// # Errors
     ///
     /// Returns the error that ended the stream. The next call reopens it.
-    pub(super) async fn next(
+    pub(super) async fn next_event(
         &mut self,
         cursors: &[PartitionCursor],
     ) -> Result<Option<Event>, Error> {
         let event = self.try_next(cursors).await;
         if let Err(error) = &event {
-            self.end(Some(error));
+            self.close(Some(error));
         }
         event
     }
@@ -175,7 +176,7 @@ impl Subscription {
         let message = loop {
             let (transport, responses) = self.stream.as_mut().expect("it was opened above");
             let brokers = &self.settings.brokers;
-            let may_check_leader = self.leader_check.is_none() && brokers.has_multiple();
+            let may_check_leader = self.leader_check.is_none() && brokers.has_multiple_brokers();
             tokio::select! {
                 biased;
                 () = brokers.direct_route_ready(transport, self.leader.as_deref()) => {
@@ -184,15 +185,15 @@ impl Subscription {
                 }
                 response = timeout_at(self.response_deadline, responses.message()) => match response {
                     Ok(response) => break response.map_err(|status| transport.error(status))?,
-                    Err(_elapsed) => return Err(transport.timeout()),
+                    Err(_elapsed) => return Err(transport.timeout_error()),
                 },
                 () = sleep_until(self.leader_check_at), if may_check_leader => {
-                    self.leader_check = Some(Task::spawn(self.find_new_leaders(&self.request(cursors))));
+                    self.leader_check = Some(Task::spawn(self.find_new_leaders(&self.build_request(cursors))));
                 }
-                moved = optional(&mut self.leader_check) => {
+                lookup_result = await_if_some(&mut self.leader_check) => {
                     self.leader_check = None;
                     self.leader_check_at = Instant::now() + limits::METADATA_HEDGE_DELAY;
-                    if let Some(Ok(Some(metadata))) = moved {
+                    if let Some(Ok(Some(metadata))) = lookup_result {
                         return Ok(Some(Event::Leaders(Box::new(metadata))));
                     }
                 }
@@ -208,7 +209,7 @@ impl Subscription {
             _ => self.reset_deadlines(),
         }
         let Some(message) = message else {
-            self.end(None);
+            self.close(None);
             return Ok(None);
         };
         self.backoff.reset();
@@ -240,7 +241,7 @@ impl Subscription {
     async fn open(&mut self, cursors: &[PartitionCursor]) -> Result<OpenOutcome, Error> {
         if self.opening.is_none() {
             sleep_until(self.open_at).await;
-            let request = self.request(cursors);
+            let request = self.build_request(cursors);
             let lookup = self
                 .needs_leader_lookup
                 .then(|| self.find_new_leaders(&request));
@@ -254,7 +255,10 @@ impl Subscription {
                 subscribe(&brokers, leader.as_deref(), request).await
             }));
         }
-        let opening = self.opening.as_mut().expect("the opening task was spawned above");
+        let opening = self
+            .opening
+            .as_mut()
+            .expect("the opening task was spawned above");
         let opened = opening.await;
         self.opening = None;
         opened.unwrap_or(Err(Error::Closed))
@@ -283,7 +287,7 @@ impl Subscription {
         }
     }
 
-    fn request(&self, cursors: &[PartitionCursor]) -> v1::SubscribeRequest {
+    fn build_request(&self, cursors: &[PartitionCursor]) -> v1::SubscribeRequest {
         let mut subscriptions: Vec<v1::Subscription> = Vec::new();
         let is_included = |it: &&PartitionCursor| it.is_subscribed() && it.leader == self.leader;
         for cursor in cursors.iter().filter(is_included) {
@@ -304,12 +308,12 @@ impl Subscription {
                 }),
             }
         }
-        let heartbeat_max = if self.settings.brokers.has_multiple() {
-            HEARTBEAT_IN_CLUSTER_MAX
+        let heartbeat_max = if self.settings.brokers.has_multiple_brokers() {
+            MULTI_BROKER_HEARTBEAT_INTERVAL_MAX
         } else {
-            HEARTBEAT_MAX
+            HEARTBEAT_INTERVAL_MAX
         };
-        let heartbeat = heartbeat_max.min(self.settings.request_timeout / HEARTBEATS_MISSED);
+        let heartbeat = heartbeat_max.min(self.settings.request_timeout / MISSED_HEARTBEATS_MAX);
         v1::SubscribeRequest {
             subscriptions,
             heartbeat_interval_ms: heartbeat.as_millis() as i32,
@@ -329,14 +333,14 @@ async fn subscribe(
 ) -> Result<OpenOutcome, Error> {
     let transport = brokers.leader_transport(leader).await;
     let request = futures::stream::iter([request]);
-    let opening = transport.opening(transport.stream(SUBSCRIBE, request));
+    let opening = transport.open_with_timeout(transport.stream(SUBSCRIBE_PATH, request));
     // With several brokers, wait for an unresponsive leader only about as long as a failover takes,
     // so that a new leader is found promptly.
     let responses = match leader {
-        None if !brokers.has_multiple() => opening.await?,
+        None if !brokers.has_multiple_brokers() => opening.await?,
         _ => match timeout(limits::LEADER_SUSPECT_AFTER, opening).await {
             Ok(opened) => opened?,
-            Err(_elapsed) => return Err(transport.timeout()),
+            Err(_elapsed) => return Err(transport.timeout_error()),
         },
     };
     Ok(OpenOutcome::Stream(transport, responses))

@@ -19,7 +19,7 @@ use crate::record::Position;
 #[derive(Clone, Debug)]
 pub struct GroupBuilder {
     client: Client,
-    open: v1::ConsumeOpen,
+    open_message: v1::ConsumeOpen,
     settings: MemberSettings,
 }
 
@@ -30,7 +30,7 @@ impl GroupBuilder {
             None => (String::new(), group),
         };
         GroupBuilder {
-            open: v1::ConsumeOpen {
+            open_message: v1::ConsumeOpen {
                 namespace,
                 group,
                 client_id: client.config().client_id.clone(),
@@ -50,14 +50,14 @@ impl GroupBuilder {
     /// Subscribes to a topic, given as `name` or `namespace/name`. The topic does not have to exist
     /// yet.
     pub fn topic(mut self, topic: impl Into<String>) -> GroupBuilder {
-        self.open.topics.push(topic.into());
+        self.open_message.topics.push(topic.into());
         self
     }
 
     /// Subscribes to all topics of a namespace whose entire name matches a regular expression,
     /// including topics created later.
     pub fn pattern(mut self, pattern: impl Into<String>) -> GroupBuilder {
-        self.open.pattern = pattern.into();
+        self.open_message.pattern = pattern.into();
         self
     }
 
@@ -65,7 +65,7 @@ impl GroupBuilder {
     ///
     /// Default: [`Position::Latest`].
     pub fn start(mut self, start: Position) -> GroupBuilder {
-        self.open.start = Some(start.into());
+        self.open_message.start = Some(start.into());
         self
     }
 
@@ -74,7 +74,7 @@ impl GroupBuilder {
     ///
     /// Each running consumer needs a unique id.
     pub fn instance_id(mut self, id: impl Into<String>) -> GroupBuilder {
-        self.open.instance_id = id.into();
+        self.open_message.instance_id = id.into();
         self
     }
 
@@ -83,7 +83,8 @@ impl GroupBuilder {
     ///
     /// Default: 10 s.
     pub fn session_timeout(mut self, timeout: Duration) -> GroupBuilder {
-        self.open.session_timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
+        self.open_message.session_timeout_ms =
+            i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
         self
     }
 
@@ -92,7 +93,8 @@ impl GroupBuilder {
     ///
     /// Default: 60 s.
     pub fn rebalance_timeout(mut self, timeout: Duration) -> GroupBuilder {
-        self.open.rebalance_timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
+        self.open_message.rebalance_timeout_ms =
+            i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
         self
     }
 
@@ -119,7 +121,7 @@ impl GroupBuilder {
     ///
     /// Default: 8 MiB.
     pub fn buffer_bytes_max(mut self, bytes: u32) -> GroupBuilder {
-        self.open.credit_bytes = i64::from(bytes.max(1));
+        self.open_message.credit_bytes = i64::from(bytes.max(1));
         self
     }
 
@@ -137,7 +139,7 @@ impl GroupBuilder {
     ///
     /// Fails if the broker rejects the member or is unreachable.
     pub async fn build(self) -> Result<GroupConsumer, Error> {
-        let member = Member::new(self.open, self.settings);
+        let member = Member::new(self.open_message, self.settings);
         let decoded_bytes_max = self.settings.decoded_bytes_max;
         let shared = Shared::start(member, self.client.clone(), decoded_bytes_max);
         let consumer = GroupConsumer { shared };

@@ -66,7 +66,7 @@ enum MemberState {
 /// A member of a group.
 #[derive(Debug)]
 pub(super) struct Member {
-    open: v1::ConsumeOpen,
+    open_message: v1::ConsumeOpen,
     settings: MemberSettings,
     state: MemberState,
     pub(super) partitions: BTreeMap<GroupPartition, AssignedPartition>,
@@ -81,7 +81,7 @@ pub(super) struct Member {
     acked_epoch: i64,
     /// Whether the application has seen the `Revoked` event and polled again, which means that it
     /// is done with the revoked partitions.
-    is_released: bool,
+    revocation_processed: bool,
     /// The current stream has delivered its first assignment.
     has_assignment: bool,
     /// A leave request was sent on the current stream.
@@ -92,15 +92,15 @@ pub(super) struct Member {
     /// The earliest time for the next commit, after a failure.
     commit_after: Instant,
     /// The offsets of the commit in flight.
-    committing: Option<BTreeMap<GroupPartition, u64>>,
-    commit_wanted: bool,
+    commit_in_flight: Option<BTreeMap<GroupPartition, u64>>,
+    commit_requested: bool,
     commit_error: Option<Error>,
     /// Seek requests still to be sent to the broker. `seek_error` holds the error of the most
     /// recent seek.
     seeks: Vec<(GroupPartition, Position)>,
     pub(super) seek_error: Option<Error>,
     pub(super) paused: BTreeSet<GroupPartition>,
-    pause_wanted: bool,
+    pause_update_pending: bool,
     /// Bytes consumed since the last flow-control credit was sent.
     credit_bytes: i64,
     /// Pending commands for the reader, which fetches remote partitions: those not led by the
@@ -115,7 +115,7 @@ impl Member {
     pub(super) fn new(open: v1::ConsumeOpen, settings: MemberSettings) -> Member {
         let now = Instant::now();
         Member {
-            open,
+            open_message: open,
             settings,
             state: MemberState::New,
             partitions: BTreeMap::new(),
@@ -124,20 +124,20 @@ impl Member {
             busy_since: None,
             assigned_epoch: 0,
             acked_epoch: 0,
-            is_released: false,
+            revocation_processed: false,
             has_assignment: false,
             leave_sent: false,
             heartbeat_interval: Duration::MAX,
             heartbeat_at: now,
             commit_at: settings.auto_commit.map(|interval| now + interval),
             commit_after: now,
-            committing: None,
-            commit_wanted: false,
+            commit_in_flight: None,
+            commit_requested: false,
             commit_error: None,
             seeks: Vec::new(),
             seek_error: None,
             paused: BTreeSet::new(),
-            pause_wanted: false,
+            pause_update_pending: false,
             credit_bytes: 0,
             commands: Vec::new(),
             last_command_id: 0,
@@ -146,7 +146,7 @@ impl Member {
     }
 
     pub(super) fn id(&self) -> &str {
-        &self.open.member_id
+        &self.open_message.member_id
     }
 
     pub(super) fn assignment(&self) -> Vec<GroupPartition> {
@@ -174,16 +174,16 @@ impl Member {
         match self.in_progress.take() {
             Some(InProgress::Batch(partition, next_offset)) => {
                 if let Some(owned) = self.partitions.get_mut(&partition) {
-                    owned.processed = next_offset;
+                    owned.processed_offset = next_offset;
                 }
             }
-            Some(InProgress::Revoked) => self.is_released = true,
+            Some(InProgress::Revoked) => self.revocation_processed = true,
             None => {}
         }
     }
 
     /// Returns the next event for the application, if one is queued.
-    pub(super) fn next(&mut self) -> Option<Result<GroupEvent, Error>> {
+    pub(super) fn poll_event(&mut self) -> Option<Result<GroupEvent, Error>> {
         if let MemberState::Ended(error) = &self.state {
             return Some(Err(error.clone().unwrap_or(Error::Closed)));
         }
@@ -221,7 +221,8 @@ impl Member {
             return Ok(None);
         };
         let cursor = &mut owned.cursor;
-        let decoded = cursor.new_records(data.batches.clone(), self.settings.decoded_bytes_max);
+        let decoded =
+            cursor.decode_unread_records(data.batches.clone(), self.settings.decoded_bytes_max);
         let decoded = match decoded {
             Ok(decoded) => decoded,
             Err(error) => {
@@ -243,7 +244,7 @@ impl Member {
         if decoded.records.is_empty() {
             // There is nothing for the application to process, so the skipped offsets count as
             // processed immediately.
-            owned.processed = position;
+            owned.processed_offset = position;
             return Ok(None);
         }
         self.in_progress = Some(InProgress::Batch(partition.clone(), position));
@@ -263,12 +264,12 @@ impl Member {
             self.in_progress = None;
         }
         if let Some(owned) = self.partitions.get_mut(partition) {
-            owned.processed = next_offset;
+            owned.processed_offset = next_offset;
         }
     }
 
     pub(super) fn begin_commit(&mut self) {
-        self.commit_wanted = true;
+        self.commit_requested = true;
         self.commit_error = None;
     }
 
@@ -277,7 +278,7 @@ impl Member {
         if let MemberState::Ended(error) = &self.state {
             return Some(Err(error.clone().unwrap_or(Error::Closed)));
         }
-        if self.commit_wanted || self.committing.is_some() {
+        if self.commit_requested || self.commit_in_flight.is_some() {
             return None;
         }
         Some(self.commit_error.take().map_or(Ok(()), Err))
@@ -321,7 +322,7 @@ impl Member {
 
     pub(super) fn pause(&mut self, partitions: Vec<GroupPartition>) {
         self.paused = partitions.into_iter().collect();
-        self.pause_wanted = true;
+        self.pause_update_pending = true;
         self.reconcile_remote();
     }
 
@@ -393,8 +394,8 @@ impl Member {
         self.credit_bytes = 0;
         self.has_assignment = false;
         self.leave_sent = false;
-        self.commit_wanted |= self.committing.take().is_some();
-        self.pause_wanted = !self.paused.is_empty();
+        self.commit_requested |= self.commit_in_flight.take().is_some();
+        self.pause_update_pending = !self.paused.is_empty();
         // Each stream gets a new reader, so commands and start offsets that belong to the previous
         // reader are obsolete.
         self.commands.clear();
@@ -416,7 +417,7 @@ impl Member {
                 .filter(has_position)
                 .map(to_wire)
                 .collect(),
-            ..self.open.clone()
+            ..self.open_message.clone()
         }));
         v1::ConsumeRequest { message }
     }
@@ -429,7 +430,7 @@ impl Member {
     ) -> Result<(), Error> {
         match message {
             ResponseMessage::Opened(opened) => {
-                self.open.member_id = opened.member_id;
+                self.open_message.member_id = opened.member_id;
                 let interval_ms = u64::try_from(opened.heartbeat_interval_ms).unwrap_or_default();
                 self.heartbeat_interval = Duration::from_millis(interval_ms.max(1));
                 self.heartbeat_at = now + self.heartbeat_interval;
@@ -437,7 +438,7 @@ impl Member {
                     self.state = MemberState::Member;
                 }
             }
-            ResponseMessage::Assignment(assignment) => self.assign(assignment),
+            ResponseMessage::Assignment(assignment) => self.on_assignment(assignment),
             ResponseMessage::Data(data) => self.on_data(data),
             ResponseMessage::Committed(committed) => self.on_committed(committed, now),
             ResponseMessage::Sought(response) => {
@@ -451,7 +452,7 @@ impl Member {
                     None => {
                         let offset = u64::try_from(response.next_offset).unwrap_or_default();
                         owned.cursor.position = offset;
-                        owned.processed = offset;
+                        owned.processed_offset = offset;
                     }
                 }
             }
@@ -460,21 +461,21 @@ impl Member {
         Ok(())
     }
 
-    fn assign(&mut self, assignment: v1::ConsumeAssignment) {
-        let is_first = !std::mem::replace(&mut self.has_assignment, true);
+    fn on_assignment(&mut self, assignment: v1::ConsumeAssignment) {
+        let is_first_on_stream = !std::mem::replace(&mut self.has_assignment, true);
         self.assigned_epoch = assignment.epoch;
         let mut added = Vec::new();
         let mut assigned = BTreeSet::new();
         for entry in assignment.partitions {
             let partition = group_partition(&entry.topic, entry.partition);
             let offset = u64::try_from(entry.next_offset).unwrap_or_default();
-            let known = self.partitions.get_mut(&partition);
+            let existing = self.partitions.get_mut(&partition);
             // A partition that this member already holds keeps its state. The exception is the
             // first assignment on a new stream, if the broker resumes at an offset other than the
             // position that this member sent.
-            let is_kept = known.is_some_and(|owned| {
+            let is_kept = existing.is_some_and(|owned| {
                 owned.is_revoked = false;
-                !is_first || owned.cursor.position == offset
+                !is_first_on_stream || owned.cursor.position == offset
             });
             if !is_kept {
                 if matches!(&self.in_progress, Some(InProgress::Batch(taken, _)) if *taken == partition)
@@ -492,11 +493,14 @@ impl Member {
                     added.push(partition.clone());
                 }
             }
-            let owned = self.partitions.get_mut(&partition).expect("the partition was kept or inserted above");
+            let owned = self
+                .partitions
+                .get_mut(&partition)
+                .expect("the partition was kept or inserted above");
             let start = entry.start.and_then(Position::from_wire);
             if entry.leader_address.is_none() {
                 owned.remote = None;
-            } else if is_first || !is_kept || owned.remote.is_none() {
+            } else if is_first_on_stream || !is_kept || owned.remote.is_none() {
                 let command_id = None;
                 owned.remote = Some(RemoteFetch { command_id, start });
                 let position = start.unwrap_or(Position::Offset(owned.cursor.position));
@@ -513,7 +517,7 @@ impl Member {
         self.drop_queued(|partition| !assigned.contains(partition));
         self.reconcile_remote();
         if !revoked.is_empty() {
-            self.is_released = false;
+            self.revocation_processed = false;
             let event = GroupEvent::Revoked(revoked);
             self.queue.push_back(Queued::Event(event));
         }
@@ -551,8 +555,8 @@ impl Member {
     }
 
     fn on_committed(&mut self, committed: v1::ConsumeCommitted, now: Instant) {
-        let is_last = self.is_leaving();
-        let Some(mut offsets) = self.committing.take() else {
+        let is_leaving = self.is_leaving();
+        let Some(mut offsets) = self.commit_in_flight.take() else {
             return;
         };
         for result in committed.offsets {
@@ -562,13 +566,13 @@ impl Member {
                 continue;
             };
             match result.error.map(Error::from) {
-                None => owned.committed = offset,
-                Some(error) if error.retriable() && !is_last => {
-                    self.commit_wanted = true;
+                None => owned.committed_offset = offset,
+                Some(error) if error.retriable() && !is_leaving => {
+                    self.commit_requested = true;
                     self.commit_after = now + COMMIT_RETRY_BACKOFF;
                 }
                 Some(error) => {
-                    owned.committed = offset;
+                    owned.committed_offset = offset;
                     self.commit_error = Some(error);
                 }
             }
@@ -592,7 +596,7 @@ impl Member {
                 position: Some(position.into()),
             }));
         }
-        if std::mem::take(&mut self.pause_wanted) {
+        if std::mem::take(&mut self.pause_update_pending) {
             let paused = self
                 .paused
                 .iter()
@@ -605,10 +609,10 @@ impl Member {
                 .collect();
             messages.push(RequestMessage::Pause(v1::ConsumePause { partitions }));
         }
-        messages.extend(self.commit(now));
+        messages.extend(self.take_due_commit(now));
         if self.is_done_with_revoked() {
             self.partitions.retain(|_, owned| !owned.is_revoked);
-            self.is_released = false;
+            self.revocation_processed = false;
             self.acked_epoch = self.assigned_epoch;
             self.heartbeat_at = now;
         }
@@ -619,7 +623,7 @@ impl Member {
             self.lose_partitions("the application has not polled for too long");
             self.state = MemberState::Idle;
             self.leave_sent = true;
-        } else if self.is_leaving() && self.committing.is_none() {
+        } else if self.is_leaving() && self.commit_in_flight.is_none() {
             self.leave_sent = true;
         } else if now >= self.heartbeat_at {
             self.heartbeat_at = now + self.heartbeat_interval;
@@ -629,7 +633,9 @@ impl Member {
         if self.leave_sent {
             messages.push(RequestMessage::Leave(v1::ConsumeLeave {}));
         }
-        if !self.leave_sent && self.acked_epoch == self.assigned_epoch && self.committing.is_none()
+        if !self.leave_sent
+            && self.acked_epoch == self.assigned_epoch
+            && self.commit_in_flight.is_none()
         {
             let start_offsets = std::mem::take(&mut self.start_offsets);
             messages.extend(self.commit_offsets(start_offsets));
@@ -641,23 +647,25 @@ impl Member {
     }
 
     /// Returns a commit request if one is due.
-    fn commit(&mut self, now: Instant) -> Option<RequestMessage> {
-        if self.committing.is_some() || now < self.commit_after {
+    fn take_due_commit(&mut self, now: Instant) -> Option<RequestMessage> {
+        if self.commit_in_flight.is_some() || now < self.commit_after {
             return None;
         }
-        let is_last = self.is_released || matches!(self.state, MemberState::Leaving);
+        let is_final_commit =
+            self.revocation_processed || matches!(self.state, MemberState::Leaving);
         let is_due = match self.settings.auto_commit {
-            Some(_) => is_last || self.commit_at.is_some_and(|at| now >= at),
+            Some(_) => is_final_commit || self.commit_at.is_some_and(|at| now >= at),
             None => false,
         };
-        if !std::mem::take(&mut self.commit_wanted) && !is_due {
+        if !std::mem::take(&mut self.commit_requested) && !is_due {
             return None;
         }
         self.commit_at = self.settings.auto_commit.map(|interval| now + interval);
         let owned = self.partitions.iter();
-        let new = owned.filter(|(_, owned)| owned.processed != owned.committed);
-        let offsets: BTreeMap<_, _> = new
-            .map(|(partition, owned)| (partition.clone(), owned.processed))
+        let uncommitted =
+            owned.filter(|(_, owned)| owned.processed_offset != owned.committed_offset);
+        let offsets: BTreeMap<_, _> = uncommitted
+            .map(|(partition, owned)| (partition.clone(), owned.processed_offset))
             .collect();
         self.commit_offsets(offsets)
     }
@@ -676,7 +684,7 @@ impl Member {
             request_seq: 0,
             offsets: wire.collect(),
         };
-        self.committing = Some(offsets);
+        self.commit_in_flight = Some(offsets);
         Some(RequestMessage::Commit(commit))
     }
 
@@ -684,20 +692,20 @@ impl Member {
     fn is_done_with_revoked(&self) -> bool {
         let is_revoked = self.partitions.values().any(|owned| owned.is_revoked);
         self.assigned_epoch > self.acked_epoch
-            && (!is_revoked || self.is_released && self.committing.is_none())
+            && (!is_revoked || self.revocation_processed && self.commit_in_flight.is_none())
     }
 
     /// The next time at which the member must be polled for requests, even without events.
     pub(super) fn next_deadline(&self) -> Instant {
-        let busy = self
+        let processing_deadline = self
             .busy_since
             .map(|since| since + self.settings.processing_max);
-        let commit = if self.commit_wanted {
+        let commit = if self.commit_requested {
             Some(self.commit_after)
         } else {
             self.commit_at
         };
-        let times = [Some(self.heartbeat_at), commit, busy];
+        let times = [Some(self.heartbeat_at), commit, processing_deadline];
         times
             .into_iter()
             .flatten()
@@ -709,10 +717,10 @@ impl Member {
     pub(super) fn lose_partitions(&mut self, why: &str) {
         self.drop_queued(|_| true);
         let lost: Vec<_> = std::mem::take(&mut self.partitions).into_keys().collect();
-        (self.assigned_epoch, self.acked_epoch, self.committing) = (0, 0, None);
+        (self.assigned_epoch, self.acked_epoch, self.commit_in_flight) = (0, 0, None);
         if !lost.is_empty() {
             tracing::warn!(
-                group = self.open.group,
+                group = self.open_message.group,
                 why,
                 "this member's partitions were reassigned"
             );

@@ -110,7 +110,7 @@ impl GroupConsumer {
     /// The same as for [`next_batch`](GroupConsumer::next_batch).
     pub async fn next_event(&mut self) -> Result<GroupEvent, Error> {
         self.shared.update(|member| member.finish_current());
-        self.shared.wait(|member| member.next()).await
+        self.shared.wait(|member| member.poll_event()).await
     }
 
     /// Marks a record, and all earlier records of its partition, as processed.

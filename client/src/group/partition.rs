@@ -9,9 +9,9 @@ pub(super) struct AssignedPartition {
     /// The application's read position, and the decoder of responses.
     pub(super) cursor: PartitionCursor,
     /// All records below this offset were processed.
-    pub(super) processed: u64,
+    pub(super) processed_offset: u64,
     /// The group's committed offset.
-    pub(super) committed: u64,
+    pub(super) committed_offset: u64,
     /// The partition is being reassigned to another member.
     pub(super) is_revoked: bool,
     /// Whether incoming data is discarded. Set while a seek is pending and after a decoding error,
@@ -36,8 +36,8 @@ pub(super) struct RemoteFetch {
 impl AssignedPartition {
     pub(super) fn new(cursor: PartitionCursor) -> AssignedPartition {
         AssignedPartition {
-            processed: cursor.position,
-            committed: cursor.position,
+            processed_offset: cursor.position,
+            committed_offset: cursor.position,
             cursor,
             is_revoked: false,
             is_stopped: false,

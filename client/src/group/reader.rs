@@ -48,11 +48,11 @@ pub(super) enum ReadEvent {
 pub(super) struct Reader {
     client: Client,
     decoded_bytes_max: usize,
-    running: Option<Running>,
+    task: Option<ReaderTask>,
 }
 
 #[derive(Debug)]
-struct Running {
+struct ReaderTask {
     commands: mpsc::UnboundedSender<ReaderCommand>,
     results: mpsc::Receiver<ReadResult>,
     _task: Task<()>,
@@ -64,7 +64,7 @@ impl Reader {
         Reader {
             client,
             decoded_bytes_max,
-            running: None,
+            task: None,
         }
     }
 
@@ -72,10 +72,10 @@ impl Reader {
         if commands.is_empty() {
             return Ok(());
         }
-        if self.running.is_none() {
-            self.running = Some(self.start()?);
+        if self.task.is_none() {
+            self.task = Some(self.start()?);
         }
-        let running = self.running.as_ref().expect("it was started above");
+        let running = self.task.as_ref().expect("it was started above");
         for command in commands {
             // The send cannot fail: the task runs until this handle is dropped.
             drop(running.commands.send(command));
@@ -83,7 +83,7 @@ impl Reader {
         Ok(())
     }
 
-    fn start(&self) -> Result<Running, Error> {
+    fn start(&self) -> Result<ReaderTask, Error> {
         let consumer = self.client.consumer();
         let consumer = consumer.decoded_bytes_max(self.decoded_bytes_max).empty()?;
         let (commands, command_rx) = mpsc::unbounded_channel();
@@ -94,7 +94,7 @@ impl Reader {
             command_ids: BTreeMap::new(),
             result_tx,
         };
-        Ok(Running {
+        Ok(ReaderTask {
             commands,
             results,
             _task: Task::spawn(worker.run(command_rx)),
@@ -103,7 +103,7 @@ impl Reader {
 
     /// Waits for the next result. Cancel-safe.
     pub(super) async fn next(&mut self) -> ReadResult {
-        let result = match &mut self.running {
+        let result = match &mut self.task {
             Some(running) => running.results.recv().await,
             None => None,
         };

@@ -90,7 +90,7 @@ impl Member {
         match event {
             ReadEvent::Started(offset) => {
                 owned.cursor.position = offset;
-                owned.processed = offset;
+                owned.processed_offset = offset;
                 owned.is_stopped = false;
                 if remote.start.take().is_some() {
                     // Commit the resolved start offset. Otherwise a member that takes over before

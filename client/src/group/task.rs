@@ -20,7 +20,7 @@ use crate::error::Error;
 use crate::transport::Transport;
 
 /// Path of the gRPC method.
-const CONSUME: &str = "/headwater.v1.ConsumerService/Consume";
+const CONSUME_PATH: &str = "/headwater.v1.ConsumerService/Consume";
 
 /// The member state shared by the application and the task.
 #[derive(Debug)]
@@ -100,7 +100,7 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
             coordinator => brokers.leader_transport(coordinator).await,
         };
         let reader = Reader::new(client.clone(), decoded_bytes_max);
-        let delay = match stream(&shared, &transport, reader, &mut backoff).await {
+        let delay = match run_stream(&shared, &transport, reader, &mut backoff).await {
             Ok(StreamEnd::Left) => Duration::ZERO,
             Ok(StreamEnd::Draining(delay)) => {
                 coordinator = None;
@@ -108,11 +108,11 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
             }
             Err(error) => {
                 let leader_hint: Leader = error.leader().map(Arc::from);
-                let mut has_moved = leader_hint.is_some() && leader_hint != coordinator;
+                let mut coordinator_changed = leader_hint.is_some() && leader_hint != coordinator;
                 if leader_hint.is_none() && error.reason() == "NOT_COORDINATOR" {
                     // The broker named no new coordinator. It may be cut off from the quorum, in
                     // which case it will never learn of one, so try switching to another broker.
-                    has_moved = client.admin().leave_isolated_broker().await;
+                    coordinator_changed = client.admin().leave_isolated_broker().await;
                     coordinator = None;
                 } else if leader_hint.is_some() || error.broker().is_none() {
                     coordinator = leader_hint;
@@ -120,7 +120,7 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                 let mut member = shared.member.lock();
                 if error.reason() == "UNKNOWN_MEMBER" {
                     member.lose_partitions(&error.to_string());
-                } else if has_moved {
+                } else if coordinator_changed {
                     tracing::debug!(?coordinator, "another broker coordinates the group");
                 } else if member.is_new() || member.is_leaving() || !error.is_transient() {
                     member.end(Some(error));
@@ -146,7 +146,7 @@ async fn wait_for_leave(shared: &Shared) {
 }
 
 /// Runs one stream from opening to end.
-async fn stream(
+async fn run_stream(
     shared: &Shared,
     transport: &Transport,
     mut reader: Reader,
@@ -155,7 +155,7 @@ async fn stream(
     let (request_tx, request_rx) = mpsc::unbounded_channel();
     drop(request_tx.send(shared.member.lock().open_request()));
     let requests = UnboundedReceiverStream::new(request_rx);
-    let opening = transport.opening(transport.stream(CONSUME, requests));
+    let opening = transport.open_with_timeout(transport.stream(CONSUME_PATH, requests));
     let mut responses: Receiving<v1::ConsumeResponse> = opening.await?;
     // The broker sends a message every few seconds, so a longer silence means that the broker or
     // the connection has failed.
@@ -189,7 +189,7 @@ async fn stream(
             }
             () = sleep_until(wake_at.min(response_deadline)) => {
                 if Instant::now() >= response_deadline {
-                    return Err(transport.timeout());
+                    return Err(transport.timeout_error());
                 }
                 continue;
             }

@@ -109,9 +109,11 @@ fn committed(partition: i32) -> ResponseMessage {
     })
 }
 
-fn next(member: &mut Member) -> Option<GroupEvent> {
+fn next_event(member: &mut Member) -> Option<GroupEvent> {
     member.finish_current();
-    member.next().map(|event| event.expect("nothing is wrong"))
+    member
+        .poll_event()
+        .map(|event| event.expect("nothing is wrong"))
 }
 
 fn partitions(numbers: &[u32]) -> Vec<GroupPartition> {
@@ -122,7 +124,7 @@ fn partitions(numbers: &[u32]) -> Vec<GroupPartition> {
     numbers.iter().map(partition).collect()
 }
 
-fn offset(event: Option<GroupEvent>) -> u64 {
+fn first_offset(event: Option<GroupEvent>) -> u64 {
     match event {
         Some(GroupEvent::Batch(batch)) => batch.records[0].offset,
         other => panic!("no batch: {other:?}"),
@@ -134,24 +136,24 @@ async fn revoked_partition_is_released_after_processing_and_commit() {
     let mut member = member();
     receive(&mut member, assignment(1, &[(0, 5), (1, 0)]));
     assert_eq!(requests(&mut member), ["follows 1"], "nothing was revoked");
-    let assigned = next(&mut member);
+    let assigned = next_event(&mut member);
     assert_eq!(assigned, Some(GroupEvent::Assigned(partitions(&[0, 1]))));
     receive(&mut member, data(0, 5));
     receive(&mut member, data(0, 6));
-    assert_eq!(offset(next(&mut member)), 5);
+    assert_eq!(first_offset(next_event(&mut member)), 5);
     receive(&mut member, assignment(2, &[(1, 0)]));
     assert!(
         requests(&mut member).is_empty(),
         "the application is still processing"
     );
-    let revoked = next(&mut member);
+    let revoked = next_event(&mut member);
     assert_eq!(revoked, Some(GroupEvent::Revoked(partitions(&[0]))));
     assert!(
         requests(&mut member).is_empty(),
         "the application may commit more"
     );
     assert_eq!(
-        next(&mut member),
+        next_event(&mut member),
         None,
         "undelivered records are left to the next owner"
     );
@@ -169,8 +171,8 @@ async fn new_stream_resumes_after_the_last_delivered_record() {
     requests(&mut member);
     receive(&mut member, data(0, 5));
     receive(&mut member, data(0, 6));
-    next(&mut member);
-    assert_eq!(offset(next(&mut member)), 5);
+    next_event(&mut member);
+    assert_eq!(first_offset(next_event(&mut member)), 5);
     let Some(RequestMessage::Open(open)) = member.open_request().message else {
         panic!("the first request is not Open");
     };
@@ -184,12 +186,12 @@ async fn new_stream_resumes_after_the_last_delivered_record() {
     );
     receive(&mut member, assignment(1, &[(0, 6)]));
     receive(&mut member, data(0, 6));
-    assert_eq!(offset(next(&mut member)), 6);
+    assert_eq!(first_offset(next_event(&mut member)), 6);
     // Another member owned the partition in the meantime and has advanced.
     member.open_request();
     receive(&mut member, assignment(3, &[(0, 40)]));
     receive(&mut member, data(0, 40));
-    assert_eq!(offset(next(&mut member)), 40);
+    assert_eq!(first_offset(next_event(&mut member)), 40);
     member.leave();
     assert_eq!(
         requests(&mut member),
@@ -203,7 +205,7 @@ async fn idle_member_leaves_and_rejoins_on_the_next_poll() {
     let mut member = member();
     receive(&mut member, assignment(1, &[(0, 5)]));
     requests(&mut member);
-    next(&mut member);
+    next_event(&mut member);
     let later = Instant::now() + 6 * MINUTE;
     let sent = member.take_requests(later);
     assert!(matches!(
@@ -211,7 +213,10 @@ async fn idle_member_leaves_and_rejoins_on_the_next_poll() {
         Some(RequestMessage::Leave(_))
     ));
     assert!(!member.wants_stream());
-    assert_eq!(next(&mut member), Some(GroupEvent::Lost(partitions(&[0]))));
+    assert_eq!(
+        next_event(&mut member),
+        Some(GroupEvent::Lost(partitions(&[0])))
+    );
     assert!(member.wants_stream());
 }
 
@@ -278,8 +283,8 @@ async fn start_offset_of_a_remote_partition_is_committed_immediately() {
     receive(&mut member, committed(0));
     deliver(&mut member, 1, batch(40));
     assert!(!member.can_accept_batch(), "one batch waits");
-    next(&mut member);
-    assert_eq!(offset(next(&mut member)), 40);
+    next_event(&mut member);
+    assert_eq!(first_offset(next_event(&mut member)), 40);
     // The next stream resumes after that record.
     let Some(RequestMessage::Open(open)) = member.open_request().message else {
         panic!("the first request is not Open");
@@ -298,10 +303,10 @@ async fn start_offset_of_a_remote_partition_is_committed_immediately() {
 async fn partition_follows_its_new_leader_and_can_pause_and_seek_there() {
     let mut member = member();
     receive(&mut member, assignment(1, &[(0, 5)]));
-    next(&mut member);
+    next_event(&mut member);
     receive(&mut member, data(0, 5));
     receive(&mut member, data(0, 6));
-    assert_eq!(offset(next(&mut member)), 5);
+    assert_eq!(first_offset(next_event(&mut member)), 5);
     let moved = v1::PartitionData {
         topic: "shop/orders".to_owned(),
         error: Some(v1::Error {
@@ -320,5 +325,5 @@ async fn partition_follows_its_new_leader_and_can_pause_and_seek_there() {
     deliver(&mut member, 2, batch(6));
     deliver(&mut member, 3, ReadEvent::Started(2));
     deliver(&mut member, 3, batch(2));
-    assert_eq!(offset(next(&mut member)), 2);
+    assert_eq!(first_offset(next_event(&mut member)), 2);
 }

@@ -9,7 +9,9 @@ use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 
 use super::config::ProducerConfig;
 use super::delivery::{BatchDelivery, Delivery, Outcome};
-use super::queue::{Content, OpenBatch, Queue, Ticket, TopicState, UnsentBatch, encoded_size_max};
+use super::queue::{
+    BatchContent, OpenBatch, Queue, Ticket, TopicState, UnsentBatch, encoded_size_max,
+};
 use crate::brokers::Leader;
 use crate::clock::BootTime;
 use crate::error::Error;
@@ -35,11 +37,11 @@ pub(super) struct Accumulator {
     config: ProducerConfig,
     state: Mutex<State>,
     /// Free buffer space, in bytes.
-    buffer: Semaphore,
+    free_bytes: Semaphore,
     /// Number of callers waiting for buffer space. While there are any, batches do not linger.
-    waiting: AtomicUsize,
+    waiter_count: AtomicUsize,
     /// Wakes the driver.
-    work: Notify,
+    wake_driver: Notify,
     /// Incremented whenever a partition's leader changes.
     leader_generation: AtomicU64,
 }
@@ -55,11 +57,11 @@ struct State {
     unresolved: BTreeMap<u64, BatchDelivery>,
     /// Batches with a ticket id below this one are being flushed, so they are sent without
     /// lingering.
-    flush_before: u64,
+    flush_before_ticket: u64,
     /// First failure since the last flush.
     failure: Option<Error>,
     /// Once set, new records are rejected with this error.
-    closed: Option<Error>,
+    close_error: Option<Error>,
 }
 
 /// The result of polling a queue for a batch.
@@ -89,11 +91,11 @@ impl From<Error> for PushError {
 impl Accumulator {
     pub(super) fn new(config: ProducerConfig) -> Accumulator {
         Accumulator {
-            buffer: Semaphore::new(config.buffer_bytes_max),
+            free_bytes: Semaphore::new(config.buffer_bytes_max),
             config,
             state: Mutex::default(),
-            waiting: AtomicUsize::new(0),
-            work: Notify::new(),
+            waiter_count: AtomicUsize::new(0),
+            wake_driver: Notify::new(),
             leader_generation: AtomicU64::new(0),
         }
     }
@@ -115,15 +117,15 @@ impl Accumulator {
         }
         // The cast cannot overflow, because `buffer_bytes_max` is at most 2 GiB.
         let permits = bytes as u32;
-        if let Ok(permit) = self.buffer.try_acquire_many(permits) {
+        if let Ok(permit) = self.free_bytes.try_acquire_many(permits) {
             return Ok(permit);
         }
-        let _waiting = WaiterGuard::count(&self.waiting);
-        self.work.notify_one();
-        self.buffer
+        let _waiting = WaiterGuard::count(&self.waiter_count);
+        self.wake_driver.notify_one();
+        self.free_bytes
             .acquire_many(permits)
             .await
-            .map_err(|_closed| self.state().closed.clone().unwrap_or(Error::Closed))
+            .map_err(|_closed| self.state().close_error.clone().unwrap_or(Error::Closed))
     }
 
     /// Adds a record to the open batch of its partition. The caller has reserved `held_bytes` of
@@ -146,37 +148,40 @@ impl Accumulator {
         };
         let key = record.key.as_deref();
         let (queue, topic_limit) = state.route(topic, partition, key, fits)?;
-        let open = state.queues[queue].open.as_ref();
+        let open = state.queues[queue].open_batch.as_ref();
         if !open.is_some_and(|open| fits(open, topic_limit)) {
-            state.queues[queue].close();
+            state.queues[queue].close_open_batch();
         }
-        if let Some(open) = &mut state.queues[queue].open {
+        if let Some(open) = &mut state.queues[queue].open_batch {
             open.builder.push(record).map_err(Error::from)?;
-            open.ticket.held_bytes += held_bytes;
+            open.ticket.reserved_bytes += held_bytes;
         } else {
             let mut builder = BatchBuilder::new(self.config.compression);
             builder.push(record).map_err(Error::from)?;
             if self.config.compression == Compression::None {
                 check_size(builder.size_bytes(), topic_limit)?;
             }
-            let ticket = state.ticket(held_bytes);
+            let ticket = state.new_ticket(held_bytes);
             state.mark_active(queue);
             let created = BootTime::now();
-            state.queues[queue].open = Some(OpenBatch {
+            state.queues[queue].open_batch = Some(OpenBatch {
                 ticket,
                 builder,
-                created,
+                created_at: created,
             });
         }
-        let open = state.queues[queue].open.as_ref().expect("was opened above");
+        let open = state.queues[queue]
+            .open_batch
+            .as_ref()
+            .expect("was opened above");
         let index = u32::try_from(open.builder.len() - 1).expect("2 GiB hold fewer records");
         let batch = state.unresolved[&open.ticket.id].clone();
         let full = open.builder.size_bytes() >= limit(topic_limit);
         if full {
-            state.queues[queue].close();
+            state.queues[queue].close_open_batch();
         }
         if index == 0 || full {
-            self.work.notify_one();
+            self.wake_driver.notify_one();
         }
         Ok(Delivery {
             batch,
@@ -197,17 +202,17 @@ impl Accumulator {
         let bytes = batch.bytes().len();
         let (queue, topic_limit) = state.route(topic, Some(partition), None, |_, _| true)?;
         check_size(bytes, topic_limit)?;
-        let ticket = state.ticket(bytes);
+        let ticket = state.new_ticket(bytes);
         let delivery = state.unresolved[&ticket.id].clone();
         state.mark_active(queue);
-        state.queues[queue].close();
+        state.queues[queue].close_open_batch();
         let unsent = UnsentBatch {
             ticket,
-            content: Content::Batch(batch),
-            created: BootTime::now(),
+            content: BatchContent::Batch(batch),
+            created_at: BootTime::now(),
         };
-        state.queues[queue].closed.push_back(unsent);
-        self.work.notify_one();
+        state.queues[queue].closed_batches.push_back(unsent);
+        self.wake_driver.notify_one();
         Ok(delivery)
     }
 
@@ -220,25 +225,25 @@ impl Accumulator {
         } = info;
         let partitions = u32::try_from(leaders.len()).unwrap_or(u32::MAX);
         let state = &mut *self.state();
-        let known = state
+        let topic_state = state
             .topics
             .entry(Arc::clone(topic))
             .or_insert_with(|| TopicState {
                 full_name: Arc::clone(&full_name),
-                partitions,
+                partition_count: partitions,
                 batch_bytes_max,
                 leaders: Vec::new(),
-                fresh: true,
-                queues: Vec::new(),
-                sticky: rand::random_range(0..partitions),
+                is_fresh: true,
+                queue_indexes: Vec::new(),
+                sticky_partition: rand::random_range(0..partitions),
             });
-        known.full_name = full_name;
-        known.partitions = partitions;
-        known.batch_bytes_max = batch_bytes_max;
-        known.sticky = known.sticky.min(partitions - 1);
-        known.fresh = true;
-        if known.leaders != leaders {
-            known.leaders = leaders;
+        topic_state.full_name = full_name;
+        topic_state.partition_count = partitions;
+        topic_state.batch_bytes_max = batch_bytes_max;
+        topic_state.sticky_partition = topic_state.sticky_partition.min(partitions - 1);
+        topic_state.is_fresh = true;
+        if topic_state.leaders != leaders {
+            topic_state.leaders = leaders;
             self.leader_generation.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -260,11 +265,13 @@ impl Accumulator {
     pub(super) fn set_leader(&self, queue: usize, leader: &str) {
         let State { topics, queues, .. } = &mut *self.state();
         let queue = &queues[queue];
-        let known = topics
+        let current_leader = topics
             .get_mut(&queue.topic)
             .and_then(|topic| topic.leaders.get_mut(queue.partition as usize));
-        if let Some(known) = known.filter(|known| known.as_deref() != Some(leader)) {
-            *known = Some(leader.into());
+        if let Some(current_leader) =
+            current_leader.filter(|current_leader| current_leader.as_deref() != Some(leader))
+        {
+            *current_leader = Some(leader.into());
             self.leader_generation.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -275,9 +282,9 @@ impl Accumulator {
         if matches!(
             reason,
             "TOPIC_NOT_FOUND" | "PARTITION_NOT_FOUND" | "RECORD_TOO_LARGE"
-        ) && let Some(known) = self.state().topics.get_mut(topic)
+        ) && let Some(topic_state) = self.state().topics.get_mut(topic)
         {
-            known.fresh = false;
+            topic_state.is_fresh = false;
         }
     }
 
@@ -292,12 +299,12 @@ impl Accumulator {
     }
 
     /// Waits until there may be new work for the driver.
-    pub(super) async fn work(&self) {
-        self.work.notified().await;
+    pub(super) async fn wait_for_work(&self) {
+        self.wake_driver.notified().await;
     }
 
     /// Takes the queues that have become non-empty since the last call.
-    pub(super) fn newly_active(&self) -> Vec<usize> {
+    pub(super) fn take_newly_active(&self) -> Vec<usize> {
         std::mem::take(&mut self.state().newly_active)
     }
 
@@ -308,42 +315,48 @@ impl Accumulator {
     }
 
     /// Takes a queue's next batch if it is due at `now`.
-    pub(super) fn take(&self, queue: usize, now: BootTime) -> NextBatch {
+    pub(super) fn take_due_batch(&self, queue: usize, now: BootTime) -> NextBatch {
         let state = &mut *self.state();
-        let flush_before = state.flush_before;
+        let flush_before = state.flush_before_ticket;
         let queue = &mut state.queues[queue];
-        if let Some(unsent) = queue.closed.pop_front() {
+        if let Some(unsent) = queue.closed_batches.pop_front() {
             return NextBatch::Ready(unsent);
         }
-        let Some(open) = &queue.open else {
+        let Some(open) = &queue.open_batch else {
             return NextBatch::Empty;
         };
-        let due = open.created.after(self.config.linger);
-        let skip_linger = open.ticket.id < flush_before || self.waiting.load(Ordering::Relaxed) > 0;
+        let due = open.created_at.after(self.config.linger);
+        let skip_linger =
+            open.ticket.id < flush_before || self.waiter_count.load(Ordering::Relaxed) > 0;
         if due > now && !skip_linger {
             return NextBatch::Lingering(due);
         }
-        queue.close();
-        NextBatch::Ready(queue.closed.pop_front().expect("the open batch was closed"))
+        queue.close_open_batch();
+        NextBatch::Ready(
+            queue
+                .closed_batches
+                .pop_front()
+                .expect("the open batch was closed"),
+        )
     }
 
     /// Removes a queue's batches that were created before `created`.
     pub(super) fn take_older(&self, queue: usize, created: BootTime) -> Vec<Ticket> {
         let queue = &mut self.state().queues[queue];
         if queue
-            .open
+            .open_batch
             .as_ref()
-            .is_some_and(|open| open.created < created)
+            .is_some_and(|open| open.created_at < created)
         {
-            queue.close();
+            queue.close_open_batch();
         }
         let count = queue
-            .closed
+            .closed_batches
             .iter()
-            .take_while(|unsent| unsent.created < created)
+            .take_while(|unsent| unsent.created_at < created)
             .count();
         queue
-            .closed
+            .closed_batches
             .drain(..count)
             .map(|unsent| unsent.ticket)
             .collect()
@@ -351,7 +364,7 @@ impl Accumulator {
 
     pub(super) fn is_empty(&self, queue: usize) -> bool {
         let queue = &self.state().queues[queue];
-        queue.open.is_none() && queue.closed.is_empty()
+        queue.open_batch.is_none() && queue.closed_batches.is_empty()
     }
 
     /// Completes a batch's deliveries and releases its buffer space.
@@ -364,15 +377,15 @@ impl Accumulator {
             }
         }
         // The send fails if all deliveries were dropped. In that case `flush` reports any failure.
-        let _ = ticket.outcome.send(outcome);
-        self.buffer.add_permits(ticket.held_bytes);
+        let _ = ticket.outcome_sender.send(outcome);
+        self.free_bytes.add_permits(ticket.reserved_bytes);
     }
 
     /// Ends lingering for all current batches and returns their deliveries.
     pub(super) fn start_flush(&self) -> Vec<BatchDelivery> {
         let state = &mut *self.state();
-        state.flush_before = state.next_ticket;
-        self.work.notify_one();
+        state.flush_before_ticket = state.next_ticket;
+        self.wake_driver.notify_one();
         state.unresolved.values().cloned().collect()
     }
 
@@ -384,14 +397,14 @@ impl Accumulator {
     /// Rejects further records with `error`. Buffered records are still sent.
     pub(super) fn close(&self, error: Error) {
         let state = &mut *self.state();
-        state.closed.get_or_insert(error);
-        state.flush_before = u64::MAX;
-        self.buffer.close();
-        self.work.notify_one();
+        state.close_error.get_or_insert(error);
+        state.flush_before_ticket = u64::MAX;
+        self.free_bytes.close();
+        self.wake_driver.notify_one();
     }
 
     pub(super) fn is_closed(&self) -> bool {
-        self.state().closed.is_some()
+        self.state().close_error.is_some()
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -414,58 +427,64 @@ impl State {
         let State {
             topics,
             queues,
-            closed,
+            close_error: closed,
             ..
         } = self;
         if let Some(error) = closed {
             return Err(PushError::Rejected(error.clone()));
         }
-        let known = topics
+        let topic_state = topics
             .get_mut(topic)
-            .filter(|known| known.fresh)
+            .filter(|topic_state| topic_state.is_fresh)
             .ok_or(PushError::UnknownTopic)?;
-        let limit = known.batch_bytes_max;
+        let limit = topic_state.batch_bytes_max;
         let partition = match (partition, key) {
-            (Some(partition), _) if partition < known.partitions => partition,
+            (Some(partition), _) if partition < topic_state.partition_count => partition,
             (Some(partition), _) => {
                 return Err(PushError::Rejected(Error::NoSuchPartition {
                     topic: topic.to_string(),
                     partition,
-                    partitions: known.partitions,
+                    partitions: topic_state.partition_count,
                 }));
             }
-            (None, Some(key)) => partition_for_key(key, known.partitions),
-            (None, None) => known.sticky_partition(queues, |open| fits(open, limit)),
+            (None, Some(key)) => partition_for_key(key, topic_state.partition_count),
+            (None, None) => topic_state.sticky_partition(queues, |open| fits(open, limit)),
         };
-        let queue = known.queue_mut(partition).get_or_insert_with(|| {
-            let topic = Arc::clone(topic);
-            queues.push(Queue {
-                topic,
-                partition,
-                closed: VecDeque::new(),
-                open: None,
+        let queue = topic_state
+            .queue_index_mut(partition)
+            .get_or_insert_with(|| {
+                let topic = Arc::clone(topic);
+                queues.push(Queue {
+                    topic,
+                    partition,
+                    closed_batches: VecDeque::new(),
+                    open_batch: None,
+                });
+                queues.len() - 1
             });
-            queues.len() - 1
-        });
         Ok((*queue, limit))
     }
 
-    fn ticket(&mut self, held_bytes: usize) -> Ticket {
+    fn new_ticket(&mut self, held_bytes: usize) -> Ticket {
         let id = self.next_ticket;
         self.next_ticket += 1;
         let (outcome, delivery) = BatchDelivery::channel();
         self.unresolved.insert(id, delivery);
         Ticket {
             id,
-            held_bytes,
-            outcome,
+            reserved_bytes: held_bytes,
+            outcome_sender: outcome,
         }
     }
 
     /// Reports the queue to the driver if it is currently empty. Must be called before a batch is
     /// added to it.
     fn mark_active(&mut self, queue: usize) {
-        let Queue { closed, open, .. } = &self.queues[queue];
+        let Queue {
+            closed_batches: closed,
+            open_batch: open,
+            ..
+        } = &self.queues[queue];
         if closed.is_empty() && open.is_none() {
             self.newly_active.push(queue);
         }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use headwater_proto::v1;
 
 use super::accumulator::{Accumulator, NextBatch};
-use super::identity::{Granted, Identity, init_producer};
+use super::identity::{Identity, IdentityGrant, init_producer};
 use super::link::{Link, LinkEvent};
 use super::partition_sender::{PartitionSender, Resolved};
 use super::stream::Event;
@@ -19,7 +19,7 @@ use crate::brokers::{Brokers, Leader};
 use crate::clock::BootTime;
 use crate::config::ClientConfig;
 use crate::error::Error;
-use crate::task::{Task, optional};
+use crate::task::{Task, await_if_some};
 
 /// Maximum interval between checks for expired batches.
 const EXPIRY_CHECK_MAX: Duration = Duration::from_millis(500);
@@ -33,7 +33,7 @@ const TIMER_LATENESS: Duration = Duration::from_millis(1);
 pub(super) struct Driver {
     pub(super) accumulator: Arc<Accumulator>,
     pub(super) brokers: Brokers,
-    client: ClientConfig,
+    client_config: ClientConfig,
     /// One sender per partition, indexed like the accumulator's queues.
     senders: Vec<PartitionSender>,
     /// Indexed like `senders`.
@@ -45,16 +45,16 @@ pub(super) struct Driver {
     next_request_seq: i64,
     /// The latest identity granted to this producer.
     identity: Option<Identity>,
-    identity_request: Option<Task<Result<Granted, Error>>>,
+    identity_request: Option<Task<Result<IdentityGrant, Error>>>,
     topics_refresh: Option<Task<()>>,
-    topics_refreshed: BootTime,
+    topics_refreshed_at: BootTime,
     /// The pending leader lookup, while a leader is unreachable.
     pub(super) leader_lookup: Option<Task<()>>,
     /// A broker has responded `NOT_LEADER` without naming the leader.
     pub(super) is_leader_unknown: bool,
-    expiry_checked: BootTime,
+    expiry_checked_at: BootTime,
     /// With `stop_on_failure`, the error with which all batches fail after the first failure.
-    stopped: Option<Error>,
+    stop_error: Option<Error>,
 }
 
 /// The link over which a partition's batches are sent.
@@ -66,10 +66,10 @@ struct Route {
 }
 
 /// The event that woke the driver.
-enum Wake {
+enum WakeReason {
     Work,
     Link(usize, LinkEvent),
-    Identity(Result<Granted, Error>),
+    Identity(Result<IdentityGrant, Error>),
     TopicsRefreshed,
     LeadersLookedUp,
     /// The timer set for this time has fired. It may fire slightly early; see `TIMER_LATENESS`.
@@ -86,7 +86,7 @@ impl Driver {
         Driver {
             accumulator,
             brokers,
-            client,
+            client_config: client,
             senders: Vec::new(),
             routes: Vec::new(),
             active: Vec::new(),
@@ -95,25 +95,25 @@ impl Driver {
             identity: None,
             identity_request: None,
             topics_refresh: None,
-            topics_refreshed: now,
+            topics_refreshed_at: now,
             leader_lookup: None,
             is_leader_unknown: false,
-            expiry_checked: now,
-            stopped: None,
+            expiry_checked_at: now,
+            stop_error: None,
         }
     }
 
     /// Runs until the accumulator is closed and all its batches are resolved.
     pub(super) async fn run(mut self) {
-        let mut reached = BootTime::now();
+        let mut last_timer_deadline = BootTime::now();
         loop {
-            let now = BootTime::now().max(reached);
+            let now = BootTime::now().max(last_timer_deadline);
             // Read the closed flag before activating queues. No records are added after a close, so
             // if the flag is set, `activate` is certain to see every non-empty queue.
             let closed = self.accumulator.is_closed();
             self.activate();
             self.expire(now);
-            self.watch_progress(now);
+            self.disconnect_silent_links(now);
             self.abort_unstored();
             let due = self.send_ready(now);
             if closed && self.active.is_empty() {
@@ -122,22 +122,22 @@ impl Driver {
             self.refresh_topics(now);
             self.look_up_leaders(now);
             match self.wait(due, now).await {
-                Wake::Link(link, link_event) => self.handle_all(link, link_event),
-                Wake::Identity(result) => self.on_identity(result),
-                Wake::TopicsRefreshed => self.topics_refresh = None,
-                Wake::LeadersLookedUp => self.on_leaders_looked_up(),
-                Wake::Time(time) => reached = time,
-                Wake::Work => {}
+                WakeReason::Link(link, link_event) => self.handle_link_events(link, link_event),
+                WakeReason::Identity(result) => self.on_identity(result),
+                WakeReason::TopicsRefreshed => self.topics_refresh = None,
+                WakeReason::LeadersLookedUp => self.on_leaders_looked_up(),
+                WakeReason::Time(time) => last_timer_deadline = time,
+                WakeReason::Work => {}
             }
         }
     }
 
     /// Activates the queues that have become non-empty.
     fn activate(&mut self) {
-        for queue in self.accumulator.newly_active() {
+        for queue in self.accumulator.take_newly_active() {
             while self.senders.len() <= queue {
                 let (topic, partition) = self.accumulator.topic_partition(self.senders.len());
-                let backoff = Backoff::new(&self.client);
+                let backoff = Backoff::new(&self.client_config);
                 let config = self.accumulator.config();
                 self.senders
                     .push(PartitionSender::new(topic, partition, config, backoff));
@@ -159,19 +159,19 @@ impl Driver {
         self.active
             .retain(|sender| !senders[*sender].is_empty() || !accumulator.is_empty(*sender));
         for link in &mut self.links {
-            link.is_full = false;
+            link.is_out_of_credit = false;
         }
         let mut due = None;
         let mut starved = Vec::new();
         for position in 0..self.active.len() {
             let sender = self.active[position];
-            let Some(link) = self.link_of(sender) else {
+            let Some(link) = self.link_for_sender(sender) else {
                 continue;
             };
             if self.links[link].is_idle() {
                 self.open(link, Duration::ZERO);
             }
-            if self.links[link].is_full {
+            if self.links[link].is_out_of_credit {
                 starved.push(sender);
             }
             if !self.links[link].is_writable() {
@@ -183,7 +183,7 @@ impl Driver {
                 }
                 SendOutcome::NoCredit => {
                     starved.push(sender);
-                    self.links[link].is_full = true;
+                    self.links[link].is_out_of_credit = true;
                     if !self.links.iter().any(Link::is_writable) {
                         starved.extend(&self.active[position + 1..]);
                         break;
@@ -209,7 +209,7 @@ impl Driver {
         let in_flight_max = self.accumulator.config().batches_in_flight_max;
         loop {
             let sender = &mut self.senders[index];
-            if let Some(batch) = sender.to_send(now) {
+            if let Some(batch) = sender.next_to_send(now) {
                 let link = &mut self.links[link];
                 let stream = link.stream().expect("send_ready has checked the link");
                 if !stream.has_credit(batch.bytes().len()) {
@@ -226,13 +226,13 @@ impl Driver {
                     ..v1::ProduceStreamBatch::default()
                 });
                 sender.on_sent(request_seq);
-                link.sent(request_seq, index, now);
+                link.on_sent(request_seq, index, now);
                 continue;
             }
             if !sender.has_capacity(in_flight_max, now) {
                 return SendOutcome::IdleUntil(sender.backoff_deadline(now));
             }
-            match self.accumulator.take(index, now) {
+            match self.accumulator.take_due_batch(index, now) {
                 NextBatch::Ready(unsent) => {
                     if let Err(resolved) = sender.push(unsent) {
                         self.resolve(vec![resolved]);
@@ -248,10 +248,10 @@ impl Driver {
     /// Returns the link to a partition's leader. After a leader change, returns `None` while the
     /// partition still has unacknowledged batches on the previous link, because the new leader
     /// could otherwise receive later batches before earlier ones.
-    fn link_of(&mut self, sender: usize) -> Option<usize> {
+    fn link_for_sender(&mut self, sender: usize) -> Option<usize> {
         let leader_generation = Some(self.accumulator.leader_generation());
         if self.routes[sender].leader_generation != leader_generation {
-            let link = self.link_to(self.accumulator.leader(sender));
+            let link = self.link_for_leader(self.accumulator.leader(sender));
             if link != self.routes[sender].link && self.senders[sender].has_outstanding() {
                 return None;
             }
@@ -263,12 +263,12 @@ impl Driver {
         Some(self.routes[sender].link)
     }
 
-    fn link_to(&mut self, leader: Leader) -> usize {
+    fn link_for_leader(&mut self, leader: Leader) -> usize {
         self.links
             .iter()
             .position(|link| *link.leader() == leader)
             .unwrap_or_else(|| {
-                let backoff = Backoff::new(&self.client);
+                let backoff = Backoff::new(&self.client_config);
                 self.links.push(Link::new(leader, backoff));
                 self.links.len() - 1
             })
@@ -293,7 +293,7 @@ impl Driver {
         }
         if self.identity_request.is_none() {
             let name = self.accumulator.config().name.clone().unwrap_or_default();
-            let backoff = Backoff::new(&self.client);
+            let backoff = Backoff::new(&self.client_config);
             let leader = self.accumulator.leader(sender);
             let request = init_producer(self.brokers.clone(), leader, name, backoff);
             self.identity_request = Some(Task::spawn(request));
@@ -301,14 +301,14 @@ impl Driver {
         false
     }
 
-    async fn wait(&mut self, due: Option<BootTime>, now: BootTime) -> Wake {
+    async fn wait(&mut self, due: Option<BootTime>, now: BootTime) -> WakeReason {
         let links = &mut self.links;
         let link_event = poll_fn(|context| {
             links
                 .iter_mut()
                 .enumerate()
                 .find_map(|(index, link)| match link.poll_event(context) {
-                    Poll::Ready(link_event) => Some(Wake::Link(index, link_event)),
+                    Poll::Ready(link_event) => Some(WakeReason::Link(index, link_event)),
                     Poll::Pending => None,
                 })
                 .map_or(Poll::Pending, Poll::Ready)
@@ -327,13 +327,13 @@ impl Driver {
         tokio::select! {
             biased;
             wake = link_event => wake,
-            identity = optional(&mut self.identity_request) => {
-                Wake::Identity(identity.unwrap_or(Err(Error::Closed)))
+            identity = await_if_some(&mut self.identity_request) => {
+                WakeReason::Identity(identity.unwrap_or(Err(Error::Closed)))
             }
-            _ = optional(&mut self.topics_refresh) => Wake::TopicsRefreshed,
-            _ = optional(&mut self.leader_lookup) => Wake::LeadersLookedUp,
-            () = self.accumulator.work() => Wake::Work,
-            time = time => Wake::Time(time),
+            _ = await_if_some(&mut self.topics_refresh) => WakeReason::TopicsRefreshed,
+            _ = await_if_some(&mut self.leader_lookup) => WakeReason::LeadersLookedUp,
+            () = self.accumulator.wait_for_work() => WakeReason::Work,
+            time = time => WakeReason::Time(time),
         }
     }
 
@@ -342,7 +342,7 @@ impl Driver {
         self.links[link].open(&self.brokers, acks, delay);
     }
 
-    fn on_identity(&mut self, result: Result<Granted, Error>) {
+    fn on_identity(&mut self, result: Result<IdentityGrant, Error>) {
         self.identity_request = None;
         match result {
             Ok(granted) => {
@@ -369,29 +369,29 @@ impl Driver {
     }
 
     /// Handles a link's event, then all events that are already available on any link.
-    fn handle_all(&mut self, link: usize, link_event: LinkEvent) {
+    fn handle_link_events(&mut self, link: usize, link_event: LinkEvent) {
         match link_event {
-            LinkEvent::Opened(Ok(stream)) => self.links[link].opened(stream),
+            LinkEvent::Opened(Ok(stream)) => self.links[link].on_opened(stream),
             LinkEvent::Opened(Err(error)) => {
                 self.links[link].close();
                 self.fail(self.senders_on(link), &error);
             }
-            LinkEvent::Event(event) => self.handle(link, event),
+            LinkEvent::Event(event) => self.handle_stream_event(link, event),
         }
         for link in 0..self.links.len() {
             while let Some(event) = self.links[link].stream().and_then(|it| it.try_next_event()) {
-                self.handle(link, event);
+                self.handle_stream_event(link, event);
             }
         }
     }
 
-    fn handle(&mut self, link: usize, event: Event) {
+    fn handle_stream_event(&mut self, link: usize, event: Event) {
         let stream = self.links[link]
             .stream()
             .expect("events come from open streams");
         match event {
             Event::Acks(acks) => {
-                stream.credit(acks.credit_bytes);
+                stream.return_credit(acks.credit_bytes);
                 self.acknowledge(link, acks.acks);
             }
             Event::Draining(delay) => {
@@ -444,7 +444,7 @@ impl Driver {
                 self.accumulator
                     .invalidate_topic_on(self.senders[sender].topic(), &error.reason);
                 fenced |= error.reason == "FENCED";
-                self.check_leader_after(sender, error);
+                self.check_leader_change(sender, error);
             }
             self.senders[sender].on_response(request_seq, ack, now, &mut resolved);
         }
@@ -490,7 +490,7 @@ impl Driver {
     /// With `stop_on_failure`, once a batch has failed, fails all remaining batches that are
     /// certainly not stored.
     fn abort_unstored(&mut self) {
-        let Some(error) = self.stopped.clone() else {
+        let Some(error) = self.stop_error.clone() else {
             return;
         };
         // Also abort the queues that became active before the close.
@@ -512,10 +512,10 @@ impl Driver {
 
     /// Fails batches that have exceeded the delivery timeout.
     fn expire(&mut self, now: BootTime) {
-        if now.since(self.expiry_checked) < expiry_interval(&self.accumulator) {
+        if now.since(self.expiry_checked_at) < expiry_interval(&self.accumulator) {
             return;
         }
-        self.expiry_checked = now;
+        self.expiry_checked_at = now;
         let timeout = self.accumulator.config().delivery_timeout;
         let oldest = BootTime(now.0.saturating_sub(timeout));
         let mut resolved = Vec::new();
@@ -526,16 +526,16 @@ impl Driver {
             resolved.extend(
                 expired
                     .into_iter()
-                    .map(|ticket| (ticket, sender.not_stored())),
+                    .map(|ticket| (ticket, sender.delivery_timeout_outcome())),
             );
         }
         self.resolve(resolved);
     }
 
     /// Disconnects streams whose acknowledgements are overdue.
-    fn watch_progress(&mut self, now: BootTime) {
+    fn disconnect_silent_links(&mut self, now: BootTime) {
         for link in 0..self.links.len() {
-            if self.links[link].silent_for(now) > self.client.request_timeout {
+            if self.links[link].silent_for(now) > self.client_config.request_timeout {
                 tracing::warn!("the broker is not responding; reconnecting");
                 self.disconnect(link, None);
             }
@@ -544,25 +544,25 @@ impl Driver {
 
     fn refresh_topics(&mut self, now: BootTime) {
         let interval = self.accumulator.config().refresh_interval;
-        if self.topics_refresh.is_some() || now.since(self.topics_refreshed) < interval {
+        if self.topics_refresh.is_some() || now.since(self.topics_refreshed_at) < interval {
             return;
         }
-        self.topics_refreshed = now;
-        let refresh = topics::refresh(self.brokers.clone(), Arc::clone(&self.accumulator));
+        self.topics_refreshed_at = now;
+        let refresh = topics::refresh_metadata(self.brokers.clone(), Arc::clone(&self.accumulator));
         self.topics_refresh = Some(Task::spawn(refresh));
     }
 
     fn resolve(&mut self, resolved: Vec<Resolved>) {
-        let stops = self.accumulator.config().stop_on_failure;
+        let stop_on_failure = self.accumulator.config().stop_on_failure;
         for (ticket, outcome) in resolved {
             if let Err(error) = &outcome
-                && stops
-                && self.stopped.is_none()
+                && stop_on_failure
+                && self.stop_error.is_none()
             {
                 let cause = error.to_string();
                 let error = Error::NotSent { cause };
                 self.accumulator.close(error.clone());
-                self.stopped = Some(error);
+                self.stop_error = Some(error);
             }
             self.accumulator.resolve(ticket, outcome);
         }

@@ -16,12 +16,12 @@ pub(super) struct Identity {
 /// A granted identity, and the number of requests it took. Each request for a named producer
 /// consumes an epoch, even if its response is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Granted {
+pub(super) struct IdentityGrant {
     pub(super) identity: Identity,
-    pub(super) requests: i32,
+    pub(super) request_count: i32,
 }
 
-impl Granted {
+impl IdentityGrant {
     /// Whether the requests made by this producer account for every epoch between `earlier` and the
     /// granted identity. If they do not, another producer has claimed the name in between.
     pub(super) fn follows(self, earlier: Identity) -> bool {
@@ -33,7 +33,7 @@ impl Granted {
             // exhausted, or when the cluster was restored and has forgotten the name.
             epoch + 1
         };
-        (1..=self.requests).contains(&epochs_used)
+        (1..=self.request_count).contains(&epochs_used)
     }
 }
 
@@ -43,7 +43,7 @@ pub(super) async fn init_producer(
     mut leader: Leader,
     producer_name: String,
     mut backoff: Backoff,
-) -> Result<Granted, Error> {
+) -> Result<IdentityGrant, Error> {
     let mut requests = 0;
     loop {
         requests += 1;
@@ -52,7 +52,7 @@ pub(super) async fn init_producer(
         let request = v1::InitProducerRequest {
             producer_name: producer_name.clone(),
         };
-        let request = transport.unary(request);
+        let request = transport.unary_request(request);
         match transport.producer_service().init_producer(request).await {
             Ok(response) => {
                 let producer = response.into_inner().producer.unwrap_or_default();
@@ -60,7 +60,10 @@ pub(super) async fn init_producer(
                     .map_err(|_| Error::protocol("the epoch of a producer is a 16-bit number"))?;
                 let id = producer.id;
                 let identity = Identity { id, epoch };
-                return Ok(Granted { identity, requests });
+                return Ok(IdentityGrant {
+                    identity,
+                    request_count: requests,
+                });
             }
             Err(status) => {
                 let error = transport.error(status);
@@ -82,9 +85,9 @@ mod tests {
     fn sole_owner_of_a_name_gets_the_next_epoch_or_a_new_id() {
         let identity = |(id, epoch)| Identity { id, epoch };
         let follows = |next, requests, earlier| {
-            let granted = Granted {
+            let granted = IdentityGrant {
                 identity: identity(next),
-                requests,
+                request_count: requests,
             };
             granted.follows(identity(earlier))
         };

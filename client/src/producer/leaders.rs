@@ -15,7 +15,7 @@ use crate::task::Task;
 impl Driver {
     /// Applies the leader hint of an error, or schedules a lookup if the error suggests a leader
     /// change.
-    pub(super) fn check_leader_after(&mut self, sender: usize, error: &v1::Error) {
+    pub(super) fn check_leader_change(&mut self, sender: usize, error: &v1::Error) {
         match Error::from(error.clone()).leader() {
             Some(leader) => self.accumulator.set_leader(sender, leader),
             None => {
@@ -29,13 +29,13 @@ impl Driver {
 
     /// Keeps looking up leaders while one is unknown or unreachable.
     pub(super) fn look_up_leaders(&mut self, now: BootTime) {
-        let is_lost = |driver: &Driver| {
+        let has_unreachable_link = |driver: &Driver| {
             driver
                 .links
                 .iter()
                 .any(|link| link.is_unreachable(&driver.brokers, now))
         };
-        if !self.is_leader_unknown && !is_lost(self) {
+        if !self.is_leader_unknown && !has_unreachable_link(self) {
             self.leader_lookup = None;
             return;
         }
@@ -43,8 +43,9 @@ impl Driver {
             return;
         }
         self.close_unused_links(now);
-        if self.is_leader_unknown || is_lost(self) {
-            let refresh = topics::refresh(self.brokers.clone(), Arc::clone(&self.accumulator));
+        if self.is_leader_unknown || has_unreachable_link(self) {
+            let refresh =
+                topics::refresh_metadata(self.brokers.clone(), Arc::clone(&self.accumulator));
             self.leader_lookup = Some(Task::spawn(async move {
                 tokio::time::sleep(limits::LEADER_LOOKUP_INTERVAL).await;
                 refresh.await;
@@ -63,9 +64,9 @@ impl Driver {
                 .stream()
                 .is_some_and(|it| it.has_direct_route);
             let leader = self.links[link].leader();
-            let is_deposed = |sender: &usize| self.accumulator.leader(*sender) != *leader;
+            let has_new_leader = |sender: &usize| self.accumulator.leader(*sender) != *leader;
             let is_silent = self.links[link].silent_for(now) > limits::LEADER_SUSPECT_AFTER;
-            if is_silent && (has_direct_route || self.senders_on(link).iter().any(is_deposed)) {
+            if is_silent && (has_direct_route || self.senders_on(link).iter().any(has_new_leader)) {
                 tracing::warn!("a broker is not responding and another one is now the leader");
                 self.disconnect(link, Some(Duration::ZERO));
             }

@@ -20,13 +20,13 @@ pub(super) struct Link {
     leader: Leader,
     connection: Connection,
     /// Maps each outstanding request to its sender's index.
-    routes: HashMap<i64, usize>,
+    outstanding: HashMap<i64, usize>,
     /// The last time the broker responded, or the time at which the first of the currently
     /// outstanding requests was sent, whichever is later.
     last_progress: BootTime,
     backoff: Backoff,
     /// Whether the stream has run out of flow-control credit. The next acknowledgement brings more.
-    pub(super) is_full: bool,
+    pub(super) is_out_of_credit: bool,
 }
 
 #[derive(Debug)]
@@ -49,10 +49,10 @@ impl Link {
         Link {
             leader,
             connection: Connection::Idle,
-            routes: HashMap::new(),
+            outstanding: HashMap::new(),
             last_progress: BootTime::now(),
             backoff,
-            is_full: false,
+            is_out_of_credit: false,
         }
     }
 
@@ -73,7 +73,7 @@ impl Link {
 
     /// Whether the link can accept a batch now.
     pub(super) fn is_writable(&self) -> bool {
-        matches!(self.connection, Connection::Open(_)) && !self.is_full
+        matches!(self.connection, Connection::Open(_)) && !self.is_out_of_credit
     }
 
     /// Opens a stream after `delay`, retrying until it succeeds.
@@ -83,24 +83,24 @@ impl Link {
         self.connection = Connection::Opening(Task::spawn(open));
     }
 
-    pub(super) fn opened(&mut self, stream: ProduceStream) {
+    pub(super) fn on_opened(&mut self, stream: ProduceStream) {
         self.last_progress = BootTime::now();
         self.connection = Connection::Open(stream);
     }
 
     /// Drops the stream and its outstanding requests. Returns the backoff before the next one.
     pub(super) fn close(&mut self) -> Duration {
-        self.routes.clear();
+        self.outstanding.clear();
         self.connection = Connection::Idle;
         self.backoff.next_delay()
     }
 
     /// Records an outstanding request.
-    pub(super) fn sent(&mut self, request_seq: i64, sender: usize, now: BootTime) {
-        if self.routes.is_empty() {
+    pub(super) fn on_sent(&mut self, request_seq: i64, sender: usize, now: BootTime) {
+        if self.outstanding.is_empty() {
             self.last_progress = now;
         }
-        self.routes.insert(request_seq, sender);
+        self.outstanding.insert(request_seq, sender);
     }
 
     /// Records that the broker has responded.
@@ -111,13 +111,13 @@ impl Link {
 
     /// Removes an outstanding request and returns its sender's index.
     pub(super) fn complete(&mut self, request_seq: i64) -> Option<usize> {
-        self.routes.remove(&request_seq)
+        self.outstanding.remove(&request_seq)
     }
 
     /// Returns how long the broker has been silent while requests are outstanding, or zero if none
     /// are.
     pub(super) fn silent_for(&self, now: BootTime) -> Duration {
-        if self.routes.is_empty() {
+        if self.outstanding.is_empty() {
             Duration::ZERO
         } else {
             now.since(self.last_progress)
@@ -128,13 +128,13 @@ impl Link {
     pub(super) fn is_unreachable(&self, brokers: &Brokers, now: BootTime) -> bool {
         let is_opening = matches!(self.connection, Connection::Opening(_));
         (is_opening || self.silent_for(now) > limits::LEADER_SUSPECT_AFTER)
-            && (self.leader.is_some() || brokers.has_multiple())
+            && (self.leader.is_some() || brokers.has_multiple_brokers())
     }
 
     /// If the stream is draining and has no outstanding requests left, returns the delay before the
     /// next stream is opened.
     pub(super) fn drained(&mut self) -> Option<Duration> {
-        self.stream()?.drained()
+        self.stream()?.reconnect_delay_if_drained()
     }
 
     pub(super) fn poll_event(&mut self, context: &mut Context<'_>) -> Poll<LinkEvent> {

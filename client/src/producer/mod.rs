@@ -63,7 +63,7 @@ pub struct Producer {
 struct Inner {
     accumulator: Arc<Accumulator>,
     brokers: Brokers,
-    client: ClientConfig,
+    client_config: ClientConfig,
 }
 
 impl Drop for Inner {
@@ -82,7 +82,7 @@ impl Producer {
         let inner = Inner {
             accumulator,
             brokers,
-            client: client.clone(),
+            client_config: client.clone(),
         };
         Ok(Producer {
             inner: Arc::new(inner),
@@ -182,7 +182,7 @@ impl Producer {
         let Inner {
             accumulator,
             brokers,
-            client,
+            client_config: client,
         } = &*self.inner;
         let mut looked_up = false;
         loop {
@@ -196,7 +196,7 @@ impl Producer {
                 Err(PushError::Rejected(Error::NoSuchPartition { .. })) if !looked_up => {}
                 Err(PushError::Rejected(error)) => return Err(error),
             }
-            topics::look_up(brokers, Backoff::new(client), accumulator, topic).await?;
+            topics::look_up_topic(brokers, Backoff::new(client), accumulator, topic).await?;
             looked_up = true;
         }
     }

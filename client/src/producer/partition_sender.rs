@@ -26,7 +26,7 @@ use headwater_record::{Batch, ProducerIdentity};
 use super::config::ProducerConfig;
 use super::delivery::Outcome;
 use super::identity::Identity;
-use super::queue::{Content, Ticket, UnsentBatch};
+use super::queue::{BatchContent, Ticket, UnsentBatch};
 use crate::backoff::Backoff;
 use crate::clock::BootTime;
 use crate::error::Error;
@@ -55,14 +55,14 @@ pub(super) struct PartitionSender {
     window: u32,
     /// Whether a batch of the current window has failed. If so, nothing is sent until all
     /// outstanding batches have a response.
-    broken: bool,
+    is_window_broken: bool,
     /// Whether the broker has rejected a batch of the current window, which guarantees that it
     /// stores none of the later ones. An `OUTCOME_UNKNOWN` response gives no such guarantee and
     /// does not set this.
-    rejected: bool,
+    is_window_rejected: bool,
     repair: Repair,
     /// The last retriable rejection. Cleared when a batch is stored.
-    rejection: Option<Error>,
+    last_rejection: Option<Error>,
     /// The end of the retry backoff.
     backoff_until: Option<BootTime>,
     backoff: Backoff,
@@ -77,7 +77,7 @@ enum Repair {
     /// A batch has failed permanently, so the later ones are renumbered to close the gap.
     Renumber,
     /// The sequence state is uncertain, so continue under a new identity.
-    Renew,
+    RenewIdentity,
 }
 
 #[derive(Debug)]
@@ -118,10 +118,10 @@ impl PartitionSender {
             front_sequence: 0,
             next_sequence: 0,
             window: 0,
-            broken: false,
-            rejected: false,
+            is_window_broken: false,
+            is_window_rejected: false,
             repair: Repair::Resend,
-            rejection: None,
+            last_rejection: None,
             backoff_until: None,
             backoff,
         }
@@ -182,10 +182,10 @@ impl PartitionSender {
         assert!(!self.needs_identity());
         let producer = self.producer(self.next_sequence);
         let built = match (unsent.content, producer) {
-            (Content::Records(builder), Some(producer)) => builder.producer(producer).build(),
-            (Content::Records(builder), None) => builder.build(),
-            (Content::Batch(batch), Some(producer)) => Ok(batch.produced_by(producer)),
-            (Content::Batch(batch), None) => Ok(batch),
+            (BatchContent::Records(builder), Some(producer)) => builder.producer(producer).build(),
+            (BatchContent::Records(builder), None) => builder.build(),
+            (BatchContent::Batch(batch), Some(producer)) => Ok(batch.produced_by(producer)),
+            (BatchContent::Batch(batch), None) => Ok(batch),
         };
         let batch = match built {
             Ok(batch) => batch,
@@ -195,7 +195,7 @@ impl PartitionSender {
         self.in_flight.push_back(InFlightBatch {
             ticket: unsent.ticket,
             batch,
-            created: unsent.created,
+            created: unsent.created_at,
             state: SendState::Queued,
             maybe_stored: false,
         });
@@ -203,7 +203,7 @@ impl PartitionSender {
     }
 
     /// The next batch to send.
-    pub(super) fn to_send(&self, now: BootTime) -> Option<&Batch> {
+    pub(super) fn next_to_send(&self, now: BootTime) -> Option<&Batch> {
         if !self.may_send(now) {
             return None;
         }
@@ -212,7 +212,7 @@ impl PartitionSender {
         (now.since(next.created) < self.timeout).then_some(&next.batch)
     }
 
-    /// Marks the batch returned by [`to_send`](PartitionSender::to_send) as sent.
+    /// Marks the batch returned by [`next_to_send`](PartitionSender::next_to_send) as sent.
     pub(super) fn on_sent(&mut self, request_seq: i64) {
         let mut queued = self
             .in_flight
@@ -248,7 +248,7 @@ impl PartitionSender {
     /// Handles a lost connection. Outstanding batches may have been stored.
     pub(super) fn on_disconnect(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
         self.mark_outstanding_in_doubt();
-        self.broken = true;
+        self.is_window_broken = true;
         if !self.idempotent {
             self.fail_in_doubt("the connection broke before the response", resolved);
         }
@@ -261,19 +261,20 @@ impl PartitionSender {
             if now.since(front.created) < self.timeout {
                 return;
             }
-            let outstanding = matches!(front.state, SendState::Outstanding(_)) && !self.rejected;
+            let outstanding =
+                matches!(front.state, SendState::Outstanding(_)) && !self.is_window_rejected;
             if front.maybe_stored || outstanding {
                 // The sequence numbers of all later batches assume that this one is stored, so the
                 // outstanding ones are in doubt too.
                 self.mark_outstanding_in_doubt();
-                self.broken = true;
-                self.repair = Repair::Renew;
+                self.is_window_broken = true;
+                self.repair = Repair::RenewIdentity;
                 let cause = format!("no response within {:?}", self.timeout);
                 self.fail_in_doubt(&cause, resolved);
             } else {
                 let front = self.in_flight.pop_front().expect("checked above");
-                resolved.push((front.ticket, self.not_stored()));
-                self.broken = true;
+                resolved.push((front.ticket, self.delivery_timeout_outcome()));
+                self.is_window_broken = true;
                 self.repair = self.repair.max(Repair::Renumber);
             }
             self.recover_if_idle(now, resolved);
@@ -281,14 +282,14 @@ impl PartitionSender {
     }
 
     /// The outcome of a batch that has expired and is certainly not stored.
-    pub(super) fn not_stored(&self) -> Outcome {
+    pub(super) fn delivery_timeout_outcome(&self) -> Outcome {
         let unreachable = || "the broker could not be reached".to_owned();
         Err(Error::DeliveryTimeout {
             topic: self.topic.to_string(),
             partition: self.partition,
             after: self.timeout,
             cause: self
-                .rejection
+                .last_rejection
                 .as_ref()
                 .map_or_else(unreachable, Error::to_string),
         })
@@ -303,8 +304,8 @@ impl PartitionSender {
                 .drain(..)
                 .map(|sent| (sent.ticket, Err(error.clone()))),
         );
-        self.broken = true;
-        self.repair = Repair::Renew;
+        self.is_window_broken = true;
+        self.repair = Repair::RenewIdentity;
         self.recover(BootTime::now());
     }
 
@@ -320,7 +321,7 @@ impl PartitionSender {
     }
 
     fn may_send(&self, now: BootTime) -> bool {
-        !self.broken && !self.needs_identity() && self.backoff_deadline(now).is_none()
+        !self.is_window_broken && !self.needs_identity() && self.backoff_deadline(now).is_none()
     }
 
     fn on_stored(&mut self, index: usize, ack: &v1::PartitionAck, resolved: &mut Vec<Resolved>) {
@@ -338,18 +339,18 @@ impl PartitionSender {
             .remove(index)
             .expect("the caller has found it");
         self.front_sequence = sequence_after(self.front_sequence, &sent.batch);
-        self.rejection = None;
+        self.last_rejection = None;
         self.backoff.reset();
         let outcome = BatchAck::from_wire(self.partition, ack);
         resolved.push((sent.ticket, Ok(outcome)));
     }
 
     fn on_rejected(&mut self, index: usize, error: v1::Error, resolved: &mut Vec<Resolved>) {
-        self.broken = true;
+        self.is_window_broken = true;
         let order_broken = error.reason == "ORDER_BROKEN";
         let unknown_producer = error.reason == "UNKNOWN_PRODUCER";
         let outcome_unknown = error.reason == "OUTCOME_UNKNOWN";
-        self.rejected |= !outcome_unknown;
+        self.is_window_rejected |= !outcome_unknown;
         let sequence_lost = unknown_producer
             || matches!(
                 error.reason.as_str(),
@@ -375,14 +376,14 @@ impl PartitionSender {
         }
         let sent = &mut self.in_flight[index];
         if sequence_lost || (sent.maybe_stored && !retriable) {
-            self.repair = Repair::Renew;
+            self.repair = Repair::RenewIdentity;
         }
         // A batch rejected with `UNKNOWN_PRODUCER` can be resent under a new identity, provided
         // that no earlier attempt may have stored it.
         if retriable || (unknown_producer && !sent.maybe_stored) {
             sent.state = SendState::Rejected;
             if !order_broken {
-                self.rejection = Some(error);
+                self.last_rejection = Some(error);
             }
             return;
         }
@@ -404,17 +405,17 @@ impl PartitionSender {
     fn mark_outstanding_in_doubt(&mut self) {
         for sent in &mut self.in_flight {
             if matches!(sent.state, SendState::Outstanding(_)) {
-                sent.maybe_stored |= !self.rejected;
+                sent.maybe_stored |= !self.is_window_rejected;
                 sent.state = SendState::Rejected;
             }
         }
     }
 
     fn recover_if_idle(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
-        if !self.broken || self.has_outstanding() {
+        if !self.is_window_broken || self.has_outstanding() {
             return;
         }
-        if self.repair == Repair::Renew {
+        if self.repair == Repair::RenewIdentity {
             self.fail_in_doubt(
                 "the broker has lost this producer's sequence state",
                 resolved,
@@ -428,19 +429,19 @@ impl PartitionSender {
         match std::mem::replace(&mut self.repair, Repair::Resend) {
             Repair::Resend => {}
             Repair::Renumber => self.renumber(),
-            Repair::Renew => {
+            Repair::RenewIdentity => {
                 self.retired_identity = self.identity.take().or(self.retired_identity);
                 assert!(self.in_flight.iter().all(|sent| !sent.maybe_stored));
             }
         }
-        if self.rejection.is_some() {
+        if self.last_rejection.is_some() {
             self.backoff_until = Some(now.after(self.backoff.next_delay()));
         }
         for sent in &mut self.in_flight {
             sent.state = SendState::Queued;
         }
-        self.broken = false;
-        self.rejected = false;
+        self.is_window_broken = false;
+        self.is_window_rejected = false;
         self.window += 1;
     }
 

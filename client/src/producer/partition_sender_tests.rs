@@ -23,27 +23,27 @@ fn unsent_batch(records: u32, created: BootTime) -> UnsentBatch {
     let (outcome, _delivery) = BatchDelivery::channel();
     let ticket = Ticket {
         id: 0,
-        held_bytes: 0,
-        outcome,
+        reserved_bytes: 0,
+        outcome_sender: outcome,
     };
     UnsentBatch {
         ticket,
-        content: Content::Records(builder),
-        created,
+        content: BatchContent::Records(builder),
+        created_at: created,
     }
 }
 
 /// Adds single-record batches and sends them as requests 0, 1, ...
 fn sender_with_sent(count: i64) -> PartitionSender {
-    with_sent(new_sender(), count)
+    send_batches(new_sender(), count)
 }
 
-fn with_sent(mut sender: PartitionSender, count: i64) -> PartitionSender {
+fn send_batches(mut sender: PartitionSender, count: i64) -> PartitionSender {
     for request_seq in 0..count {
         sender
             .push(unsent_batch(1, START))
             .expect("it can be encoded");
-        sender.to_send(START).expect("it is to be sent");
+        sender.next_to_send(START).expect("it is to be sent");
         sender.on_sent(request_seq);
     }
     sender
@@ -64,7 +64,7 @@ fn rejection(reason: &str, retriable: bool) -> v1::PartitionAck {
 /// Sends every ready batch and returns their (base sequence, window) pairs.
 fn send_all(sender: &mut PartitionSender, now: BootTime) -> Vec<(i32, u32)> {
     let mut sent = Vec::new();
-    while let Some(batch) = sender.to_send(now) {
+    while let Some(batch) = sender.next_to_send(now) {
         let sequence = batch.header().producer.expect("idempotent").base_sequence;
         sender.on_sent(1000 + sent.len() as i64);
         sent.push((sequence, sender.window()));
@@ -104,7 +104,7 @@ fn expired_batch_is_not_sent() {
         .push(unsent_batch(1, START))
         .expect("it can be encoded");
     let late = START.after(sender.timeout);
-    assert!(sender.to_send(late).is_none());
+    assert!(sender.next_to_send(late).is_none());
     let mut resolved = Vec::new();
     sender.expire(late, &mut resolved);
     assert_eq!(reasons(&resolved), ["DELIVERY_TIMEOUT"]);
@@ -160,10 +160,13 @@ fn a_retry_waits_and_keeps_its_sequence() {
         START,
         &mut resolved,
     );
-    assert!(sender.to_send(START).is_none(), "the second is unanswered");
+    assert!(
+        sender.next_to_send(START).is_none(),
+        "the second is unanswered"
+    );
     sender.on_response(1, rejection("ORDER_BROKEN", false), START, &mut resolved);
     let until = sender.backoff_deadline(START).expect("it pauses");
-    assert!(sender.to_send(START).is_none());
+    assert!(sender.next_to_send(START).is_none());
     assert_eq!(send_all(&mut sender, until), [(0, 1), (1, 1)]);
     assert!(resolved.is_empty());
 }
@@ -192,7 +195,7 @@ fn unknown_outcome_is_retried_with_the_same_sequence() {
 fn unknown_outcome_is_not_retried_without_idempotence() {
     let backoff = Backoff::new(&ClientConfig::new("x"));
     let config = ProducerConfig::new().idempotent(false);
-    let mut sender = with_sent(PartitionSender::new("t".into(), 0, &config, backoff), 1);
+    let mut sender = send_batches(PartitionSender::new("t".into(), 0, &config, backoff), 1);
     let mut resolved = Vec::new();
     sender.on_response(0, rejection("OUTCOME_UNKNOWN", true), START, &mut resolved);
     assert_eq!(reasons(&resolved), ["OUTCOME_UNKNOWN"]);

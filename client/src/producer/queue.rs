@@ -22,8 +22,8 @@ const HEADER_OVERHEAD_BYTES: usize = 10;
 pub(super) struct Queue {
     pub(super) topic: Arc<str>,
     pub(super) partition: u32,
-    pub(super) closed: VecDeque<UnsentBatch>,
-    pub(super) open: Option<OpenBatch>,
+    pub(super) closed_batches: VecDeque<UnsentBatch>,
+    pub(super) open_batch: Option<OpenBatch>,
 }
 
 /// A batch that still accepts records.
@@ -31,21 +31,21 @@ pub(super) struct Queue {
 pub(super) struct OpenBatch {
     pub(super) ticket: Ticket,
     pub(super) builder: BatchBuilder,
-    pub(super) created: BootTime,
+    pub(super) created_at: BootTime,
 }
 
 /// A closed batch that has not been sent yet.
 #[derive(Debug)]
 pub(super) struct UnsentBatch {
     pub(super) ticket: Ticket,
-    pub(super) content: Content,
-    pub(super) created: BootTime,
+    pub(super) content: BatchContent,
+    pub(super) created_at: BootTime,
 }
 
 /// The content of an unsent batch: either individual records, or a complete batch built by the
 /// caller.
 #[derive(Debug)]
-pub(super) enum Content {
+pub(super) enum BatchContent {
     Records(BatchBuilder),
     Batch(Batch),
 }
@@ -56,8 +56,8 @@ pub(super) enum Content {
 #[must_use = "callers wait for the outcome"]
 pub(super) struct Ticket {
     pub(super) id: u64,
-    pub(super) held_bytes: usize,
-    pub(super) outcome: oneshot::Sender<Outcome>,
+    pub(super) reserved_bytes: usize,
+    pub(super) outcome_sender: oneshot::Sender<Outcome>,
 }
 
 /// Cached metadata and queues of a topic.
@@ -65,17 +65,17 @@ pub(super) struct Ticket {
 pub(super) struct TopicState {
     /// `namespace/name`.
     pub(super) full_name: Arc<str>,
-    pub(super) partitions: u32,
+    pub(super) partition_count: u32,
     pub(super) batch_bytes_max: usize,
     /// The last known leaders, indexed by partition.
     pub(super) leaders: Vec<Leader>,
     /// False once an error suggests that the metadata is stale.
-    pub(super) fresh: bool,
+    pub(super) is_fresh: bool,
     /// The queue index of each partition that has been written to.
-    pub(super) queues: Vec<Option<usize>>,
+    pub(super) queue_indexes: Vec<Option<usize>>,
     /// The partition that receives records without a key. It changes when its open batch is full or
     /// has been closed.
-    pub(super) sticky: u32,
+    pub(super) sticky_partition: u32,
 }
 
 impl TopicState {
@@ -86,32 +86,33 @@ impl TopicState {
         queues: &[Queue],
         fits: impl Fn(&OpenBatch) -> bool,
     ) -> u32 {
-        let queue = *self.queue_mut(self.sticky);
-        let open = queue.and_then(|queue| queues[queue].open.as_ref());
+        let queue = *self.queue_index_mut(self.sticky_partition);
+        let open = queue.and_then(|queue| queues[queue].open_batch.as_ref());
         if !open.is_some_and(fits) {
-            self.sticky = (self.sticky + 1) % self.partitions;
+            self.sticky_partition = (self.sticky_partition + 1) % self.partition_count;
         }
-        self.sticky
+        self.sticky_partition
     }
 
     /// The slot that holds a partition's queue index.
-    pub(super) fn queue_mut(&mut self, partition: u32) -> &mut Option<usize> {
+    pub(super) fn queue_index_mut(&mut self, partition: u32) -> &mut Option<usize> {
         let index = partition as usize;
-        if self.queues.len() <= index {
-            self.queues.resize(index + 1, None);
+        if self.queue_indexes.len() <= index {
+            self.queue_indexes.resize(index + 1, None);
         }
-        &mut self.queues[index]
+        &mut self.queue_indexes[index]
     }
 }
 
 impl Queue {
     /// Closes the open batch, if any.
-    pub(super) fn close(&mut self) {
-        self.closed.extend(self.open.take().map(|open| UnsentBatch {
-            ticket: open.ticket,
-            content: Content::Records(open.builder),
-            created: open.created,
-        }));
+    pub(super) fn close_open_batch(&mut self) {
+        self.closed_batches
+            .extend(self.open_batch.take().map(|open| UnsentBatch {
+                ticket: open.ticket,
+                content: BatchContent::Records(open.builder),
+                created_at: open.created_at,
+            }));
     }
 }
 

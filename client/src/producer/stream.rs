@@ -51,7 +51,7 @@ pub(super) struct ProduceStream {
     outstanding_bytes: i64,
     /// Set when the stream is about to be replaced, to the delay before the next stream opens. No
     /// more batches are sent on this stream from then on.
-    draining: Option<Duration>,
+    reconnect_delay: Option<Duration>,
     /// Whether this stream is forwarded through another broker and will be replaced by a direct
     /// stream to the leader.
     pub(super) has_direct_route: bool,
@@ -106,7 +106,7 @@ impl ProduceStream {
         };
         requests.send(open).expect("the receiver is still alive");
         let (mut responses, opened) = transport
-            .opening(async {
+            .open_with_timeout(async {
                 let receiver = UnboundedReceiverStream::new(receiver);
                 let mut responses: Receiving<v1::ProduceStreamResponse> =
                     transport.stream(PRODUCE_STREAM, receiver).await?;
@@ -128,8 +128,8 @@ impl ProduceStream {
                     event = next_event(&transport, &mut responses) => event,
                     () = &mut direct_route => Event::DirectRouteReady,
                 };
-                let last = matches!(event, Event::Ended(_));
-                if sender.send(event).await.is_err() || last {
+                let is_last = matches!(event, Event::Ended(_));
+                if sender.send(event).await.is_err() || is_last {
                     return;
                 }
             }
@@ -139,7 +139,7 @@ impl ProduceStream {
             events,
             credit_bytes: opened.credit_bytes,
             outstanding_bytes: 0,
-            draining: None,
+            reconnect_delay: None,
             has_direct_route: false,
             _reader: reader,
         })
@@ -159,7 +159,7 @@ impl ProduceStream {
     /// Whether a batch of this size may be sent now.
     pub(super) fn has_credit(&self, bytes: usize) -> bool {
         let fits = self.outstanding_bytes.saturating_add(wire_size(bytes)) <= self.credit_bytes;
-        self.draining.is_none() && (fits || self.outstanding_bytes == 0)
+        self.reconnect_delay.is_none() && (fits || self.outstanding_bytes == 0)
     }
 
     /// Sends a batch. The caller must have checked `has_credit`.
@@ -175,20 +175,20 @@ impl ProduceStream {
     }
 
     /// Adds back the credit that the broker has returned.
-    pub(super) fn credit(&mut self, bytes: i64) {
+    pub(super) fn return_credit(&mut self, bytes: i64) {
         self.outstanding_bytes = self.outstanding_bytes.saturating_sub(bytes.max(0)).max(0);
     }
 
     /// Stops sending on this stream. The next stream opens `delay` after the last outstanding batch
     /// is acknowledged.
     pub(super) fn drain(&mut self, delay: Duration) {
-        self.draining = Some(delay);
+        self.reconnect_delay = Some(delay);
     }
 
     /// Returns the delay before the next stream may open, if this stream is draining and has no
     /// outstanding batches left.
-    pub(super) fn drained(&self) -> Option<Duration> {
-        self.draining.filter(|_| self.outstanding_bytes == 0)
+    pub(super) fn reconnect_delay_if_drained(&self) -> Option<Duration> {
+        self.reconnect_delay.filter(|_| self.outstanding_bytes == 0)
     }
 }
 

@@ -27,7 +27,7 @@ impl TopicInfo {
 }
 
 /// Looks up a topic, retrying transient failures until the delivery timeout.
-pub(super) async fn look_up(
+pub(super) async fn look_up_topic(
     brokers: &Brokers,
     mut backoff: Backoff,
     accumulator: &Accumulator,
@@ -35,7 +35,7 @@ pub(super) async fn look_up(
 ) -> Result<(), Error> {
     let started = BootTime::now();
     loop {
-        match look_up_once(brokers, accumulator, topic).await {
+        match look_up_topic_once(brokers, accumulator, topic).await {
             Err(error) if error.is_transient() => {
                 let delay = backoff.next_delay();
                 let waited = BootTime::now().since(started);
@@ -49,7 +49,7 @@ pub(super) async fn look_up(
     }
 }
 
-async fn look_up_once(
+async fn look_up_topic_once(
     brokers: &Brokers,
     accumulator: &Accumulator,
     topic: &Arc<str>,
@@ -66,7 +66,7 @@ async fn look_up_once(
 
 /// Refreshes all known topics, to detect new partitions and leaders. Topics that fail keep their
 /// cached metadata.
-pub(super) async fn refresh(brokers: Brokers, accumulator: Arc<Accumulator>) {
+pub(super) async fn refresh_metadata(brokers: Brokers, accumulator: Arc<Accumulator>) {
     let admin = Admin::new(brokers);
     for topics in accumulator.topics().chunks(limits::TOPICS_MAX) {
         let full_names: Vec<&str> = topics.iter().map(|(_, full_name)| &**full_name).collect();

@@ -43,7 +43,7 @@ async fn await_stored(deliveries: Vec<Delivery>) {
 }
 
 /// Asserts that each partition holds exactly `count` records, in order.
-fn check(fake: &FakeBroker, count: usize) {
+fn assert_stored_in_order(fake: &FakeBroker, count: usize) {
     let expected: Vec<_> = (0..count).map(|index| index.to_string()).collect();
     for partition in 0..PARTITIONS {
         assert_eq!(fake.values(partition), expected, "partition {partition}");
@@ -75,7 +75,7 @@ async fn records_go_to_the_leaders_of_their_partitions() {
     let brokers = cluster().await;
     let producer = producer(&brokers[0].client());
     await_stored(send(&producer, 0, 20).await).await;
-    check(&brokers[0], 20);
+    assert_stored_in_order(&brokers[0], 20);
     let state = brokers[0].state();
     assert_eq!(
         state.arrivals.len(),
@@ -101,7 +101,7 @@ async fn unreachable_leaders_are_served_through_the_bootstrap_broker() {
     }
     let client = brokers[0].client();
     await_stored(send(&producer(&client), 0, 20).await).await;
-    check(&brokers[0], 20);
+    assert_stored_in_order(&brokers[0], 20);
     let consumer = client.consumer().topic("t", Position::Earliest);
     let mut consumer = consumer.build().await.expect("it is there");
     let values = read(&mut consumer, 20 * PARTITIONS).await;
@@ -145,7 +145,7 @@ async fn records_follow_leader_changes_despite_faults() {
         tokio::task::yield_now().await;
     }
     await_stored(deliveries).await;
-    check(&brokers[0], 120);
+    assert_stored_in_order(&brokers[0], 120);
 }
 
 #[tokio::test]
@@ -156,20 +156,20 @@ async fn batches_unacknowledged_by_a_dead_leader_are_stored_once_by_the_next() {
     first.hold_acks(true);
     let deliveries = send(&producer, 1, 10).await;
     let all = |state: &fake::State| state.arrivals.len() == 11 * PARTITIONS;
-    first.until("all have arrived", all).await;
+    first.wait_until("all have arrived", all).await;
     second.stop().await;
     first.hold_acks(false);
     // Delay the leader change until the client has requested metadata, as if the other brokers
     // noticed the failure only later.
     first
-        .until("the client requests metadata", |state| {
+        .wait_until("the client requests metadata", |state| {
             state.metadata_requests > 2
         })
         .await;
     third.lead([1, 4]);
     await_stored(deliveries).await;
     await_stored(send(&producer, 11, 1).await).await;
-    check(&first, 12);
+    assert_stored_in_order(&first, 12);
 }
 
 #[tokio::test]
@@ -186,7 +186,7 @@ async fn bootstrap_broker_may_die() {
     second.lead([0]);
     third.lead([3]);
     await_stored(send(&producer, 1, 5).await).await;
-    check(&second, 6);
+    assert_stored_in_order(&second, 6);
     let values = read(&mut consumer, 5 * PARTITIONS).await;
     assert_eq!(values, vec![["1", "2", "3", "4", "5"]; PARTITIONS]);
     let metadata = client.admin().metadata(&["t"]).await;
@@ -204,7 +204,7 @@ async fn an_unknown_outcome_is_resolved_by_the_next_leader() {
     let deliveries = send(&producer, 0, 3).await;
     third.lead(0..PARTITIONS);
     await_stored(deliveries).await;
-    check(&first, 3);
+    assert_stored_in_order(&first, 3);
 }
 
 #[tokio::test]
@@ -336,7 +336,7 @@ async fn cluster_with_an_unreachable_broker() -> [FakeBroker; 3] {
 }
 
 #[tokio::test]
-async fn clients_leave_a_frozen_leader_for_its_successor() {
+async fn clients_fail_over_from_a_frozen_leader_to_the_new_one() {
     let [first, second, third] = cluster().await;
     let (producer, mut consumer) = active_clients(&long_timeout_client(&first)).await;
     second.freeze().await;
@@ -346,7 +346,7 @@ async fn clients_leave_a_frozen_leader_for_its_successor() {
 }
 
 #[tokio::test]
-async fn clients_leave_a_frozen_broker_that_forwards_for_them() {
+async fn clients_fail_over_from_a_frozen_forwarding_broker() {
     let [first, mut second, third] = cluster_with_an_unreachable_broker().await;
     third.lead([0, 3]);
     let (producer, mut consumer) = active_clients(&long_timeout_client(&first)).await;
@@ -354,7 +354,7 @@ async fn clients_leave_a_frozen_broker_that_forwards_for_them() {
     let deliveries = send(&producer, 1, 1).await;
     second.restart().await;
     await_stored(deliveries).await;
-    check(&third, 2);
+    assert_stored_in_order(&third, 2);
     assert_eq!(read(&mut consumer, PARTITIONS).await, [["1"]; PARTITIONS]);
 }
 
@@ -375,7 +375,7 @@ async fn producer_switches_to_a_leader_that_becomes_reachable() {
     timeout(Duration::from_secs(20), moved)
         .await
         .expect("in time");
-    check(&first, sent);
+    assert_stored_in_order(&first, sent);
     assert_eq!(
         first.state().arrivals.len(),
         sent * PARTITIONS,
@@ -393,7 +393,7 @@ async fn a_producer_without_a_leader_does_not_wait_for_a_frozen_broker() {
     first.freeze().await;
     first.state().brokers[1] = address;
     await_stored(send(&producer, 1, 1).await).await;
-    check(&second, 2);
+    assert_stored_in_order(&second, 2);
 }
 
 #[tokio::test]
@@ -423,7 +423,7 @@ async fn a_producer_gets_its_id_while_the_first_broker_is_frozen() {
     first.freeze().await;
     third.lead([0, 3]);
     await_stored(send(&producer, 0, 1).await).await;
-    check(&third, 1);
+    assert_stored_in_order(&third, 1);
 }
 
 #[tokio::test]

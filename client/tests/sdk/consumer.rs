@@ -16,7 +16,7 @@ use crate::fake::FakeBroker;
 
 /// Appends batches of three records with the value `p/offset` and a timestamp derived from the
 /// offset.
-async fn fill(client: &Client, partition: u32, batches: u64) {
+async fn append_batches(client: &Client, partition: u32, batches: u64) {
     let first = client
         .append("t", partition, None, vec![record(partition, 0)])
         .await;
@@ -72,7 +72,7 @@ fn offsets(records: &[ConsumerRecord], partition: u32) -> Vec<u64> {
         .collect()
 }
 
-async fn next(consumer: &mut Consumer) -> Result<Vec<u64>, Error> {
+async fn next_offsets(consumer: &mut Consumer) -> Result<Vec<u64>, Error> {
     let batch = timeout(Duration::from_secs(10), consumer.next_batch())
         .await
         .expect("in time")?;
@@ -88,8 +88,8 @@ async fn next(consumer: &mut Consumer) -> Result<Vec<u64>, Error> {
 async fn a_whole_topic_is_read_to_its_end() {
     let fake = FakeBroker::start(3).await;
     let client = fake.client();
-    fill(&client, 0, 4).await;
-    fill(&client, 2, 2).await;
+    append_batches(&client, 0, 4).await;
+    append_batches(&client, 2, 2).await;
     let records = read_all(client.consumer().topic("t", Position::Earliest))
         .await
         .expect("read");
@@ -106,7 +106,7 @@ async fn a_whole_topic_is_read_to_its_end() {
 async fn every_position_resolves_to_its_offset() {
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
-    fill(&client, 0, 4).await;
+    append_batches(&client, 0, 4).await;
     let cases = [
         (Position::Earliest, 0),
         (Position::Latest, 12),
@@ -132,8 +132,8 @@ async fn every_position_resolves_to_its_offset() {
 async fn partition_start_overrides_the_topic_start() {
     let fake = FakeBroker::start(2).await;
     let client = fake.client();
-    fill(&client, 0, 1).await;
-    fill(&client, 1, 1).await;
+    append_batches(&client, 0, 1).await;
+    append_batches(&client, 1, 1).await;
     let builder = client.consumer().topic("t", Position::Earliest).partition(
         "default/t",
         1,
@@ -150,8 +150,8 @@ async fn partition_start_overrides_the_topic_start() {
 async fn broken_streams_neither_skip_nor_repeat() {
     let fake = FakeBroker::start(2).await;
     let client = fake.client();
-    fill(&client, 0, 20).await;
-    fill(&client, 1, 20).await;
+    append_batches(&client, 0, 20).await;
+    append_batches(&client, 1, 20).await;
     let ok = || Status::new(Code::Ok, "");
     let unavailable = || Status::unavailable("the fake ends the stream");
     fake.state().subscribe_faults = (0..40)
@@ -173,32 +173,32 @@ async fn broken_streams_neither_skip_nor_repeat() {
 async fn a_consumer_outlives_its_broker() {
     let mut fake = FakeBroker::start(1).await;
     let client = fake.client();
-    fill(&client, 0, 1).await;
+    append_batches(&client, 0, 1).await;
     let builder = client.consumer().topic("t", Position::Earliest);
     let mut consumer = builder.build().await.expect("built");
-    assert_eq!(next(&mut consumer).await.expect("read"), [0]);
-    assert_eq!(next(&mut consumer).await.expect("read"), [1, 2]);
+    assert_eq!(next_offsets(&mut consumer).await.expect("read"), [0]);
+    assert_eq!(next_offsets(&mut consumer).await.expect("read"), [1, 2]);
     fake.stop().await;
     fake.restart().await;
-    fill(&fake.client(), 0, 1).await;
-    assert_eq!(next(&mut consumer).await.expect("read"), [3]);
+    append_batches(&fake.client(), 0, 1).await;
+    assert_eq!(next_offsets(&mut consumer).await.expect("read"), [3]);
 }
 
 #[tokio::test]
 async fn consumer_reconnects_after_the_broker_drains() {
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
-    fill(&client, 0, 1).await;
+    append_batches(&client, 0, 1).await;
     let builder = client.consumer().topic("t", Position::Latest);
     let mut consumer = builder.build().await.expect("built");
-    let reading = tokio::spawn(async move { next(&mut consumer).await });
-    fake.until("it reads", |state| state.subscriptions.len() == 1)
+    let reading = tokio::spawn(async move { next_offsets(&mut consumer).await });
+    fake.wait_until("it reads", |state| state.subscriptions.len() == 1)
         .await;
     fake.shared.draining.send_replace(true);
-    fake.until("it has reconnected", |state| state.subscriptions.len() > 1)
+    fake.wait_until("it has reconnected", |state| state.subscriptions.len() > 1)
         .await;
     fake.shared.draining.send_replace(false);
-    fill(&client, 0, 1).await;
+    append_batches(&client, 0, 1).await;
     assert_eq!(reading.await.expect("no panic").expect("read"), [3]);
 }
 
@@ -206,8 +206,8 @@ async fn consumer_reconnects_after_the_broker_drains() {
 async fn a_position_below_the_log_start_is_an_error_that_names_the_bounds() {
     let fake = FakeBroker::start(2).await;
     let client = fake.client();
-    fill(&client, 0, 4).await;
-    fill(&client, 1, 1).await;
+    append_batches(&client, 0, 4).await;
+    append_batches(&client, 1, 1).await;
     fake.state().topics.get_mut("default/t").expect("exists")[0].log_start = 6;
     let builder = client
         .consumer()
@@ -217,7 +217,7 @@ async fn a_position_below_the_log_start_is_an_error_that_names_the_bounds() {
     let mut errors = 0;
     let mut read = Vec::new();
     while read.len() < 3 {
-        match next(&mut consumer).await {
+        match next_offsets(&mut consumer).await {
             Ok(offsets) => read.extend(offsets),
             Err(error) => {
                 errors += 1;
@@ -247,7 +247,10 @@ async fn a_position_below_the_log_start_is_an_error_that_names_the_bounds() {
         .seek("t", 0, Position::Earliest)
         .await
         .expect("there is one");
-    assert_eq!(next(&mut consumer).await.expect("it resumes"), [6, 7, 8]);
+    assert_eq!(
+        next_offsets(&mut consumer).await.expect("it resumes"),
+        [6, 7, 8]
+    );
     assert_eq!(consumer.position("t", 0), Some(9));
 }
 
@@ -256,7 +259,7 @@ async fn each_out_of_range_partition_is_reported_once() {
     let fake = FakeBroker::start(3).await;
     let client = fake.client();
     for (partition, batches) in [(0, 4), (1, 4), (2, 1)] {
-        fill(&client, partition, batches).await;
+        append_batches(&client, partition, batches).await;
     }
     let mut builder = client.consumer().partition("t", 2, Position::Earliest);
     for partition in 0..2 {
@@ -267,7 +270,7 @@ async fn each_out_of_range_partition_is_reported_once() {
     let mut consumer = builder.build().await.expect("built");
     let (mut reported, mut read) = (Vec::new(), Vec::new());
     while read.len() < 3 {
-        match next(&mut consumer).await {
+        match next_offsets(&mut consumer).await {
             Ok(offsets) => read.extend(offsets),
             Err(Error::OffsetOutOfRange { partition, .. }) => reported.push(partition),
             Err(error) => panic!("another error: {error:?}"),
@@ -282,7 +285,7 @@ async fn out_of_range_policy_resets_the_position() {
     for (policy, first) in [(OnOutOfRange::Earliest, 6), (OnOutOfRange::Latest, 12)] {
         let fake = FakeBroker::start(1).await;
         let client = fake.client();
-        fill(&client, 0, 4).await;
+        append_batches(&client, 0, 4).await;
         fake.state().topics.get_mut("default/t").expect("exists")[0].log_start = 6;
         let builder = client
             .consumer()
@@ -301,7 +304,7 @@ async fn out_of_range_policy_resets_the_position() {
 async fn a_damaged_range_is_an_error_that_names_it_or_is_skipped() {
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
-    fill(&client, 0, 4).await;
+    append_batches(&client, 0, 4).await;
     fake.state().topics.get_mut("default/t").expect("exists")[0].damaged = Some((3, 9));
     let builder = client.consumer().topic("t", Position::Earliest);
     let error = read_all(builder.clone()).await.expect_err("damaged");
@@ -336,8 +339,8 @@ async fn added_partitions_are_read_from_their_start() {
         .get_mut("default/t")
         .expect("exists")
         .push(Default::default());
-    fill(&client, 1, 1).await;
-    assert_eq!(next(&mut consumer).await.expect("read"), [0]);
+    append_batches(&client, 1, 1).await;
+    assert_eq!(next_offsets(&mut consumer).await.expect("read"), [0]);
     assert_eq!(consumer.partitions().len(), 2);
 }
 
@@ -351,7 +354,7 @@ async fn cancelled_call_loses_no_records() {
         .build()
         .await
         .expect("built");
-    let writer = tokio::spawn(async move { fill(&client, 0, 30).await });
+    let writer = tokio::spawn(async move { append_batches(&client, 0, 30).await });
     let mut read = Vec::new();
     while read.len() < 90 {
         if let Ok(batch) = timeout(Duration::from_micros(300), consumer.next_batch()).await {
@@ -367,7 +370,7 @@ async fn cancelled_call_loses_no_records() {
 async fn stream_opens_even_if_calls_are_cancelled_immediately() {
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
-    fill(&client, 0, 1).await;
+    append_batches(&client, 0, 1).await;
     let builder = client.consumer().topic("t", Position::Earliest);
     let mut consumer = builder.build().await.expect("built");
     let read = async || consumer.next_batch().now_or_never().is_some();
@@ -391,7 +394,7 @@ async fn cancelled_calls_do_not_delay_the_reconnect() {
             .is_err()
         {}
     };
-    let reconnected = fake.until("it has reconnected", |state| state.subscriptions.len() > 1);
+    let reconnected = fake.wait_until("it has reconnected", |state| state.subscriptions.len() > 1);
     tokio::select! {
         () = cancelling => panic!("there is nothing to read"),
         _ = reconnected => {}
@@ -402,7 +405,7 @@ async fn cancelled_calls_do_not_delay_the_reconnect() {
 async fn until_latest_ends_at_the_initial_high_watermark() {
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
-    fill(&client, 0, 2).await;
+    append_batches(&client, 0, 2).await;
     let builder = client
         .consumer()
         .topic("t", Position::Offset(1))
@@ -431,12 +434,12 @@ async fn large_response_is_decoded_in_parts() {
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill_with_zeros(&client, 0, &[30_000; 5]).await;
-    fake.state().message_batches = 5;
+    fake.state().batches_per_message_max = 5;
     let builder = client.consumer().topic("t", Position::Earliest);
     let builder = builder.decoded_bytes_max(64_000);
     let mut consumer = builder.build().await.expect("built");
     for offsets in [vec![0, 1], vec![2, 3], vec![4]] {
-        assert_eq!(next(&mut consumer).await.expect("read"), offsets);
+        assert_eq!(next_offsets(&mut consumer).await.expect("read"), offsets);
     }
     assert_eq!(fake.state().subscriptions.len(), 1, "nothing is read twice");
 }
@@ -446,12 +449,14 @@ async fn a_batch_that_takes_too_much_memory_is_an_error_that_names_limit_and_rem
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill_with_zeros(&client, 0, &[1, 70_000, 1]).await;
-    fake.state().message_batches = 3;
+    fake.state().batches_per_message_max = 3;
     let builder = client.consumer().topic("t", Position::Earliest);
     let builder = builder.decoded_bytes_max(64_000);
     let mut consumer = builder.build().await.expect("built");
-    assert_eq!(next(&mut consumer).await.expect("it is small"), [0]);
-    let error = next(&mut consumer).await.expect_err("it is too large");
+    assert_eq!(next_offsets(&mut consumer).await.expect("it is small"), [0]);
+    let error = next_offsets(&mut consumer)
+        .await
+        .expect_err("it is too large");
     let bounds = "t/0: offsets 1 to 2 (exclusive)";
     for part in [bounds, "decoded_bytes_max of 64000 bytes", "seek past"] {
         assert!(error.to_string().contains(part), "{error}");
@@ -460,15 +465,15 @@ async fn a_batch_that_takes_too_much_memory_is_an_error_that_names_limit_and_rem
         .seek("t", 0, Position::Offset(2))
         .await
         .expect("there is one");
-    assert_eq!(next(&mut consumer).await.expect("it is small"), [2]);
+    assert_eq!(next_offsets(&mut consumer).await.expect("it is small"), [2]);
 }
 
 /// Reads two partitions, one of which fails for a while.
 async fn read_with_one_failing_partition(reason: &'static str, is_retriable: bool) {
     let fake = FakeBroker::start(2).await;
     let client = fake.client();
-    fill(&client, 0, 1).await;
-    fill(&client, 1, 1).await;
+    append_batches(&client, 0, 1).await;
+    append_batches(&client, 1, 1).await;
     let set = |unreadable| {
         fake.state().topics.get_mut("default/t").expect("exists")[0].unreadable = unreadable;
     };
@@ -476,14 +481,19 @@ async fn read_with_one_failing_partition(reason: &'static str, is_retriable: boo
     let builder = client.consumer().topic("t", Position::Earliest);
     let mut consumer = builder.build().await.expect("built");
     if !is_retriable {
-        let error = next(&mut consumer).await.expect_err("it is reported");
+        let error = next_offsets(&mut consumer)
+            .await
+            .expect_err("it is reported");
         assert_eq!(error.reason(), reason);
     }
-    assert_eq!(next(&mut consumer).await.expect("the other"), [0]);
-    assert_eq!(next(&mut consumer).await.expect("the other"), [1, 2]);
+    assert_eq!(next_offsets(&mut consumer).await.expect("the other"), [0]);
+    assert_eq!(
+        next_offsets(&mut consumer).await.expect("the other"),
+        [1, 2]
+    );
     assert_eq!(consumer.position("t", 1), Some(3));
     set(None);
-    assert_eq!(next(&mut consumer).await.expect("it is back"), [0]);
+    assert_eq!(next_offsets(&mut consumer).await.expect("it is back"), [0]);
 }
 
 #[tokio::test]
@@ -499,21 +509,26 @@ async fn undecodable_batch_does_not_block_other_partitions() {
     let fake = FakeBroker::start(2).await;
     let client = fake.client();
     fill_with_zeros(&client, 0, &[70_000]).await;
-    fill(&client, 1, 1).await;
+    append_batches(&client, 1, 1).await;
     let builder = client.consumer().topic("t", Position::Earliest);
     let builder = builder.decoded_bytes_max(64_000);
     let mut consumer = builder.build().await.expect("built");
-    let error = next(&mut consumer).await.expect_err("it is too large");
+    let error = next_offsets(&mut consumer)
+        .await
+        .expect_err("it is too large");
     assert_eq!(error.reason(), "DECODED_TOO_LARGE");
-    assert_eq!(next(&mut consumer).await.expect("the other"), [0]);
-    assert_eq!(next(&mut consumer).await.expect("the other"), [1, 2]);
+    assert_eq!(next_offsets(&mut consumer).await.expect("the other"), [0]);
+    assert_eq!(
+        next_offsets(&mut consumer).await.expect("the other"),
+        [1, 2]
+    );
 }
 
 #[tokio::test]
 async fn raw_batches_equal_the_stored_ones() {
     let fake = FakeBroker::start(1).await;
     let client = fake.client();
-    fill(&client, 0, 2).await;
+    append_batches(&client, 0, 2).await;
     let builder = client
         .consumer()
         .topic("t", Position::Offset(2))

@@ -14,11 +14,11 @@ use tokio::time::timeout;
 use crate::fake::{self, FakeBroker, Fault};
 
 /// A configuration with one record per batch, so that each fault hits a single record.
-fn one_by_one() -> ProducerConfig {
+fn one_record_per_batch() -> ProducerConfig {
     ProducerConfig::new().batch_bytes_max(1)
 }
 
-fn names(count: usize) -> Vec<String> {
+fn record_values(count: usize) -> Vec<String> {
     (0..count).map(|index| format!("r{index}")).collect()
 }
 
@@ -43,7 +43,7 @@ async fn send_one(producer: &Producer, value: &str) -> Result<RecordMetadata, Er
 /// Sends `count` records and returns each one's error reason, or `""` on success.
 async fn reasons(fake: &FakeBroker, config: ProducerConfig, count: usize) -> Vec<String> {
     let producer = fake.client().producer(config).expect("valid");
-    let deliveries = send_all(&producer, &names(count)).await;
+    let deliveries = send_all(&producer, &record_values(count)).await;
     let outcomes = timeout(Duration::from_secs(20), join_all(deliveries))
         .await
         .expect("in time");
@@ -73,13 +73,13 @@ async fn offsets_follow_the_send_order() {
     let fake = FakeBroker::start(1).await;
     let config = ProducerConfig::new().linger(Duration::from_millis(5));
     let producer = fake.client().producer(config).expect("valid");
-    let deliveries = send_all(&producer, &names(1000)).await;
+    let deliveries = send_all(&producer, &record_values(1000)).await;
     for (index, delivery) in deliveries.into_iter().enumerate() {
         let metadata = delivery.await.expect("it is stored");
         assert_eq!(metadata.offset, Some(index as u64));
         assert!(!metadata.duplicate);
     }
-    assert_eq!(fake.values(0), names(1000));
+    assert_eq!(fake.values(0), record_values(1000));
     assert!(fake.state().arrivals.len() < 100, "records share batches");
 }
 
@@ -88,15 +88,18 @@ async fn rejected_batch_and_its_successors_are_resent_in_order_and_unchanged() {
     let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
     fake.set_faults([Fault::None, retriable("NOT_ENOUGH_REPLICAS")]);
-    let producer = fake.client().producer(one_by_one()).expect("valid");
-    let deliveries = send_all(&producer, &names(5)).await;
-    fake.until("all have arrived", |state| state.arrivals.len() == 5)
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
+    let deliveries = send_all(&producer, &record_values(5)).await;
+    fake.wait_until("all have arrived", |state| state.arrivals.len() == 5)
         .await;
     fake.hold_acks(false);
     for delivery in deliveries {
         delivery.await.expect("it is stored in the end");
     }
-    assert_eq!(fake.values(0), names(5));
+    assert_eq!(fake.values(0), record_values(5));
     let arrivals = fake.state().arrivals.clone();
     let (first, second) = arrivals.split_at(5);
     let bytes = |arrivals: &[fake::ReceivedBatch]| -> Vec<_> {
@@ -114,9 +117,12 @@ async fn batches_in_doubt_are_resent_unchanged_and_stored_once() {
     let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
     fake.set_faults([Fault::None, Fault::None, Fault::DisconnectAfterAppend]);
-    let producer = fake.client().producer(one_by_one()).expect("valid");
-    let deliveries = send_all(&producer, &names(3)).await;
-    fake.until("all have arrived twice", |state| state.arrivals.len() == 6)
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
+    let deliveries = send_all(&producer, &record_values(3)).await;
+    fake.wait_until("all have arrived twice", |state| state.arrivals.len() == 6)
         .await;
     fake.hold_acks(false);
     for delivery in deliveries {
@@ -126,18 +132,21 @@ async fn batches_in_doubt_are_resent_unchanged_and_stored_once() {
     for (first, again) in arrivals.iter().zip(&arrivals[3..]) {
         assert_eq!(first.bytes, again.bytes);
     }
-    assert_eq!(fake.values(0), names(3));
+    assert_eq!(fake.values(0), record_values(3));
 }
 
 #[tokio::test]
 async fn batch_stored_before_a_disconnect_is_a_duplicate() {
     let fake = FakeBroker::start(1).await;
     fake.set_faults([Fault::DisconnectAfterAppend]);
-    let producer = fake.client().producer(one_by_one()).expect("valid");
-    let delivery = send_all(&producer, &names(1)).await.remove(0);
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
+    let delivery = send_all(&producer, &record_values(1)).await.remove(0);
     let metadata = delivery.await.expect("it is stored");
     assert!(metadata.duplicate);
-    assert_eq!(fake.values(0), names(1));
+    assert_eq!(fake.values(0), record_values(1));
     let arrivals = fake.state().arrivals.clone();
     assert_eq!(arrivals[0].bytes, arrivals[1].bytes);
 }
@@ -146,17 +155,20 @@ async fn batch_stored_before_a_disconnect_is_a_duplicate() {
 async fn permanently_rejected_batch_fails_alone() {
     let fake = FakeBroker::start(1).await;
     fake.set_faults([Fault::None, fatal("TIMESTAMP_AHEAD")]);
-    let outcomes = reasons(&fake, one_by_one(), 6).await;
+    let outcomes = reasons(&fake, one_record_per_batch(), 6).await;
     assert_eq!(outcomes, ["", "TIMESTAMP_AHEAD", "", "", "", ""]);
     assert_eq!(fake.values(0), ["r0", "r2", "r3", "r4", "r5"]);
 }
 
 #[tokio::test]
 async fn unknown_producer_continues_under_a_new_identity() {
-    for config in [one_by_one(), one_by_one().name("orders-writer")] {
+    for config in [
+        one_record_per_batch(),
+        one_record_per_batch().name("orders-writer"),
+    ] {
         let fake = FakeBroker::start(1).await;
         let producer = fake.client().producer(config).expect("valid");
-        for delivery in send_all(&producer, &names(3)).await {
+        for delivery in send_all(&producer, &record_values(3)).await {
             delivery.await.expect("it is stored");
         }
         fake.state().topics.get_mut("default/t").expect("exists")[0]
@@ -174,7 +186,10 @@ async fn unknown_producer_continues_under_a_new_identity() {
 #[tokio::test]
 async fn batch_in_doubt_is_not_resent_under_a_new_identity() {
     let fake = FakeBroker::start(1).await;
-    let producer = fake.client().producer(one_by_one()).expect("valid");
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
     send_one(&producer, "r0").await.expect("it is stored");
     fake.set_faults([Fault::DisconnectBeforeAppend, fatal("UNKNOWN_PRODUCER")]);
     let error = send_one(&producer, "x").await.expect_err("in doubt");
@@ -189,7 +204,7 @@ async fn batch_in_doubt_is_not_resent_under_a_new_identity() {
 #[tokio::test]
 async fn fenced_producer_stops_and_does_not_reclaim_its_name() {
     let fake = FakeBroker::start(1).await;
-    let config = one_by_one().name("orders-writer");
+    let config = one_record_per_batch().name("orders-writer");
     let old = fake.client().producer(config.clone()).expect("valid");
     send_one(&old, "r0").await.expect("it is stored");
     let new = fake.client().producer(config).expect("valid");
@@ -208,7 +223,7 @@ async fn fenced_producer_stops_and_does_not_reclaim_its_name() {
 #[tokio::test]
 async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identity() {
     let fake = FakeBroker::start(2).await;
-    let config = one_by_one().name("orders-writer");
+    let config = one_record_per_batch().name("orders-writer");
     let old = fake.client().producer(config.clone()).expect("valid");
     send_one(&old, "r0").await.expect("it is stored");
     let new = fake.client().producer(config).expect("valid");
@@ -239,7 +254,7 @@ async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identit
 async fn without_idempotence_nothing_is_sent_twice() {
     let fake = FakeBroker::start(1).await;
     fake.set_faults([Fault::DisconnectBeforeAppend]);
-    let outcomes = reasons(&fake, one_by_one().idempotent(false), 1).await;
+    let outcomes = reasons(&fake, one_record_per_batch().idempotent(false), 1).await;
     assert_eq!(outcomes, ["OUTCOME_UNKNOWN"]);
     assert_eq!(fake.state().arrivals.len(), 1);
 }
@@ -278,9 +293,12 @@ async fn the_credit_is_never_exceeded() {
 async fn in_flight_batches_never_exceed_what_the_leader_remembers() {
     let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
-    let producer = fake.client().producer(one_by_one()).expect("valid");
-    let deliveries = send_all(&producer, &names(100)).await;
-    fake.until("the in-flight limit is reached", |state| {
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
+    let deliveries = send_all(&producer, &record_values(100)).await;
+    fake.wait_until("the in-flight limit is reached", |state| {
         state.arrivals.len() >= 16
     })
     .await;
@@ -292,7 +310,7 @@ async fn in_flight_batches_never_exceed_what_the_leader_remembers() {
         .into_iter()
         .for_each(|it| drop(it.expect("it is stored")));
     assert_eq!(fake.state().outstanding_batches_max, 16);
-    assert_eq!(fake.values(0), names(100));
+    assert_eq!(fake.values(0), record_values(100));
 }
 
 #[tokio::test]
@@ -301,17 +319,17 @@ async fn send_waits_while_the_buffer_is_full() {
     fake.hold_acks(true);
     let config = ProducerConfig::new().buffer_bytes_max(10_000);
     let producer = fake.client().producer(config).expect("valid");
-    let mut taken = 0;
+    let mut accepted_count = 0;
     loop {
         let record = ProducerRecord::new("t", vec![b'x'; 1000]);
         match timeout(Duration::from_secs(2), producer.send(record)).await {
             Ok(delivery) => drop(delivery.expect("it is accepted")),
             Err(_elapsed) => break,
         }
-        taken += 1;
-        assert!(taken <= 10, "more than the buffer holds");
+        accepted_count += 1;
+        assert!(accepted_count <= 10, "more than the buffer holds");
     }
-    assert!(taken >= 8, "{taken}");
+    assert!(accepted_count >= 8, "{accepted_count}");
     fake.hold_acks(false);
     let record = ProducerRecord::new("t", vec![b'x'; 1000]);
     timeout(Duration::from_secs(5), producer.send(record))
@@ -331,9 +349,9 @@ async fn send_waits_while_the_buffer_is_full() {
 async fn always_rejected_batch_expires_as_not_stored() {
     let fake = FakeBroker::start(1).await;
     fake.set_faults(vec![retriable("NOT_ENOUGH_REPLICAS"); 10_000]);
-    let config = one_by_one().delivery_timeout(Duration::from_secs(1));
+    let config = one_record_per_batch().delivery_timeout(Duration::from_secs(1));
     let producer = fake.client().producer(config).expect("valid");
-    let deliveries = send_all(&producer, &names(20)).await;
+    let deliveries = send_all(&producer, &record_values(20)).await;
     let outcomes = timeout(Duration::from_secs(10), join_all(deliveries))
         .await
         .expect("in time");
@@ -353,9 +371,9 @@ async fn always_rejected_batch_expires_as_not_stored() {
 async fn unacknowledged_batch_expires_with_an_unknown_outcome() {
     let fake = FakeBroker::start(1).await;
     fake.set_faults([Fault::DropAck]);
-    let config = one_by_one().delivery_timeout(Duration::from_secs(1));
+    let config = one_record_per_batch().delivery_timeout(Duration::from_secs(1));
     let producer = fake.client().producer(config).expect("valid");
-    let delivery = send_all(&producer, &names(1)).await.remove(0);
+    let delivery = send_all(&producer, &record_values(1)).await.remove(0);
     let error = timeout(Duration::from_secs(5), delivery)
         .await
         .expect("in time")
@@ -371,16 +389,22 @@ async fn unacknowledged_batch_expires_with_an_unknown_outcome() {
 async fn storage_full_is_retried_until_there_is_space() {
     let fake = FakeBroker::start(1).await;
     fake.set_faults(vec![retriable("STORAGE_FULL"); 4]);
-    assert_eq!(reasons(&fake, one_by_one(), 3).await, ["", "", ""]);
-    assert_eq!(fake.values(0), names(3));
+    assert_eq!(
+        reasons(&fake, one_record_per_batch(), 3).await,
+        ["", "", ""]
+    );
+    assert_eq!(fake.values(0), record_values(3));
 }
 
 #[tokio::test]
 async fn broker_restart_neither_loses_nor_duplicates() {
     let mut fake = FakeBroker::start(1).await;
-    let producer = fake.client().producer(one_by_one()).expect("valid");
-    let mut deliveries = send_all(&producer, &names(50)).await;
-    fake.until("some have arrived", |state| !state.arrivals.is_empty())
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
+    let mut deliveries = send_all(&producer, &record_values(50)).await;
+    fake.wait_until("some have arrived", |state| !state.arrivals.is_empty())
         .await;
     fake.stop().await;
     let more: Vec<String> = (50..100).map(|index| format!("r{index}")).collect();
@@ -391,16 +415,19 @@ async fn broker_restart_neither_loses_nor_duplicates() {
         .expect("in time")
         .into_iter()
         .for_each(|outcome| drop(outcome.expect("it is stored")));
-    assert_eq!(fake.values(0), names(100));
+    assert_eq!(fake.values(0), record_values(100));
 }
 
 #[tokio::test]
 async fn a_draining_broker_gets_nothing_more_on_that_stream() {
     let fake = FakeBroker::start(1).await;
-    let producer = fake.client().producer(one_by_one()).expect("valid");
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
     send_one(&producer, "r0").await.expect("it is stored");
     fake.shared.draining.send_replace(true);
-    fake.until("it connects again", |state| state.next_stream == 2)
+    fake.wait_until("it connects again", |state| state.next_stream == 2)
         .await;
     fake.shared.draining.send_replace(false);
     send_one(&producer, "x").await.expect("on another stream");
@@ -412,9 +439,9 @@ async fn a_draining_broker_gets_nothing_more_on_that_stream() {
 async fn flush_reports_failures_of_dropped_deliveries() {
     let fake = FakeBroker::start(1).await;
     fake.set_faults([fatal("TIMESTAMP_AHEAD")]);
-    let config = one_by_one().linger(Duration::from_secs(60));
+    let config = one_record_per_batch().linger(Duration::from_secs(60));
     let producer = fake.client().producer(config).expect("valid");
-    drop(send_all(&producer, &names(2)).await);
+    drop(send_all(&producer, &record_values(2)).await);
     assert_eq!(
         producer.flush().await.expect_err("one failed").reason(),
         "TIMESTAMP_AHEAD"
@@ -431,10 +458,10 @@ async fn close_sends_lingering_batches_and_rejects_new_records() {
     let fake = FakeBroker::start(1).await;
     let config = ProducerConfig::new().linger(Duration::from_secs(60));
     let producer = fake.client().producer(config).expect("valid");
-    drop(send_all(&producer, &names(3)).await);
+    drop(send_all(&producer, &record_values(3)).await);
     let clone = producer.clone();
     producer.close().await.expect("all are stored");
-    assert_eq!(fake.values(0), names(3));
+    assert_eq!(fake.values(0), record_values(3));
     let error = clone
         .send(ProducerRecord::new("t", "x"))
         .await
@@ -490,10 +517,11 @@ async fn keyless_records_fill_a_batch_before_switching_partition() {
         .map(|log| log.batches.len())
         .collect();
     assert!(state.arrivals.len() < 40, "batches are full: {batches:?}");
-    let (least, most) = (batches.iter().min(), batches.iter().max());
+    let (min_batches, max_batches) = (batches.iter().min(), batches.iter().max());
     assert!(
-        most.zip(least)
-            .is_some_and(|(most, least)| most - least <= 1),
+        max_batches
+            .zip(min_batches)
+            .is_some_and(|(max_batches, min_batches)| max_batches - min_batches <= 1),
         "{batches:?}"
     );
 }
@@ -514,7 +542,7 @@ async fn prebuilt_batches_keep_their_order_in_the_sequence() {
         builder.push(&record).expect("it is small");
         builder.build().expect("it is not empty")
     };
-    drop(send_all(&producer, &names(2)).await);
+    drop(send_all(&producer, &record_values(2)).await);
     let delivery = producer
         .send_batch("t", 0, batch("b0"))
         .await
@@ -553,8 +581,11 @@ async fn errors_known_up_front_are_returned_immediately() {
 #[tokio::test]
 async fn a_partition_that_was_added_is_found_by_the_first_record_for_it() {
     let fake = FakeBroker::start(1).await;
-    let producer = fake.client().producer(one_by_one()).expect("valid");
-    drop(send_all(&producer, &names(1)).await);
+    let producer = fake
+        .client()
+        .producer(one_record_per_batch())
+        .expect("valid");
+    drop(send_all(&producer, &record_values(1)).await);
     fake.state()
         .topics
         .get_mut("default/t")
@@ -573,9 +604,9 @@ async fn a_partition_that_was_added_is_found_by_the_first_record_for_it() {
 #[tokio::test]
 async fn partitions_that_were_added_get_their_share_of_records() {
     let fake = FakeBroker::start(1).await;
-    let config = one_by_one().refresh_interval(Duration::from_millis(1));
+    let config = one_record_per_batch().refresh_interval(Duration::from_millis(1));
     let producer = fake.client().producer(config).expect("valid");
-    drop(send_all(&producer, &names(1)).await);
+    drop(send_all(&producer, &record_values(1)).await);
     let add_partition = |state: &mut fake::State| {
         let partitions = state.topics.get_mut("default/t").expect("exists");
         partitions.push(Default::default());
@@ -626,11 +657,11 @@ async fn stop_on_failure_stores_nothing_after_a_failure() {
     let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
     fake.set_faults([Fault::None, fatal("TIMESTAMP_AHEAD")]);
-    let config = one_by_one().stop_on_failure(true);
+    let config = one_record_per_batch().stop_on_failure(true);
     let producer = fake.client().producer(config).expect("valid");
     // More than the in-flight limit.
-    let deliveries = send_all(&producer, &names(40)).await;
-    fake.until("some have arrived", |state| state.arrivals.len() == 16)
+    let deliveries = send_all(&producer, &record_values(40)).await;
+    fake.wait_until("some have arrived", |state| state.arrivals.len() == 16)
         .await;
     fake.hold_acks(false);
     let outcomes = timeout(Duration::from_secs(20), join_all(deliveries))
@@ -642,7 +673,7 @@ async fn stop_on_failure_stores_nothing_after_a_failure() {
         .collect();
     assert_eq!(reasons[..3], ["stored", "TIMESTAMP_AHEAD", "NOT_SENT"]);
     assert!(reasons[3..].iter().all(|reason| *reason == "NOT_SENT"));
-    assert_eq!(fake.values(0), names(1));
+    assert_eq!(fake.values(0), record_values(1));
     let record = ProducerRecord::new("t", "late").partition(0);
     let error = producer.send(record).await.expect_err("it has stopped");
     assert!(error.to_string().contains("TIMESTAMP_AHEAD"), "{error}");
@@ -686,14 +717,17 @@ async fn a_producer_that_stops_leaves_no_gaps() {
         let stored = outcomes.iter().filter(|outcome| outcome.is_ok()).count();
         let is_unknown =
             |outcome: &&Result<_, _>| matches!(outcome, Err(Error::OutcomeUnknown { .. }));
-        let unknown = outcomes.iter().filter(is_unknown).count();
-        let mut found = 0;
+        let unknown_count = outcomes.iter().filter(is_unknown).count();
+        let mut found_count = 0;
         for (partition, sent) in sent.iter().enumerate() {
             let values = fake.values(partition);
             assert!(sent.starts_with(&values), "seed {seed}: {values:?}");
-            found += values.len();
+            found_count += values.len();
         }
-        assert!((stored..=stored + unknown).contains(&found), "seed {seed}");
+        assert!(
+            (stored..=stored + unknown_count).contains(&found_count),
+            "seed {seed}"
+        );
     }
 }
 

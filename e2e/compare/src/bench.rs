@@ -12,18 +12,20 @@ use crate::metrics::{Metric, Sample};
 use crate::process::{SERVER_CPU, Usage, on_load_cpu, output, usage};
 use crate::progress::log_progress;
 use crate::rounds::{Outcome, Rounds, catch_panic};
-use crate::systems::{Bulk, Class, LoadReport, Paced, Records, System, SystemKind};
+use crate::systems::{
+    BulkLoad, DurabilityClass, LoadReport, PacedLoad, Records, System, SystemKind,
+};
 use crate::tools::Tools;
 use crate::work::{BULK, Floor, Work};
 
 /// Returns the factor by which a system's record count is reduced. A full run would take minutes on
 /// NATS, which has no batches and syncs each message separately. Results stay comparable, because
 /// the cost per record does not depend on the count.
-fn load_divisor(kind: SystemKind, class: Class, work: Work) -> u64 {
+fn load_divisor(kind: SystemKind, class: DurabilityClass, work: Work) -> u64 {
     match (kind, class, work) {
         (_, _, Work::Paced(_)) => 1,
-        (SystemKind::Nats, Class::Fsynced, _) => 20,
-        (SystemKind::Nats, Class::Unsynced, Work::Bulk(_) | Work::Drain(_)) => 4,
+        (SystemKind::Nats, DurabilityClass::Fsynced, _) => 20,
+        (SystemKind::Nats, DurabilityClass::Unsynced, Work::Bulk(_) | Work::Drain(_)) => 4,
         _ => 1,
     }
 }
@@ -33,10 +35,10 @@ const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 /// Number of consecutive measurements of a floor (a minimal baseline program). The best one is
 /// reported.
-const FLOOR_TRIES: usize = 3;
+const FLOOR_ATTEMPTS: usize = 3;
 
 /// The warm-up load: 2 GB.
-const WARM_UP: Bulk = Bulk {
+const WARM_UP: BulkLoad = BulkLoad {
     records: Records {
         count: 2_000_000,
         bytes: 1 << 10,
@@ -59,17 +61,17 @@ pub(crate) struct Effort {
 pub(crate) struct Bench {
     pub(crate) effort: Effort,
     /// Path of `headwater-floor`, unless the floors are skipped.
-    floors: Option<PathBuf>,
+    floor_program: Option<PathBuf>,
     servers: Vec<Server>,
     tools: Tools,
-    topics: u64,
+    topic_count: u64,
 }
 
 /// A server that is reused for the whole benchmark, unless it fails.
 struct Server {
     kind: SystemKind,
     /// The durability classes that this server supports.
-    classes: &'static [Class],
+    classes: &'static [DurabilityClass],
     /// `None` after a failure, until the server is needed again.
     system: Option<Box<dyn System>>,
     is_warm: bool,
@@ -78,7 +80,7 @@ struct Server {
 }
 
 impl Server {
-    fn new(kind: SystemKind, classes: &'static [Class]) -> Server {
+    fn new(kind: SystemKind, classes: &'static [DurabilityClass]) -> Server {
         Server {
             kind,
             classes,
@@ -89,7 +91,7 @@ impl Server {
     }
 
     /// Returns the system, starting it if necessary.
-    fn started(&mut self, tools: &Tools) -> Result<&mut dyn System> {
+    fn ensure_started(&mut self, tools: &Tools) -> Result<&mut dyn System> {
         let system = match self.system.take() {
             Some(system) => system,
             None => {
@@ -106,22 +108,28 @@ impl Bench {
     pub(crate) fn start(effort: Effort, floors: Option<PathBuf>) -> Result<Bench> {
         let mut bench = Bench {
             effort,
-            floors,
+            floor_program: floors,
             servers: vec![
-                Server::new(SystemKind::Headwater, &[Class::Unsynced, Class::Fsynced]),
-                Server::new(SystemKind::Kafka, &[Class::Unsynced, Class::Fsynced]),
-                Server::new(SystemKind::Nats, &[Class::Unsynced]),
-                Server::new(SystemKind::Nats, &[Class::Fsynced]),
-                Server::new(SystemKind::Headwater, &[Class::Replicated]),
-                Server::new(SystemKind::Kafka, &[Class::Replicated]),
+                Server::new(
+                    SystemKind::Headwater,
+                    &[DurabilityClass::Unsynced, DurabilityClass::Fsynced],
+                ),
+                Server::new(
+                    SystemKind::Kafka,
+                    &[DurabilityClass::Unsynced, DurabilityClass::Fsynced],
+                ),
+                Server::new(SystemKind::Nats, &[DurabilityClass::Unsynced]),
+                Server::new(SystemKind::Nats, &[DurabilityClass::Fsynced]),
+                Server::new(SystemKind::Headwater, &[DurabilityClass::Replicated]),
+                Server::new(SystemKind::Kafka, &[DurabilityClass::Replicated]),
             ],
-            topics: 0,
+            topic_count: 0,
             tools: Tools::fetch()?,
         };
         // Clusters start on demand, so that they do not disturb other measurements.
-        let is_single_node = |server: &&mut Server| server.classes != [Class::Replicated];
+        let is_single_node = |server: &&mut Server| server.classes != [DurabilityClass::Replicated];
         for server in bench.servers.iter_mut().filter(is_single_node) {
-            if let Err(error) = catch_panic(|| server.started(&bench.tools).map(drop)) {
+            if let Err(error) = catch_panic(|| server.ensure_started(&bench.tools).map(drop)) {
                 log_progress(format_args!("{:?} failed to start: {error:#}", server.kind));
             }
         }
@@ -136,75 +144,86 @@ impl Bench {
 
     /// Returns a running, warmed-up system. A JVM needs gigabytes of traffic to JIT-compile its hot
     /// paths, the others need one run, and a server that syncs each message needs none.
-    fn warm(&mut self, kind: SystemKind, class: Class) -> Result<&mut dyn System> {
+    fn ensure_warmed_up(
+        &mut self,
+        kind: SystemKind,
+        class: DurabilityClass,
+    ) -> Result<&mut dyn System> {
         let runs = match (kind, class) {
-            (SystemKind::Nats, Class::Fsynced) => 0,
+            (SystemKind::Nats, DurabilityClass::Fsynced) => 0,
             (SystemKind::Kafka, _) => self.effort.jvm_warm_up_runs,
             _ => 1,
         };
-        self.started(kind, class)?;
+        self.ensure_started(kind, class)?;
         if !std::mem::replace(&mut self.server(kind, class).is_warm, true) {
             let work = self.scaled(Work::Drain(WARM_UP));
             for run in 1..=runs {
                 log_progress(format_args!("warming {kind:?}, run {run} of {runs}"));
                 let topic = self.next_topic();
                 let warm_up = match class {
-                    Class::Replicated => class,
-                    _ => Class::Unsynced,
+                    DurabilityClass::Replicated => class,
+                    _ => DurabilityClass::Unsynced,
                 };
-                measure(self.started(kind, class)?, &topic, warm_up, work)?;
+                measure(self.ensure_started(kind, class)?, &topic, warm_up, work)?;
             }
         }
-        self.started(kind, class)
+        self.ensure_started(kind, class)
     }
 
     /// Returns the system, starting it if necessary.
-    pub(crate) fn started(&mut self, kind: SystemKind, class: Class) -> Result<&mut dyn System> {
-        server(&mut self.servers, kind, class).started(&self.tools)
+    pub(crate) fn ensure_started(
+        &mut self,
+        kind: SystemKind,
+        class: DurabilityClass,
+    ) -> Result<&mut dyn System> {
+        server(&mut self.servers, kind, class).ensure_started(&self.tools)
     }
 
-    fn server(&mut self, kind: SystemKind, class: Class) -> &mut Server {
+    fn server(&mut self, kind: SystemKind, class: DurabilityClass) -> &mut Server {
         server(&mut self.servers, kind, class)
     }
 
     fn next_topic(&mut self) -> String {
-        self.topics += 1;
-        format!("compare-{}", self.topics)
+        self.topic_count += 1;
+        format!("compare-{}", self.topic_count)
     }
 
     /// Measures one load on every system in `classes`, and on the floors.
     pub(crate) fn run_load(
         &mut self,
         work: Work,
-        classes: &[Class],
+        classes: &[DurabilityClass],
         floors: &[Floor],
         rounds: &mut Rounds,
     ) {
-        let subjects: Vec<(SystemKind, Class)> = classes
+        let subjects: Vec<(SystemKind, DurabilityClass)> = classes
             .iter()
             .flat_map(|class| class.systems().iter().map(|kind| (*kind, *class)))
             .collect();
         for (kind, class) in &subjects {
-            if let Err(error) = catch_panic(|| self.warm(*kind, *class).map(drop)) {
+            if let Err(error) = catch_panic(|| self.ensure_warmed_up(*kind, *class).map(drop)) {
                 log_progress(format_args!("{kind:?} failed to warm up: {error:#}"));
                 self.server(*kind, *class).system = None;
             }
         }
-        let floors = match self.floors {
+        let floors = match self.floor_program {
             Some(_) => floors,
             None => &[],
         };
-        while rounds.next() {
+        while rounds.start_next_run() {
             for (kind, class) in &subjects {
                 let (kind, class) = (*kind, *class);
                 let work = scale_down(self.scaled(work), load_divisor(kind, class, work));
-                self.attempt(rounds, kind, class, |bench| {
+                self.measure_or_reset(rounds, kind, class, |bench| {
                     bench.measure(kind, class, work)
                 });
             }
             for floor in floors {
                 rounds.measure(floor.name, || {
-                    Ok((self.floor(floor)?, "by its server: CRC of each batch"))
+                    Ok((
+                        self.measure_floor(floor)?,
+                        "by its server: CRC of each batch",
+                    ))
                 });
             }
         }
@@ -212,11 +231,11 @@ impl Bench {
 
     /// Measures a subject by calling `work`. If that fails, the subject's server is stopped and
     /// later restarted, because its state is unknown.
-    pub(crate) fn attempt(
+    pub(crate) fn measure_or_reset(
         &mut self,
         rounds: &mut Rounds,
         kind: SystemKind,
-        class: Class,
+        class: DurabilityClass,
         work: impl FnOnce(&mut Bench) -> Outcome,
     ) {
         if !rounds.measure(kind.subject(class), || work(self)) {
@@ -225,16 +244,21 @@ impl Bench {
     }
 
     /// Measures one run on a new topic.
-    pub(crate) fn measure(&mut self, kind: SystemKind, class: Class, work: Work) -> Outcome {
+    pub(crate) fn measure(
+        &mut self,
+        kind: SystemKind,
+        class: DurabilityClass,
+        work: Work,
+    ) -> Outcome {
         let topic = self.next_topic();
-        measure(self.warm(kind, class)?, &topic, class, work)
+        measure(self.ensure_warmed_up(kind, class)?, &topic, class, work)
     }
 
     /// Returns the best of several consecutive runs. A floor represents the machine's best case,
     /// and the first run may pay for page faults on the VM host.
-    fn floor(&self, floor: &Floor) -> Result<Sample> {
-        let tries: Vec<Sample> = (0..FLOOR_TRIES)
-            .map(|_| self.floor_once(floor))
+    fn measure_floor(&self, measure_floor: &Floor) -> Result<Sample> {
+        let tries: Vec<Sample> = (0..FLOOR_ATTEMPTS)
+            .map(|_| self.measure_floor_once(measure_floor))
             .collect::<Result<_>>()?;
         let rate = |sample: &Sample| sample[&Metric::RecordsPerSecond];
         tries
@@ -243,8 +267,11 @@ impl Bench {
             .context("no floor was measured")
     }
 
-    fn floor_once(&self, floor: &Floor) -> Result<Sample> {
-        let program = self.floors.as_ref().context("the floors are disabled")?;
+    fn measure_floor_once(&self, floor: &Floor) -> Result<Sample> {
+        let program = self
+            .floor_program
+            .as_ref()
+            .context("the floors are disabled")?;
         let mut command = on_load_cpu(program);
         command
             .args(["--server-cpus", SERVER_CPU])
@@ -278,16 +305,16 @@ impl Bench {
     }
 
     /// Scales a count by the effort's divisor.
-    pub(crate) fn count(&self, count: u64) -> u64 {
-        (count / self.effort.divisor).max(1)
+    pub(crate) fn scaled_count(&self, scaled_count: u64) -> u64 {
+        (scaled_count / self.effort.divisor).max(1)
     }
 
     pub(crate) fn divisor(&self) -> u64 {
         self.effort.divisor
     }
 
-    pub(crate) fn floors(&self) -> Option<&Path> {
-        self.floors.as_deref()
+    pub(crate) fn floor_program(&self) -> Option<&Path> {
+        self.floor_program.as_deref()
     }
 
     pub(crate) fn tools(&self) -> &Tools {
@@ -296,13 +323,13 @@ impl Bench {
 
     /// Returns a server's resident memory before any load.
     pub(crate) fn idle_mib(&mut self, kind: SystemKind) -> Result<f64> {
-        let server = self.server(kind, Class::Unsynced);
+        let server = self.server(kind, DurabilityClass::Unsynced);
         server.idle_mib.context("it did not start")
     }
 }
 
 /// Returns a system's server for a class.
-fn server(servers: &mut [Server], kind: SystemKind, class: Class) -> &mut Server {
+fn server(servers: &mut [Server], kind: SystemKind, class: DurabilityClass) -> &mut Server {
     let is_match = |server: &&mut Server| server.kind == kind && server.classes.contains(&class);
     servers
         .iter_mut()
@@ -311,7 +338,7 @@ fn server(servers: &mut [Server], kind: SystemKind, class: Class) -> &mut Server
 }
 
 /// Measures one run. Also returns a description of what was verified.
-fn measure(system: &mut dyn System, topic: &str, class: Class, work: Work) -> Outcome {
+fn measure(system: &mut dyn System, topic: &str, class: DurabilityClass, work: Work) -> Outcome {
     system.create(topic, work.partitions(), class)?;
     if let Work::Drain(bulk) = work {
         system.bulk(topic, &bulk)?;
@@ -334,7 +361,7 @@ fn scale_down(work: Work, divisor: u64) -> Work {
         count: (records.count / divisor).max(1),
         ..records
     };
-    let bulk = |bulk: Bulk| Bulk {
+    let bulk = |bulk: BulkLoad| BulkLoad {
         records: records(bulk.records),
         ..bulk
     };
@@ -346,7 +373,7 @@ fn scale_down(work: Work, divisor: u64) -> Work {
             // Round the warm-up down to a whole number of milliseconds at this rate, as
             // `headwater perf` requires.
             let per_ms = paced.per_second / 1000;
-            Work::Paced(Paced {
+            Work::Paced(PacedLoad {
                 records: records(paced.records),
                 warm_up: paced.warm_up / divisor / per_ms * per_ms,
                 ..paced

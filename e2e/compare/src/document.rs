@@ -65,10 +65,16 @@ impl Results {
     }
 
     /// Replaces the results of a scenario.
-    pub(crate) fn add(&mut self, scenario: &Scenario, runs: usize, took: Duration, rows: Vec<Row>) {
+    pub(crate) fn add(
+        &mut self,
+        scenario: &Scenario,
+        runs: usize,
+        duration: Duration,
+        rows: Vec<Row>,
+    ) {
         let measured = ScenarioResult {
             runs,
-            seconds: Some(took.as_secs_f64()),
+            seconds: Some(duration.as_secs_f64()),
             conditions: conditions(),
             rows,
             aims: Vec::new(),
@@ -79,8 +85,8 @@ impl Results {
     /// Estimates the duration of `runs` runs from the previous results.
     pub(crate) fn estimated_duration(&self, scenario: &Scenario, runs: usize) -> Option<Duration> {
         let measured = self.scenarios.get(scenario.id)?;
-        let each = measured.seconds? / measured.runs as f64;
-        Some(Duration::from_secs_f64(each * runs as f64))
+        let seconds_per_run = measured.seconds? / measured.runs as f64;
+        Some(Duration::from_secs_f64(seconds_per_run * runs as f64))
     }
 
     /// Returns a scenario's failures, each with its subject, run and cause.
@@ -239,7 +245,11 @@ impl Results {
                     format!(" {cell} |")
                 })
                 .collect();
-            text += &format!("| {} |{cells} {} |\n", row.subject, verified(row));
+            text += &format!(
+                "| {} |{cells} {} |\n",
+                row.subject,
+                format_verification(row)
+            );
         }
         let runs = match measured.runs {
             1 => "One run".to_owned(),
@@ -259,7 +269,11 @@ impl Results {
 
 fn evaluate(target: &Target, rows: &[Row]) -> TargetResult {
     let (rounds, subjects, unit): (Vec<f64>, _, _) = match *target {
-        Target::Ratio { of, to, .. } => {
+        Target::Ratio {
+            numerator: of,
+            denominator: to,
+            ..
+        } => {
             let values = runs(rows, of).zip(runs(rows, to));
             let ratios = values.filter_map(|(of, to)| Some(of? / to?)).collect();
             (ratios, [of.0, to.0], " ×")
@@ -319,7 +333,7 @@ fn format_measured(
 }
 
 /// Formats what was verified for a row, and its failures.
-fn verified(row: &Row) -> String {
+fn format_verification(row: &Row) -> String {
     let verified = Some(&row.verified).filter(|verified| !verified.is_empty());
     let failures = row
         .failures
@@ -392,8 +406,8 @@ mod tests {
 
     const KAFKA_TO_OURS: Target = Target::Ratio {
         label: "x",
-        of: ("Kafka", Metric::CpuUsPerRecord),
-        to: ("Headwater, replicated", Metric::CpuUsPerRecord),
+        numerator: ("Kafka", Metric::CpuUsPerRecord),
+        denominator: ("Headwater, replicated", Metric::CpuUsPerRecord),
         at_least: 3.0,
     };
 
@@ -422,7 +436,10 @@ mod tests {
         kafka.failures.push("run 2: hung".to_owned());
         let of_two = evaluate(&KAFKA_TO_OURS, &[kafka.clone(), ours.clone()]);
         assert_eq!(of_two.rounds, [3.0, 2.0]);
-        assert_eq!(verified(&kafka), "count; **failed** in run 2: hung");
+        assert_eq!(
+            format_verification(&kafka),
+            "count; **failed** in run 2: hung"
+        );
 
         kafka.samples.iter_mut().for_each(Sample::clear);
         let of_none = evaluate(&KAFKA_TO_OURS, &[kafka, ours]);

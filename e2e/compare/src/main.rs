@@ -123,11 +123,11 @@ fn main() -> Result<()> {
 /// Prints the scenarios to run, and their durations as estimated from the previous results.
 fn announce(selected: &[&Scenario], effort: Effort, results: &Results) {
     let mut total = Duration::ZERO;
-    let mut is_known = true;
+    let mut is_total_known = true;
     for scenario in selected {
         let runs = scenario.runs(effort.runs);
         let expected = results.estimated_duration(scenario, runs);
-        is_known &= expected.is_some();
+        is_total_known &= expected.is_some();
         total += expected.unwrap_or_default();
         let expected = expected.map_or_else(
             || "not measured before".to_owned(),
@@ -139,7 +139,7 @@ fn announce(selected: &[&Scenario], effort: Effort, results: &Results) {
             scenario.id
         ));
     }
-    if is_known {
+    if is_total_known {
         log_progress(format_args!(
             "about {} in total",
             format_duration(total.as_secs())

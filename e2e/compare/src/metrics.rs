@@ -63,7 +63,7 @@ impl Metric {
     }
 
     /// Returns `"more"` or `"less"`, whichever is better for this metric.
-    pub(crate) fn better(self) -> &'static str {
+    pub(crate) fn better_direction(self) -> &'static str {
         match self {
             Metric::RecordsPerSecond
             | Metric::MibPerSecond
@@ -76,7 +76,7 @@ impl Metric {
     /// Formats a value with about three significant digits.
     pub(crate) fn format(self, value: f64) -> String {
         let digits = match value.abs() {
-            10_000.0.. => return thousands(value),
+            10_000.0.. => return with_thousands_separators(value),
             100.0.. => 0,
             10.0.. => 1,
             _ => 2,
@@ -85,7 +85,7 @@ impl Metric {
     }
 }
 
-fn thousands(value: f64) -> String {
+fn with_thousands_separators(value: f64) -> String {
     let digits = format!("{value:.0}");
     let mut text = String::new();
     for (index, digit) in digits.chars().enumerate() {
@@ -139,18 +139,14 @@ impl Spread {
     /// Returns `None` if there are no values.
     pub(crate) fn of(mut values: Vec<f64>) -> Option<Spread> {
         values.sort_by(f64::total_cmp);
-        let (least, most) = (*values.first()?, *values.last()?);
+        let (min, max) = (*values.first()?, *values.last()?);
         let middle = values.len() / 2;
         let median = if values.len() % 2 == 1 {
             values[middle]
         } else {
             f64::midpoint(values[middle - 1], values[middle])
         };
-        Some(Spread {
-            min: least,
-            median,
-            max: most,
-        })
+        Some(Spread { min, median, max })
     }
 }
 

@@ -8,10 +8,10 @@ use crate::metrics::{Metric, Row, Spread};
 use crate::scenario::Scenario;
 
 const WIDTH: u32 = 860;
-const LEFT: i32 = 270;
-const RIGHT: i32 = 90;
-const BAR: i32 = 16;
-const STEP: i32 = 28;
+const LEFT_MARGIN: i32 = 270;
+const RIGHT_MARGIN: i32 = 90;
+const BAR_HEIGHT: i32 = 16;
+const ROW_HEIGHT: i32 = 28;
 /// Height of the title above a metric's bars.
 const TITLE_HEIGHT: i32 = 36;
 
@@ -33,13 +33,13 @@ pub(crate) fn draw(scenario: &Scenario, rows: &[Row]) -> Result<String> {
     let panels: Vec<(Metric, Vec<(&str, Spread)>)> = scenario
         .columns
         .iter()
-        .take(scenario.drawn)
+        .take(scenario.plotted_column_count)
         .map(|metric| (*metric, bars(rows, *metric)))
         .filter(|(_, bars)| !bars.is_empty())
         .collect();
     let height: i32 = panels
         .iter()
-        .map(|(_, bars)| TITLE_HEIGHT + STEP * i32::try_from(bars.len()).unwrap_or(0) + 8)
+        .map(|(_, bars)| TITLE_HEIGHT + ROW_HEIGHT * i32::try_from(bars.len()).unwrap_or(0) + 8)
         .sum();
     let mut svg = String::new();
     {
@@ -48,7 +48,7 @@ pub(crate) fn draw(scenario: &Scenario, rows: &[Row]) -> Result<String> {
         let mut top = 0;
         for (metric, bars) in &panels {
             panel(&root, *metric, bars, top).map_err(|error| anyhow!("{error}"))?;
-            top += TITLE_HEIGHT + STEP * i32::try_from(bars.len())? + 8;
+            top += TITLE_HEIGHT + ROW_HEIGHT * i32::try_from(bars.len())? + 8;
         }
         root.present().map_err(|error| anyhow!("{error}"))?;
     }
@@ -83,26 +83,33 @@ fn panel(
             .pos(Pos::new(anchor, VPos::Center))
     };
     root.draw(&Text::new(
-        format!("{} ({} is better)", metric.title(), metric.better()),
-        (LEFT, top + TITLE_HEIGHT / 2 + 2),
+        format!(
+            "{} ({} is better)",
+            metric.title(),
+            metric.better_direction()
+        ),
+        (LEFT_MARGIN, top + TITLE_HEIGHT / 2 + 2),
         font(18, TEXT, HPos::Left),
     ))?;
     let max = bars
         .iter()
         .map(|(_, spread)| spread.max)
         .fold(0.0, f64::max);
-    let width = f64::from(WIDTH as i32 - LEFT - RIGHT);
-    let x = |value: f64| LEFT + (value / max.max(f64::MIN_POSITIVE) * width) as i32;
+    let width = f64::from(WIDTH as i32 - LEFT_MARGIN - RIGHT_MARGIN);
+    let x = |value: f64| LEFT_MARGIN + (value / max.max(f64::MIN_POSITIVE) * width) as i32;
     for (index, (subject, spread)) in bars.iter().enumerate() {
-        let middle = top + TITLE_HEIGHT + STEP * i32::try_from(index)? + STEP / 2;
+        let middle = top + TITLE_HEIGHT + ROW_HEIGHT * i32::try_from(index)? + ROW_HEIGHT / 2;
         root.draw(&Text::new(
             (*subject).to_owned(),
-            (LEFT - 10, middle),
+            (LEFT_MARGIN - 10, middle),
             font(17, TEXT, HPos::Right),
         ))?;
         let bar = [
-            (LEFT, middle - BAR / 2),
-            (x(spread.median).max(LEFT + 1), middle + BAR / 2),
+            (LEFT_MARGIN, middle - BAR_HEIGHT / 2),
+            (
+                x(spread.median).max(LEFT_MARGIN + 1),
+                middle + BAR_HEIGHT / 2,
+            ),
         ];
         root.draw(&Rectangle::new(bar, colour(subject).filled()))?;
         for whisker in whiskers(x(spread.min), x(spread.max), middle) {
@@ -116,8 +123,11 @@ fn panel(
     }
     root.draw(&PathElement::new(
         [
-            (LEFT, top + TITLE_HEIGHT),
-            (LEFT, top + TITLE_HEIGHT + STEP * i32::try_from(bars.len())?),
+            (LEFT_MARGIN, top + TITLE_HEIGHT),
+            (
+                LEFT_MARGIN,
+                top + TITLE_HEIGHT + ROW_HEIGHT * i32::try_from(bars.len())?,
+            ),
         ],
         MUTED.stroke_width(1),
     ))?;

@@ -60,14 +60,14 @@ pub(crate) fn touch_memory(bytes: u64) {
 
 /// Error for a program that timed out and was killed.
 #[derive(Debug)]
-pub(crate) struct Hung {
+pub(crate) struct ProcessTimeout {
     program: String,
     after: Duration,
 }
 
-impl fmt::Display for Hung {
+impl fmt::Display for ProcessTimeout {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Hung { program, after } = self;
+        let ProcessTimeout { program, after } = self;
         write!(
             formatter,
             "{program} did not exit within {} s",
@@ -76,7 +76,7 @@ impl fmt::Display for Hung {
     }
 }
 
-impl Error for Hung {}
+impl Error for ProcessTimeout {}
 
 /// Runs a load to completion and returns its stdout.
 pub(crate) fn output(command: &mut Command) -> Result<String> {
@@ -87,7 +87,7 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
 /// is printed to the terminal and left out of the error, because errors are shown in the result
 /// tables.
 pub(crate) fn output_within(timeout: Duration, command: &mut Command) -> Result<String> {
-    let program = name(command);
+    let program = program_name(command);
     let deadline = Instant::now() + timeout;
     let mut child = command
         .stdin(Stdio::null())
@@ -103,18 +103,18 @@ pub(crate) fn output_within(timeout: Duration, command: &mut Command) -> Result<
         pipe.recv_timeout(remaining).unwrap_or_default()
     };
     let (stdout, stderr) = (text(stdout), text(stderr));
-    let failed = match status(&mut child, deadline)? {
+    let error = match wait_for_exit(&mut child, deadline)? {
         Some(status) if status.success() => return Ok(stdout),
         Some(status) => anyhow::anyhow!("{program} ended with {status}"),
         None => {
             child.kill()?;
             child.wait()?;
             let after = timeout;
-            Hung { program, after }.into()
+            ProcessTimeout { program, after }.into()
         }
     };
-    log_progress(format_args!("{failed}: {command:?}\n{stdout}\n{stderr}"));
-    Err(failed)
+    log_progress(format_args!("{error}: {command:?}\n{stdout}\n{stderr}"));
+    Err(error)
 }
 
 /// Reads a pipe to EOF on a background thread.
@@ -131,14 +131,14 @@ fn read_in_background(mut pipe: impl Read + Send + 'static) -> Receiver<String> 
 }
 
 /// Waits for a process to exit. Returns `None` at the deadline.
-fn status(child: &mut Child, deadline: Instant) -> Result<Option<ExitStatus>> {
+fn wait_for_exit(child: &mut Child, deadline: Instant) -> Result<Option<ExitStatus>> {
     let wait = Wait::up_to(deadline.saturating_duration_since(Instant::now())).every_ms(5);
     let status = wait.try_until_blocking("the process ends", || child.try_wait().transpose());
     Ok(status.ok().transpose()?)
 }
 
 /// Returns the file name of the program that a command runs, skipping `taskset`.
-fn name(command: &Command) -> String {
+fn program_name(command: &Command) -> String {
     let mut words = std::iter::once(command.get_program()).chain(command.get_args());
     let mut program = words.next().unwrap_or_default();
     if program == "taskset" {
@@ -163,7 +163,7 @@ pub(crate) fn start(command: &mut Command, log: &Path) -> Result<Process> {
         .stdin(Stdio::null())
         .stdout(log_file.try_clone()?)
         .stderr(log_file);
-    Process::start(command).with_context(|| format!("{} failed to start", name(command)))
+    Process::start(command).with_context(|| format!("{} failed to start", program_name(command)))
 }
 
 /// Waits until a server accepts connections.
@@ -176,7 +176,7 @@ pub(crate) fn wait_until_serving(
     if let Err(why) = process.wait_until_listening(port, SERVER_TIMEOUT) {
         let log = fs::read_to_string(log).unwrap_or_default();
         log_progress(format_args!("{command:?} is not serving: {why}\n{log}"));
-        bail!("{} is not serving", name(command));
+        bail!("{} is not serving", program_name(command));
     }
     Ok(())
 }
@@ -210,7 +210,7 @@ pub(crate) fn usage(pids: &[u32]) -> Result<Usage> {
     let mut sum = Usage::default();
     let trees = pids
         .iter()
-        .map(|pid| tree(*pid))
+        .map(|pid| process_tree(*pid))
         .collect::<Result<Vec<_>>>()?;
     for pid in trees.into_iter().flatten() {
         let read = |file: &str| fs::read_to_string(format!("/proc/{pid}/{file}"));
@@ -226,8 +226,8 @@ pub(crate) fn usage(pids: &[u32]) -> Result<Usage> {
 /// CPU time of the whole machine since boot, in ticks.
 #[derive(Clone, Copy)]
 pub(crate) struct MachineTime {
-    stolen: f64,
-    all: f64,
+    stolen_ticks: f64,
+    total_ticks: f64,
 }
 
 impl MachineTime {
@@ -244,14 +244,15 @@ impl MachineTime {
             .map(str::parse)
             .collect::<Result<_, _>>()?;
         Ok(MachineTime {
-            stolen: *ticks.get(7).context("no stolen time in /proc/stat")?,
-            all: ticks.iter().sum(),
+            stolen_ticks: *ticks.get(7).context("no stolen time in /proc/stat")?,
+            total_ticks: ticks.iter().sum(),
         })
     }
 
     /// Returns the share of time since `before` that the hypervisor stole.
     pub(crate) fn stolen_percent_since(self, before: MachineTime) -> f64 {
-        100.0 * (self.stolen - before.stolen) / (self.all - before.all).max(1.0)
+        100.0 * (self.stolen_ticks - before.stolen_ticks)
+            / (self.total_ticks - before.total_ticks).max(1.0)
     }
 }
 
@@ -262,7 +263,7 @@ pub(crate) fn descriptors(pids: &[u32]) -> Result<usize> {
 }
 
 /// Returns a process and all its descendants.
-fn tree(root: u32) -> Result<Vec<u32>> {
+fn process_tree(root: u32) -> Result<Vec<u32>> {
     let mut pids = vec![root];
     let mut index = 0;
     while let Some(pid) = pids.get(index) {
@@ -336,15 +337,15 @@ mod tests {
         let failed = shell(20, "echo why >&2; exit 3").unwrap_err();
         assert_eq!(failed.to_string(), "sh ended with exit status: 3");
         let hung = shell(1, "exec sleep 60").unwrap_err();
-        assert!(hung.is::<Hung>(), "{hung}");
+        assert!(hung.is::<ProcessTimeout>(), "{hung}");
         // A process that outlives the shell and holds the pipe is not waited for.
         assert_eq!(shell(2, "sleep 20 & exit 0").unwrap(), "");
     }
 
     #[test]
     fn a_pinned_command_is_named_after_its_program() {
-        assert_eq!(name(&on_load_cpu("/somewhere/else/java")), "java");
-        assert_eq!(name(&Command::new("mvn")), "mvn");
+        assert_eq!(program_name(&on_load_cpu("/somewhere/else/java")), "java");
+        assert_eq!(program_name(&Command::new("mvn")), "mvn");
     }
 
     #[test]
@@ -356,7 +357,7 @@ mod tests {
         let pids = Wait::seconds(10)
             .every_ms(5)
             .until_blocking("the shell has a child", || {
-                observe(tree(shell.id()).unwrap(), |pids| pids.len() >= 2)
+                observe(process_tree(shell.id()).unwrap(), |pids| pids.len() >= 2)
             });
         assert_eq!(pids.len(), 2);
         assert!(0.0 < usage(&[shell.id()]).unwrap().resident_mib);

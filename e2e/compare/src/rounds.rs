@@ -14,7 +14,7 @@ use crate::progress::log_progress;
 const FAILURES_MAX: usize = 2;
 
 /// Maximum length of a failure reason in a table.
-const REASON_MAX: usize = 160;
+const REASON_CHARS_MAX: usize = 160;
 
 /// The metrics of a run, and a description of what was verified.
 pub(crate) type Outcome = Result<(Sample, &'static str)>;
@@ -49,7 +49,7 @@ impl Rounds {
     }
 
     /// Starts the next run. Returns false after the last one.
-    pub(crate) fn next(&mut self) -> bool {
+    pub(crate) fn start_next_run(&mut self) -> bool {
         self.run += 1;
         self.run <= self.runs
     }
@@ -87,7 +87,7 @@ impl Rounds {
         }
     }
 
-    pub(crate) fn rows(self) -> Vec<Row> {
+    pub(crate) fn into_rows(self) -> Vec<Row> {
         self.rows
     }
 
@@ -142,7 +142,7 @@ fn reason(error: &Error) -> String {
         })
         .collect();
     let line = causes.join(": ").replace('|', "/");
-    line.chars().take(REASON_MAX).collect()
+    line.chars().take(REASON_CHARS_MAX).collect()
 }
 
 #[cfg(test)]
@@ -155,7 +155,7 @@ mod tests {
         let sample = || Sample::from([(Metric::P50Us, 1.0)]);
         let mut rounds = Rounds::new("S1", 2, 0);
         let mut results = Vec::new();
-        while rounds.next() {
+        while rounds.start_next_run() {
             let run = rounds.run;
             results.push(rounds.measure("sound", || Ok((sample(), "count"))));
             results.push(rounds.measure("broken", || match run {
@@ -164,7 +164,7 @@ mod tests {
             }));
         }
         assert_eq!(results, [true, false, true, false]);
-        let rows = rounds.rows();
+        let rows = rounds.into_rows();
         let stolen = Metric::StolenPercent;
         let with_stolen = |at: usize| {
             Sample::from([(Metric::P50Us, 1.0), (stolen, rows[0].samples[at][&stolen])])
@@ -184,13 +184,13 @@ mod tests {
     #[test]
     fn a_subject_that_keeps_failing_is_skipped() {
         let (mut rounds, mut tries) = (Rounds::new("S1", 5, 0), 0);
-        while rounds.next() {
+        while rounds.start_next_run() {
             rounds.measure("broken", || {
                 tries += 1;
                 Err(anyhow!("no"))
             });
         }
         assert_eq!(tries, FAILURES_MAX);
-        assert_eq!(rounds.rows()[0].samples.len(), 5);
+        assert_eq!(rounds.into_rows()[0].samples.len(), 5);
     }
 }

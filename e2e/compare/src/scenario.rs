@@ -3,8 +3,8 @@
 use crate::bench::Bench;
 use crate::metrics::{Metric, Row};
 use crate::rounds::Rounds;
-use crate::special::Special;
-use crate::systems::Class;
+use crate::special::ScenarioFn;
+use crate::systems::DurabilityClass;
 use crate::work::{BULK, Floor, Work};
 
 /// A benchmark that runs on all systems.
@@ -15,12 +15,12 @@ pub(crate) struct Scenario {
     pub(crate) description: &'static str,
     pub(crate) work: Workload,
     /// The durability classes in which each system is measured. Unused for `Workload::Special`.
-    pub(crate) classes: &'static [Class],
+    pub(crate) classes: &'static [DurabilityClass],
     /// Whether to do only one run, because the scenario is slow or varies little.
-    pub(crate) once: bool,
+    pub(crate) is_single_run: bool,
     /// Columns of the table. The first `plotted_column_count` of them are also plotted.
     pub(crate) columns: &'static [Metric],
-    pub(crate) drawn: usize,
+    pub(crate) plotted_column_count: usize,
     pub(crate) floors: &'static [Floor],
     pub(crate) targets: &'static [Target],
 }
@@ -36,12 +36,12 @@ impl Scenario {
         match self.work {
             Workload::Load(work) => bench.run_load(work, self.classes, self.floors, &mut rounds),
             Workload::Special(special) => {
-                while rounds.next() {
+                while rounds.start_next_run() {
                     special(bench, &mut rounds);
                 }
             }
         }
-        rounds.rows()
+        rounds.into_rows()
     }
 
     /// Returns whether `name` is the id, or its prefix up to a dash.
@@ -52,7 +52,7 @@ impl Scenario {
 
     /// Returns the number of runs to do, given the requested number.
     pub(crate) fn runs(&self, requested: usize) -> usize {
-        if self.once { 1 } else { requested }
+        if self.is_single_run { 1 } else { requested }
     }
 }
 
@@ -60,7 +60,7 @@ impl Scenario {
 pub(crate) enum Workload {
     /// The same load for every system, one after another.
     Load(Work),
-    Special(Special),
+    Special(ScenarioFn),
 }
 
 /// A performance target on the medians.
@@ -69,8 +69,8 @@ pub(crate) enum Target {
     /// is given as a subject and a metric.
     Ratio {
         label: &'static str,
-        of: (&'static str, Metric),
-        to: (&'static str, Metric),
+        numerator: (&'static str, Metric),
+        denominator: (&'static str, Metric),
         at_least: f64,
     },
     /// A metric has an upper bound.

@@ -3,7 +3,7 @@
 use crate::metrics::Metric;
 use crate::scenario::{Scenario, Target, Workload};
 use crate::special;
-use crate::systems::{Bulk, Class, Paced, Records};
+use crate::systems::{BulkLoad, DurabilityClass, PacedLoad, Records};
 use crate::work::{BULK, Floor, Work};
 
 const HEADWATER: &str = "Headwater, replicated";
@@ -69,8 +69,8 @@ const fn relative_to_opendal(
 ) -> Target {
     Target::Ratio {
         label,
-        of: ("Headwater, 4 partitions", metric),
-        to: (floor, metric),
+        numerator: ("Headwater, 4 partitions", metric),
+        denominator: (floor, metric),
         at_least,
     }
 }
@@ -79,7 +79,7 @@ const SOCKET_FLOOR: &str = "floor: socket, CRC and write";
 const SYNCED_FLOOR: &str = "floor: write, fdatasync by group";
 
 /// 200,000 records of 1 KiB, in batches of Kafka's default size.
-const SYNCED: Bulk = Bulk {
+const SYNCED: BulkLoad = BulkLoad {
     records: Records {
         count: 200_000,
         bytes: 1 << 10,
@@ -90,7 +90,7 @@ const SYNCED: Bulk = Bulk {
 };
 
 /// The load of scenario S7, fan-out to eight readers.
-const FAN_OUT: Paced = Paced {
+const FAN_OUT: PacedLoad = PacedLoad {
     records: Records {
         count: 50_000,
         bytes: 1 << 10,
@@ -102,7 +102,7 @@ const FAN_OUT: Paced = Paced {
 };
 
 /// The load of scenario S4, end-to-end latency at a steady rate.
-const END_TO_END: Paced = Paced {
+const END_TO_END: PacedLoad = PacedLoad {
     records: Records {
         count: 400_000,
         bytes: 1 << 10,
@@ -120,20 +120,20 @@ const fn latency_targets(labels: [&'static str; 3]) -> [Target; 3] {
     [
         Target::Ratio {
             label: kafka_p50,
-            of: (KAFKA, Metric::P50Us),
-            to: (HEADWATER, Metric::P50Us),
+            numerator: (KAFKA, Metric::P50Us),
+            denominator: (HEADWATER, Metric::P50Us),
             at_least: 1.0,
         },
         Target::Ratio {
             label: kafka_p99,
-            of: (KAFKA, Metric::P99Us),
-            to: (HEADWATER, Metric::P99Us),
+            numerator: (KAFKA, Metric::P99Us),
+            denominator: (HEADWATER, Metric::P99Us),
             at_least: 1.0,
         },
         Target::Ratio {
             label: nats_p99,
-            of: (NATS, Metric::P99Us),
-            to: (HEADWATER, Metric::P99Us),
+            numerator: (NATS, Metric::P99Us),
+            denominator: (HEADWATER, Metric::P99Us),
             at_least: 1.0,
         },
     ]
@@ -153,10 +153,10 @@ pub(crate) const ALL: &[Scenario] = &[
              reflects queue length. The floor is a loopback socket, CRC-32C and a file write, \
              with prebuilt batches.",
         work: Workload::Load(Work::Bulk(BULK)),
-        classes: &[Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: THROUGHPUT,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[Floor {
             name: SOCKET_FLOOR,
             arguments: &["socket-write", "--bytes", "1073741824"],
@@ -164,20 +164,20 @@ pub(crate) const ALL: &[Scenario] = &[
         targets: &[
             Target::Ratio {
                 label: "bulk produce: server CPU of Kafka to ours",
-                of: (KAFKA, Metric::CpuUsPerRecord),
-                to: (HEADWATER, Metric::CpuUsPerRecord),
+                numerator: (KAFKA, Metric::CpuUsPerRecord),
+                denominator: (HEADWATER, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
             Target::Ratio {
                 label: "bulk produce: server CPU of NATS to ours",
-                of: (NATS, Metric::CpuUsPerRecord),
-                to: (HEADWATER, Metric::CpuUsPerRecord),
+                numerator: (NATS, Metric::CpuUsPerRecord),
+                denominator: (HEADWATER, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
             Target::Ratio {
                 label: "bulk produce: our throughput to the floor's",
-                of: (HEADWATER, Metric::MibPerSecond),
-                to: (SOCKET_FLOOR, Metric::MibPerSecond),
+                numerator: (HEADWATER, Metric::MibPerSecond),
+                denominator: (SOCKET_FLOOR, Metric::MibPerSecond),
                 at_least: 0.7,
             },
         ],
@@ -194,22 +194,22 @@ pub(crate) const ALL: &[Scenario] = &[
              from a record's scheduled send time until a reader receives it. Readers verify \
              offsets, and the count and bytes of every record.",
         work: Workload::Load(Work::Paced(FAN_OUT)),
-        classes: &[Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: DELIVERY,
-        drawn: 1,
+        plotted_column_count: 1,
         floors: &[],
         targets: &[
             Target::Ratio {
                 label: "fan-out: server CPU of Kafka to ours",
-                of: (KAFKA, Metric::CpuMsPerMibDelivered),
-                to: (HEADWATER, Metric::CpuMsPerMibDelivered),
+                numerator: (KAFKA, Metric::CpuMsPerMibDelivered),
+                denominator: (HEADWATER, Metric::CpuMsPerMibDelivered),
                 at_least: 3.0,
             },
             Target::Ratio {
                 label: "fan-out: server CPU of NATS to ours",
-                of: (NATS, Metric::CpuMsPerMibDelivered),
-                to: (HEADWATER, Metric::CpuMsPerMibDelivered),
+                numerator: (NATS, Metric::CpuMsPerMibDelivered),
+                denominator: (HEADWATER, Metric::CpuMsPerMibDelivered),
                 at_least: 3.0,
             },
         ],
@@ -219,26 +219,26 @@ pub(crate) const ALL: &[Scenario] = &[
         title: "Fan-out to eight readers, linger 1 ms",
         description: "Like S7 with linger 1 ms: readers receive records sooner, and servers get smaller \
              batches, each of which costs as much as a large one.",
-        work: Workload::Load(Work::Paced(Paced {
+        work: Workload::Load(Work::Paced(PacedLoad {
             linger_ms: 1,
             ..FAN_OUT
         })),
-        classes: &[Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: DELIVERY,
-        drawn: 1,
+        plotted_column_count: 1,
         floors: &[],
         targets: &[
             Target::Ratio {
                 label: "fan-out at linger 1 ms: server CPU of Kafka to ours",
-                of: (KAFKA, Metric::CpuMsPerMibDelivered),
-                to: (HEADWATER, Metric::CpuMsPerMibDelivered),
+                numerator: (KAFKA, Metric::CpuMsPerMibDelivered),
+                denominator: (HEADWATER, Metric::CpuMsPerMibDelivered),
                 at_least: 3.0,
             },
             Target::Ratio {
                 label: "fan-out at linger 1 ms: p50 of Kafka to ours",
-                of: (KAFKA, Metric::P50Us),
-                to: (HEADWATER, Metric::P50Us),
+                numerator: (KAFKA, Metric::P50Us),
+                denominator: (HEADWATER, Metric::P50Us),
                 at_least: 1.0,
             },
         ],
@@ -251,19 +251,19 @@ pub(crate) const ALL: &[Scenario] = &[
              default heap of 1 GiB, which it fills because it is available.",
         work: Workload::Special(special::memory),
         classes: &[],
-        once: false,
+        is_single_run: false,
         columns: &[
             Metric::ResidentMib,
             Metric::ProportionalMib,
             Metric::IdleMib,
         ],
-        drawn: 3,
+        plotted_column_count: 3,
         floors: &[],
         targets: &[
             Target::Ratio {
                 label: "memory under load: Kafka's to ours",
-                of: (KAFKA, Metric::ResidentMib),
-                to: (HEADWATER, Metric::ResidentMib),
+                numerator: (KAFKA, Metric::ResidentMib),
+                denominator: (HEADWATER, Metric::ResidentMib),
                 at_least: 10.0,
             },
             Target::AtMost {
@@ -283,10 +283,10 @@ pub(crate) const ALL: &[Scenario] = &[
              Kafka's client is JIT-compiled. Producer and reader share one core, so part of \
              every latency is due to the client.",
         work: Workload::Load(Work::Paced(END_TO_END)),
-        classes: &[Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: LATENCY,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &latency_targets([
             "end to end at 50,000/s: p50 of Kafka to ours",
@@ -298,7 +298,7 @@ pub(crate) const ALL: &[Scenario] = &[
         id: "S4-10000",
         title: "End to end at a steady 10,000 records/s",
         description: "Like S4 at a fifth of its rate, which all systems sustain even on a slow machine.",
-        work: Workload::Load(Work::Paced(Paced {
+        work: Workload::Load(Work::Paced(PacedLoad {
             records: Records {
                 count: 100_000,
                 ..END_TO_END.records
@@ -307,10 +307,10 @@ pub(crate) const ALL: &[Scenario] = &[
             warm_up: 120_000,
             ..END_TO_END
         })),
-        classes: &[Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: LATENCY,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &latency_targets([
             "end to end at 10,000/s: p50 of Kafka to ours",
@@ -324,32 +324,32 @@ pub(crate) const ALL: &[Scenario] = &[
         description: "5,000 records/s of 1 KiB to one partition and one reader, on clusters of three brokers, each of which has a \
                 replica, and on one broker alone. All brokers share the servers' core, and their CPU and memory are added up. \
                 Two replicas have to be in sync. Linger 5 ms; latency as in S4.",
-        work: Workload::Load(Work::Paced(Paced {
+        work: Workload::Load(Work::Paced(PacedLoad {
             readers: 1,
             ..FAN_OUT
         })),
-        classes: &[Class::Replicated, Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Replicated, DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: LATENCY,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[
             Target::Ratio {
                 label: "three brokers: server CPU of Kafka to ours",
-                of: (KAFKA_REPLICATED, Metric::CpuUsPerRecord),
-                to: (HEADWATER_REPLICATED, Metric::CpuUsPerRecord),
+                numerator: (KAFKA_REPLICATED, Metric::CpuUsPerRecord),
+                denominator: (HEADWATER_REPLICATED, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
             Target::Ratio {
                 label: "our server CPU with one broker to that with three",
-                of: (HEADWATER, Metric::CpuUsPerRecord),
-                to: (HEADWATER_REPLICATED, Metric::CpuUsPerRecord),
+                numerator: (HEADWATER, Metric::CpuUsPerRecord),
+                denominator: (HEADWATER_REPLICATED, Metric::CpuUsPerRecord),
                 at_least: 0.33,
             },
             Target::Ratio {
                 label: "three brokers: p99 of Kafka to ours",
-                of: (KAFKA_REPLICATED, Metric::P99Us),
-                to: (HEADWATER_REPLICATED, Metric::P99Us),
+                numerator: (KAFKA_REPLICATED, Metric::P99Us),
+                denominator: (HEADWATER_REPLICATED, Metric::P99Us),
                 at_least: 1.0,
             },
         ],
@@ -363,10 +363,10 @@ pub(crate) const ALL: &[Scenario] = &[
              of the records. The floor uses the same batch size with 64 batches in flight, and \
              group commit.",
         work: Workload::Load(Work::Bulk(SYNCED)),
-        classes: &[Class::Fsynced],
-        once: false,
+        classes: &[DurabilityClass::Fsynced],
+        is_single_run: false,
         columns: THROUGHPUT,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[Floor {
             name: SYNCED_FLOOR,
             arguments: &[
@@ -383,20 +383,20 @@ pub(crate) const ALL: &[Scenario] = &[
         targets: &[
             Target::Ratio {
                 label: "fsynced, 1 partition: our throughput to Kafka's",
-                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
-                to: (KAFKA_SYNCED, Metric::RecordsPerSecond),
+                numerator: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                denominator: (KAFKA_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
             Target::Ratio {
                 label: "fsynced, 1 partition: our throughput to NATS's",
-                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
-                to: (NATS_SYNCED, Metric::RecordsPerSecond),
+                numerator: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                denominator: (NATS_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
             Target::Ratio {
                 label: "fsynced, 1 partition: our throughput to the floor's",
-                of: (HEADWATER_SYNCED, Metric::MibPerSecond),
-                to: (SYNCED_FLOOR, Metric::MibPerSecond),
+                numerator: (HEADWATER_SYNCED, Metric::MibPerSecond),
+                denominator: (SYNCED_FLOOR, Metric::MibPerSecond),
                 at_least: 0.85,
             },
         ],
@@ -407,7 +407,7 @@ pub(crate) const ALL: &[Scenario] = &[
         description: "Like S6-1 with 256 KiB batches, the default of Headwater's client and a possible \
              setting of Kafka's. The floor has 16 batches in flight, like Headwater's client. \
              NATS has no batches and still syncs each message.",
-        work: Workload::Load(Work::Bulk(Bulk {
+        work: Workload::Load(Work::Bulk(BulkLoad {
             records: Records {
                 count: 400_000,
                 bytes: 1 << 10,
@@ -415,10 +415,10 @@ pub(crate) const ALL: &[Scenario] = &[
             batch_bytes: 256 << 10,
             ..SYNCED
         })),
-        classes: &[Class::Fsynced],
-        once: false,
+        classes: &[DurabilityClass::Fsynced],
+        is_single_run: false,
         columns: THROUGHPUT,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[Floor {
             name: SYNCED_FLOOR,
             arguments: &[
@@ -435,14 +435,14 @@ pub(crate) const ALL: &[Scenario] = &[
         targets: &[
             Target::Ratio {
                 label: "fsynced, large batches: server CPU of Kafka to ours",
-                of: (KAFKA_SYNCED, Metric::CpuUsPerRecord),
-                to: (HEADWATER_SYNCED, Metric::CpuUsPerRecord),
+                numerator: (KAFKA_SYNCED, Metric::CpuUsPerRecord),
+                denominator: (HEADWATER_SYNCED, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
             Target::Ratio {
                 label: "fsynced, large batches: our throughput to the floor's",
-                of: (HEADWATER_SYNCED, Metric::MibPerSecond),
-                to: (SYNCED_FLOOR, Metric::MibPerSecond),
+                numerator: (HEADWATER_SYNCED, Metric::MibPerSecond),
+                denominator: (SYNCED_FLOOR, Metric::MibPerSecond),
                 at_least: 0.85,
             },
         ],
@@ -454,26 +454,26 @@ pub(crate) const ALL: &[Scenario] = &[
              for the next, as the Kafka and Headwater clients do without keys. Kafka's delivery \
              timeout is ten minutes, because some batches expire with the default of two. NATS \
              has 1,000 subjects in one stream.",
-        work: Workload::Load(Work::Bulk(Bulk {
+        work: Workload::Load(Work::Bulk(BulkLoad {
             partitions: 1_000,
             ..SYNCED
         })),
-        classes: &[Class::Fsynced],
-        once: false,
+        classes: &[DurabilityClass::Fsynced],
+        is_single_run: false,
         columns: THROUGHPUT,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[
             Target::Ratio {
                 label: "fsynced, 1,000 partitions: our throughput to Kafka's",
-                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
-                to: (KAFKA_SYNCED, Metric::RecordsPerSecond),
+                numerator: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                denominator: (KAFKA_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
             Target::Ratio {
                 label: "fsynced, 1,000 partitions: our throughput to NATS's",
-                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
-                to: (NATS_SYNCED, Metric::RecordsPerSecond),
+                numerator: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                denominator: (NATS_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
         ],
@@ -483,7 +483,7 @@ pub(crate) const ALL: &[Scenario] = &[
         title: "Small records",
         description: "2,000,000 records of 100 bytes to 16 partitions, linger 1 ms, batches to 128 KiB, one producer. NATS \
                 has one stream with 16 subjects.",
-        work: Workload::Load(Work::Bulk(Bulk {
+        work: Workload::Load(Work::Bulk(BulkLoad {
             records: Records {
                 count: 2_000_000,
                 bytes: 100,
@@ -492,10 +492,10 @@ pub(crate) const ALL: &[Scenario] = &[
             batch_bytes: 128 << 10,
             linger_ms: 1,
         })),
-        classes: &[Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: THROUGHPUT,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[Target::AtMost {
             label: "small records: server CPU, µs/record",
@@ -515,10 +515,10 @@ pub(crate) const ALL: &[Scenario] = &[
             count: 5_000,
             bytes: 1 << 10,
         })),
-        classes: &[Class::Unsynced, Class::Fsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced, DurabilityClass::Fsynced],
+        is_single_run: false,
         columns: LATENCY,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[
             Floor {
                 name: ECHO_FLOOR,
@@ -531,8 +531,8 @@ pub(crate) const ALL: &[Scenario] = &[
         ],
         targets: &[Target::Ratio {
             label: "one record: p50 of a gRPC echo on a stream to ours (1.3 times it)",
-            of: (ECHO_FLOOR, Metric::P50Us),
-            to: (HEADWATER, Metric::P50Us),
+            numerator: (ECHO_FLOOR, Metric::P50Us),
+            denominator: (HEADWATER, Metric::P50Us),
             at_least: 0.77,
         }],
     },
@@ -544,20 +544,20 @@ pub(crate) const ALL: &[Scenario] = &[
              `headwater perf consume` and decodes every record; Kafka uses ConsumerPerformance \
              with a group, excluding the time to join it; NATS uses `nats bench js ordered`.",
         work: Workload::Load(Work::Drain(BULK)),
-        classes: &[Class::Unsynced],
-        once: false,
+        classes: &[DurabilityClass::Unsynced],
+        is_single_run: false,
         columns: &[
             Metric::CpuUsPerRecord,
             Metric::MibPerSecond,
             Metric::RecordsPerSecond,
             Metric::ResidentMib,
         ],
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[Target::Ratio {
             label: "bulk consume: server CPU of Kafka to ours",
-            of: (KAFKA, Metric::CpuUsPerRecord),
-            to: (HEADWATER, Metric::CpuUsPerRecord),
+            numerator: (KAFKA, Metric::CpuUsPerRecord),
+            denominator: (HEADWATER, Metric::CpuUsPerRecord),
             at_least: 3.0,
         }],
     },
@@ -572,7 +572,7 @@ pub(crate) const ALL: &[Scenario] = &[
              after 2 s of idle time following creation.",
         work: Workload::Special(special::partitions),
         classes: &[],
-        once: true,
+        is_single_run: true,
         columns: &[
             Metric::BytesPerPartition,
             Metric::ResidentMib,
@@ -581,7 +581,7 @@ pub(crate) const ALL: &[Scenario] = &[
             Metric::RestartAfterStopSeconds,
             Metric::RestartAfterKillSeconds,
         ],
-        drawn: 1,
+        plotted_column_count: 1,
         floors: &[],
         targets: &[
             Target::AtMost {
@@ -606,13 +606,13 @@ pub(crate) const ALL: &[Scenario] = &[
              dedicated servers.",
         work: Workload::Special(special::connections),
         classes: &[],
-        once: true,
+        is_single_run: true,
         columns: &[
             Metric::BytesPerConnection,
             Metric::ResidentMib,
             Metric::IdleMib,
         ],
-        drawn: 1,
+        plotted_column_count: 1,
         floors: &[],
         targets: &[Target::AtMost {
             label: "5,000 idle connections, bytes each",
@@ -629,12 +629,12 @@ pub(crate) const ALL: &[Scenario] = &[
              syncing 1 GiB message by message takes it half an hour.",
         work: Workload::Special(special::restart),
         classes: &[],
-        once: true,
+        is_single_run: true,
         columns: &[
             Metric::RestartAfterKillSeconds,
             Metric::RestartAfterStopSeconds,
         ],
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[],
     },
@@ -651,9 +651,9 @@ pub(crate) const ALL: &[Scenario] = &[
              NATS has none.",
         work: Workload::Special(special::tier),
         classes: &[],
-        once: false,
+        is_single_run: false,
         columns: TIER,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[
             relative_to_opendal(
@@ -685,9 +685,9 @@ pub(crate) const ALL: &[Scenario] = &[
              server's log: objects, their parts and manifests.",
         work: Workload::Special(special::tier_s3),
         classes: &[],
-        once: false,
+        is_single_run: false,
         columns: TIER,
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[
             relative_to_opendal(
@@ -719,13 +719,13 @@ pub(crate) const ALL: &[Scenario] = &[
              manifests.",
         work: Workload::Special(special::requests),
         classes: &[],
-        once: true,
+        is_single_run: true,
         columns: &[
             Metric::WritesPerGib,
             Metric::UploadMibPerSecond,
             Metric::ColdReadMibPerSecond,
         ],
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[],
     },
@@ -738,9 +738,9 @@ pub(crate) const ALL: &[Scenario] = &[
              own cost is the difference from the hot reader.",
         work: Workload::Special(special::isolation),
         classes: &[],
-        once: false,
+        is_single_run: false,
         columns: &[Metric::P99Us, Metric::P50Us],
-        drawn: 2,
+        plotted_column_count: 2,
         floors: &[],
         targets: &[],
     },

@@ -1,9 +1,9 @@
 //! The loads that scenarios put on a system.
 
-use crate::systems::{Bulk, Paced, Records};
+use crate::systems::{BulkLoad, PacedLoad, Records};
 
 /// The load of scenario S1 (bulk produce), from which the other scenarios' loads are derived.
-pub(crate) const BULK: Bulk = Bulk {
+pub(crate) const BULK: BulkLoad = BulkLoad {
     records: Records {
         count: 1 << 20,
         bytes: 1 << 10,
@@ -15,11 +15,11 @@ pub(crate) const BULK: Bulk = Bulk {
 
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
-    Bulk(Bulk),
+    Bulk(BulkLoad),
     /// Reads what was just written. Only the read is measured.
-    Drain(Bulk),
+    Drain(BulkLoad),
     OneAtATime(Records),
-    Paced(Paced),
+    Paced(PacedLoad),
 }
 
 impl Work {

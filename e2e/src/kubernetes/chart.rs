@@ -21,8 +21,8 @@ impl Kubernetes {
         let mut shell = Command::new("sh");
         shell
             .arg("-c")
-            .arg(format!("{} \"$1\"", self.settings.load));
-        run(shell.arg("load").arg(archive)).text();
+            .arg(format!("{} \"$1\"", self.settings.load_command));
+        run(shell.arg("load").arg(archive)).expect_success();
     }
 
     /// Returns the size of the image archive.
@@ -33,7 +33,7 @@ impl Kubernetes {
     }
 
     /// Creates an empty namespace, after removing anything left by an earlier run.
-    pub(super) async fn fresh_namespace(&self) {
+    pub(super) async fn recreate_namespace(&self) {
         if self.namespace_exists(NAMESPACE).await {
             helm(&[
                 "uninstall",
@@ -43,7 +43,7 @@ impl Kubernetes {
                 "--no-hooks",
                 "--ignore-not-found",
             ])
-            .text();
+            .expect_success();
             let home = tempfile::tempdir().expect("a temporary directory");
             headwater(home.path(), &["k8s", "unstick", "-A", "--all", "--yes"]);
             self.delete_namespace(NAMESPACE).await;
@@ -57,7 +57,7 @@ impl Kubernetes {
         if INSTALLED.load(Ordering::Relaxed) {
             return;
         }
-        self.upgrade(&[]).text();
+        self.upgrade(&[]).expect_success();
         INSTALLED.store(true, Ordering::Relaxed);
     }
 
@@ -72,7 +72,7 @@ impl Kubernetes {
         let archive = checkout.join("target/headwater-image.tar");
         self.load_image(&archive);
         INSTALLED.store(false, Ordering::Relaxed);
-        Kubernetes::upgrade_to(checkout, &content_tag(&archive), &[]).text();
+        Kubernetes::upgrade_to(checkout, &content_tag(&archive), &[]).expect_success();
         // Point the version tag back at this checkout's image.
         self.load_image(&self.settings.archive);
     }
@@ -81,20 +81,20 @@ impl Kubernetes {
         let chart = checkout.join("charts/headwater");
         let chart = chart.to_str().expect("the clone's path is text");
         let tag = format!("image.tag={tag}");
-        let mut all = vec!["upgrade", "--install", RELEASE, chart, "-n", NAMESPACE];
-        all.extend(["--set", &tag, "--wait", "--timeout", HELM_TIMEOUT]);
-        all.extend(arguments);
-        helm(&all)
+        let mut helm_arguments = vec!["upgrade", "--install", RELEASE, chart, "-n", NAMESPACE];
+        helm_arguments.extend(["--set", &tag, "--wait", "--timeout", HELM_TIMEOUT]);
+        helm_arguments.extend(arguments);
+        helm(&helm_arguments)
     }
 
     /// Uninstalls the chart with additional Helm arguments, and waits until the operator's pods are
     /// gone.
     pub async fn uninstall(&self, arguments: &[&str]) {
         INSTALLED.store(false, Ordering::Relaxed);
-        let mut all = vec!["uninstall", RELEASE, "-n", NAMESPACE];
-        all.extend(["--wait", "--timeout", HELM_TIMEOUT]);
-        all.extend(arguments);
-        helm(&all).text();
+        let mut helm_arguments = vec!["uninstall", RELEASE, "-n", NAMESPACE];
+        helm_arguments.extend(["--wait", "--timeout", HELM_TIMEOUT]);
+        helm_arguments.extend(arguments);
+        helm(&helm_arguments).expect_success();
         self.eventually("the operator's pods are deleted", async || {
             self.operator_pods().await.is_empty().then_some(())
         })
@@ -104,7 +104,7 @@ impl Kubernetes {
     /// Runs the chart's own test against a Cluster.
     pub fn helm_test(&self, cluster: &str) -> String {
         self.upgrade(&["--set", &format!("test.cluster={cluster}")])
-            .text();
-        helm(&["test", RELEASE, "-n", NAMESPACE, "--logs"]).text()
+            .expect_success();
+        helm(&["test", RELEASE, "-n", NAMESPACE, "--logs"]).expect_success()
     }
 }

@@ -15,7 +15,7 @@ pub struct CommandOutput {
 impl CommandOutput {
     /// Asserts that the command succeeded and returns its stdout.
     #[track_caller]
-    pub fn text(self) -> String {
+    pub fn expect_success(self) -> String {
         assert!(
             self.output.status.success(),
             "{} has failed:\n{}{}",
@@ -28,7 +28,7 @@ impl CommandOutput {
 
     /// Asserts that the command failed and returns its stderr.
     #[track_caller]
-    pub fn rejection(self) -> String {
+    pub fn expect_failure(self) -> String {
         assert!(
             !self.output.status.success(),
             "{} should have failed:\n{}",

@@ -44,39 +44,42 @@ impl HasConditions for Topic {
 
 impl Kubernetes {
     /// Waits until a resource is ready at its current generation.
-    pub async fn ready<K: HasConditions>(&self, namespace: &str, name: &str) -> K {
+    pub async fn await_ready<K: HasConditions>(&self, namespace: &str, name: &str) -> K {
         self.await_condition(namespace, name, "is Ready", K::is_ready)
             .await
     }
 
     /// Waits until `Ready` is false with `reason`, and returns the message.
-    pub async fn not_ready<K: HasConditions>(
+    pub async fn await_not_ready<K: HasConditions>(
         &self,
         namespace: &str,
         name: &str,
         reason: Reason,
     ) -> String {
-        self.not_ready_with_message::<K>(namespace, name, reason, "")
+        self.await_not_ready_with_message::<K>(namespace, name, reason, "")
             .await
     }
 
     /// Like `await_not_ready`, but also waits until the message contains `expected_text`. A
     /// container's termination message may appear only after the container has been restarted once.
-    pub async fn not_ready_with_message<K: HasConditions>(
+    pub async fn await_not_ready_with_message<K: HasConditions>(
         &self,
         namespace: &str,
         name: &str,
         reason: Reason,
-        words: &str,
+        expected_text: &str,
     ) -> String {
         let is_expected = |object: &K| {
             object.ready_condition().is_some_and(|ready| {
                 ready.status == "False"
                     && ready.reason == reason.as_str()
-                    && ready.message.contains(words)
+                    && ready.message.contains(expected_text)
             })
         };
-        let description = format!("is not ready for {}, saying '{words}'", reason.as_str());
+        let description = format!(
+            "is not ready for {}, saying '{expected_text}'",
+            reason.as_str()
+        );
         let object = self
             .await_condition(namespace, name, &description, is_expected)
             .await;

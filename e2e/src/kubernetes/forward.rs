@@ -17,25 +17,25 @@ use crate::free_port;
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A port-forwarding process. Killed on drop.
-pub struct Forward {
-    program: Child,
+pub struct PortForward {
+    process: Child,
     port: u16,
     log: NamedTempFile,
 }
 
 impl Kubernetes {
     /// Forwards to a Cluster with `headwater k8s port-forward`, which survives pod restarts.
-    pub async fn forward(&self, cluster: &str) -> Forward {
+    pub async fn forward(&self, cluster: &str) -> PortForward {
         let port = free_port();
         let mut command = Command::new(Program::Cli.path());
         command
             .args(["k8s", "port-forward", cluster, "-n", NAMESPACE, "--port"])
             .arg(port.to_string());
-        Forward::start(command, port).await
+        PortForward::start(command, port).await
     }
 
     /// Forwards to a Service port with kubectl, which exits when the selected pod does.
-    pub async fn kubectl_forward(&self, service: &str, service_port: u16) -> Forward {
+    pub async fn kubectl_forward(&self, service: &str, service_port: u16) -> PortForward {
         self.kubectl_forward_from(free_port(), service, service_port)
             .await
     }
@@ -46,18 +46,18 @@ impl Kubernetes {
         port: u16,
         service: &str,
         service_port: u16,
-    ) -> Forward {
+    ) -> PortForward {
         let mut command = Command::new("kubectl");
         command.args(["port-forward", "-n", NAMESPACE]).args([
             format!("service/{service}"),
             format!("{port}:{service_port}"),
         ]);
-        Forward::start(command, port).await
+        PortForward::start(command, port).await
     }
 }
 
-impl Forward {
-    async fn start(mut command: Command, port: u16) -> Forward {
+impl PortForward {
+    async fn start(mut command: Command, port: u16) -> PortForward {
         let log = NamedTempFile::new().expect("a temporary file");
         let stdio = |file: &File| Stdio::from(file.try_clone().expect("a file can be shared"));
         let program = command
@@ -66,14 +66,18 @@ impl Forward {
             .stderr(stdio(log.as_file()))
             .spawn()
             .unwrap_or_else(|error| panic!("{command:?} cannot be run: {error}"));
-        let mut forward = Forward { program, port, log };
+        let mut forward = PortForward {
+            process: program,
+            port,
+            log,
+        };
         Wait::up_to(START_TIMEOUT)
             .every_ms(20)
             .until(&format!("{command:?} listens"), async || {
                 TcpStream::connect((Ipv4Addr::LOCALHOST, port))
                     .map(drop)
                     .map_err(|_| {
-                        let status = forward.program.try_wait().expect("it can be waited for");
+                        let status = forward.process.try_wait().expect("it can be waited for");
                         assert_eq!(status, None, "{command:?} has ended: {}", forward.log());
                         forward.log()
                     })
@@ -98,11 +102,11 @@ impl Forward {
     }
 }
 
-impl Drop for Forward {
+impl Drop for PortForward {
     fn drop(&mut self) {
         // The process may already have exited.
-        let _ = self.program.kill();
-        let _ = self.program.wait();
+        let _ = self.process.kill();
+        let _ = self.process.wait();
         if std::thread::panicking() {
             eprintln!("port forwarding log:\n{}", self.log());
         }

@@ -63,18 +63,20 @@ impl Counters {
 
     /// Sums a counter over the label sets that contain all of `labels`, such as `kind="Topic"`.
     pub fn sum(&self, name: &str, labels: &[&str]) -> f64 {
-        self.select(name, |set| labels.iter().all(|label| set.contains(label)))
-    }
-
-    /// Returns the number of writes to the API server, excluding the leader election Lease.
-    pub fn writes(&self) -> f64 {
-        let reads = ["method=\"GET\"", "resource=\"leases\""];
-        self.select("headwater_operator_kubernetes_requests_total", |set| {
-            !reads.iter().any(|label| set.contains(label))
+        self.sum_matching(name, |label_set| {
+            labels.iter().all(|label| label_set.contains(label))
         })
     }
 
-    fn select(&self, name: &str, matches: impl Fn(&str) -> bool) -> f64 {
+    /// Returns the number of writes to the API server, excluding the leader election Lease.
+    pub fn write_count(&self) -> f64 {
+        let excluded_labels = ["method=\"GET\"", "resource=\"leases\""];
+        self.sum_matching("headwater_operator_kubernetes_requests_total", |set| {
+            !excluded_labels.iter().any(|label| set.contains(label))
+        })
+    }
+
+    fn sum_matching(&self, name: &str, matches: impl Fn(&str) -> bool) -> f64 {
         self.0
             .iter()
             .filter(|(key, _)| {
@@ -109,7 +111,7 @@ mod tests {
              headwater_operator_kubernetes_requests_total{method=\"PUT\",resource=\"leases\"} 5\n\
              headwater_operator_kubernetes_requests_total{method=\"PATCH\",resource=\"topics\"} 3\n",
         );
-        assert_eq!(counters.writes(), 3.0);
+        assert_eq!(counters.write_count(), 3.0);
         let name = "headwater_operator_kubernetes_requests_total";
         assert_eq!(counters.sum(name, &["resource=\"pods\""]), 7.0);
         assert_eq!(counters.sum(name, &[]), 15.0);

@@ -41,11 +41,11 @@ pub use self::apply::Rejection;
 pub use self::brokers::uid;
 pub use self::commands::{CommandOutput, headwater, helm, kubectl};
 pub use self::conditions::HasConditions;
-pub use self::forward::Forward;
+pub use self::forward::PortForward;
 pub use self::metrics::Counters;
 pub use self::outage::ApiOutage;
 pub use self::records::{expect_intact, produce};
-pub use self::resources::{SHARED, cluster, topic};
+pub use self::resources::{SHARED_CLUSTER, cluster, topic};
 pub use self::storage::Expansion;
 pub use self::versitygw::ObjectStorage;
 
@@ -87,10 +87,10 @@ pub struct Kubernetes {
 static PERMITS: Semaphore = Semaphore::const_new(CONCURRENT_TESTS_MAX as usize);
 const CONCURRENT_TESTS_MAX: u32 = 4;
 /// Held while the chart is being installed.
-static PREPARING: Mutex<()> = Mutex::const_new(());
+static SETUP_LOCK: Mutex<()> = Mutex::const_new(());
 
 /// State of the once-per-process setup, so that a failed setup is not retried by every test.
-static PREPARED: AtomicU8 = AtomicU8::new(NOT_STARTED);
+static SETUP_STATE: AtomicU8 = AtomicU8::new(NOT_STARTED);
 const NOT_STARTED: u8 = 0;
 const STARTED: u8 = 1;
 const DONE: u8 = 2;
@@ -119,7 +119,7 @@ impl Kubernetes {
             .acquire_many(permits)
             .await
             .expect("it is never closed");
-        let _preparing = PREPARING.lock().await;
+        let _preparing = SETUP_LOCK.lock().await;
         // Ignore the error: another test may already have installed the crypto provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
         // A client is tied to the runtime that created it, so each test has its own.
@@ -139,16 +139,16 @@ impl Kubernetes {
 
     /// Loads the image and creates an empty namespace, once per process.
     async fn prepare(&self) {
-        match PREPARED.swap(STARTED, Ordering::Relaxed) {
+        match SETUP_STATE.swap(STARTED, Ordering::Relaxed) {
             NOT_STARTED => {
                 self.reject_foreign_namespace(NAMESPACE).await;
                 self.load_image(&self.settings.archive);
-                self.fresh_namespace().await;
+                self.recreate_namespace().await;
             }
             STARTED => panic!("Kubernetes setup failed in an earlier test"),
             _ => {}
         }
-        PREPARED.store(DONE, Ordering::Relaxed);
+        SETUP_STATE.store(DONE, Ordering::Relaxed);
     }
 
     /// Returns the API for resources in `namespace`.

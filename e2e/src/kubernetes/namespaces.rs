@@ -77,12 +77,12 @@ impl Kubernetes {
             Err(kube::Error::Api(status)) if status.code == 404 => {}
             Err(error) => panic!("deleting namespace {name}: {error}"),
         }
-        let gone = async || match api.get_opt(name).await {
+        let check_deleted = async || match api.get_opt(name).await {
             Ok(None) => Ok(()),
             Ok(Some(namespace)) => Err(format!("{:#?}", namespace.status)),
             Err(error) => Err(error.to_string()),
         };
-        self.until(&format!("namespace {name} is deleted"), name, gone)
+        self.until(&format!("namespace {name} is deleted"), name, check_deleted)
             .await;
     }
 }

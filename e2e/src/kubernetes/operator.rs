@@ -15,7 +15,7 @@ const OPERATOR_LABELS: &str = "app.kubernetes.io/component=operator";
 const LEASE: &str = "headwater-operator";
 /// Lease duration, in seconds, that `depose_operator` sets when it assigns the Lease to a fake
 /// holder.
-const DEPOSED_SECONDS: u32 = 5;
+const FAKE_LEASE_SECONDS: u32 = 5;
 
 impl Kubernetes {
     /// Returns the operator's pods that are not terminating.
@@ -29,7 +29,7 @@ impl Kubernetes {
     }
 
     /// Returns the restart count of the operator's container in its current pod.
-    pub async fn operator_restarts(&self) -> i32 {
+    pub async fn operator_restart_count(&self) -> i32 {
         let pods = self.operator_pods().await;
         let status = pods.first().and_then(|pod| pod.status.as_ref());
         let containers = status.and_then(|status| status.container_statuses.as_ref());
@@ -51,7 +51,7 @@ impl Kubernetes {
     pub async fn depose_operator(&self) {
         let fake_holder = json!({"spec": {
             "holderIdentity": "idle-fake-holder",
-            "leaseDurationSeconds": DEPOSED_SECONDS,
+            "leaseDurationSeconds": FAKE_LEASE_SECONDS,
         }});
         self.patch::<Lease>(NAMESPACE, LEASE, fake_holder).await;
     }

@@ -7,9 +7,9 @@ use super::settings::env_var;
 
 /// The commands that stop and start the control plane. Restarts it on drop.
 pub struct ApiOutage {
-    start: String,
-    active: bool,
-    stop: String,
+    start_command: String,
+    is_active: bool,
+    stop_command: String,
 }
 
 impl ApiOutage {
@@ -21,29 +21,29 @@ impl ApiOutage {
             })
         };
         ApiOutage {
-            stop: command("HEADWATER_E2E_API_STOP", "stops"),
-            start: command("HEADWATER_E2E_API_START", "starts"),
-            active: false,
+            stop_command: command("HEADWATER_E2E_API_STOP", "stops"),
+            start_command: command("HEADWATER_E2E_API_START", "starts"),
+            is_active: false,
         }
     }
 
     /// Stops the API server.
     pub fn begin(&mut self) {
-        self.active = true;
-        shell(&self.stop).text();
+        self.is_active = true;
+        shell(&self.stop_command).expect_success();
     }
 
     /// Starts the API server again.
     pub fn end(&mut self) {
-        shell(&self.start).text();
-        self.active = false;
+        shell(&self.start_command).expect_success();
+        self.is_active = false;
     }
 }
 
 impl Drop for ApiOutage {
     fn drop(&mut self) {
-        if self.active {
-            shell(&self.start);
+        if self.is_active {
+            shell(&self.start_command);
         }
     }
 }

@@ -10,15 +10,15 @@ const VIOLATIONS_MAX: usize = 10;
 
 /// Sends `count` unique records round-robin to all partitions, and waits until all are
 /// acknowledged.
-pub async fn produce(client: &Client, topic: &str, partitions: u32, count: u32) -> History {
+pub async fn produce(client: &Client, topic: &str, partition_count: u32, count: u32) -> History {
     let producer = client
         .producer(ProducerConfig::new())
         .expect("the defaults work");
-    let sender = rand::random::<u64>();
+    let producer_tag = rand::random::<u64>();
     let mut sent = Vec::new();
     for number in 0..count {
-        let value = Bytes::from(format!("{sender:x}-{number}"));
-        let record = ProducerRecord::new(topic, value.clone()).partition(number % partitions);
+        let value = Bytes::from(format!("{producer_tag:x}-{number}"));
+        let record = ProducerRecord::new(topic, value.clone()).partition(number % partition_count);
         let delivery = producer.send(record).await.expect("it is accepted");
         sent.push((value, delivery));
     }
@@ -26,7 +26,7 @@ pub async fn produce(client: &Client, topic: &str, partitions: u32, count: u32) 
     for (value, delivery) in sent {
         let stored = delivery.await.expect("it is stored");
         let offset = stored.offset.expect("acks are enabled");
-        history.acked(stored.partition, offset, value);
+        history.record_acked(stored.partition, offset, value);
     }
     producer.close().await.expect("all is stored");
     history

@@ -7,7 +7,7 @@ use kube::ResourceExt as _;
 use super::{Kubernetes, NAMESPACE};
 
 /// Name of the Cluster shared by tests that do not disturb its pod.
-pub const SHARED: &str = "shared";
+pub const SHARED_CLUSTER: &str = "shared";
 
 /// Returns the manifest of a Cluster with a spec such as `{storage: {size: 1Gi}}`.
 pub fn cluster(name: &str, spec: &str) -> String {
@@ -28,8 +28,9 @@ fn resource(kind: &str, name: &str, spec: &str) -> String {
 
 impl Kubernetes {
     /// Ensures that the minimal shared Cluster exists.
-    pub async fn shared(&self) -> Cluster {
-        self.start_cluster(SHARED, "{storage: {size: 1Gi}}").await
+    pub async fn ensure_shared_cluster(&self) -> Cluster {
+        self.start_cluster(SHARED_CLUSTER, "{storage: {size: 1Gi}}")
+            .await
     }
 
     /// Applies a Cluster and waits until it is ready.
@@ -37,7 +38,7 @@ impl Kubernetes {
         self.apply(NAMESPACE, &cluster(name, spec))
             .await
             .expect("a good Cluster is accepted");
-        self.ready(NAMESPACE, name).await
+        self.await_ready(NAMESPACE, name).await
     }
 
     /// Deletes a Cluster with its claims and Secret. Does not wait, because names are never reused.
@@ -53,7 +54,7 @@ impl Kubernetes {
 
     /// Waits until a Cluster is ready and returns its UUID.
     pub async fn cluster_id(&self, name: &str) -> String {
-        let cluster: Cluster = self.ready(NAMESPACE, name).await;
+        let cluster: Cluster = self.await_ready(NAMESPACE, name).await;
         let status = cluster.status.as_ref();
         let id = status.and_then(|status| status.cluster_id.clone());
         id.unwrap_or_else(|| panic!("Cluster {} has no id", cluster.name_any()))

@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::program::target_directory;
 
 /// Default command for loading an image. The archive's path is appended as the last argument.
-const LOAD_DEFAULT: &str = "kind load image-archive";
+const DEFAULT_LOAD_COMMAND: &str = "kind load image-archive";
 
 #[derive(Clone, Debug)]
 pub(super) struct Settings {
@@ -19,7 +19,7 @@ pub(super) struct Settings {
     /// `HEADWATER_E2E_TAG`: the tag to run. Defaults to the archive's content tag.
     pub(super) tag: String,
     /// `HEADWATER_E2E_LOAD`: a command that loads an archive onto the nodes.
-    pub(super) load: String,
+    pub(super) load_command: String,
 }
 
 impl Settings {
@@ -40,8 +40,12 @@ impl Settings {
             archive.display()
         );
         let tag = env_var("HEADWATER_E2E_TAG").unwrap_or_else(|| content_tag(&archive));
-        let load = env_var("HEADWATER_E2E_LOAD").unwrap_or_else(|| LOAD_DEFAULT.to_owned());
-        Settings { archive, tag, load }
+        let load = env_var("HEADWATER_E2E_LOAD").unwrap_or_else(|| DEFAULT_LOAD_COMMAND.to_owned());
+        Settings {
+            archive,
+            tag,
+            load_command: load,
+        }
     }
 }
 

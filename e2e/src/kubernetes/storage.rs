@@ -10,7 +10,7 @@ use serde_json::json;
 use super::{Kubernetes, NAMESPACE};
 
 /// Marks the default StorageClass.
-const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
+const DEFAULT_CLASS_ANNOTATION: &str = "storageclass.kubernetes.io/is-default-class";
 
 /// Whether a StorageClass allows volume expansion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub enum Expansion {
 
 impl Kubernetes {
     /// Creates a copy of the default StorageClass with the given expansion setting.
-    pub async fn storage_class(&self, name: &str, expansion: Expansion) {
+    pub async fn create_storage_class(&self, name: &str, expansion: Expansion) {
         let api = self.cluster_api::<StorageClass>();
         let classes = api
             .list(&ListParams::default())
@@ -29,7 +29,7 @@ impl Kubernetes {
             .expect("StorageClasses can be listed")
             .items;
         let is_default = |class: &StorageClass| {
-            let annotation = class.annotations().get(IS_DEFAULT);
+            let annotation = class.annotations().get(DEFAULT_CLASS_ANNOTATION);
             annotation.is_some_and(|annotation| annotation == "true")
         };
         let mut class = classes

@@ -23,7 +23,7 @@ pub struct ObjectStorage {
 impl Kubernetes {
     /// Starts a server that complies with the restricted Pod Security profile, and waits until it
     /// is available.
-    pub async fn object_storage(&self) -> ObjectStorage {
+    pub async fn start_object_storage(&self) -> ObjectStorage {
         let program = std::fs::read(Versitygw::program()).expect("the program can be read");
         let image = pack(NAME, &program);
         let archive = tempfile::NamedTempFile::new().expect("a temporary file");
@@ -38,7 +38,7 @@ impl Kubernetes {
         self.apply(NAMESPACE, &manifests)
             .await
             .expect("restricted Pod Security allows it");
-        self.available(NAME).await;
+        self.await_available(NAME).await;
         storage
     }
 
@@ -64,7 +64,10 @@ impl ObjectStorage {
 
     /// Returns the manifest of a credentials Secret in the format that a Cluster expects.
     pub fn secret(&self, name: &str) -> String {
-        let Account { access, secret } = &self.account;
+        let Account {
+            access_key_id: access,
+            secret_access_key: secret,
+        } = &self.account;
         format!(
             "{{apiVersion: v1, kind: Secret, metadata: {{name: {name}}}, stringData: \
              {{access_key_id: \"{access}\", secret_access_key: \"{secret}\"}}}}"

@@ -19,11 +19,11 @@ impl Kubernetes {
         namespace: &str,
         name: &str,
         description: &str,
-        holds: impl Fn(&K) -> bool,
+        predicate: impl Fn(&K) -> bool,
     ) -> K {
         let api = self.api::<K>(namespace);
         let check = async || match api.get_opt(name).await {
-            Ok(Some(object)) if holds(&object) => Ok(object),
+            Ok(Some(object)) if predicate(&object) => Ok(object),
             Ok(Some(object)) => Err(to_yaml(&object)),
             Ok(None) => Err("it does not exist".to_owned()),
             Err(error) => Err(error.to_string()),
@@ -33,7 +33,7 @@ impl Kubernetes {
     }
 
     /// Waits until the single pod of a Deployment is available.
-    pub async fn available(&self, deployment: &str) {
+    pub async fn await_available(&self, deployment: &str) {
         let is_available = |deployment: &Deployment| {
             let status = deployment.status.as_ref();
             status.and_then(|status| status.available_replicas) == Some(1)
@@ -43,7 +43,7 @@ impl Kubernetes {
     }
 
     /// Waits until a resource no longer exists.
-    pub async fn await_gone<K: Object>(&self, namespace: &str, name: &str) {
+    pub async fn await_deleted<K: Object>(&self, namespace: &str, name: &str) {
         let api = self.api::<K>(namespace);
         let check = async || match api.get_opt(name).await {
             Ok(None) => Ok(()),

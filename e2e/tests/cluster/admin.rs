@@ -33,8 +33,10 @@ async fn run(has_tier: bool) {
     let mut fleet = Fleet::start(has_tier, None).await;
     let mut records = Records::create(&fleet).await;
     for _ in 0..operations {
-        planner.draw();
-        while let Some(operation) = planner.next(&fleet.settled(|_| true).await) {
+        planner.draw_goal();
+        while let Some(operation) =
+            planner.next_operation(&fleet.wait_until_settled(|_| true).await)
+        {
             operation.run_checked(&mut fleet, &mut records).await;
         }
     }

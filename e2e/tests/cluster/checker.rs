@@ -41,7 +41,7 @@ impl Checker {
         match outcome {
             Ok(metadata) => {
                 let offset = metadata.offset.expect("acks are enabled");
-                self.history.acked(metadata.partition, offset, value);
+                self.history.record_acked(metadata.partition, offset, value);
                 self.acked_at
                     .entry(metadata.partition)
                     .or_default()

@@ -111,7 +111,7 @@ async fn freeze(
         let delivery = producer.send(record.partition(partition as u32)).await;
         (value, delivery.expect("it is queued"))
     };
-    let mut settle = async |(value, delivery): (Bytes, Delivery)| {
+    let mut await_commit = async |(value, delivery): (Bytes, Delivery)| {
         let stored = delivery.await.expect("it is acknowledged");
         checker.record_outcome(value, Ok(stored.clone()), Instant::now());
         cluster
@@ -119,7 +119,7 @@ async fn freeze(
             .await;
     };
     // Open the producer's stream to the victim before the freeze.
-    settle(send(0).await).await;
+    await_commit(send(0).await).await;
 
     let started = Instant::now();
     let pid = Pid::from_raw(broker.pid() as i32).expect("it has a process id");
@@ -133,7 +133,7 @@ async fn freeze(
     assert_eq!(process_state(broker), "T (stopped)");
     let waiting = send(1).await;
     kill_process(pid, Signal::CONT).expect("it is alive");
-    settle(waiting).await;
+    await_commit(waiting).await;
     if other.is_some() {
         cluster.wait_for_newer_epochs(victim, led).await;
     }

@@ -130,10 +130,10 @@ impl Cluster {
             async || {
                 let metadata = admin.metadata(&[Cluster::TOPIC]).await;
                 let topics = metadata.map_err(|error| error.to_string())?.topics;
-                let known: Vec<_> = topics.into_iter().flat_map(|it| it.partitions).collect();
-                observe(known, |known| {
+                let reported: Vec<_> = topics.into_iter().flat_map(|it| it.partitions).collect();
+                observe(reported, |reported| {
                     led.iter().all(|led| {
-                        known
+                        reported
                             .iter()
                             .filter(|it| it.partition == led.partition)
                             .any(|it| led.leader_epoch < it.leader_epoch)

@@ -38,7 +38,7 @@ async fn append_to_each(client: &Client, history: &mut History, round: &str) {
             ..Record::default()
         };
         let ack = client.append(TOPIC, partition, None, vec![record]).await;
-        history.acked(partition, ack.unwrap().base_offset.unwrap(), value);
+        history.record_acked(partition, ack.unwrap().base_offset.unwrap(), value);
     }
 }
 

@@ -62,30 +62,30 @@ async fn send(
         .producer(ProducerConfig::new())
         .expect("the defaults work");
     let keys: Vec<String> = (0..KEYS).map(|key| format!("{sender}-{key}")).collect();
-    let mut next = [0; KEYS];
+    let mut next_sequence = [0; KEYS];
     let mut checker = Checker::default();
-    let mut waiting = JoinSet::new();
+    let mut pending_deliveries = JoinSet::new();
     while !*stopped.borrow() {
         let key = rng.random_range(0..KEYS);
-        let value = value(&keys[key], next[key]);
-        next[key] += 1;
+        let value = value(&keys[key], next_sequence[key]);
+        next_sequence[key] += 1;
         let padding = vec![b'x'; PADDING_BYTES[usize::from(rng.random_ratio(1, 100))]];
         let record = ProducerRecord::new(topic.clone(), value.clone())
             .key(keys[key].clone())
             .header("filling", padding);
         match producer.send(record).await {
             Ok(delivery) => {
-                waiting.spawn(async move { (value, delivery.await, Instant::now()) });
+                pending_deliveries.spawn(async move { (value, delivery.await, Instant::now()) });
             }
             Err(error) => checker.record_outcome(value, Err(error), Instant::now()),
         }
         tokio::time::sleep(SEND_INTERVAL).await;
-        while let Some(settled) = waiting.try_join_next() {
+        while let Some(settled) = pending_deliveries.try_join_next() {
             let (value, outcome, at) = settled.expect("nothing in it panics");
             checker.record_outcome(value, outcome, at);
         }
     }
-    for (value, outcome, at) in waiting.join_all().await {
+    for (value, outcome, at) in pending_deliveries.join_all().await {
         checker.record_outcome(value, outcome, at);
     }
     checker

@@ -42,7 +42,7 @@ use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
 /// Default number of faults: each kind twice.
-const FAULTS: usize = 6;
+const DEFAULT_FAULT_COUNT: usize = 6;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a broker process under load, and is slow"]
@@ -96,7 +96,7 @@ async fn rolling_restart() -> Duration {
 }
 
 async fn run_faults_under_load(brokers: usize) {
-    let faults = std::env::var("HEADWATER_FAULTS").map_or(FAULTS, |text| {
+    let faults = std::env::var("HEADWATER_FAULTS").map_or(DEFAULT_FAULT_COUNT, |text| {
         text.parse().expect("HEADWATER_FAULTS is a number")
     });
     let mut rng = StdRng::seed_from_u64(seed());

@@ -16,13 +16,16 @@ fn run(broker: &Broker, line: &str) {
     assert!(output.status.success(), "{line}: {output:?}");
 }
 
-/// Creates topic `t` with a single replica, on broker `on`.
-fn create_topic(broker: &Broker, on: i32) {
+/// Creates topic `t` with a single replica, on broker `broker_id`.
+fn create_topic(broker: &Broker, broker_id: i32) {
     run(
         broker,
         "topic create t --partitions 1 --replication-factor 1",
     );
-    run(broker, &format!("cluster move t 0 --to {on} --yes --wait"));
+    run(
+        broker,
+        &format!("cluster move t 0 --to {broker_id} --yes --wait"),
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -22,7 +22,7 @@ pub(crate) fn difference(directories: &[PathBuf]) -> Option<String> {
 
 /// Compares chunk by chunk, because a partition can be larger than memory.
 fn compare(one: &Path, other: &Path) -> Option<String> {
-    let ((start, one), (other_start, other)) = (records(one), records(other));
+    let ((start, one), (other_start, other)) = (open_segments(one), open_segments(other));
     if start != other_start {
         return Some(format!("start at {start} and {other_start}"));
     }
@@ -47,7 +47,7 @@ fn compare(one: &Path, other: &Path) -> Option<String> {
 }
 
 /// Returns the first segment's name, which is its base offset, and a reader over all segments.
-fn records(directory: &Path) -> (String, Box<dyn Read>) {
+fn open_segments(directory: &Path) -> (String, Box<dyn Read>) {
     let entries = fs::read_dir(directory).expect("the partition is there");
     let mut segments: Vec<PathBuf> = entries
         .map(|entry| entry.expect("the directory can be read").path())
@@ -69,7 +69,7 @@ fn records(directory: &Path) -> (String, Box<dyn Read>) {
 mod tests {
     use super::*;
 
-    fn copy(segments: &[(&str, &str)]) -> tempfile::TempDir {
+    fn replica_dir(segments: &[(&str, &str)]) -> tempfile::TempDir {
         let directory = tempfile::tempdir().unwrap();
         fs::write(
             directory.path().join("00.index"),
@@ -84,7 +84,7 @@ mod tests {
 
     #[track_caller]
     fn check(one: &[(&str, &str)], other: &[(&str, &str)], same: bool) {
-        let copies = [copy(one), copy(other)];
+        let copies = [replica_dir(one), replica_dir(other)];
         let directories = copies.each_ref().map(|copy| copy.path().to_owned());
         let difference = difference(&directories);
         assert_eq!(difference.is_none(), same, "{difference:?}");

@@ -53,8 +53,8 @@ fn a_longer_log_outside_of_the_isr_wins_over_a_restored_leader() {
     run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
     produce(&brokers[0], "one", 300, "");
     let snapshot = tempfile::tempdir().unwrap();
-    let files = |name| brokers[2].data_dir().join(name);
-    let saved = ["topics", "marks"].map(|name| (files(name), snapshot.path().join(name)));
+    let data_path = |name| brokers[2].data_dir().join(name);
+    let saved = ["topics", "marks"].map(|name| (data_path(name), snapshot.path().join(name)));
     brokers[2].stop();
     saved.iter().for_each(|(from, to)| copy(from, to));
     brokers[2].restart();

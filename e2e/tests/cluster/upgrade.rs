@@ -12,7 +12,7 @@ use headwater_e2e::Program;
 
 use crate::admin::fleet::{Fleet, WAIT, topic};
 use crate::admin::operation::Operation;
-use crate::admin::records::{BUSY, IDLE, Records};
+use crate::admin::records::{BUSY_TOPIC, IDLE_TOPICS, Records};
 
 /// The feature level that a cluster reaches automatically once all brokers are upgraded.
 const FEATURE_LEVEL: i32 = 7;
@@ -35,30 +35,30 @@ mod long {
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "needs the programs of the last release in HEADWATER_RELEASED"]
     async fn three_released_brokers_upgrade_one_at_a_time() {
-        super::upgrade(super::released()).await;
+        super::upgrade(super::released_programs_dir()).await;
     }
 
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "needs the programs of the last release in HEADWATER_RELEASED"]
     async fn no_forwarded_request_fails_during_an_upgrade_or_a_rollback() {
-        super::forwarded::upgrade(super::released().join("headwater-broker")).await;
+        super::forwarded::upgrade(super::released_programs_dir().join("headwater-broker")).await;
     }
 }
 
-fn released() -> PathBuf {
+fn released_programs_dir() -> PathBuf {
     headwater_e2e::required_path(
         "HEADWATER_RELEASED",
         "a directory with the programs of the last release, or run `cargo xtask prove upgrade`",
     )
 }
 
-async fn upgrade(released: PathBuf) {
-    let mut fleet = Fleet::start(true, Some(released.join("headwater-broker"))).await;
+async fn upgrade(released_dir: PathBuf) {
+    let mut fleet = Fleet::start(true, Some(released_dir.join("headwater-broker"))).await;
     let mut records = Records::create(&fleet).await;
-    let tools = [released.join("headwater"), Program::Cli.path()];
+    let clis = [released_dir.join("headwater"), Program::Cli.path()];
     let mut group_offset = 0;
-    consume_as_group(&fleet, &tools[0], &mut group_offset);
-    tier_has_records(&fleet).await;
+    consume_as_group(&fleet, &clis[0], &mut group_offset);
+    wait_for_tiered_segments(&fleet).await;
 
     for id in fleet.brokers.keys().copied().collect::<Vec<_>>() {
         for level in feature_levels(&fleet).await {
@@ -70,14 +70,14 @@ async fn upgrade(released: PathBuf) {
         Operation::Upgrade(id)
             .run_checked(&mut fleet, &mut records)
             .await;
-        administer(&mut fleet, &mut records, id).await;
-        for tool in &tools {
+        move_replicas_and_drain(&mut fleet, &mut records, id).await;
+        for tool in &clis {
             consume_as_group(&fleet, tool, &mut group_offset);
-            reports_work(&fleet, tool).await;
+            assert_reports_succeed(&fleet, tool).await;
         }
     }
 
-    feature_level_rises(&fleet).await;
+    wait_for_feature_level(&fleet).await;
     for operation in [
         Operation::Join,
         Operation::Decommission(1),
@@ -85,38 +85,38 @@ async fn upgrade(released: PathBuf) {
     ] {
         operation.run_checked(&mut fleet, &mut records).await;
     }
-    consume_as_group(&fleet, &tools[1], &mut group_offset);
+    consume_as_group(&fleet, &clis[1], &mut group_offset);
 }
 
 /// Moves replicas between old and upgraded brokers in both directions. Only the busy topic is
 /// moved, because of a bug in the last release: its leader loses the records of an idle partition
 /// whose replica is moved away and back.
-async fn administer(fleet: &mut Fleet, records: &mut Records, upgraded: i32) {
+async fn move_replicas_and_drain(fleet: &mut Fleet, records: &mut Records, upgraded: i32) {
     let ids: Vec<i32> = fleet.brokers.keys().copied().collect();
     let next = ids[(ids.iter().position(|id| *id == upgraded).unwrap() + 1) % ids.len()];
     let move_to = |partition, broker| Operation::Move {
-        topic: BUSY,
+        topic: BUSY_TOPIC,
         partition,
         to: vec![broker],
         kill: None,
     };
     for operation in [
-        Operation::SetReplicationFactor(BUSY, 1),
+        Operation::SetReplicationFactor(BUSY_TOPIC, 1),
         move_to(0, upgraded),
         move_to(1, next),
         move_to(0, next),
         move_to(1, upgraded),
         Operation::AwaitDeletion,
-        Operation::SetReplicationFactor(BUSY, 3),
+        Operation::SetReplicationFactor(BUSY_TOPIC, 3),
         Operation::Drain(next),
-        Operation::Append(IDLE[0], 100),
+        Operation::Append(IDLE_TOPICS[0], 100),
         Operation::Undrain(next),
     ] {
         operation.run_checked(fleet, records).await;
     }
 }
 
-async fn feature_level_rises(fleet: &Fleet) {
+async fn wait_for_feature_level(fleet: &Fleet) {
     WAIT.until("the feature level rises", async || {
         match feature_levels(fleet).await {
             levels if levels == [FEATURE_LEVEL; 3] => Ok(()),
@@ -137,11 +137,12 @@ async fn feature_levels(fleet: &Fleet) -> Vec<i32> {
 
 /// Waits until an idle topic has uploaded segments, so that the upgrade runs with data already in
 /// the tier.
-async fn tier_has_records(fleet: &Fleet) {
-    let leader = topic(&fleet.settled(|_| true).await, IDLE[1]).partitions[0].leader;
+async fn wait_for_tiered_segments(fleet: &Fleet) {
+    let leader =
+        topic(&fleet.wait_until_settled(|_| true).await, IDLE_TOPICS[1]).partitions[0].leader;
     let admin = fleet.brokers[&leader].client().await.admin();
     WAIT.until("an upload", async || {
-        match admin.tier_status(&[IDLE[1]]).await {
+        match admin.tier_status(&[IDLE_TOPICS[1]]).await {
             Ok(status) if status.partitions.iter().any(|it| it.tiered_segments > 0) => Ok(()),
             status => Err(format!("nothing is uploaded: {status:?}")),
         }
@@ -155,7 +156,7 @@ fn consume_as_group(fleet: &Fleet, tool: &Path, offset: &mut usize) {
     let endpoint = fleet.brokers.values().next().unwrap().endpoint();
     let line = format!(
         "consume {} -g readers --max {GROUP_RECORDS} -o template={{offset}}",
-        IDLE[1]
+        IDLE_TOPICS[1]
     );
     let output = run(tool, &endpoint, &line).unwrap();
     let read: Vec<usize> = output.lines().map(|line| line.parse().unwrap()).collect();
@@ -163,7 +164,7 @@ fn consume_as_group(fleet: &Fleet, tool: &Path, offset: &mut usize) {
     *offset += GROUP_RECORDS;
 }
 
-async fn reports_work(fleet: &Fleet, tool: &Path) {
+async fn assert_reports_succeed(fleet: &Fleet, tool: &Path) {
     for broker in fleet.brokers.values() {
         for report in REPORTS {
             WAIT.until(report, async || run(tool, &broker.endpoint(), report))

@@ -57,7 +57,7 @@ async fn a_leader_is_elected_after_the_last_voter_missed_the_removal_of_the_othe
         .find_map(|it| it.strip_prefix("listen.internal="));
     joining.join = first.map(str::to_owned);
     let links = [2, 3].map(|id| (id, watch::Sender::new(true)));
-    let always = watch::Sender::new(true);
+    let always_open = watch::Sender::new(true);
     for (id, link) in &links {
         let (mut options, port, client) = (joining.clone(), free_port(), free_port());
         let internal = format!("127.0.0.1:{port}");
@@ -70,7 +70,7 @@ async fn a_leader_is_elected_after_the_last_voter_missed_the_removal_of_the_othe
         );
         slow_relay(port, internal, link.subscribe()).await;
         let broker = Broker::start_with(options);
-        relay(client, broker.endpoint(), always.subscribe()).await;
+        relay(client, broker.endpoint(), always_open.subscribe()).await;
         brokers.push(broker);
     }
     await_voters(&brokers[0], &[1, 2, 3]).await;
@@ -78,15 +78,17 @@ async fn a_leader_is_elected_after_the_last_voter_missed_the_removal_of_the_othe
     let endpoint = brokers[0].endpoint();
     std::thread::spawn(move || headwater(&endpoint, &["broker", "decommission", "1", "--yes"]));
     // The leader logs the joint configuration, then the final one, and then that it stepped down.
-    let changes = |id: i32| {
+    let config_change_count = |id: i32| {
         let voters = format!("voters={{BrokerId({id})}}");
         brokers[0].log().matches(&voters).count()
     };
-    let find_last = async || links.iter().find(|(id, _)| changes(*id) >= 2);
+    let find_last = async || links.iter().find(|(id, _)| config_change_count(*id) >= 2);
     let (last, link) = WAIT.every_ms(5).until("one voter remains", find_last).await;
     link.send_replace(false);
-    WAIT.until("the leader steps down", async || changes(*last) >= 3)
-        .await;
+    WAIT.until("the leader steps down", async || {
+        config_change_count(*last) >= 3
+    })
+    .await;
     link.send_replace(true);
 
     let voter = &brokers[*last as usize - 1];

@@ -105,8 +105,8 @@ impl KafkaClient {
             .stdout(Stdio::piped())
             .stderr(stderr);
         let mut process = Process::start(&mut command).unwrap();
-        let input = process.take_input();
-        let output = process.take_output().expect("it has a pipe");
+        let input = process.take_stdin();
+        let output = process.take_stdout().expect("it has a pipe");
         let (sender, lines) = mpsc::unbounded_channel();
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines() {

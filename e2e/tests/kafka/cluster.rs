@@ -85,11 +85,11 @@ impl Cluster {
         self.wait_until_in_sync().await;
     }
 
-    /// Appends `count` records to each of the first `partitions` partitions.
-    pub(crate) async fn produce(&self, partitions: u32, count: u64) {
+    /// Appends `count` records to each of the first `partition_count` partitions.
+    pub(crate) async fn produce(&self, partition_count: u32, count: u64) {
         let producer = self.client.producer(ProducerConfig::new()).unwrap();
         let mut deliveries = Vec::new();
-        for partition in (0..count).flat_map(|_| 0..partitions) {
+        for partition in (0..count).flat_map(|_| 0..partition_count) {
             let record = ProducerRecord::new(TOPIC, "x").key("x");
             deliveries.push(producer.send(record.partition(partition)).await.unwrap());
         }
@@ -99,12 +99,12 @@ impl Cluster {
     }
 
     /// Starts a member of the group that commits automatically.
-    pub(crate) fn follow(&self, client: &KafkaClient) -> Step {
+    pub(crate) fn start_member(&self, client: &KafkaClient) -> Step {
         client.start(&self.bootstrap, &["follow", TOPIC, GROUP])
     }
 
     /// Returns the group's committed offsets, once a coordinator responds.
-    pub(crate) async fn committed(&self) -> Vec<u64> {
+    pub(crate) async fn committed_offsets(&self) -> Vec<u64> {
         WAIT.until("a coordinator responds", async || {
             self.client.admin().group_offsets(GROUP).await
         })

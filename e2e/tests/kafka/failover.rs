@@ -10,31 +10,31 @@ use crate::fixture::{PARTITIONS, TOPIC};
 use crate::proxy::{Fault, Proxy};
 
 /// Records per partition in each round.
-const ROUND: u64 = 10;
+const RECORDS_PER_ROUND: u64 = 10;
 /// The group's offset in each partition before the member starts.
-const COMMITTED: u64 = 6;
+const INITIAL_OFFSET: u64 = 6;
 
 pub(crate) async fn a_member_survives_a_restart_of_each_broker(client: &KafkaClient) {
     let mut cluster = Cluster::start().await;
     let mut member = Member::start(&cluster, client).await;
-    let mut end = ROUND;
+    let mut end = RECORDS_PER_ROUND;
     member.catch_up(&cluster, end).await;
     for index in 0..3 {
         // The member may be fetching these records, or committing their offsets, when the broker
         // goes down.
-        cluster.produce(PARTITIONS, ROUND).await;
+        cluster.produce(PARTITIONS, RECORDS_PER_ROUND).await;
         match index {
             1 => drop(cluster.brokers[index].kill()),
             _ => assert!(cluster.brokers[index].stop().success()),
         }
-        cluster.produce(PARTITIONS, ROUND).await;
-        end += 2 * ROUND;
+        cluster.produce(PARTITIONS, RECORDS_PER_ROUND).await;
+        end += 2 * RECORDS_PER_ROUND;
         member.catch_up(&cluster, end).await;
         cluster.brokers[index].restart();
         cluster.wait_until_in_sync().await;
     }
-    cluster.produce(PARTITIONS, ROUND).await;
-    member.catch_up(&cluster, end + ROUND).await;
+    cluster.produce(PARTITIONS, RECORDS_PER_ROUND).await;
+    member.catch_up(&cluster, end + RECORDS_PER_ROUND).await;
 }
 
 /// Old clients send `OffsetFetch` v1, which has no top-level error, and interpret an empty response
@@ -55,14 +55,14 @@ pub(crate) async fn a_member_retries_an_offset_fetch_at_the_new_coordinator(clie
     let drained = headwater(&cluster.brokers[0].endpoint(), &drain);
     assert!(drained.status.success(), "{drained:?}");
     proxies.iter().for_each(Proxy::disarm);
-    member.catch_up(&cluster, ROUND).await;
+    member.catch_up(&cluster, RECORDS_PER_ROUND).await;
 }
 
 /// A running member, and the offsets that it may deliver next.
 struct Member {
     step: Step,
     /// For each partition, the first offset that the member has not delivered yet.
-    next: [u64; PARTITIONS as usize],
+    next_offsets: [u64; PARTITIONS as usize],
     /// The group's offset in all partitions at the end of the last round.
     committed: u64,
     /// The group's offset one round earlier, and thus the lowest offset that may be redelivered.
@@ -74,27 +74,27 @@ struct Member {
 impl Member {
     /// Starts the member in a group whose committed offsets are in the middle of the first round.
     async fn start(cluster: &Cluster, client: &KafkaClient) -> Member {
-        cluster.produce(PARTITIONS, ROUND).await;
+        cluster.produce(PARTITIONS, RECORDS_PER_ROUND).await;
         let (admin, topics) = (cluster.client.admin(), [(TOPIC.to_owned(), Vec::new())]);
-        let to = ResetTo::Position(Position::Offset(COMMITTED));
+        let to = ResetTo::Position(Position::Offset(INITIAL_OFFSET));
         admin
             .reset_offsets(GROUP, &topics, to, false)
             .await
             .unwrap();
         Member {
-            step: cluster.follow(client),
-            next: [COMMITTED; PARTITIONS as usize],
-            committed: COMMITTED,
-            redelivery_min: COMMITTED,
+            step: cluster.start_member(client),
+            next_offsets: [INITIAL_OFFSET; PARTITIONS as usize],
+            committed: INITIAL_OFFSET,
+            redelivery_min: INITIAL_OFFSET,
         }
     }
 
     /// Waits until the member has delivered and committed all partitions up to `end`.
     async fn catch_up(&mut self, cluster: &Cluster, end: u64) {
         self.committed_offsets(cluster).await;
-        while self.next.iter().any(|next| *next < end) {
+        while self.next_offsets.iter().any(|next| *next < end) {
             let read: ConsumedRecord = self.step.take(1).await.remove(0);
-            let next = &mut self.next[read.partition as usize];
+            let next = &mut self.next_offsets[read.partition as usize];
             assert!(read.offset <= *next, "it skipped offset {next}: {read:?}");
             assert!(
                 read.offset >= self.redelivery_min,
@@ -113,7 +113,7 @@ impl Member {
 
     /// Returns the group's committed offsets. Panics if a commit of an earlier round is lost.
     async fn committed_offsets(&self, cluster: &Cluster) -> Vec<u64> {
-        let offsets = cluster.committed().await;
+        let offsets = cluster.committed_offsets().await;
         let kept = offsets.iter().filter(|offset| **offset >= self.committed);
         assert_eq!(
             kept.count(),

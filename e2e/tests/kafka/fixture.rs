@@ -14,11 +14,11 @@ pub(crate) const PARTITIONS: u32 = 2;
 
 /// Name of an environment variable. If it is set, all scenarios run against three brokers, with its
 /// value as `listen.kafka_brokers`. With `one`, a client connects to only one of them.
-const BROKERS: &str = "HEADWATER_KAFKA_BROKERS";
+const BROKERS_MODE_VAR: &str = "HEADWATER_KAFKA_BROKERS";
 
 /// Returns whether all three brokers are advertised to clients.
 pub(crate) fn advertises_all_brokers() -> bool {
-    std::env::var(BROKERS).is_ok_and(|mode| mode == "all")
+    std::env::var(BROKERS_MODE_VAR).is_ok_and(|mode| mode == "all")
 }
 
 pub(crate) struct Fixture {
@@ -34,7 +34,7 @@ impl Fixture {
     pub(crate) async fn new() -> Fixture {
         let port = free_port();
         let listen = |port: u16| format!("listen.kafka=127.0.0.1:{port}");
-        let Ok(mode) = std::env::var(BROKERS) else {
+        let Ok(mode) = std::env::var(BROKERS_MODE_VAR) else {
             return Fixture::single_broker(port, vec![listen(port)]).await;
         };
         let ports = [port, free_port(), free_port()];

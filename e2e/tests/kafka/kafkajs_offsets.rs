@@ -8,7 +8,7 @@ use crate::fixture::{Fixture, TOPIC};
 const KAFKAJS: KafkaClient = KafkaClient::named("kafkajs");
 
 /// Produces five records to partition 0, which the group `billing` consumes and commits.
-async fn consumed() -> (Fixture, Vec<ConsumedRecord>) {
+async fn produce_and_consume() -> (Fixture, Vec<ConsumedRecord>) {
     let fixture = Fixture::new().await;
     let mut records = KAFKAJS.records(0..10);
     records.retain(|record| record.partition == 0);
@@ -25,7 +25,7 @@ async fn consume(fixture: &Fixture) -> Vec<ConsumedRecord> {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that clients/kafka/install installs"]
 async fn reset_offsets_rewinds_a_group() {
-    let (fixture, sent) = consumed().await;
+    let (fixture, sent) = produce_and_consume().await;
     let args = ["reset", TOPIC, "billing"];
     let output: Vec<Value> = KAFKAJS.run(&fixture.bootstrap, &args).await;
     assert_eq!(output, [json!({"offsets": [-2, -2]})]);
@@ -35,7 +35,7 @@ async fn reset_offsets_rewinds_a_group() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that clients/kafka/install installs"]
 async fn a_seek_to_the_beginning_rewinds_a_member() {
-    let (fixture, sent) = consumed().await;
+    let (fixture, sent) = produce_and_consume().await;
     let mut member = KAFKAJS.start(&fixture.bootstrap, &["follow", TOPIC, "billing", "-2"]);
     assert_eq!(member.take::<ConsumedRecord>(sent.len()).await, sent);
 }

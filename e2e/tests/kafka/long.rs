@@ -18,7 +18,9 @@ async fn assert_stored(producer: &mut Step, count: usize) {
 
 async fn wait_until_committed(cluster: &Cluster, expected: &[u64]) {
     WAIT.until(&format!("{expected:?} is committed"), async || {
-        observe(cluster.committed().await, |offsets| offsets == expected)
+        observe(cluster.committed_offsets().await, |offsets| {
+            offsets == expected
+        })
     })
     .await;
 }
@@ -28,7 +30,7 @@ async fn wait_until_committed(cluster: &Cluster, expected: &[u64]) {
 async fn stops_and_kills_cause_no_loss_no_duplicate_and_no_rebalance() {
     const ROUND: u32 = 200;
     let mut cluster = Cluster::start().await;
-    let mut members = [(); 2].map(|()| cluster.follow(&LIBRDKAFKA));
+    let mut members = [(); 2].map(|()| cluster.start_member(&LIBRDKAFKA));
     let epoch = cluster.wait_until_stable(2).await.epoch;
     let mut producer = LIBRDKAFKA.start(&cluster.bootstrap, &["produce", TOPIC, "none"]);
     for round in 0..7 {
@@ -83,7 +85,7 @@ async fn one_member_reads_and_commits_1500_partitions() {
     LIBRDKAFKA
         .run::<ConsumedRecord>(&cluster.bootstrap, &args)
         .await;
-    assert_eq!(cluster.committed().await, [1; 1_500]);
+    assert_eq!(cluster.committed_offsets().await, [1; 1_500]);
 }
 
 /// franz-go rebalances cooperatively by default.
@@ -95,7 +97,7 @@ async fn cooperative_members_that_join_one_by_one_read_nothing_twice() {
     admin.add_partitions(TOPIC, 4).await.unwrap();
     let mut members = Vec::new();
     for count in 1..=4 {
-        members.push(cluster.follow(&KafkaClient::named("franz-go")));
+        members.push(cluster.start_member(&KafkaClient::named("franz-go")));
         WAIT.until("each member has a partition", async || {
             let members = admin.get_group(GROUP).await.unwrap_or_default().members;
             members.iter().filter(|it| !it.assigned.is_empty()).count() == count
@@ -121,15 +123,15 @@ async fn cooperative_members_that_join_one_by_one_read_nothing_twice() {
 #[ignore = "needs the clients that clients/kafka/install installs"]
 async fn clients_follow_a_topic_that_is_recreated_after_leader_changes() {
     let mut cluster = Cluster::start().await;
-    let plain = KafkaClient::named("kafka-python-2.0");
-    let mut producer = plain.start(&cluster.bootstrap, &["produce", TOPIC, "none"]);
-    let mut member = cluster.follow(&LIBRDKAFKA);
+    let non_idempotent_client = KafkaClient::named("kafka-python-2.0");
+    let mut producer = non_idempotent_client.start(&cluster.bootstrap, &["produce", TOPIC, "none"]);
+    let mut member = cluster.start_member(&LIBRDKAFKA);
     for index in 0..3 {
         assert!(cluster.brokers[index].stop().success());
         cluster.brokers[index].restart();
         cluster.wait_until_in_sync().await;
     }
-    producer.send(&plain.records(0..20));
+    producer.send(&non_idempotent_client.records(0..20));
     assert_stored(&mut producer, 20).await;
     member.take::<ConsumedRecord>(20).await;
     wait_until_committed(&cluster, &[10; PARTITIONS as usize]).await;
@@ -137,7 +139,7 @@ async fn clients_follow_a_topic_that_is_recreated_after_leader_changes() {
     let admin = cluster.client.admin();
     admin.delete_topic(TOPIC, None).await.unwrap();
     cluster.create_topic().await;
-    let records = plain.records(20..29);
+    let records = non_idempotent_client.records(20..29);
     producer.send(&records);
     assert_stored(&mut producer, 9).await;
     let mut read: Vec<ConsumedRecord> = member.take(9).await;
@@ -160,7 +162,7 @@ async fn a_deleted_group_stays_deleted_when_all_brokers_are_killed() {
     let admin = cluster.client.admin();
     admin.delete_group("deleted").await.unwrap();
     cluster.kill_and_restart_all().await;
-    assert_eq!(cluster.committed().await, [1, 1]);
+    assert_eq!(cluster.committed_offsets().await, [1, 1]);
     let args = ["group", TOPIC, "2", "deleted"];
     let groups = WAIT.until("all coordinators respond", async || {
         admin.list_groups(None).await

@@ -80,13 +80,13 @@ async fn forward(
         })
     };
     loop {
-        let request = frame(&mut client).await?;
+        let request = read_frame(&mut client).await?;
         if request[4..].starts_with(OFFSET_FETCH) && trigger(Fault::HoldOffsetFetch) {
             let mut changes = state.subscribe();
             changes.wait_for(|it| *it == State::Disarmed).await.unwrap();
         }
         broker.write_all(&request).await?;
-        let response = frame(&mut broker).await?;
+        let response = read_frame(&mut broker).await?;
         if request[4..].starts_with(PRODUCE) && trigger(Fault::DropProduceResponse) {
             return Ok(());
         }
@@ -95,9 +95,12 @@ async fn forward(
 }
 
 /// A request or a response, with its length prefix.
-async fn frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+async fn read_frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     let length = stream.read_u32().await?;
-    let mut frame = length.to_be_bytes().to_vec();
-    stream.take(length.into()).read_to_end(&mut frame).await?;
-    Ok(frame)
+    let mut read_frame = length.to_be_bytes().to_vec();
+    stream
+        .take(length.into())
+        .read_to_end(&mut read_frame)
+        .await?;
+    Ok(read_frame)
 }

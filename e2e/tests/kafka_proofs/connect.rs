@@ -14,7 +14,7 @@ use crate::worker::Worker;
 fn a_file_is_copied_across_restarts_of_broker_and_worker() {
     crate::require_installed();
     let mut headwater = Headwater::start(&[]);
-    headwater.create("lines", 1);
+    headwater.create_topic("lines", 1);
     let directory = tempfile::tempdir().unwrap();
     let [source, sink] = ["source", "sink"].map(|name| directory.path().join(name));
     let bootstrap = headwater.bootstrap.clone();
@@ -32,10 +32,10 @@ fn a_file_is_copied_across_restarts_of_broker_and_worker() {
     let mut copy = |worker: &mut Job, headwater: &Headwater, from: u32, to: u32| {
         file.write_all(lines(from..to).as_bytes()).unwrap();
         let position = json!({"position": lines(0..to).len()}).to_string();
-        worker.until("the sink commits", |_| {
-            headwater.committed("connect-sink") >= to.into()
+        worker.wait_until("the sink commits", |_| {
+            headwater.committed_offset_sum("connect-sink") >= to.into()
         });
-        worker.until("the source commits", |_| {
+        worker.wait_until("the source commits", |_| {
             kcat(&bootstrap, "-C -e -t connect-offsets", "").contains(&position)
         });
         assert_eq!(fs::read_to_string(&sink).unwrap(), lines(0..to));

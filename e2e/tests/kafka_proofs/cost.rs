@@ -3,19 +3,19 @@
 
 use std::fs;
 
-use crate::job::{Job, tool};
+use crate::job::{Job, start_kafka_tool};
 use crate::servers::{Apache, Headwater};
 
 /// The options of Kafka's start script.
 const SERVER_JVM_OPTIONS: &str = "-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
     -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15";
 /// Produce rate, in 1 KiB records per second.
-const RATE: u64 = 5_000;
-const WARM_UP: u64 = 60 * RATE;
-const MEASURED: u64 = 30 * RATE;
+const RECORDS_PER_SECOND: u64 = 5_000;
+const WARM_UP_RECORDS: u64 = 60 * RECORDS_PER_SECOND;
+const MEASURED_RECORDS: u64 = 30 * RECORDS_PER_SECOND;
 /// Total number of records. It includes ten extra seconds, because the producer reports only every
 /// five seconds and must still be running at the report that ends the measurement.
-const RECORDS: u64 = WARM_UP + MEASURED + 10 * RATE;
+const RECORDS: u64 = WARM_UP_RECORDS + MEASURED_RECORDS + 10 * RECORDS_PER_SECOND;
 /// Number of unmeasured reads before the measured one.
 const WARM_UP_READS: usize = 2;
 
@@ -45,15 +45,17 @@ struct Cost {
 
 fn measure(bootstrap: &str, pid: u32, topic_options: &str) -> Cost {
     let create = format!("TopicCommand --create --topic load --partitions 6 {topic_options}");
-    tool(bootstrap, &create).finish();
+    start_kafka_tool(bootstrap, &create).finish();
 
     let produce = format!(
-        "ProducerPerformance --topic load --num-records {RECORDS} --record-size 1024 --throughput {RATE}"
+        "ProducerPerformance --topic load --num-records {RECORDS} --record-size 1024 --throughput {RECORDS_PER_SECOND}"
     );
-    let mut producer = tool(bootstrap, &produce);
-    let [before, after] = [WARM_UP, WARM_UP + MEASURED].map(|records| {
-        producer.until("the records are sent", |job| sent(job) >= records);
-        (cpu_us(pid), sent(&producer))
+    let mut producer = start_kafka_tool(bootstrap, &produce);
+    let [before, after] = [WARM_UP_RECORDS, WARM_UP_RECORDS + MEASURED_RECORDS].map(|records| {
+        producer.wait_until("the records are sent", |job| {
+            sent_record_count(job) >= records
+        });
+        (cpu_us(pid), sent_record_count(&producer))
     });
     eprintln!("{}", producer.finish().lines().last().unwrap());
 
@@ -61,7 +63,7 @@ fn measure(bootstrap: &str, pid: u32, topic_options: &str) -> Cost {
         let line =
             format!("ConsumerPerformance --topic load --num-records {RECORDS} --timeout 60000");
         let start = cpu_us(pid);
-        let report = tool(bootstrap, &line).finish();
+        let report = start_kafka_tool(bootstrap, &line).finish();
         assert!(report.contains(&format!(", {RECORDS}, ")), "{report}");
         (cpu_us(pid) - start) / RECORDS as f64
     };
@@ -76,7 +78,7 @@ fn measure(bootstrap: &str, pid: u32, topic_options: &str) -> Cost {
 }
 
 /// The sum of the producer's reports so far.
-fn sent(producer: &Job) -> u64 {
+fn sent_record_count(producer: &Job) -> u64 {
     let count = |line: &str| line.split_once(" records sent")?.0.parse::<u64>().ok();
     producer.read("stdout").lines().filter_map(count).sum()
 }

@@ -90,7 +90,7 @@ fn capture(bootstrap: &str, connector: &Value, execute: impl Fn(&str)) {
     let mut expected = Vec::new();
     let mut expect = |process: &mut Job, more: &[Value]| {
         expected.extend_from_slice(more);
-        process.until("the changes arrive", |process| {
+        process.wait_until("the changes arrive", |process| {
             let log = process.read("stderr");
             assert!(!log.contains("Task is being killed"), "the task failed");
             changes(bootstrap).len() >= expected.len()

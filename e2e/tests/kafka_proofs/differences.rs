@@ -25,7 +25,7 @@ const CLIENTS: [&str; 11] = [
 
 /// Whether a step's output is expected to differ between the two servers. `docs/clients.md` has the
 /// same list.
-fn differs(client: &str, step: &str) -> bool {
+fn is_expected_to_differ(client: &str, step: &str) -> bool {
     // These clients show the broker's own error message.
     step == "transaction"
         || step == "too large" && ["java", "kafka-go", "kafka-python"].contains(&client)
@@ -55,7 +55,9 @@ fn only_the_documented_responses_differ() {
             }
             // Kafka acknowledges a topic change before its metadata reflects it, so this step
             // differs in some runs.
-            if step != "admin" && (headwater_output != kafka_output) != differs(client, step) {
+            if step != "admin"
+                && (headwater_output != kafka_output) != is_expected_to_differ(client, step)
+            {
                 unexpected.push((client, step));
             }
         }

@@ -67,7 +67,11 @@ impl Job {
 
     /// Waits until a condition holds. Panics if the program exits first.
     #[track_caller]
-    pub(crate) fn until(&mut self, description: &str, mut condition: impl FnMut(&Job) -> bool) {
+    pub(crate) fn wait_until(
+        &mut self,
+        description: &str,
+        mut condition: impl FnMut(&Job) -> bool,
+    ) {
         let wait = Wait::up_to(STEP_TIMEOUT).every_ms(CHECK_INTERVAL_MS);
         wait.until_blocking(description, || {
             let is_done = condition(self);
@@ -120,7 +124,7 @@ impl Drop for Job {
 }
 
 /// Runs one of Kafka's tools. `line` is its class in `org.apache.kafka.tools`, and its arguments.
-pub(crate) fn tool(bootstrap: &str, line: &str) -> Job {
+pub(crate) fn start_kafka_tool(bootstrap: &str, line: &str) -> Job {
     let line = format!("org.apache.kafka.tools.{line} --bootstrap-server {bootstrap}");
     Job::start(&mut java(QUICK_JVM, &line), "")
 }

@@ -34,7 +34,7 @@ impl MariaDb {
             // Required for root, and ignored for other users.
             .arg("--user=root");
         let mut server = Job::start(&mut server, "");
-        server.until("MariaDB serves", |_| client(port, "select 1").wait());
+        server.wait_until("MariaDB serves", |_| client(port, "select 1").wait());
         MariaDb {
             port,
             _server: server,

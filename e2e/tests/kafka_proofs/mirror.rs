@@ -6,7 +6,8 @@ use std::path::Path;
 use headwater_e2e::repository;
 
 use crate::job::{
-    Job, QUICK_JVM, create_topics, java, kcat, lines, properties, tool, topic_settings, try_kcat,
+    Job, QUICK_JVM, create_topics, java, kcat, lines, properties, start_kafka_tool, topic_settings,
+    try_kcat,
 };
 use crate::servers::{Apache, Headwater};
 
@@ -56,14 +57,14 @@ fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
             "",
         )
     };
-    tool(old, "TopicCommand --create --topic orders").finish();
+    start_kafka_tool(old, "TopicCommand --create --topic orders").finish();
     kcat(old, "-P -t orders", &lines(0..100));
     assert_eq!(consume(old), lines(0..100));
 
     let directory = tempfile::tempdir().unwrap();
     let mut mirror = start_mirror(directory.path(), old, new, EAGER_SYNC_SETTINGS);
-    mirror.until("the group arrives", |_| {
-        headwater.committed("billing") == 100
+    mirror.wait_until("the group arrives", |_| {
+        headwater.committed_offset_sum("billing") == 100
     });
 
     headwater.kill_and_restart();
@@ -94,7 +95,7 @@ fn topics_arrive_with_their_records_and_settings() {
     let mut mirror = start_mirror(directory.path(), old, new, "");
     for topic in &topics {
         let read = format!("-C -e -X allow.auto.create.topics=false -t {topic}");
-        mirror.until(&format!("{topic} arrives"), |_| {
+        mirror.wait_until(&format!("{topic} arrives"), |_| {
             try_kcat(new, &read) == Some(lines(0..100))
         });
     }

@@ -19,7 +19,7 @@ impl Headwater {
         Headwater { broker, bootstrap }
     }
 
-    pub(crate) fn create(&self, topic: &str, partitions: u32) {
+    pub(crate) fn create_topic(&self, topic: &str, partitions: u32) {
         let words = [
             "topic",
             "create",
@@ -33,7 +33,7 @@ impl Headwater {
 
     /// The sum of a group's committed offsets; 0 if there is no such group.
     #[tokio::main(flavor = "current_thread")]
-    pub(crate) async fn committed(&self, group: &str) -> i64 {
+    pub(crate) async fn committed_offset_sum(&self, group: &str) -> i64 {
         self.broker
             .client()
             .await

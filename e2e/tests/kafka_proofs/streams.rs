@@ -16,8 +16,8 @@ const LINES: i64 = 100;
 fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
     crate::require_installed();
     let mut headwater = Headwater::start(&[]);
-    headwater.create(INPUT, 2);
-    headwater.create(OUTPUT, 1);
+    headwater.create_topic(INPUT, 2);
+    headwater.create_topic(OUTPUT, 1);
     let directory = tempfile::tempdir().unwrap();
     let state = directory.path().join("state");
     let settings = format!(
@@ -33,26 +33,26 @@ fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
     command.arg(properties(directory.path(), &settings));
 
     let mut application = Job::start(&mut command, "");
-    count(&mut application, &headwater, 1);
+    count_words(&mut application, &headwater, 1);
 
     headwater.kill_and_restart();
-    count(&mut application, &headwater, 2);
+    count_words(&mut application, &headwater, 2);
 
     // The next instance restores its store from the changelog topic.
     drop(application);
     std::fs::remove_dir_all(state).unwrap();
-    count(&mut Job::start(&mut command, ""), &headwater, 3);
+    count_words(&mut Job::start(&mut command, ""), &headwater, 3);
 }
 
 /// Sends one round of lines and checks the totals once they are committed, so that a restart counts
 /// nothing twice.
-fn count(application: &mut Job, headwater: &Headwater, round: i64) {
+fn count_words(application: &mut Job, headwater: &Headwater, round: i64) {
     let text = "tea milk tea\n".repeat(LINES as usize);
     kcat(&headwater.bootstrap, &format!("-P -t {INPUT}"), &text);
     let lines = round * LINES;
     // Each line is one record in the input topic and three in the repartition topic.
-    application.until("all words are committed", |_| {
-        headwater.committed("words") >= 4 * lines
+    application.wait_until("all words are committed", |_| {
+        headwater.committed_offset_sum("words") >= 4 * lines
     });
     let read = format!("-C -e -t {OUTPUT} -K= -s value=>q");
     let updates = kcat(&headwater.bootstrap, &read, "");

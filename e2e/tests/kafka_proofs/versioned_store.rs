@@ -49,7 +49,7 @@ fn check(bootstrap: &str) {
         send("orders", minutes_ago, name);
         expected += &format!("{name} at {price}\n");
         let priced = || kcat(bootstrap, "-C -e -t priced", "");
-        application.until("the order is priced", |application| {
+        application.wait_until("the order is priced", |application| {
             let log = application.read("stderr");
             assert!(!log.contains("SHUTDOWN_CLIENT"), "the application failed");
             priced().lines().count() >= expected.lines().count()

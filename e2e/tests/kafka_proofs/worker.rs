@@ -16,7 +16,7 @@ pub(crate) struct Worker {
 
 impl Worker {
     /// Configures a worker with the settings required for a single broker, plus `extra_settings`.
-    pub(crate) fn new(bootstrap: &str, more: &str) -> Worker {
+    pub(crate) fn new(bootstrap: &str, extra_settings: &str) -> Worker {
         let url = format!("http://127.0.0.1:{}", free_port());
         let settings = format!(
             "bootstrap.servers={bootstrap}
@@ -29,7 +29,7 @@ impl Worker {
              config.storage.replication.factor=1
              offset.storage.replication.factor=1
              status.storage.replication.factor=1
-             {more}"
+             {extra_settings}"
         );
         let directory = tempfile::tempdir().unwrap();
         let mut command = java(QUICK_JVM, "org.apache.kafka.connect.cli.ConnectDistributed");
@@ -47,7 +47,7 @@ impl Worker {
 
     pub(crate) fn create_connector(&self, process: &mut Job, name: &str, config: &Value) {
         let url = format!("{}/connectors/{name}/config", self.url);
-        process.until("the connector is created", |_| put(&url, config));
+        process.wait_until("the connector is created", |_| put(&url, config));
     }
 }
 

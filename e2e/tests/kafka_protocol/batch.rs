@@ -28,7 +28,7 @@ struct Batch {
 }
 
 /// The batch of the placeholder `$batch:NAME`. With the prefix `gzip-`, its records are compressed.
-pub(crate) fn named(name: &str, producer_id: i64) -> Vec<u8> {
+pub(crate) fn build_named(name: &str, producer_id: i64) -> Vec<u8> {
     let plain = name.strip_prefix("gzip-");
     let mut batch = Batch {
         base_offset: 0,
@@ -82,28 +82,28 @@ pub(crate) fn named(name: &str, producer_id: i64) -> Vec<u8> {
 
 impl Batch {
     fn encode(&self) -> Vec<u8> {
-        let mut checked = Vec::new();
-        checked.put_i16(self.attributes);
-        checked.put_i32(self.last_offset_delta);
-        checked.put_i64(TIMESTAMP_MS);
-        checked.put_i64(self.max_timestamp_ms);
-        checked.put_i64(self.producer.0);
-        checked.put_i16(self.producer.1);
-        checked.put_i32(self.producer.2);
-        checked.put_i32(self.count);
+        let mut checksummed = Vec::new();
+        checksummed.put_i16(self.attributes);
+        checksummed.put_i32(self.last_offset_delta);
+        checksummed.put_i64(TIMESTAMP_MS);
+        checksummed.put_i64(self.max_timestamp_ms);
+        checksummed.put_i64(self.producer.0);
+        checksummed.put_i16(self.producer.1);
+        checksummed.put_i32(self.producer.2);
+        checksummed.put_i32(self.count);
         let records: Vec<u8> = self.records.iter().flat_map(record).collect();
-        checked.extend(if self.is_compressed {
+        checksummed.extend(if self.is_compressed {
             gzip(&records)
         } else {
             records
         });
         let mut bytes = Vec::new();
         bytes.put_i64(self.base_offset);
-        bytes.put_i32(checked.len() as i32 + 9);
+        bytes.put_i32(checksummed.len() as i32 + 9);
         bytes.put_i32(-1);
         bytes.put_i8(self.magic);
-        bytes.put_u32(crc32c::crc32c(&checked));
-        bytes.extend(checked);
+        bytes.put_u32(crc32c::crc32c(&checksummed));
+        bytes.extend(checksummed);
         bytes
     }
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::api::{Api, Template};
 use crate::codec::UNKNOWN_TAG;
 use crate::pattern::matches;
-use crate::schema::{Field, NIL_UUID, Type, complete, in_version};
+use crate::schema::{Field, NIL_UUID, Type, in_version, with_defaults};
 use crate::state::State;
 
 /// A number that does not identify any partition, broker, epoch, generation or enum variant in the
@@ -53,7 +53,7 @@ pub(crate) fn cases(api: &Api) -> Vec<Case> {
 
 fn bodies(api: &Api, template: &Template, version: i16, state: State) -> Vec<Mutation> {
     let fields = &api.request.fields;
-    let valid = complete(fields, version, &template.body);
+    let valid = with_defaults(fields, version, &template.body);
     let mut bodies = vec![("valid".to_owned(), valid.clone())];
     if !template.values_only {
         bodies.extend(change_each_field(fields, version, &valid));
@@ -72,7 +72,7 @@ fn bodies(api: &Api, template: &Template, version: i16, state: State) -> Vec<Mut
             *body.pointer_mut(pointer).unwrap() = value.clone();
             let path = pointer[1..].replace("/0", "").replace('/', ".");
             let change = format!("{path} = {}", value.to_string().replace('"', ""));
-            bodies.push((change, complete(fields, version, &body)));
+            bodies.push((change, with_defaults(fields, version, &body)));
         }
     }
     bodies.retain(|(change, _)| !template.skip.iter().any(|it| matches(it, change)));

@@ -65,7 +65,13 @@ impl Client {
     }
 
     /// Repeats a request until the response has no error code.
-    pub(crate) fn succeed(&mut self, broker: i64, api: &str, version: i16, body: &Value) -> Value {
+    pub(crate) fn call_until_success(
+        &mut self,
+        broker: i64,
+        api: &str,
+        version: i16,
+        body: &Value,
+    ) -> Value {
         wait().until_blocking(api, || {
             observe(self.call(broker, api, version, body), is_success)
         })
@@ -79,17 +85,18 @@ impl Client {
         let configs = json!([{"Name": "retention.ms", "Value": "-1"}]);
         let topic = json!({"Name": name, "NumPartitions": -1, "ReplicationFactor": -1,
             "Assignments": assignments, "Configs": configs});
-        let created = self.succeed(LEADER, "CreateTopics", 7, &json!({"Topics": [topic]}));
+        let created =
+            self.call_until_success(LEADER, "CreateTopics", 7, &json!({"Topics": [topic]}));
         for broker in 1..=BROKERS {
-            self.succeed(broker, "Metadata", 9, &json!({"Topics": [{"Name": name}]}));
+            self.call_until_success(broker, "Metadata", 9, &json!({"Topics": [{"Name": name}]}));
         }
         let partitions = [0, 1].map(|it| json!({"PartitionIndex": it, "Timestamp": -1}));
         let ends = json!({"ReplicaId": -1, "Topics": [{"Name": name, "Partitions": partitions}]});
-        self.succeed(LEADER, "ListOffsets", 7, &ends);
-        let records = json!([{"Records": to_hex(&batch::named("valid", -1))}]);
+        self.call_until_success(LEADER, "ListOffsets", 7, &ends);
+        let records = json!([{"Records": to_hex(&batch::build_named("valid", -1))}]);
         let data = json!([{"Name": name, "PartitionData": records}]);
         let produce = json!({"Acks": -1, "TimeoutMs": 60_000, "TopicData": data});
-        self.succeed(LEADER, "Produce", 9, &produce);
+        self.call_until_success(LEADER, "Produce", 9, &produce);
         created["Topics"][0]["TopicId"].clone()
     }
 
@@ -98,7 +105,7 @@ impl Client {
         // Headwater creates the groups topic on the first request that writes.
         self.call(LEADER, "JoinGroup", 4, &join_request("load", None));
         for broker in 1..=BROKERS {
-            self.succeed(broker, "ListGroups", 4, &json!({}));
+            self.call_until_success(broker, "ListGroups", 4, &json!({}));
         }
         for number in 0..200 {
             let group = format!("load-{number}");
@@ -112,7 +119,7 @@ impl Client {
     }
 
     pub(crate) fn coordinator(&mut self, group: &str) -> i64 {
-        let found = self.succeed(LEADER, "FindCoordinator", 3, &json!({"Key": group}));
+        let found = self.call_until_success(LEADER, "FindCoordinator", 3, &json!({"Key": group}));
         found["NodeId"].as_i64().unwrap()
     }
 
@@ -120,7 +127,7 @@ impl Client {
         let partitions = json!([{"CommittedOffset": 1, "CommittedMetadata": "first"}]);
         let topics = json!([{"Name": SHARED_TOPIC, "Partitions": partitions}]);
         let request = json!({"GroupId": group, "Topics": topics});
-        self.succeed(coordinator, "OffsetCommit", 8, &request);
+        self.call_until_success(coordinator, "OffsetCommit", 8, &request);
     }
 
     pub(crate) fn describe_group(&mut self, coordinator: i64, group: &str) -> Value {

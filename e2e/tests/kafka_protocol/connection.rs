@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::api::Api;
 use crate::codec::Codec;
-use crate::schema::complete;
+use crate::schema::with_defaults;
 
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 const CLIENT_ID: &str = "differential";
@@ -27,7 +27,11 @@ impl Connection {
     /// Sends a request, with defaults for the unspecified fields, and returns the response.
     pub(crate) fn call(&mut self, api: &str, version: i16, body: &Value) -> Value {
         let api = Api::named(api);
-        self.send(api, version, &complete(&api.request.fields, version, body));
+        self.send(
+            api,
+            version,
+            &with_defaults(&api.request.fields, version, body),
+        );
         self.receive(api, version).expect(&api.name)
     }
 

@@ -42,7 +42,7 @@ impl Runner {
             });
         }
         // Kafka fetches its first block of producer ids on demand.
-        client.succeed(
+        client.call_until_success(
             LEADER,
             "InitProducerId",
             4,
@@ -92,8 +92,7 @@ impl Runner {
             let threads: Vec<_> = queues.map(|it| scope.spawn(|| run_queue(it))).collect();
             threads
                 .into_iter()
-                .map(|thread| thread.join().unwrap())
-                .flatten()
+                .flat_map(|thread| thread.join().unwrap())
                 .collect()
         });
         assert_eq!(observations.len(), cases.len(), "names are unique");
@@ -139,7 +138,7 @@ fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Obser
     if let Some(group) = group.filter(|_| api.spec.changes_group) {
         let described = client.describe_group(owner, &group);
         observation.insert("then.State".to_owned(), described["GroupState"].clone());
-        observation.insert("then.Members".to_owned(), json!(members(&described)));
+        observation.insert("then.Members".to_owned(), json!(member_count(&described)));
         let all = json!({"GroupId": group, "Topics": null});
         let offsets = client.call(owner, "OffsetFetch", 7, &all);
         let offsets = normalize(Api::named("OffsetFetch"), 7, &offsets);
@@ -159,7 +158,7 @@ fn exchange(
 ) -> Result<Value, &'static str> {
     const CLOSED: &str = "connection closed";
     let joined_group = body["GroupId"].as_str().filter(|_| api.name == "JoinGroup");
-    let before = joined_group.map(|group| members(&client.describe_group(broker, group)));
+    let before = joined_group.map(|group| member_count(&client.describe_group(broker, group)));
     let mut connection = client.take(broker);
     connection.send(api, version, body);
     if body["Acks"] == 0 {
@@ -192,12 +191,12 @@ fn waits_for_others(
         if connection.is_readable() {
             Some(false)
         } else {
-            let members = members(&client.describe_group(coordinator, group));
+            let members = member_count(&client.describe_group(coordinator, group));
             (members > members_before).then_some(true)
         }
     })
 }
 
-fn members(group: &Value) -> usize {
+fn member_count(group: &Value) -> usize {
     group["Members"].as_array().unwrap().len()
 }

@@ -143,18 +143,18 @@ impl Field {
             Type::String | Type::Bytes => json!(""),
             Type::Uuid => json!(NIL_UUID),
             Type::Array(_) => json!([]),
-            Type::Struct => complete(&self.fields, version, &Value::Null),
+            Type::Struct => with_defaults(&self.fields, version, &Value::Null),
         }
     }
 }
 
 /// A struct with exactly the fields of this version: those of `given`, and defaults for the rest.
-pub(crate) fn complete(fields: &[Field], version: i16, given: &Value) -> Value {
+pub(crate) fn with_defaults(fields: &[Field], version: i16, given: &Value) -> Value {
     for name in given.as_object().into_iter().flat_map(|it| it.keys()) {
         assert!(fields.iter().any(|it| it.name == *name), "no field {name}");
     }
     let entry = |field: &Field| {
-        let nested = |value| complete(&field.fields, version, value);
+        let nested = |value| with_defaults(&field.fields, version, value);
         let value = match given.get(&field.name) {
             None => field.default(version),
             Some(Value::Array(items)) if !field.fields.is_empty() => {

@@ -13,7 +13,7 @@ use crate::client::{
 };
 use crate::codec::to_hex;
 use crate::connection::Connection;
-use crate::schema::complete;
+use crate::schema::with_defaults;
 
 /// The group instance id in [`State::StaticGroup`].
 const INSTANCE: &str = "instance";
@@ -140,7 +140,7 @@ impl Fixture {
         }
         if state == State::RebalancingGroup {
             let (api, mut second) = (Api::named("JoinGroup"), client.connect(coordinator));
-            let join = complete(&api.request.fields, 3, &join_request(&group, None));
+            let join = with_defaults(&api.request.fields, 3, &join_request(&group, None));
             second.send(api, 3, &join);
             self.waiting_members.push(second);
             wait().until_blocking("the group rebalances", || {
@@ -176,7 +176,7 @@ impl Fixture {
         let text = match placeholder.split_once(':').unwrap_or((placeholder, "")) {
             ("$subscription", _) => SUBSCRIPTION.to_owned(),
             ("$assignment", _) => ASSIGNMENT.to_owned(),
-            ("$batch", name) => to_hex(&batch::named(name, 1 << 40 | number as i64)),
+            ("$batch", name) => to_hex(&batch::build_named(name, 1 << 40 | number as i64)),
             ("$unknown", _) => format!("unknown-{number}"),
             ("$unknown_id", _) => format!("{:032x}", 1 << 41 | number),
             ("$length", length) => format!("{number:x<0$}", length.parse().unwrap()),

@@ -3,7 +3,7 @@
 
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::kubernetes::{
-    Kubernetes, NAMESPACE, Rejection, SHARED, cluster, expect_intact, produce, topic,
+    Kubernetes, NAMESPACE, Rejection, SHARED_CLUSTER, cluster, expect_intact, produce, topic,
 };
 use kube::ResourceExt as _;
 
@@ -183,7 +183,7 @@ async fn bad_clusters_are_rejected_or_report_what_to_change() {
     }
     for (name, _, expected) in CLUSTERS {
         if let Reported(reason, part) = expected {
-            kube.not_ready_with_message::<Cluster>(NAMESPACE, name, *reason, part)
+            kube.await_not_ready_with_message::<Cluster>(NAMESPACE, name, *reason, part)
                 .await;
             // Once corrected, it starts normally.
             kube.start_cluster(name, "{storage: {size: 1Gi}}").await;
@@ -196,7 +196,7 @@ async fn bad_clusters_are_rejected_or_report_what_to_change() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn bad_topics_are_rejected_or_report_what_to_change() {
     let kube = Kubernetes::start_shared().await;
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     for (name, spec, expected) in TOPICS {
         expect(
             name,
@@ -204,7 +204,7 @@ async fn bad_topics_are_rejected_or_report_what_to_change() {
             expected,
         );
         if let Reported(reason, part) = expected {
-            kube.not_ready_with_message::<Topic>(NAMESPACE, name, *reason, part)
+            kube.await_not_ready_with_message::<Topic>(NAMESPACE, name, *reason, part)
                 .await;
             kube.delete::<Topic>(NAMESPACE, name).await;
         }
@@ -212,10 +212,12 @@ async fn bad_topics_are_rejected_or_report_what_to_change() {
     // A Topic's clusterRef can change only until its topic has been created.
     let manifest = |cluster: &str| topic("moved", &format!("{{clusterRef: {{name: {cluster}}}}}"));
     kube.apply(NAMESPACE, &manifest("absent")).await.unwrap();
-    kube.not_ready::<Topic>(NAMESPACE, "moved", Reason::ClusterNotFound)
+    kube.await_not_ready::<Topic>(NAMESPACE, "moved", Reason::ClusterNotFound)
         .await;
-    kube.apply(NAMESPACE, &manifest(SHARED)).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "moved").await;
+    kube.apply(NAMESPACE, &manifest(SHARED_CLUSTER))
+        .await
+        .unwrap();
+    kube.await_ready::<Topic>(NAMESPACE, "moved").await;
     let rejection = kube
         .apply(NAMESPACE, &manifest("another"))
         .await
@@ -246,29 +248,29 @@ fn expect(name: &str, applied: Result<(), Rejection>, expected: &Expected) {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn bad_topic_recovers_when_corrected() {
     let kube = Kubernetes::start_shared().await;
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     let manifest = |more: &str| {
         topic(
             "repaired",
-            &format!("{{clusterRef: {{name: {SHARED}}}{more}}}"),
+            &format!("{{clusterRef: {{name: {SHARED_CLUSTER}}}{more}}}"),
         )
     };
     kube.apply(NAMESPACE, &manifest(", replicationFactor: 3"))
         .await
         .unwrap();
-    kube.not_ready::<Topic>(NAMESPACE, "repaired", Reason::InvalidSpec)
+    kube.await_not_ready::<Topic>(NAMESPACE, "repaired", Reason::InvalidSpec)
         .await;
     kube.apply(NAMESPACE, &manifest("")).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "repaired").await;
+    kube.await_ready::<Topic>(NAMESPACE, "repaired").await;
     kube.delete::<Topic>(NAMESPACE, "repaired").await;
 
     // A Topic that references a Cluster created later waits for it.
     let early = topic("early", "{clusterRef: {name: later}}");
     kube.apply(NAMESPACE, &early).await.unwrap();
-    kube.not_ready::<Topic>(NAMESPACE, "early", Reason::ClusterNotFound)
+    kube.await_not_ready::<Topic>(NAMESPACE, "early", Reason::ClusterNotFound)
         .await;
     kube.start_cluster("later", "{storage: {size: 1Gi}}").await;
-    kube.ready::<Topic>(NAMESPACE, "early").await;
+    kube.await_ready::<Topic>(NAMESPACE, "early").await;
     kube.delete::<Topic>(NAMESPACE, "early").await;
     kube.discard_cluster("later").await;
 }
@@ -285,13 +287,13 @@ async fn cluster_recovers_from_every_bad_change_when_corrected() {
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::BrokerFailing;
     let message = kube
-        .not_ready_with_message::<Cluster>(NAMESPACE, "repaired", reason, "need at least")
+        .await_not_ready_with_message::<Cluster>(NAMESPACE, "repaired", reason, "need at least")
         .await;
     assert!(message.contains("MiB"), "{message}");
     kube.start_cluster("repaired", good).await;
     let manifest = topic("repaired-topic", "{clusterRef: {name: repaired}}");
     kube.apply(NAMESPACE, &manifest).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "repaired-topic").await;
+    kube.await_ready::<Topic>(NAMESPACE, "repaired-topic").await;
     let forward = kube.forward("repaired").await;
     let client = forward.client().await;
     let name = format!("{NAMESPACE}/repaired-topic");
@@ -304,7 +306,7 @@ async fn cluster_recovers_from_every_bad_change_when_corrected() {
         .unwrap();
     let reason = Reason::InvalidConfiguration;
     let message = kube
-        .not_ready::<Cluster>(NAMESPACE, "repaired", reason)
+        .await_not_ready::<Cluster>(NAMESPACE, "repaired", reason)
         .await;
     assert!(message.contains("limits.conections_max"), "{message}");
     history.merge(produce(&client, &name, 1, 100).await);
@@ -319,7 +321,7 @@ async fn cluster_recovers_from_every_bad_change_when_corrected() {
     kube.apply(NAMESPACE, &with(image)).await.unwrap();
     let reason = Reason::ImagePullFailed;
     let message = kube
-        .not_ready::<Cluster>(NAMESPACE, "repaired", reason)
+        .await_not_ready::<Cluster>(NAMESPACE, "repaired", reason)
         .await;
     assert!(
         message.contains("headwater:none") && message.contains("spec.image"),
@@ -332,7 +334,7 @@ async fn cluster_recovers_from_every_bad_change_when_corrected() {
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::InvalidConfiguration;
     let message = kube
-        .not_ready_with_message::<Cluster>(NAMESPACE, "repaired", reason, "need at least")
+        .await_not_ready_with_message::<Cluster>(NAMESPACE, "repaired", reason, "need at least")
         .await;
     assert!(message.contains("MiB"), "{message}");
     kube.start_cluster("repaired", good).await;

@@ -18,7 +18,7 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
         .await;
     let spec = format!("{{clusterRef: {{name: deleted}}, partitions: {PARTITIONS}}}");
     kube.apply(NAMESPACE, &topic("load", &spec)).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "load").await;
+    kube.await_ready::<Topic>(NAMESPACE, "load").await;
     let forward = kube.forward("deleted").await;
     let client = forward.client().await;
     let name = format!("{NAMESPACE}/load");
@@ -32,11 +32,11 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
         ("again", &immediate),
     ] {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let old = uid(&kube.broker("deleted").await);
+        let old_uid = uid(&kube.broker("deleted").await);
         let start = Instant::now();
         kube.delete_with::<Pod>(NAMESPACE, "deleted-0", params)
             .await;
-        kube.await_replaced("deleted", &old).await;
+        kube.await_replaced("deleted", &old_uid).await;
         eprintln!(
             "broker deleted {mode}: ready again after {:?}",
             start.elapsed()
@@ -51,7 +51,10 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
         history.unknown_count()
     );
     expect_intact(&client, &name, &history).await;
-    assert!(1_000 < history.acked_count(), "too few records were acknowledged for the test to be meaningful");
+    assert!(
+        1_000 < history.acked_count(),
+        "too few records were acknowledged for the test to be meaningful"
+    );
     assert_eq!(
         history.unknown_count(),
         0,

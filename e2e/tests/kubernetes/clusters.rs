@@ -15,13 +15,13 @@ use kube::ResourceExt as _;
 const PARTITIONS: u32 = 2;
 
 /// Starts a Cluster with a Topic of the same name, and produces records to it.
-async fn start(kube: &Kubernetes, name: &str, spec: &str) -> History {
+async fn start_cluster_with_records(kube: &Kubernetes, name: &str, spec: &str) -> History {
     kube.start_cluster(name, spec).await;
     let topic_spec = format!("{{clusterRef: {{name: {name}}}, partitions: {PARTITIONS}}}");
     kube.apply(NAMESPACE, &topic(name, &topic_spec))
         .await
         .unwrap();
-    kube.ready::<Topic>(NAMESPACE, name).await;
+    kube.await_ready::<Topic>(NAMESPACE, name).await;
     let forward = kube.forward(name).await;
     produce(&forward.client().await, &full_name(name), PARTITIONS, 1_000).await
 }
@@ -45,7 +45,7 @@ fn full_name(name: &str) -> String {
 async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
     let kube = Kubernetes::start_shared().await;
     let spec = "{storage: {size: 1Gi}}";
-    let history = start(&kube, "again", spec).await;
+    let history = start_cluster_with_records(&kube, "again", spec).await;
     let id = kube.cluster_id("again").await;
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-again-0").await;
     let resource: Cluster = kube.get(NAMESPACE, "again").await;
@@ -56,12 +56,12 @@ async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
     );
 
     kube.delete::<Cluster>(NAMESPACE, "again").await;
-    kube.await_gone::<Pod>(NAMESPACE, "again-0").await;
-    kube.await_gone::<StatefulSet>(NAMESPACE, "again").await;
-    kube.await_gone::<Service>(NAMESPACE, "again").await;
-    kube.await_gone::<ConfigMap>(NAMESPACE, "again").await;
+    kube.await_deleted::<Pod>(NAMESPACE, "again-0").await;
+    kube.await_deleted::<StatefulSet>(NAMESPACE, "again").await;
+    kube.await_deleted::<Service>(NAMESPACE, "again").await;
+    kube.await_deleted::<ConfigMap>(NAMESPACE, "again").await;
     let message = kube
-        .not_ready::<Topic>(NAMESPACE, "again", Reason::ClusterNotFound)
+        .await_not_ready::<Topic>(NAMESPACE, "again", Reason::ClusterNotFound)
         .await;
     assert!(message.contains("create it"), "{message}");
     let kept: PersistentVolumeClaim = kube.get(NAMESPACE, "data-again-0").await;
@@ -71,7 +71,7 @@ async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
 
     kube.start_cluster("again", spec).await;
     assert_eq!(kube.cluster_id("again").await, id);
-    kube.ready::<Topic>(NAMESPACE, "again").await;
+    kube.await_ready::<Topic>(NAMESPACE, "again").await;
     assert_intact(&kube, "again", &history).await;
     discard(&kube, "again").await;
 }
@@ -81,16 +81,16 @@ async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
 async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
     let kube = Kubernetes::start_shared().await;
     let spec = "{storage: {size: 1Gi}, deletionPolicy: Delete}";
-    start(&kube, "dropped", spec).await;
+    start_cluster_with_records(&kube, "dropped", spec).await;
     let resource: Cluster = kube.get(NAMESPACE, "dropped").await;
     assert_eq!(resource.finalizers(), [headwater_crds::CLUSTER_FINALIZER]);
 
     kube.delete::<Cluster>(NAMESPACE, "dropped").await;
-    kube.await_gone::<Cluster>(NAMESPACE, "dropped").await;
-    kube.await_gone::<Pod>(NAMESPACE, "dropped-0").await;
-    kube.await_gone::<PersistentVolumeClaim>(NAMESPACE, "data-dropped-0")
+    kube.await_deleted::<Cluster>(NAMESPACE, "dropped").await;
+    kube.await_deleted::<Pod>(NAMESPACE, "dropped-0").await;
+    kube.await_deleted::<PersistentVolumeClaim>(NAMESPACE, "data-dropped-0")
         .await;
-    kube.await_gone::<Secret>(NAMESPACE, "dropped-internal")
+    kube.await_deleted::<Secret>(NAMESPACE, "dropped-internal")
         .await;
     kube.delete::<Topic>(NAMESPACE, "dropped").await;
 }
@@ -99,7 +99,7 @@ async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
     let kube = Kubernetes::start_shared().await;
-    let history = start(&kube, "changed", "{storage: {size: 1Gi}}").await;
+    let history = start_cluster_with_records(&kube, "changed", "{storage: {size: 1Gi}}").await;
     let before = kube.broker("changed").await;
     let spec = "{storage: {size: 1Gi}, config: {limits.connections_max: 500}, pod: {labels: \
                 {team: orders}, annotations: {example.com/note: kept}, tolerations: [{key: \
@@ -111,7 +111,7 @@ async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
         .await
         .unwrap();
     let after = kube.await_replaced("changed", &uid(&before)).await;
-    kube.ready::<Cluster>(NAMESPACE, "changed").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "changed").await;
     kube.await_event::<Cluster>(NAMESPACE, "changed", "BrokerRestarting")
         .await;
 
@@ -160,14 +160,14 @@ async fn paused_cluster_is_unchanged_until_resumed() {
     };
     kube.apply(NAMESPACE, &spec(true)).await.unwrap();
     let message = kube
-        .not_ready::<Cluster>(NAMESPACE, "paused", Reason::Paused)
+        .await_not_ready::<Cluster>(NAMESPACE, "paused", Reason::Paused)
         .await;
     assert!(message.contains("set spec.paused to false"), "{message}");
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(kube.broker("paused").await.uid(), before.uid());
     kube.apply(NAMESPACE, &spec(false)).await.unwrap();
     kube.await_replaced("paused", &uid(&before)).await;
-    kube.ready::<Cluster>(NAMESPACE, "paused").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "paused").await;
     kube.discard_cluster("paused").await;
 }
 
@@ -175,15 +175,16 @@ async fn paused_cluster_is_unchanged_until_resumed() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn larger_size_grows_the_claim_without_a_restart() {
     let kube = Kubernetes::start_shared().await;
-    kube.storage_class("e2e-grows", Expansion::Allowed).await;
+    kube.create_storage_class("e2e-grows", Expansion::Allowed)
+        .await;
     let sized = |size: &str| format!("{{storage: {{size: {size}, className: e2e-grows}}}}");
-    let history = start(&kube, "grown", &sized("1Gi")).await;
+    let history = start_cluster_with_records(&kube, "grown", &sized("1Gi")).await;
     let before = kube.broker("grown").await;
 
     kube.apply(NAMESPACE, &cluster("grown", &sized("2Gi")))
         .await
         .unwrap();
-    let grows = |cluster: &Cluster| {
+    let is_expanding = |cluster: &Cluster| {
         cluster.ready_condition().is_some_and(|ready| {
             let message = "claim data-grown-0 is being expanded from 1Gi to 2Gi";
             ready.reason == Reason::ResizingClaim.as_str() && ready.message.contains(message)
@@ -193,7 +194,7 @@ async fn larger_size_grows_the_claim_without_a_restart() {
         NAMESPACE,
         "grown",
         "reports that its claim is being expanded",
-        grows,
+        is_expanding,
     )
     .await;
     let requests_2gi = |claim: &PersistentVolumeClaim| {
@@ -203,10 +204,10 @@ async fn larger_size_grows_the_claim_without_a_restart() {
     kube.await_condition(NAMESPACE, "data-grown-0", "requests 2Gi", requests_2gi)
         .await;
     kube.resize_to_request("data-grown-0").await;
-    kube.ready::<Cluster>(NAMESPACE, "grown").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "grown").await;
     kube.await_event::<Cluster>(NAMESPACE, "grown", "ClaimGrown")
         .await;
-    let template = |set: &StatefulSet| {
+    let template_requests_2gi = |set: &StatefulSet| {
         let templates = set
             .spec
             .as_ref()
@@ -223,8 +224,13 @@ async fn larger_size_grows_the_claim_without_a_restart() {
             .unwrap();
         resources.requests.as_ref().unwrap()["storage"].0 == "2Gi"
     };
-    kube.await_condition(NAMESPACE, "grown", "makes claims of 2Gi", template)
-        .await;
+    kube.await_condition(
+        NAMESPACE,
+        "grown",
+        "makes claims of 2Gi",
+        template_requests_2gi,
+    )
+    .await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     let after = kube.broker("grown").await;
     assert_eq!(after.uid(), before.uid(), "the broker was restarted");
@@ -237,7 +243,7 @@ async fn larger_size_grows_the_claim_without_a_restart() {
         .await
         .unwrap();
     kube.await_replaced("grown", &uid(&after)).await;
-    let ready: Cluster = kube.ready(NAMESPACE, "grown").await;
+    let ready: Cluster = kube.await_ready(NAMESPACE, "grown").await;
     let message = &ready.ready_condition().unwrap().message;
     assert!(
         message.contains("claim data-grown-0 keeps its 2Gi"),
@@ -252,17 +258,20 @@ async fn larger_size_grows_the_claim_without_a_restart() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn non_expandable_storage_class_is_reported_and_blocks_nothing_else() {
     let kube = Kubernetes::start_shared().await;
-    kube.storage_class("e2e-fixed", Expansion::Rejected).await;
+    kube.create_storage_class("e2e-fixed", Expansion::Rejected)
+        .await;
     let spec = |size: &str, more: &str| {
         let storage = format!("storage: {{size: {size}, className: e2e-fixed}}");
         cluster("fixed", &format!("{{{storage}{more}}}"))
     };
     kube.apply(NAMESPACE, &spec("1Gi", "")).await.unwrap();
-    kube.ready::<Cluster>(NAMESPACE, "fixed").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "fixed").await;
     let before = kube.broker("fixed").await;
     kube.apply(NAMESPACE, &spec("2Gi", "")).await.unwrap();
     let reason = Reason::ClaimNotResizable;
-    let message = kube.not_ready::<Cluster>(NAMESPACE, "fixed", reason).await;
+    let message = kube
+        .await_not_ready::<Cluster>(NAMESPACE, "fixed", reason)
+        .await;
     for part in [
         "data-fixed-0",
         "e2e-fixed",
@@ -279,14 +288,15 @@ async fn non_expandable_storage_class_is_reported_and_blocks_nothing_else() {
     kube.apply(NAMESPACE, &topic("fixed", topic_spec))
         .await
         .unwrap();
-    kube.ready::<Topic>(NAMESPACE, "fixed").await;
+    kube.await_ready::<Topic>(NAMESPACE, "fixed").await;
     let change = ", config: {limits.connections_max: 300}";
     kube.apply(NAMESPACE, &spec("2Gi", change)).await.unwrap();
     kube.await_replaced("fixed", &uid(&before)).await;
-    kube.not_ready::<Cluster>(NAMESPACE, "fixed", reason).await;
+    kube.await_not_ready::<Cluster>(NAMESPACE, "fixed", reason)
+        .await;
     // The size can be reverted.
     kube.apply(NAMESPACE, &spec("1Gi", change)).await.unwrap();
-    kube.ready::<Cluster>(NAMESPACE, "fixed").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "fixed").await;
     discard(&kube, "fixed").await;
     kube.delete_storage_class("e2e-fixed").await;
 }
@@ -295,23 +305,23 @@ async fn non_expandable_storage_class_is_reported_and_blocks_nothing_else() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
     let kube = Kubernetes::start_shared().await;
-    start(&kube, "lost", "{storage: {size: 1Gi}}").await;
+    start_cluster_with_records(&kube, "lost", "{storage: {size: 1Gi}}").await;
     let id = kube.cluster_id("lost").await;
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-lost-0").await;
     kube.delete::<PersistentVolumeClaim>(NAMESPACE, "data-lost-0")
         .await;
     kube.delete::<Pod>(NAMESPACE, "lost-0").await;
-    let another = |found: &PersistentVolumeClaim| found.uid() != claim.uid();
-    kube.await_condition(NAMESPACE, "data-lost-0", "is replaced", another)
+    let is_replaced = |found: &PersistentVolumeClaim| found.uid() != claim.uid();
+    kube.await_condition(NAMESPACE, "data-lost-0", "is replaced", is_replaced)
         .await;
     let message = kube
-        .not_ready::<Cluster>(NAMESPACE, "lost", Reason::StorageLost)
+        .await_not_ready::<Cluster>(NAMESPACE, "lost", Reason::StorageLost)
         .await;
     for part in [&id, "data-lost-0", "lost-internal"] {
         assert!(message.contains(part), "{message} lacks {part}");
     }
     tokio::time::sleep(Duration::from_secs(3)).await;
-    kube.not_ready::<Cluster>(NAMESPACE, "lost", Reason::StorageLost)
+    kube.await_not_ready::<Cluster>(NAMESPACE, "lost", Reason::StorageLost)
         .await;
     let secret = kube.secret("lost").await;
     assert_eq!(
@@ -327,7 +337,7 @@ async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
     };
     kube.eventually("a new cluster is formed", is_formed_again)
         .await;
-    kube.ready::<Cluster>(NAMESPACE, "lost").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "lost").await;
     assert_ne!(kube.cluster_id("lost").await, id);
     discard(&kube, "lost").await;
 }

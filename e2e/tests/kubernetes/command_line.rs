@@ -5,22 +5,26 @@ use std::process::Command;
 
 use headwater_crds::Topic;
 use headwater_e2e::Program;
-use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED, headwater, topic};
+use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED_CLUSTER, headwater, topic};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
+async fn k8s_status_shows_a_cluster_and_an_imported_context_reaches_it() {
     let kube = Kubernetes::start().await;
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     let seen = topic(
         "seen",
-        &format!("{{clusterRef: {{name: {SHARED}}}, partitions: 2}}"),
+        &format!("{{clusterRef: {{name: {SHARED_CLUSTER}}}, partitions: 2}}"),
     );
     kube.apply(NAMESPACE, &seen).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "seen").await;
+    kube.await_ready::<Topic>(NAMESPACE, "seen").await;
     let home = tempfile::tempdir().unwrap();
 
-    let screen = headwater(home.path(), &["k8s", "status", SHARED, "-n", NAMESPACE]).text();
+    let screen = headwater(
+        home.path(),
+        &["k8s", "status", SHARED_CLUSTER, "-n", NAMESPACE],
+    )
+    .expect_success();
     for part in [
         "Cluster headwater/shared",
         "seen",
@@ -37,13 +41,25 @@ async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
     }
     let json = headwater(
         home.path(),
-        &["k8s", "status", SHARED, "-n", NAMESPACE, "-o", "json"],
+        &[
+            "k8s",
+            "status",
+            SHARED_CLUSTER,
+            "-n",
+            NAMESPACE,
+            "-o",
+            "json",
+        ],
     );
-    let json: serde_json::Value = serde_json::from_str(&json.text()).unwrap();
-    assert_eq!(json["clusters"][0]["name"], SHARED);
+    let json: serde_json::Value = serde_json::from_str(&json.expect_success()).unwrap();
+    assert_eq!(json["clusters"][0]["name"], SHARED_CLUSTER);
 
-    headwater(home.path(), &["context", "import", SHARED, "-n", NAMESPACE]).text();
-    let topics = headwater(home.path(), &["topic", "list", "-o", "name"]).text();
+    headwater(
+        home.path(),
+        &["context", "import", SHARED_CLUSTER, "-n", NAMESPACE],
+    )
+    .expect_success();
+    let topics = headwater(home.path(), &["topic", "list", "-o", "name"]).expect_success();
     let names: Vec<&str> = topics.lines().collect();
     assert!(names.contains(&"headwater/seen"), "{topics}");
     let cluster = headwater(home.path(), &["doctor"]);
@@ -58,9 +74,9 @@ async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn kubectl_finds_it_as_a_plugin() {
+async fn kubectl_finds_the_cli_as_a_plugin() {
     let kube = Kubernetes::start().await;
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     let directory = tempfile::tempdir().unwrap();
     symlink(
         Program::Cli.path(),
@@ -69,7 +85,7 @@ async fn kubectl_finds_it_as_a_plugin() {
     .unwrap();
     let path = std::env::var("PATH").unwrap();
     let output = Command::new("kubectl")
-        .args(["headwater", "status", SHARED, "-n", NAMESPACE])
+        .args(["headwater", "status", SHARED_CLUSTER, "-n", NAMESPACE])
         .env("PATH", format!("{}:{path}", directory.path().display()))
         .output()
         .unwrap();

@@ -4,10 +4,10 @@ use headwater_crds::{Cluster, Reason};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, cluster, uid};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 
-const GOOD: &str = "{storage: {size: 1Gi}}";
+const VALID_SPEC: &str = "{storage: {size: 1Gi}}";
 
 /// A Cluster spec with a misconfigured tier: nothing listens at that address.
-fn mistyped(secret: &str) -> String {
+fn spec_with_unreachable_tier(secret: &str) -> String {
     format!(
         "{{storage: {{size: 1Gi}}, tier: {{backend: s3, bucket: recrods, endpoint: \"http://127.0.0.1:9\", \
          credentialsSecret: {{name: {secret}}}}}}}"
@@ -26,45 +26,45 @@ async fn immutable_field_that_never_took_effect_can_be_corrected() {
     // A nonexistent storage class: the claim never gets a volume.
     apply("{storage: {size: 2Gi, className: e2e-misspelt}}").await;
     let reason = Reason::Unschedulable;
-    kube.not_ready::<Cluster>(NAMESPACE, "corrected", reason)
+    kube.await_not_ready::<Cluster>(NAMESPACE, "corrected", reason)
         .await;
-    kube.start_cluster("corrected", GOOD).await;
+    kube.start_cluster("corrected", VALID_SPEC).await;
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-corrected-0").await;
     let class = claim.spec.unwrap().storage_class_name.unwrap();
 
     // `className` may later be set explicitly to the default class that the volume got, but not to
     // any other class.
-    let broker = uid(&kube.broker("corrected").await);
+    let broker_uid = uid(&kube.broker("corrected").await);
     let of_class = |class: &str| format!("{{storage: {{size: 1Gi, className: {class}}}}}");
     apply(&of_class("e2e-other")).await;
     let reason = Reason::InvalidSpec;
     let remedy = format!("set spec.storage.className to {class}");
-    kube.not_ready_with_message::<Cluster>(NAMESPACE, "corrected", reason, &remedy)
+    kube.await_not_ready_with_message::<Cluster>(NAMESPACE, "corrected", reason, &remedy)
         .await;
     kube.start_cluster("corrected", &of_class(&class)).await;
 
     // A tier without its Secret.
-    apply(&mistyped("no-key")).await;
+    apply(&spec_with_unreachable_tier("no-key")).await;
     let reason = Reason::TierCredentialsMissing;
-    kube.not_ready::<Cluster>(NAMESPACE, "corrected", reason)
+    kube.await_not_ready::<Cluster>(NAMESPACE, "corrected", reason)
         .await;
-    kube.start_cluster("corrected", GOOD).await;
+    kube.start_cluster("corrected", VALID_SPEC).await;
     let after = uid(&kube.broker("corrected").await);
-    assert_eq!(after, broker, "the broker was restarted unnecessarily");
+    assert_eq!(after, broker_uid, "the broker was restarted unnecessarily");
 
     // A tier that the broker has started with can still be removed, as long as its object store has
     // never responded.
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: some-key}, stringData: {access_key_id: a, \
                   secret_access_key: b}}";
     kube.apply(NAMESPACE, secret).await.unwrap();
-    apply(&mistyped("some-key")).await;
-    kube.await_replaced("corrected", &broker).await;
-    let served = kube.ready::<Cluster>(NAMESPACE, "corrected").await;
+    apply(&spec_with_unreachable_tier("some-key")).await;
+    kube.await_replaced("corrected", &broker_uid).await;
+    let served = kube.await_ready::<Cluster>(NAMESPACE, "corrected").await;
     assert_eq!(served.status.unwrap().tier, None);
-    let broker = uid(&kube.broker("corrected").await);
-    apply(GOOD).await;
-    kube.await_replaced("corrected", &broker).await;
-    kube.ready::<Cluster>(NAMESPACE, "corrected").await;
+    let broker_uid = uid(&kube.broker("corrected").await);
+    apply(VALID_SPEC).await;
+    kube.await_replaced("corrected", &broker_uid).await;
+    kube.await_ready::<Cluster>(NAMESPACE, "corrected").await;
     kube.discard_cluster("corrected").await;
     kube.delete::<Secret>(NAMESPACE, "some-key").await;
 }

@@ -4,13 +4,13 @@ use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 use headwater_crds::Topic;
-use headwater_e2e::kubernetes::{Counters, Kubernetes, NAMESPACE, SHARED, topic};
+use headwater_e2e::kubernetes::{Counters, Kubernetes, NAMESPACE, SHARED_CLUSTER, topic};
 
-const TOPICS: usize = 200;
+const TOPIC_COUNT: usize = 200;
 /// Duration of the steady-state measurement.
-const STEADY: Duration = Duration::from_secs(60);
+const STEADY_STATE_DURATION: Duration = Duration::from_secs(60);
 /// The operator counts as idle after this long without a write.
-const QUIET: Duration = Duration::from_secs(5);
+const IDLE_THRESHOLD: Duration = Duration::from_secs(5);
 
 const REQUESTS: &str = "headwater_operator_kubernetes_requests_total";
 const RECONCILIATIONS: &str = "headwater_operator_reconciliations_total";
@@ -19,11 +19,11 @@ const RECONCILIATIONS: &str = "headwater_operator_reconciliations_total";
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn operator_is_small_fast_and_idle_when_nothing_changes() {
     let kube = Kubernetes::start().await;
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     wait_until_idle(&kube).await;
     let idle_bytes = kube.operator_memory_bytes().await;
     let before = kube.counters().await;
-    let (applied, ready) = many_topics(&kube, SHARED, TOPICS).await;
+    let (applied, ready) = apply_many_topics(&kube, SHARED_CLUSTER, TOPIC_COUNT).await;
     wait_until_idle(&kube).await;
     let after = kube.counters().await;
     let busy_bytes = kube.operator_memory_bytes().await;
@@ -31,12 +31,12 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
     let reconciliations = increase(&before, &after, RECONCILIATIONS, &[]);
     let requests = increase(&before, &after, REQUESTS, &[]);
     let leases = increase(&before, &after, REQUESTS, &["resource=\"leases\""]);
-    let writes = after.writes() - before.writes();
+    let writes = after.write_count() - before.write_count();
 
     let steady_start = kube.counters().await;
-    tokio::time::sleep(STEADY).await;
+    tokio::time::sleep(STEADY_STATE_DURATION).await;
     let steady_end = kube.counters().await;
-    let steady_writes = steady_end.writes() - steady_start.writes();
+    let steady_writes = steady_end.write_count() - steady_start.write_count();
     let steady_calls = increase(&steady_start, &steady_end, REQUESTS, &[]);
     let steady_leases = increase(
         &steady_start,
@@ -53,15 +53,15 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
     );
     row("operator's memory, idle", mebibytes(idle_bytes));
     row(
-        &format!("operator's memory, {TOPICS} Topics"),
+        &format!("operator's memory, {TOPIC_COUNT} Topics"),
         mebibytes(busy_bytes),
     );
     row(
-        &format!("{TOPICS} Topics applied"),
+        &format!("{TOPIC_COUNT} Topics applied"),
         format!("{applied:.1?}"),
     );
     row(
-        &format!("{TOPICS} Topics all Ready, from the first apply on"),
+        &format!("{TOPIC_COUNT} Topics all Ready, from the first apply on"),
         format!("{ready:.1?}"),
     );
     row("reconciliations for them", format!("{reconciliations}"));
@@ -75,7 +75,7 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
     );
     row(
         "writes for a Topic",
-        format!("{:.2}", writes / TOPICS as f64),
+        format!("{:.2}", writes / TOPIC_COUNT as f64),
     );
     row(
         "writes in 60 s without a change, excluding the Lease",
@@ -86,7 +86,7 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
         format!("{}", steady_calls - steady_leases),
     );
 
-    eprintln!("\nAPI calls for {TOPICS} Topics by method and resource:\n");
+    eprintln!("\nAPI calls for {TOPIC_COUNT} Topics by method and resource:\n");
     for (call, count) in after.since(&before) {
         if let Some(labels) = call.strip_prefix(REQUESTS) {
             eprintln!("{count:>6} {labels}");
@@ -101,23 +101,23 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
 }
 
 /// Applies many Topics. Returns the time to apply them, and the time until all were ready.
-pub(crate) async fn many_topics(
+pub(crate) async fn apply_many_topics(
     kube: &Kubernetes,
     cluster: &str,
     count: usize,
 ) -> (Duration, Duration) {
     let spec = format!("{{clusterRef: {{name: {cluster}}}}}");
     let start = Instant::now();
-    let one = async |number: usize| {
+    let apply_topic = async |number: usize| {
         let yaml = topic(&format!("many-{number}"), &spec);
         kube.apply(NAMESPACE, &yaml).await.unwrap();
     };
     futures::stream::iter(0..count)
-        .for_each_concurrent(TOPICS, one)
+        .for_each_concurrent(TOPIC_COUNT, apply_topic)
         .await;
     let applied = start.elapsed();
     for number in 0..count {
-        kube.ready::<Topic>(NAMESPACE, &format!("many-{number}"))
+        kube.await_ready::<Topic>(NAMESPACE, &format!("many-{number}"))
             .await;
     }
     (applied, start.elapsed())
@@ -125,14 +125,14 @@ pub(crate) async fn many_topics(
 
 /// Waits until the operator has written nothing for a while.
 pub(crate) async fn wait_until_idle(kube: &Kubernetes) {
-    let mut written = kube.counters().await.writes();
-    let mut since = Instant::now();
-    let start = since;
-    while since.elapsed() < QUIET {
+    let mut last_write_count = kube.counters().await.write_count();
+    let mut last_write_at = Instant::now();
+    let start = last_write_at;
+    while last_write_at.elapsed() < IDLE_THRESHOLD {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let now = kube.counters().await.writes();
-        if now != written {
-            (written, since) = (now, Instant::now());
+        let write_count = kube.counters().await.write_count();
+        if write_count != last_write_count {
+            (last_write_count, last_write_at) = (write_count, Instant::now());
         }
         assert!(
             start.elapsed() < Duration::from_secs(120),
@@ -151,9 +151,9 @@ fn mebibytes(bytes: u64) -> String {
 
 /// Deletes the Topic resources and their topics.
 async fn discard(kube: &Kubernetes) {
-    let forward = kube.forward(SHARED).await;
+    let forward = kube.forward(SHARED_CLUSTER).await;
     let admin = forward.client().await.admin();
-    for number in 0..TOPICS {
+    for number in 0..TOPIC_COUNT {
         let name = format!("many-{number}");
         kube.delete::<Topic>(NAMESPACE, &name).await;
         admin

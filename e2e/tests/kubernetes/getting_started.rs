@@ -5,7 +5,9 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use headwater_crds::{Cluster, Topic};
-use headwater_e2e::kubernetes::{Forward, Kubernetes, NAMESPACE, cluster, helm, kubectl, topic};
+use headwater_e2e::kubernetes::{
+    Kubernetes, NAMESPACE, PortForward, cluster, helm, kubectl, topic,
+};
 use headwater_e2e::{Tool, require, sample_day};
 use serde_json::json;
 
@@ -20,15 +22,15 @@ const READY_LIMIT: Duration = Duration::from_secs(180);
 async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
     require(&[Tool::Grpcurl]);
     let kube = Kubernetes::start().await;
-    let took = ready_together(&kube).await;
+    let took = apply_and_await_both(&kube).await;
     eprintln!("Cluster and Topic of {PARTITIONS} partitions: Ready {took:?} after apply");
     assert!(
         took < READY_LIMIT,
         "the documented time on an idle machine is {READY_TARGET:?}"
     );
 
-    kubectl_shows_them();
-    kubectl_waits_for_them();
+    assert_kubectl_shows_resources();
+    assert_kubectl_wait_succeeds();
     kubectl_scale_enforces_the_limit(&kube).await;
 
     let forward = kube.kubectl_forward("demo", 7650).await;
@@ -54,7 +56,7 @@ async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
 }
 
 /// Applies the Cluster and the Topic together, and returns the time until both are ready.
-async fn ready_together(kube: &Kubernetes) -> Duration {
+async fn apply_and_await_both(kube: &Kubernetes) -> Duration {
     let both = cluster("demo", "{storage: {size: 1Gi}}")
         + &topic(
             "flights",
@@ -62,8 +64,8 @@ async fn ready_together(kube: &Kubernetes) -> Duration {
         );
     let start = Instant::now();
     kube.apply(NAMESPACE, &both).await.unwrap();
-    let demo: Cluster = kube.ready(NAMESPACE, "demo").await;
-    let flights: Topic = kube.ready(NAMESPACE, "flights").await;
+    let demo: Cluster = kube.await_ready(NAMESPACE, "demo").await;
+    let flights: Topic = kube.await_ready(NAMESPACE, "flights").await;
     let took = start.elapsed();
 
     let status = demo.status.unwrap();
@@ -80,11 +82,11 @@ async fn ready_together(kube: &Kubernetes) -> Duration {
     took
 }
 
-fn kubectl_shows_them() {
+fn assert_kubectl_shows_resources() {
     let output_of = |words: &str| {
         let mut words: Vec<&str> = words.split(' ').collect();
         words.extend(["-n", NAMESPACE]);
-        kubectl(&words).text()
+        kubectl(&words).expect_success()
     };
     let shows = |words: &str, parts: &[&str]| {
         let text = output_of(words);
@@ -139,18 +141,18 @@ fn kubectl_shows_them() {
 
     for resource in ["clusters.headwater.dev", "topics.headwater.dev"] {
         for part in ["", ".spec", ".status"] {
-            let text = kubectl(&["explain", &format!("{resource}{part}")]).text();
+            let text = kubectl(&["explain", &format!("{resource}{part}")]).expect_success();
             assert!(
                 !text.contains("<no description>"),
                 "{resource}{part}:\n{text}"
             );
         }
     }
-    let size = kubectl(&["explain", "clusters.headwater.dev.spec.storage.size"]).text();
+    let size = kubectl(&["explain", "clusters.headwater.dev.spec.storage.size"]).expect_success();
     assert!(size.contains("such as `10Gi`"), "{size}");
 }
 
-fn kubectl_waits_for_them() {
+fn assert_kubectl_wait_succeeds() {
     let wait = [
         "wait",
         "-n",
@@ -162,7 +164,7 @@ fn kubectl_waits_for_them() {
         "clusters.headwater.dev/demo",
         "topics.headwater.dev/flights",
     ];
-    kubectl(&[&wait[..], &both[..]].concat()).text();
+    kubectl(&[&wait[..], &both[..]].concat()).expect_success();
 }
 
 async fn kubectl_scale_enforces_the_limit(kube: &Kubernetes) {
@@ -173,7 +175,7 @@ async fn kubectl_scale_enforces_the_limit(kube: &Kubernetes) {
         "clusters.headwater.dev/demo",
         "--replicas=101",
     ];
-    let rejection = kubectl(&scale).rejection();
+    let rejection = kubectl(&scale).expect_failure();
     assert!(
         rejection.contains("less than or equal to 100"),
         "{rejection}"
@@ -188,14 +190,14 @@ async fn kubectl_scale_enforces_the_limit(kube: &Kubernetes) {
         "clusters.headwater.dev/demo",
         "--replicas=1",
     ];
-    kubectl(&scale).text();
+    kubectl(&scale).expect_success();
 }
 
 /// The value of one extra record: in base64 for gRPC's JSON mapping, and in plain text as the CLI
 /// prints it.
 const EXTRA_VALUE: (&str, &str) = ("b25lIG1vcmU=", "one more");
 
-fn produce_one_by_grpcurl(forward: &Forward) {
+fn produce_one_by_grpcurl(forward: &PortForward) {
     let request =
         json!({"topic": "flights", "partition": 0, "records": [{"value": EXTRA_VALUE.0}]});
     let output = Command::new("grpcurl")
@@ -219,7 +221,7 @@ fn assert_file_plus_extra(file: &str, read: &str) {
     assert!(different.is_none(), "{different:#?}");
 }
 
-fn run(forward: &Forward, arguments: &[&str]) -> String {
+fn run(forward: &PortForward, arguments: &[&str]) -> String {
     let output = headwater_e2e::headwater(&forward.endpoint(), arguments);
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(
@@ -233,7 +235,7 @@ fn run(forward: &Forward, arguments: &[&str]) -> String {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn chart_notes_refer_to_the_installed_release() {
     let kube = Kubernetes::start().await;
-    let notes = helm(&["get", "notes", "headwater", "-n", NAMESPACE]).text();
+    let notes = helm(&["get", "notes", "headwater", "-n", NAMESPACE]).expect_success();
     for part in [
         "kubectl apply -n headwater",
         "headwater context import demo -n headwater",
@@ -241,6 +243,8 @@ async fn chart_notes_refer_to_the_installed_release() {
     ] {
         assert!(notes.contains(part), "the notes lack {part}:\n{notes}");
     }
-    let rejection = kube.upgrade(&["--set", "logLevel=verbose"]).rejection();
+    let rejection = kube
+        .upgrade(&["--set", "logLevel=verbose"])
+        .expect_failure();
     assert!(rejection.contains("logLevel"), "{rejection}");
 }

@@ -33,8 +33,8 @@ impl<'a> MultiBroker<'a> {
                 &format!("{{clusterRef: {{name: {name}}}, partitions: {PARTITIONS}}}"),
             );
         kube.apply(NAMESPACE, &both).await.unwrap();
-        kube.ready::<Topic>(NAMESPACE, name).await;
-        kube.ready::<Cluster>(NAMESPACE, name).await;
+        kube.await_ready::<Topic>(NAMESPACE, name).await;
+        kube.await_ready::<Cluster>(NAMESPACE, name).await;
         eprintln!("{name}: ready after {:.1?}", start.elapsed());
         MultiBroker { kube, name }
     }
@@ -43,7 +43,7 @@ impl<'a> MultiBroker<'a> {
         format!("{NAMESPACE}/{}", self.name)
     }
 
-    pub(crate) fn load(&self, client: &Client) -> Load {
+    pub(crate) fn start_load(&self, client: &Client) -> Load {
         Load::start_throttled(
             client,
             &self.topic(),
@@ -54,7 +54,7 @@ impl<'a> MultiBroker<'a> {
     }
 
     /// Stops a load, and asserts that no record failed and each is stored exactly once.
-    pub(crate) async fn finish(&self, client: &Client, load: Load) {
+    pub(crate) async fn finish_load(&self, client: &Client, load: Load) {
         let history = load.finish().await;
         eprintln!(
             "{}: {} records acknowledged",
@@ -73,24 +73,25 @@ impl<'a> MultiBroker<'a> {
     }
 
     /// Patches the Cluster's spec and waits until it is ready.
-    pub(crate) async fn change(&self, spec: Value) {
+    pub(crate) async fn patch_and_await_ready(&self, spec: Value) {
         let start = Instant::now();
         self.patch(spec.clone()).await;
-        self.kube.ready::<Cluster>(NAMESPACE, self.name).await;
+        self.kube.await_ready::<Cluster>(NAMESPACE, self.name).await;
         eprintln!("{}: {spec} took {:.1?}", self.name, start.elapsed());
     }
 
     /// Patches the Topic's spec and waits until it is ready.
-    pub(crate) async fn change_topic(&self, spec: Value) -> Topic {
+    pub(crate) async fn patch_topic_and_await_ready(&self, spec: Value) -> Topic {
         self.kube
             .patch::<Topic>(NAMESPACE, self.name, json!({"spec": spec}))
             .await;
-        self.kube.ready(NAMESPACE, self.name).await
+        self.kube.await_ready(NAMESPACE, self.name).await
     }
 
     /// Scales, and checks that each broker holds replicas and that no claim is left over.
     pub(crate) async fn scale(&self, client: &Client, replicas: usize) {
-        self.change(json!({"replicas": replicas})).await;
+        self.patch_and_await_ready(json!({"replicas": replicas}))
+            .await;
         let brokers = client.admin().brokers().await.unwrap();
         assert!(
             brokers.len() == replicas && brokers.iter().all(|broker| broker.replicas > 0),
@@ -164,7 +165,7 @@ impl<'a> MultiBroker<'a> {
             "--wait=false",
             &topics,
         ])
-        .text();
+        .expect_success();
         self.kube.discard_cluster(self.name).await;
     }
 }

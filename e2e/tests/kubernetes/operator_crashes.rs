@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use headwater_crds::Topic;
-use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED, cluster, topic};
+use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED_CLUSTER, cluster, topic};
 use headwater_e2e::seed;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -14,32 +14,32 @@ enum Disruption {
     /// Its pod is deleted with no grace period.
     Deleted,
     /// It loses its Lease and stops immediately, leaving its work unfinished.
-    Deposed,
+    LeaseLost,
 }
 
 const DISRUPTIONS: [Disruption; 3] = [
-    Disruption::Deposed,
+    Disruption::LeaseLost,
     Disruption::Deleted,
     Disruption::Deleted,
 ];
 const TOPICS: u32 = 20;
 /// Delay after applying each Topic. It makes the work last longer than the 2 s that an operator
 /// takes to notice the loss of its Lease.
-const PAUSE_DEPOSED: Duration = Duration::from_millis(130);
+const APPLY_INTERVAL: Duration = Duration::from_millis(130);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_new_operator_finishes_the_work_of_an_interrupted_one() {
     let kube = Kubernetes::start().await;
     let mut rng = StdRng::seed_from_u64(seed());
-    kube.shared().await;
-    let restarts = kube.operator_restarts().await;
+    kube.ensure_shared_cluster().await;
+    let restarts = kube.operator_restart_count().await;
     for (round, disruption) in DISRUPTIONS.into_iter().enumerate() {
         let start = Instant::now();
-        let spec = format!("{{clusterRef: {{name: {SHARED}}}, partitions: 2}}");
+        let spec = format!("{{clusterRef: {{name: {SHARED_CLUSTER}}}, partitions: 2}}");
         let name = |number: u32| format!("ended-{round}-{number}");
-        let new = format!("ended-{round}");
-        if disruption == Disruption::Deposed {
+        let cluster_name = format!("ended-{round}");
+        if disruption == Disruption::LeaseLost {
             kube.depose_operator().await;
         }
         for number in 0..TOPICS {
@@ -47,10 +47,12 @@ async fn a_new_operator_finishes_the_work_of_an_interrupted_one() {
             kube.apply(NAMESPACE, &topic).await.unwrap();
             if number == TOPICS / 2 {
                 let disk = "{storage: {size: 1Gi}}";
-                kube.apply(NAMESPACE, &cluster(&new, disk)).await.unwrap();
+                kube.apply(NAMESPACE, &cluster(&cluster_name, disk))
+                    .await
+                    .unwrap();
             }
-            if disruption == Disruption::Deposed {
-                tokio::time::sleep(PAUSE_DEPOSED).await;
+            if disruption == Disruption::LeaseLost {
+                tokio::time::sleep(APPLY_INTERVAL).await;
             }
         }
         if disruption == Disruption::Deleted {
@@ -58,31 +60,31 @@ async fn a_new_operator_finishes_the_work_of_an_interrupted_one() {
             kube.kill_operator().await;
         }
         for number in 0..TOPICS {
-            kube.ready::<Topic>(NAMESPACE, &name(number)).await;
+            kube.await_ready::<Topic>(NAMESPACE, &name(number)).await;
         }
         // The cluster is formed exactly once, by either operator.
-        let id = kube.cluster_id(&new).await;
-        let secret = kube.secret(&new).await;
+        let id = kube.cluster_id(&cluster_name).await;
+        let secret = kube.secret(&cluster_name).await;
         let formed = (&secret["clusterId"], secret["formed"].as_str());
         assert_eq!(formed, (&id, "true"));
         let took = start.elapsed();
         eprintln!(
             "operator {disruption:?} among {TOPICS} Topics and a Cluster: all ready after {took:?}"
         );
-        if disruption == Disruption::Deposed {
+        if disruption == Disruption::LeaseLost {
             assert_eq!(
-                kube.operator_restarts().await,
+                kube.operator_restart_count().await,
                 restarts,
                 "the operator process exited"
             );
         }
-        kube.discard_cluster(&new).await;
+        kube.discard_cluster(&cluster_name).await;
     }
     assert_each_topic_exists_once(&kube).await;
 }
 
 async fn assert_each_topic_exists_once(kube: &Kubernetes) {
-    let forward = kube.forward(SHARED).await;
+    let forward = kube.forward(SHARED_CLUSTER).await;
     let admin = forward.client().await.admin();
     let mut topics = admin.list_topics(Some(NAMESPACE)).await.unwrap();
     topics.retain(|topic| topic.name.contains("/ended-"));

@@ -22,9 +22,9 @@ async fn an_order_posted_to_one_service_is_saved_by_the_other() {
     }
     let manifests = example.join("kubernetes.yaml");
     let manifests = manifests.to_str().expect("the clone's path is text");
-    kubectl(&["apply", "-n", NAMESPACE, "-f", manifests]).text();
+    kubectl(&["apply", "-n", NAMESPACE, "-f", manifests]).expect_success();
     for service in ["order-api", "order-processor"] {
-        kube.available(service).await;
+        kube.await_available(service).await;
     }
 
     let forward = kube.kubectl_forward("order-api", 8080).await;
@@ -46,6 +46,6 @@ async fn an_order_posted_to_one_service_is_saved_by_the_other() {
     assert_eq!(saved["id"], ID);
     assert_eq!(saved["state"], "confirmed");
 
-    kubectl(&["delete", "-n", NAMESPACE, "-f", manifests, "--wait=false"]).text();
+    kubectl(&["delete", "-n", NAMESPACE, "-f", manifests, "--wait=false"]).expect_success();
     kube.discard_cluster("orders").await;
 }

@@ -7,7 +7,7 @@ use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, cluster};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 
-const DELETE: &str = "{storage: {size: 1Gi}, deletionPolicy: Delete}";
+const DELETE_POLICY_SPEC: &str = "{storage: {size: 1Gi}, deletionPolicy: Delete}";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
@@ -16,20 +16,22 @@ async fn unmanaging_or_deleting_a_namespace_does_not_hang() {
     kube.with_namespace("more", async |other: &str| {
         let with_other = format!("clusterNamespaces={{{NAMESPACE},{other}}}");
         let start_cluster = async |name: &str| {
-            kube.upgrade(&["--set", &with_other]).text();
-            kube.apply(other, &cluster(name, DELETE)).await.unwrap();
-            let ready: Cluster = kube.ready(other, name).await;
+            kube.upgrade(&["--set", &with_other]).expect_success();
+            kube.apply(other, &cluster(name, DELETE_POLICY_SPEC))
+                .await
+                .unwrap();
+            let ready: Cluster = kube.await_ready(other, name).await;
             assert_eq!(ready.finalizers(), [CLUSTER_FINALIZER]);
         };
 
         start_cluster("left").await;
-        kube.upgrade(&[]).text();
+        kube.upgrade(&[]).expect_success();
         kube.await_condition::<Cluster>(other, "left", "has no finalizer", |cluster| {
             cluster.finalizers().is_empty()
         })
         .await;
         kube.delete::<Cluster>(other, "left").await;
-        kube.await_gone::<Cluster>(other, "left").await;
+        kube.await_deleted::<Cluster>(other, "left").await;
         let claim = kube.find::<PersistentVolumeClaim>(other, "data-left-0");
         claim.await.expect("the claim stays");
 
@@ -42,5 +44,5 @@ async fn unmanaging_or_deleting_a_namespace_does_not_hang() {
         eprintln!("a namespace with a Cluster of policy Delete is gone after {took:?}");
     })
     .await;
-    kube.upgrade(&[]).text();
+    kube.upgrade(&[]).expect_success();
 }

@@ -10,7 +10,7 @@ const USER: &str = "system:serviceaccount:headwater:headwater-operator";
 const OWN_NAMESPACE: Option<&str> = Some(NAMESPACE);
 const OTHER_NAMESPACE: Option<&str> = Some("default");
 /// All namespaces, or a cluster-scoped resource.
-const ALL: Option<&str> = None;
+const ALL_NAMESPACES: Option<&str> = None;
 
 /// Verbs, `resource` or `resource/subresource`, API group and namespace.
 type Permission = (
@@ -21,12 +21,22 @@ type Permission = (
 );
 
 const ALLOWED: &[Permission] = &[
-    ("get list watch patch", "topics", "headwater.dev", ALL),
-    ("patch", "topics/status", "headwater.dev", ALL),
-    ("get list patch", "clusters", "headwater.dev", ALL),
+    (
+        "get list watch patch",
+        "topics",
+        "headwater.dev",
+        ALL_NAMESPACES,
+    ),
+    ("patch", "topics/status", "headwater.dev", ALL_NAMESPACES),
+    (
+        "get list patch",
+        "clusters",
+        "headwater.dev",
+        ALL_NAMESPACES,
+    ),
     ("watch", "clusters", "headwater.dev", OWN_NAMESPACE),
-    ("get list", "nodes", "", ALL),
-    ("get", "persistentvolumes", "", ALL),
+    ("get list", "nodes", "", ALL_NAMESPACES),
+    ("get", "persistentvolumes", "", ALL_NAMESPACES),
     ("patch", "clusters/status", "headwater.dev", OWN_NAMESPACE),
     (
         "get create patch delete",
@@ -56,7 +66,7 @@ const ALLOWED: &[Permission] = &[
         "coordination.k8s.io",
         OWN_NAMESPACE,
     ),
-    ("create patch", "events", "events.k8s.io", ALL),
+    ("create patch", "events", "events.k8s.io", ALL_NAMESPACES),
 ];
 
 const DENIED: &[Permission] = &[
@@ -78,13 +88,13 @@ const DENIED: &[Permission] = &[
         "create update delete deletecollection",
         "topics",
         "headwater.dev",
-        ALL,
+        ALL_NAMESPACES,
     ),
     (
         "create update delete deletecollection",
         "clusters",
         "headwater.dev",
-        ALL,
+        ALL_NAMESPACES,
     ),
     ("patch", "clusters/status", "headwater.dev", OTHER_NAMESPACE),
     // Brokers are restarted only by eviction.
@@ -120,9 +130,14 @@ const DENIED: &[Permission] = &[
         "coordination.k8s.io",
         OTHER_NAMESPACE,
     ),
-    ("watch patch", "nodes", "", ALL),
-    ("list watch patch delete", "namespaces", "", ALL),
-    ("list create patch delete", "persistentvolumes", "", ALL),
+    ("watch patch", "nodes", "", ALL_NAMESPACES),
+    ("list watch patch delete", "namespaces", "", ALL_NAMESPACES),
+    (
+        "list create patch delete",
+        "persistentvolumes",
+        "",
+        ALL_NAMESPACES,
+    ),
     (
         "create patch",
         "roles",
@@ -133,16 +148,16 @@ const DENIED: &[Permission] = &[
         "create patch",
         "clusterroles",
         "rbac.authorization.k8s.io",
-        ALL,
+        ALL_NAMESPACES,
     ),
     (
         "patch update delete",
         "customresourcedefinitions",
         "apiextensions.k8s.io",
-        ALL,
+        ALL_NAMESPACES,
     ),
     ("create", "serviceaccounts/token", "", OWN_NAMESPACE),
-    ("impersonate", "users", "", ALL),
+    ("impersonate", "users", "", ALL_NAMESPACES),
 ];
 
 #[tokio::test(flavor = "multi_thread")]
@@ -153,7 +168,7 @@ async fn the_operator_has_only_the_permissions_that_it_needs() {
     for (permissions, expected) in [(ALLOWED, true), (DENIED, false)] {
         for permission in permissions {
             for verb in permission.0.split(' ') {
-                if allowed(&kube, verb, permission).await != expected {
+                if is_allowed(&kube, verb, permission).await != expected {
                     let (_, resource, group, namespace) = permission;
                     let may = if expected { "may not" } else { "may" };
                     let namespace = namespace.unwrap_or("all namespaces");
@@ -165,7 +180,7 @@ async fn the_operator_has_only_the_permissions_that_it_needs() {
     assert_eq!(mismatches, [""; 0]);
 }
 
-async fn allowed(kube: &Kubernetes, verb: &str, permission: &Permission) -> bool {
+async fn is_allowed(kube: &Kubernetes, verb: &str, permission: &Permission) -> bool {
     let (_, resource, group, namespace) = permission;
     let (resource, subresource) = match resource.split_once('/') {
         Some((resource, subresource)) => (resource, Some(subresource.to_owned())),

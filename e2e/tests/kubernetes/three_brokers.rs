@@ -27,47 +27,47 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
         &format!("--selector=!{zone}"),
         &format!("{zone}=e2e"),
     ])
-    .text();
-    let three = MultiBroker::start(&kube, "three", "replicas: 3").await;
-    let declared: Topic = kube.ready(NAMESPACE, "three").await;
+    .expect_success();
+    let fixture = MultiBroker::start(&kube, "three", "replicas: 3").await;
+    let declared: Topic = kube.await_ready(NAMESPACE, "three").await;
     let effective = declared.status.unwrap().effective.unwrap();
     assert_eq!(
         (effective.replication_factor, effective.min_in_sync_replicas),
         (3, 2)
     );
-    a_shared_node_is_reported(&three).await;
+    assert_shared_node_is_reported(&fixture).await;
     kafka_round_trip(&kube).await;
 
     let forward = kube.forward("three").await;
     let client = forward.client().await;
-    let load = three.load(&client);
-    kill_leader(&three, &client).await;
-    roll(&three).await;
-    three.scale(&client, 4).await;
-    three.scale(&client, 3).await;
-    three.patch(json!({"replicas": 2})).await;
-    kube.not_ready_with_message::<Cluster>(
+    let load = fixture.start_load(&client);
+    kill_leader(&fixture, &client).await;
+    rolling_restart(&fixture).await;
+    fixture.scale(&client, 4).await;
+    fixture.scale(&client, 3).await;
+    fixture.patch(json!({"replicas": 2})).await;
+    kube.await_not_ready_with_message::<Cluster>(
         NAMESPACE,
         "three",
         Reason::ScaleInRefused,
-        &three.topic(),
+        &fixture.topic(),
     )
     .await;
-    three.change(json!({"replicas": 3})).await;
-    three.lose_volume(0).await;
-    three.finish(&client, load).await;
+    fixture.patch_and_await_ready(json!({"replicas": 3})).await;
+    fixture.lose_volume(0).await;
+    fixture.finish_load(&client, load).await;
 
     let brokers = client.admin().brokers().await.unwrap();
     assert!(
         brokers.len() == 3 && brokers.iter().all(|broker| !broker.rack.is_empty()),
         "{brokers:#?}"
     );
-    report_has_each_broker_and_no_secret(&kube).await;
-    three.discard().await;
+    assert_report_has_each_broker_and_no_secret(&kube).await;
+    fixture.discard().await;
 }
 
-async fn a_shared_node_is_reported(three: &MultiBroker<'_>) {
-    let brokers = three.brokers().await;
+async fn assert_shared_node_is_reported(fixture: &MultiBroker<'_>) {
+    let brokers = fixture.brokers().await;
     let nodes: BTreeSet<_> = brokers.iter().map(|broker| &broker.node).collect();
     let home = tempfile::tempdir().unwrap();
     let status = headwater(home.path(), &["k8s", "status", "three", "-n", NAMESPACE]).stdout();
@@ -79,7 +79,7 @@ async fn a_shared_node_is_reported(three: &MultiBroker<'_>) {
 async fn kafka_round_trip(kube: &Kubernetes) {
     let declared = topic("by-kafka", "{clusterRef: {name: three}, partitions: 3}");
     kube.apply(NAMESPACE, &declared).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "by-kafka").await;
+    kube.await_ready::<Topic>(NAMESPACE, "by-kafka").await;
     let _forward = kube.kubectl_forward_from(9092, "three", 9092).await;
     let script = "for p in 0 1 2; do echo $p | kcat -b 127.0.0.1 -P -t by-kafka -p $p; done; \
                   kcat -b 127.0.0.1 -X auto.offset.reset=earliest -c 3 -G readers by-kafka | sort";
@@ -90,42 +90,47 @@ async fn kafka_round_trip(kube: &Kubernetes) {
     assert_eq!(output.stdout, b"0\n1\n2\n", "{output:?}");
 }
 
-async fn kill_leader(three: &MultiBroker<'_>, client: &Client) {
-    budget_allows(three, 1).await;
+async fn kill_leader(fixture: &MultiBroker<'_>, client: &Client) {
+    await_budget(fixture, 1).await;
     let (leader, immediately) = (
-        three.leader(client).await,
+        fixture.leader(client).await,
         DeleteParams::default().grace_period(0),
     );
-    three
+    fixture
         .kube
         .delete_with::<Pod>(NAMESPACE, &leader, &immediately)
         .await;
-    budget_allows(three, 0).await;
-    budget_allows(three, 1).await;
+    await_budget(fixture, 0).await;
+    await_budget(fixture, 1).await;
 }
 
-async fn budget_allows(three: &MultiBroker<'_>, pods: i32) {
+async fn await_budget(fixture: &MultiBroker<'_>, max_unavailable: i32) {
     let allows = |budget: &PodDisruptionBudget| {
-        budget.spec.as_ref().unwrap().max_unavailable == Some(IntOrString::Int(pods))
+        budget.spec.as_ref().unwrap().max_unavailable == Some(IntOrString::Int(max_unavailable))
     };
-    three
+    fixture
         .kube
-        .await_condition(NAMESPACE, three.name, &format!("allows {pods}"), allows)
+        .await_condition(
+            NAMESPACE,
+            fixture.name,
+            &format!("allows {max_unavailable}"),
+            allows,
+        )
         .await;
 }
 
 /// Triggers a rolling restart, and asserts that every pod restarts and never two at once.
-async fn roll(three: &MultiBroker<'_>) {
-    let before = three.pod_uids().await;
+async fn rolling_restart(fixture: &MultiBroker<'_>) {
+    let before = fixture.pod_uids().await;
     let two_are_down = |cluster: &Cluster| cluster.status.as_ref().unwrap().ready_replicas < 2;
     tokio::select! {
-        () = three.change(json!({"config": {"limits.connections_max": 500}})) => {}
-        cluster = three.kube.await_condition(NAMESPACE, three.name, "ends its rollout", two_are_down) => {
+        () = fixture.patch_and_await_ready(json!({"config": {"limits.connections_max": 500}})) => {}
+        cluster = fixture.kube.await_condition(NAMESPACE, fixture.name, "ends its rollout", two_are_down) => {
             panic!("two brokers are down: {:#?}", cluster.status);
         }
     }
     assert!(
-        three
+        fixture
             .pod_uids()
             .await
             .iter()
@@ -133,7 +138,7 @@ async fn roll(three: &MultiBroker<'_>) {
     );
 }
 
-async fn report_has_each_broker_and_no_secret(kube: &Kubernetes) {
+async fn assert_report_has_each_broker_and_no_secret(kube: &Kubernetes) {
     let home = tempfile::tempdir().unwrap();
     let file = home.path().join("report.tar.gz");
     headwater(
@@ -148,7 +153,7 @@ async fn report_has_each_broker_and_no_secret(kube: &Kubernetes) {
             file.to_str().unwrap(),
         ],
     )
-    .text();
+    .expect_success();
     let unpacked = Command::new("tar")
         .arg("-xzvOf")
         .arg(file)

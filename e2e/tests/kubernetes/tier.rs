@@ -7,8 +7,8 @@ use headwater_client::types::PartitionTierStatus;
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::History;
 use headwater_e2e::kubernetes::{
-    Forward, Kubernetes, NAMESPACE, ObjectStorage, cluster, expect_intact, kubectl, produce, topic,
-    uid,
+    Kubernetes, NAMESPACE, ObjectStorage, PortForward, cluster, expect_intact, kubectl, produce,
+    topic, uid,
 };
 use headwater_wait::{Wait, observe};
 use k8s_openapi::api::core::v1::{Pod, Secret};
@@ -18,14 +18,14 @@ const PARTITIONS: u32 = 2;
 const RECORDS: u32 = 20_000;
 const SEGMENT_BYTES: i64 = 64 << 10;
 /// Cluster spec fields that select small segments and short intervals.
-pub(crate) const QUICK: &str = "topicDefaults: {maxMessageBytes: 64Ki}, config: {topics.segment_bytes: 64KiB, tier.commit_interval: 250ms, \
+pub(crate) const FAST_TIERING_SPEC: &str = "topicDefaults: {maxMessageBytes: 64Ki}, config: {topics.segment_bytes: 64KiB, tier.commit_interval: 250ms, \
                      storage.retention_check_interval: 200ms}";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
 async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
     let kube = Kubernetes::start().await;
-    let storage = kube.object_storage().await;
+    let storage = kube.start_object_storage().await;
     let spec = spec(&storage.tier("e2e/tiered", "tier-key"));
     waits_for_its_secret(&kube, &storage, &spec).await;
     let mut history = fill_tiered_topic(&kube).await;
@@ -44,9 +44,9 @@ async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
 
     // The bucket outlives the Cluster.
     kube.delete::<Cluster>(NAMESPACE, "tiered").await;
-    kube.await_gone::<Pod>(NAMESPACE, "tiered-0").await;
+    kube.await_deleted::<Pod>(NAMESPACE, "tiered-0").await;
     kube.start_cluster("tiered", &spec).await;
-    kube.ready::<Topic>(NAMESPACE, "tiered").await;
+    kube.await_ready::<Topic>(NAMESPACE, "tiered").await;
     assert_intact(&kube, &history).await;
     let forward = kube.forward("tiered").await;
     let after = wait_until_tiered(&forward).await;
@@ -77,14 +77,14 @@ async fn reports_tier_unavailable(kube: &Kubernetes) {
         .await;
     eprintln!("after {:.1?}: {finding:#?}", start.elapsed());
     assert_eq!(finding.reason, "TIER_UNAVAILABLE");
-    let listed = kubectl(&["get", "clusters.headwater.dev", "-n", NAMESPACE]).text();
+    let listed = kubectl(&["get", "clusters.headwater.dev", "-n", NAMESPACE]).expect_success();
     eprintln!("{listed}");
     assert!(listed.contains("TIER_UNAVAILABLE"), "{listed}");
 }
 
 /// Returns a Cluster spec with the given tier.
 fn spec(tier: &str) -> String {
-    format!("{{storage: {{size: 1Gi}}, {QUICK}, tier: {tier}}}")
+    format!("{{storage: {{size: 1Gi}}, {FAST_TIERING_SPEC}, tier: {tier}}}")
 }
 
 fn topic_name() -> String {
@@ -96,7 +96,9 @@ async fn waits_for_its_secret(kube: &Kubernetes, storage: &ObjectStorage, spec: 
         .await
         .unwrap();
     let reason = Reason::TierCredentialsMissing;
-    let message = kube.not_ready::<Cluster>(NAMESPACE, "tiered", reason).await;
+    let message = kube
+        .await_not_ready::<Cluster>(NAMESPACE, "tiered", reason)
+        .await;
     eprintln!("{}: {message}", reason.as_str());
     assert!(
         message.contains("kubectl create secret generic tier-key"),
@@ -105,7 +107,7 @@ async fn waits_for_its_secret(kube: &Kubernetes, storage: &ObjectStorage, spec: 
     let secret = storage.secret("tier-key");
     kube.apply(NAMESPACE, &secret).await.unwrap();
     let start = Instant::now();
-    kube.ready::<Cluster>(NAMESPACE, "tiered").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "tiered").await;
     eprintln!("ready {:.1?} after the Secret", start.elapsed());
 }
 
@@ -113,7 +115,7 @@ async fn waits_for_its_secret(kube: &Kubernetes, storage: &ObjectStorage, spec: 
 async fn tier_cannot_be_moved_or_removed(kube: &Kubernetes, spec: &str) {
     let before = uid(&kube.broker("tiered").await);
     let moved = spec.replace("e2e/tiered", "e2e/moved");
-    let removed = format!("{{storage: {{size: 1Gi}}, {QUICK}}}");
+    let removed = format!("{{storage: {{size: 1Gi}}, {FAST_TIERING_SPEC}}}");
     for (wrong, expected) in [
         (moved, "spec.tier names s3://tier/e2e/moved"),
         (removed, "spec.tier is not set"),
@@ -123,7 +125,7 @@ async fn tier_cannot_be_moved_or_removed(kube: &Kubernetes, spec: &str) {
             .unwrap();
         let reason = Reason::InvalidSpec;
         let message = kube
-            .not_ready_with_message::<Cluster>(NAMESPACE, "tiered", reason, expected)
+            .await_not_ready_with_message::<Cluster>(NAMESPACE, "tiered", reason, expected)
             .await;
         assert!(message.contains("are in s3://tier/e2e/tiered"), "{message}");
     }
@@ -141,7 +143,7 @@ async fn fill_tiered_topic(kube: &Kubernetes) -> History {
     kube.apply(NAMESPACE, &topic("tiered", &topic_spec))
         .await
         .unwrap();
-    let topic: Topic = kube.ready(NAMESPACE, "tiered").await;
+    let topic: Topic = kube.await_ready(NAMESPACE, "tiered").await;
     let status = serde_yaml::to_string(&topic.status).unwrap();
     assert!(status.contains("tiering: true"), "{status}");
     assert!(status.contains("localRetentionTime: 0"), "{status}");
@@ -177,7 +179,7 @@ async fn assert_intact(kube: &Kubernetes, history: &History) {
 }
 
 /// Waits until only active segments remain on disk.
-async fn wait_until_tiered(forward: &Forward) -> Vec<PartitionTierStatus> {
+async fn wait_until_tiered(forward: &PortForward) -> Vec<PartitionTierStatus> {
     let admin = forward.client().await.admin();
     let is_settled = |partition: &PartitionTierStatus| {
         partition.backlog_segments == 0
@@ -197,7 +199,7 @@ async fn wait_until_tiered(forward: &Forward) -> Vec<PartitionTierStatus> {
         .await
 }
 
-fn headwater(forward: &Forward, arguments: &[&str]) -> String {
+fn headwater(forward: &PortForward, arguments: &[&str]) -> String {
     let output = headwater_e2e::headwater(&forward.endpoint(), arguments);
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(
@@ -211,18 +213,18 @@ fn headwater(forward: &Forward, arguments: &[&str]) -> String {
 #[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
 async fn a_missing_bucket_is_corrected_by_another_apply() {
     let kube = Kubernetes::start().await;
-    let storage = kube.object_storage().await;
+    let storage = kube.start_object_storage().await;
     kube.apply(NAMESPACE, &storage.secret("other-key"))
         .await
         .unwrap();
     let good = spec(&storage.tier("e2e/found", "other-key"));
-    let lost = good.replace("bucket: tier", "bucket: nowhere");
-    kube.apply(NAMESPACE, &cluster("found", &lost))
+    let wrong_bucket_spec = good.replace("bucket: tier", "bucket: nowhere");
+    kube.apply(NAMESPACE, &cluster("found", &wrong_bucket_spec))
         .await
         .unwrap();
     let reason = Reason::BrokerFailing;
     let message = kube
-        .not_ready_with_message::<Cluster>(NAMESPACE, "found", reason, "bucket")
+        .await_not_ready_with_message::<Cluster>(NAMESPACE, "found", reason, "bucket")
         .await;
     eprintln!("{}: {message}", reason.as_str());
     let found = kube.start_cluster("found", &good).await;

@@ -7,7 +7,7 @@ use headwater_client::types::{Topic as ClusterTopic, TopicConfig};
 use headwater_crds::{Reason, Topic};
 use headwater_e2e::History;
 use headwater_e2e::kubernetes::{
-    Forward, Kubernetes, NAMESPACE, SHARED, cluster, expect_intact, produce, topic,
+    Kubernetes, NAMESPACE, PortForward, SHARED_CLUSTER, cluster, expect_intact, produce, topic,
 };
 use kube::ResourceExt as _;
 
@@ -15,14 +15,14 @@ use kube::ResourceExt as _;
 struct Fixture {
     kube: Kubernetes,
     client: Client,
-    _forward: Forward,
+    _forward: PortForward,
 }
 
 impl Fixture {
     async fn start() -> Fixture {
         let kube = Kubernetes::start_shared().await;
-        kube.shared().await;
-        let forward = kube.forward(SHARED).await;
+        kube.ensure_shared_cluster().await;
+        let forward = kube.forward(SHARED_CLUSTER).await;
         let client = forward.client().await;
         Fixture {
             kube,
@@ -33,10 +33,13 @@ impl Fixture {
 
     /// Applies a Topic of the shared Cluster with additional spec fields, and waits until it is
     /// ready.
-    async fn apply_topic(&self, name: &str, more: &str) -> Topic {
-        let yaml = topic(name, &format!("{{clusterRef: {{name: {SHARED}}}, {more}}}"));
+    async fn apply_topic(&self, name: &str, extra_fields: &str) -> Topic {
+        let yaml = topic(
+            name,
+            &format!("{{clusterRef: {{name: {SHARED_CLUSTER}}}, {extra_fields}}}"),
+        );
         self.kube.apply(NAMESPACE, &yaml).await.unwrap();
-        self.kube.ready(NAMESPACE, name).await
+        self.kube.await_ready(NAMESPACE, name).await
     }
 
     /// Gets the topic from the brokers.
@@ -65,7 +68,7 @@ impl Fixture {
 
     async fn delete(&self, name: &str) {
         self.kube.delete::<Topic>(NAMESPACE, name).await;
-        self.kube.await_gone::<Topic>(NAMESPACE, name).await;
+        self.kube.await_deleted::<Topic>(NAMESPACE, name).await;
     }
 
     /// Deletes the resource and the topic.
@@ -134,7 +137,7 @@ async fn a_spec_change_updates_the_topic_and_keeps_its_records() {
     assert_eq!(settings, TopicConfig::default());
     let fewer = topic(
         "altered",
-        &format!("{{clusterRef: {{name: {SHARED}}}, partitions: 3}}"),
+        &format!("{{clusterRef: {{name: {SHARED_CLUSTER}}}, partitions: 3}}"),
     );
     let rejection = fixture.kube.apply(NAMESPACE, &fewer).await.unwrap_err();
     assert!(
@@ -217,7 +220,7 @@ async fn drift_from_the_resource_is_repaired() {
     assert_eq!(settings.retention_ms, Some(86_400_000));
 
     // A topic that was deleted outside Kubernetes is recreated empty, with an event.
-    let old = id(&fixture.kube.ready(NAMESPACE, "drifted").await);
+    let old = id(&fixture.kube.await_ready(NAMESPACE, "drifted").await);
     admin
         .delete_topic(&full_name("drifted"), None)
         .await
@@ -259,13 +262,13 @@ async fn a_topic_that_exists_is_adopted_with_its_records() {
         .unwrap();
     let smaller = topic(
         "larger",
-        &format!("{{clusterRef: {{name: {SHARED}}}, partitions: 2}}"),
+        &format!("{{clusterRef: {{name: {SHARED_CLUSTER}}}, partitions: 2}}"),
     );
     fixture.kube.apply(NAMESPACE, &smaller).await.unwrap();
     let reason = Reason::PartitionsCannotShrink;
     let message = fixture
         .kube
-        .not_ready::<Topic>(NAMESPACE, "larger", reason)
+        .await_not_ready::<Topic>(NAMESPACE, "larger", reason)
         .await;
     assert!(message.contains('5'), "{message}");
     fixture.apply_topic("larger", "partitions: 5").await;
@@ -280,20 +283,20 @@ async fn a_cluster_accepts_topics_only_from_its_topic_namespaces() {
     let kube = &fixture.kube;
     let shared = |namespaces: &str| {
         let spec = format!("{{storage: {{size: 1Gi}}, topicNamespaces: [{namespaces}]}}");
-        cluster(SHARED, &spec)
+        cluster(SHARED_CLUSTER, &spec)
     };
     kube.with_namespace("apart", async |other_namespace: &str| {
-        let reference = format!("{{name: {SHARED}, namespace: {NAMESPACE}}}");
+        let reference = format!("{{name: {SHARED_CLUSTER}, namespace: {NAMESPACE}}}");
         let remote_topic = topic("far", &format!("{{clusterRef: {reference}}}"));
         kube.apply(other_namespace, &remote_topic).await.unwrap();
         let reason = Reason::NamespaceNotAllowed;
         let message = kube
-            .not_ready::<Topic>(other_namespace, "far", reason)
+            .await_not_ready::<Topic>(other_namespace, "far", reason)
             .await;
-        for part in [other_namespace, SHARED, "spec.topicNamespaces"] {
+        for part in [other_namespace, SHARED_CLUSTER, "spec.topicNamespaces"] {
             assert!(message.contains(part), "{message} lacks {part}");
         }
-        let pod = kube.broker(SHARED).await;
+        let pod = kube.broker(SHARED_CLUSTER).await;
 
         kube.apply(
             NAMESPACE,
@@ -301,7 +304,7 @@ async fn a_cluster_accepts_topics_only_from_its_topic_namespaces() {
         )
         .await
         .unwrap();
-        let accepted: Topic = kube.ready(other_namespace, "far").await;
+        let accepted: Topic = kube.await_ready(other_namespace, "far").await;
         let name = format!("{other_namespace}/far");
         assert_eq!(accepted.status.unwrap().topic_name, Some(name.clone()));
         let history = produce(&fixture.client, &name, 1, 100).await;
@@ -309,12 +312,12 @@ async fn a_cluster_accepts_topics_only_from_its_topic_namespaces() {
         // After the namespace is removed again, the resource is no longer reconciled and the topic
         // is kept.
         kube.apply(NAMESPACE, &shared("")).await.unwrap();
-        kube.not_ready::<Topic>(other_namespace, "far", reason)
+        kube.await_not_ready::<Topic>(other_namespace, "far", reason)
             .await;
         expect_intact(&fixture.client, &name, &history).await;
-        kube.shared().await;
+        kube.ensure_shared_cluster().await;
         assert_eq!(
-            kube.broker(SHARED).await.uid(),
+            kube.broker(SHARED_CLUSTER).await.uid(),
             pod.uid(),
             "the broker was restarted"
         );
@@ -339,14 +342,14 @@ async fn the_older_of_two_resources_for_one_topic_wins() {
     // Creation timestamps have a resolution of one second.
     tokio::time::sleep(Duration::from_millis(1_100)).await;
     let spec = format!(
-        "{{clusterRef: {{name: {SHARED}}}, topicName: contested, partitions: 3, \
+        "{{clusterRef: {{name: {SHARED_CLUSTER}}}, topicName: contested, partitions: 3, \
          deletionPolicy: Delete}}"
     );
     kube.apply(NAMESPACE, &topic("younger", &spec))
         .await
         .unwrap();
     let message = kube
-        .not_ready::<Topic>(NAMESPACE, "younger", Reason::Conflict)
+        .await_not_ready::<Topic>(NAMESPACE, "younger", Reason::Conflict)
         .await;
     assert!(message.contains(&full_name("older")), "{message}");
     assert_eq!(fixture.get_topic("contested").await.unwrap().partitions, 2);
@@ -363,13 +366,13 @@ async fn the_older_of_two_resources_for_one_topic_wins() {
     kube.apply(NAMESPACE, &topic("younger", &spec))
         .await
         .unwrap();
-    kube.not_ready::<Topic>(NAMESPACE, "younger", Reason::Conflict)
+    kube.await_not_ready::<Topic>(NAMESPACE, "younger", Reason::Conflict)
         .await;
     let renamed = spec.replace("contested", "uncontested");
     kube.apply(NAMESPACE, &topic("younger", &renamed))
         .await
         .unwrap();
-    kube.ready::<Topic>(NAMESPACE, "younger").await;
+    kube.await_ready::<Topic>(NAMESPACE, "younger").await;
     fixture.delete("younger").await;
     fixture.await_topic_deleted("uncontested").await;
 
@@ -377,10 +380,10 @@ async fn the_older_of_two_resources_for_one_topic_wins() {
     kube.apply(NAMESPACE, &topic("younger", &spec))
         .await
         .unwrap();
-    kube.not_ready::<Topic>(NAMESPACE, "younger", Reason::Conflict)
+    kube.await_not_ready::<Topic>(NAMESPACE, "younger", Reason::Conflict)
         .await;
     fixture.delete("older").await;
-    let successor: Topic = kube.ready(NAMESPACE, "younger").await;
+    let successor: Topic = kube.await_ready(NAMESPACE, "younger").await;
     assert_eq!(id(&successor), id(&older));
     fixture.delete("younger").await;
     fixture.await_topic_deleted("contested").await;

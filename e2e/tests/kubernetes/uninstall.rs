@@ -4,7 +4,8 @@ use std::time::{Duration, Instant};
 
 use headwater_crds::{Cluster, Topic};
 use headwater_e2e::kubernetes::{
-    Kubernetes, NAMESPACE, SHARED, cluster, expect_intact, headwater, kubectl, produce, topic, uid,
+    Kubernetes, NAMESPACE, SHARED_CLUSTER, cluster, expect_intact, headwater, kubectl, produce,
+    topic, uid,
 };
 use kube::ResourceExt as _;
 
@@ -13,19 +14,19 @@ const UNBLOCKED_DELETION_MAX: Duration = Duration::from_secs(30);
 
 const PARTITIONS: u32 = 2;
 
-fn shared_cluster_topic(name: &str, more: &str) -> String {
-    let reference = format!("{{name: {SHARED}, namespace: {NAMESPACE}}}");
-    topic(name, &format!("{{clusterRef: {reference}{more}}}"))
+fn shared_cluster_topic(name: &str, extra_fields: &str) -> String {
+    let reference = format!("{{name: {SHARED_CLUSTER}, namespace: {NAMESPACE}}}");
+    topic(name, &format!("{{clusterRef: {reference}{extra_fields}}}"))
 }
 
 /// Makes the shared Cluster accept Topics from `namespace` as well as its own.
 async fn share_with(kube: &Kubernetes, namespace: &str) {
-    let also = format!("[{NAMESPACE}, {namespace}]");
-    let spec = format!("{{storage: {{size: 1Gi}}, topicNamespaces: {also}}}");
-    kube.apply(NAMESPACE, &cluster(SHARED, &spec))
+    let namespaces = format!("[{NAMESPACE}, {namespace}]");
+    let spec = format!("{{storage: {{size: 1Gi}}, topicNamespaces: {namespaces}}}");
+    kube.apply(NAMESPACE, &cluster(SHARED_CLUSTER, &spec))
         .await
         .unwrap();
-    kube.ready::<Cluster>(NAMESPACE, SHARED).await;
+    kube.await_ready::<Cluster>(NAMESPACE, SHARED_CLUSTER).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -33,16 +34,16 @@ async fn share_with(kube: &Kubernetes, namespace: &str) {
 async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
     let kube = Kubernetes::start().await;
     let spec = "{storage: {size: 1Gi}, topicNamespaces: [\"*\"]}";
-    let resource = kube.start_cluster(SHARED, spec).await;
+    let resource = kube.start_cluster(SHARED_CLUSTER, spec).await;
     let name = format!("{NAMESPACE}/survives");
     let survives = shared_cluster_topic("survives", &format!(", partitions: {PARTITIONS}"));
     kube.apply(NAMESPACE, &survives).await.unwrap();
     let dropped = shared_cluster_topic("dropped-later", ", deletionPolicy: Delete");
     kube.apply(NAMESPACE, &dropped).await.unwrap();
-    let before: Topic = kube.ready(NAMESPACE, "survives").await;
-    kube.ready::<Topic>(NAMESPACE, "dropped-later").await;
-    let pod = kube.broker(SHARED).await;
-    let forward = kube.forward(SHARED).await;
+    let before: Topic = kube.await_ready(NAMESPACE, "survives").await;
+    kube.await_ready::<Topic>(NAMESPACE, "dropped-later").await;
+    let pod = kube.broker(SHARED_CLUSTER).await;
+    let forward = kube.forward(SHARED_CLUSTER).await;
     let client = forward.client().await;
     let mut history = produce(&client, &name, PARTITIONS, 500).await;
 
@@ -51,7 +52,7 @@ async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
             for number in 0..3 {
                 let kept = shared_cluster_topic(&format!("kept-{number}"), "");
                 kube.apply(namespace, &kept).await.unwrap();
-                kube.ready::<Topic>(namespace, &format!("kept-{number}"))
+                kube.await_ready::<Topic>(namespace, &format!("kept-{number}"))
                     .await;
             }
             kube.uninstall(&[]).await;
@@ -74,7 +75,7 @@ async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
 
     // Brokers keep serving without an operator.
     history.merge(produce(&client, &name, PARTITIONS, 500).await);
-    let kept: Cluster = kube.get(NAMESPACE, SHARED).await;
+    let kept: Cluster = kube.get(NAMESPACE, SHARED_CLUSTER).await;
     assert_eq!((kept.uid(), &kept.spec), (resource.uid(), &resource.spec));
     // Uninstalling removed the finalizer, so this deletion does not wait for the operator.
     let released: Topic = kube.get(NAMESPACE, "dropped-later").await;
@@ -93,17 +94,17 @@ async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
     let start = Instant::now();
     kube.install();
     // This changes the spec: Topics from other namespaces are no longer accepted.
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     eprintln!(
         "an operator that is installed again acts after {:?}",
         start.elapsed()
     );
-    let after: Topic = kube.ready(NAMESPACE, "survives").await;
+    let after: Topic = kube.await_ready(NAMESPACE, "survives").await;
     assert_eq!(after.uid(), before.uid());
     let id = |topic: &Topic| topic.status.as_ref().unwrap().topic_id.clone();
     assert_eq!(id(&after), id(&before));
     assert_eq!(
-        kube.broker(SHARED).await.uid(),
+        kube.broker(SHARED_CLUSTER).await.uid(),
         pod.uid(),
         "the broker was restarted"
     );
@@ -123,7 +124,7 @@ async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn unstick_unblocks_deletions_after_a_forced_uninstall() {
     let kube = Kubernetes::start().await;
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     kube.with_namespace("stuck", async |stuck: &str| {
         share_with(&kube, stuck).await;
         kube.apply(
@@ -132,7 +133,7 @@ async fn unstick_unblocks_deletions_after_a_forced_uninstall() {
         )
         .await
         .unwrap();
-        kube.ready::<Topic>(stuck, "stuck").await;
+        kube.await_ready::<Topic>(stuck, "stuck").await;
         kube.uninstall(&["--no-hooks"]).await;
         kubectl(&[
             "delete",
@@ -141,23 +142,23 @@ async fn unstick_unblocks_deletions_after_a_forced_uninstall() {
             "--wait=false",
             "topics.headwater.dev/stuck",
         ])
-        .text();
+        .expect_success();
         tokio::time::sleep(Duration::from_secs(1)).await;
         let waiting: Topic = kube.get(stuck, "stuck").await;
         assert_eq!(waiting.finalizers(), [headwater_crds::TOPIC_FINALIZER]);
 
         let home = tempfile::tempdir().unwrap();
         let unstick = |more: &str| headwater(home.path(), &["k8s", "unstick", "-n", stuck, more]);
-        let output = unstick("--dry-run").text();
+        let output = unstick("--dry-run").expect_success();
         assert!(
             output.contains("stuck/stuck") || output.contains("/stuck,"),
             "{output}"
         );
         assert_eq!(uid(&kube.get::<Topic>(stuck, "stuck").await), uid(&waiting));
-        unstick("--yes").text();
-        kube.await_gone::<Topic>(stuck, "stuck").await;
+        unstick("--yes").expect_success();
+        kube.await_deleted::<Topic>(stuck, "stuck").await;
 
-        let forward = kube.forward(SHARED).await;
+        let forward = kube.forward(SHARED_CLUSTER).await;
         let admin = forward.client().await.admin();
         admin
             .get_topic(&format!("{stuck}/stuck"))
@@ -170,14 +171,14 @@ async fn unstick_unblocks_deletions_after_a_forced_uninstall() {
     })
     .await;
     kube.install();
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn deleting_a_namespace_deletes_its_topics_with_policy_delete() {
     let kube = Kubernetes::start().await;
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
     let name = kube
         .with_namespace("tidy", async |tidy: &str| {
             share_with(&kube, tidy).await;
@@ -187,20 +188,20 @@ async fn deleting_a_namespace_deletes_its_topics_with_policy_delete() {
             )
             .await
             .unwrap();
-            kube.ready::<Topic>(tidy, "gone").await;
+            kube.await_ready::<Topic>(tidy, "gone").await;
             tidy.to_owned()
         })
         .await;
-    let forward = kube.forward(SHARED).await;
+    let forward = kube.forward(SHARED_CLUSTER).await;
     let admin = forward.client().await.admin();
     assert_eq!(admin.list_topics(Some(&name)).await.unwrap(), []);
-    kube.shared().await;
+    kube.ensure_shared_cluster().await;
 }
 
 async fn assert_deleted_promptly(kube: &Kubernetes, namespace: &str, name: &str) {
     let start = Instant::now();
     kube.delete::<Topic>(namespace, name).await;
-    kube.await_gone::<Topic>(namespace, name).await;
+    kube.await_deleted::<Topic>(namespace, name).await;
     assert!(
         start.elapsed() < UNBLOCKED_DELETION_MAX,
         "{name} took {:?}",

@@ -34,8 +34,8 @@ pub(crate) type Accepted = Vec<(String, Vec<Order>)>;
 /// The running customer tasks.
 pub(crate) struct Customers {
     tasks: JoinSet<(String, Vec<Order>)>,
-    accepted: watch::Receiver<usize>,
-    allowed: Arc<Semaphore>,
+    accepted_count: watch::Receiver<usize>,
+    order_permits: Arc<Semaphore>,
 }
 
 impl Customers {
@@ -51,24 +51,29 @@ impl Customers {
             let (client, url) = (shop.http.clone(), format!("{}/orders", shop.api.url()));
             let customer = format!("customer-{number}");
             let (allowed, counter) = (allowed.clone(), counter.clone());
-            tasks.spawn(order(client, url, customer, orders, rng, allowed, counter));
+            tasks.spawn(run_customer(
+                client, url, customer, orders, rng, allowed, counter,
+            ));
         }
         Customers {
             tasks,
-            accepted,
-            allowed,
+            accepted_count: accepted,
+            order_permits: allowed,
         }
     }
 
     /// Permits `orders` more orders. Without a limit, all orders would be posted during the first
     /// restart.
     pub(crate) fn allow(&self, orders: usize) {
-        self.allowed.add_permits(orders);
+        self.order_permits.add_permits(orders);
     }
 
     /// Waits until `orders` orders have been accepted in total.
     pub(crate) async fn wait_for(&mut self, orders: usize) {
-        let reached = self.accepted.wait_for(|accepted| orders <= *accepted).await;
+        let reached = self
+            .accepted_count
+            .wait_for(|accepted| orders <= *accepted)
+            .await;
         reached.expect("the customers run until then");
     }
 
@@ -79,7 +84,7 @@ impl Customers {
     }
 }
 
-async fn order(
+async fn run_customer(
     client: Client,
     url: String,
     customer: String,

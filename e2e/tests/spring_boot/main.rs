@@ -49,7 +49,7 @@ async fn kill_under_load(database: Database, brokers: usize) {
     let seed = seed();
     let mut rng = StdRng::seed_from_u64(seed);
     let mut shop = Shop::open(database, brokers);
-    let kills = shop.processes() + orders / 2_000;
+    let kills = shop.process_count() + orders / 2_000;
 
     let start = Instant::now();
     let mut customers = Customers::start(&shop, CUSTOMERS, orders / CUSTOMERS, seed);
@@ -60,10 +60,10 @@ async fn kill_under_load(database: Database, brokers: usize) {
             customers.allow(between.len());
             customers.wait_for(rng.random_range(between)).await;
             // Kill each process once, in order, and then random ones.
-            let victim = if kill < shop.processes() {
+            let victim = if kill < shop.process_count() {
                 kill
             } else {
-                rng.random_range(0..shop.processes())
+                rng.random_range(0..shop.process_count())
             };
             shop.kill_and_restart(victim);
         }
@@ -90,7 +90,7 @@ async fn kill_under_load(database: Database, brokers: usize) {
         }
     }
     shop.processor.stop();
-    assert_eq!(saved(&shop.database), accepted.into_iter().collect());
+    assert_eq!(saved_orders(&shop.database), accepted.into_iter().collect());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -160,7 +160,7 @@ async fn dead_letters(shop: &Shop) -> BTreeSet<(String, String, String)> {
 }
 
 /// Returns each customer's orders from the database, in order.
-fn saved(database: &Database) -> BTreeMap<String, Vec<Order>> {
+fn saved_orders(database: &Database) -> BTreeMap<String, Vec<Order>> {
     let mut saved: BTreeMap<String, Vec<Order>> = BTreeMap::new();
     for line in database.orders().lines() {
         let [customer, id, state] = line.split(',').collect::<Vec<_>>()[..] else {

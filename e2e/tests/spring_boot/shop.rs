@@ -56,18 +56,18 @@ impl Shop {
     }
 
     /// The number of processes: both services and the brokers.
-    pub(crate) fn processes(&self) -> usize {
+    pub(crate) fn process_count(&self) -> usize {
         2 + self.brokers.len()
     }
 
     /// Kills and restarts the process with this index.
-    pub(crate) fn kill_and_restart(&mut self, number: usize) {
-        match number {
+    pub(crate) fn kill_and_restart(&mut self, index: usize) {
+        match index {
             0 => self.processor.kill_and_restart(),
             1 => self.api.kill_and_restart(),
             _ => {
-                self.brokers[number - 2].kill();
-                self.brokers[number - 2].restart();
+                self.brokers[index - 2].kill();
+                self.brokers[index - 2].restart();
             }
         }
     }
@@ -94,7 +94,7 @@ impl Shop {
             let url = format!("{}/orders?customer={customer}", self.processor.url());
             let last = &orders.last().expect("each customer has ordered").id;
             WAIT.until(&format!("order {last} is processed"), async || {
-                observe(newest(&self.http, &url).await, |id| {
+                observe(newest_order_id(&self.http, &url).await, |id| {
                     id.as_ref() == Some(last)
                 })
             })
@@ -104,7 +104,7 @@ impl Shop {
 }
 
 /// Returns the id of the newest order, if there is one and the processor responds.
-async fn newest(client: &Client, url: &str) -> Option<String> {
+async fn newest_order_id(client: &Client, url: &str) -> Option<String> {
     let response = client.get(url).send().await.ok()?.text().await.ok()?;
     let orders: Value = serde_json::from_str(&response).ok()?;
     orders[0]["id"].as_str().map(str::to_owned)

@@ -40,7 +40,7 @@ async fn run_contract_suite(
 #[ignore = "needs versitygw"]
 async fn versitygw_passes_the_contract_suite() {
     let server = Versitygw::start();
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     run_contract_suite(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 

@@ -27,19 +27,19 @@ async fn credentials_are_replaced_while_the_broker_runs() {
     let server = Versitygw::start();
     let _guard = lock_shared().await;
     let (first, second) = (Account::new("first"), Account::new("second"));
-    server.add(&first);
-    server.add(&second);
+    server.add_account(&first);
+    server.add_account(&second);
     let credentials = Credentials::new(&first);
     let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
     harness.run(&["topic", "create", "t", "--partitions", "1"]);
     produce(&harness, &lines(0));
-    let before = harness.await_settled("t").await;
+    let before = harness.await_only_active_segments_local("t").await;
 
     // Like a Secret rotation: the new key appears, and the old one is revoked shortly after.
     credentials.replace(&second);
-    server.remove(&first);
+    server.remove_account(&first);
     produce(&harness, &lines(3_000));
-    let after = harness.await_settled("t").await;
+    let after = harness.await_only_active_segments_local("t").await;
     assert!(before[0].tier_end_offset < after[0].tier_end_offset);
     harness.verify();
     assert!(harness.run(&["consume", "t"]) == lines(0) + &lines(3_000));
@@ -50,8 +50,8 @@ async fn credentials_are_replaced_while_the_broker_runs() {
 async fn broker_with_wrong_credentials_serves_reports_them_and_catches_up_once_fixed() {
     let server = Versitygw::start();
     let _guard = lock_shared().await;
-    let mut wrong = server.root().clone();
-    wrong.secret = Account::new("wrong").secret;
+    let mut wrong = server.root_account().clone();
+    wrong.secret_access_key = Account::new("wrong").secret_access_key;
     let credentials = Credentials::new(&wrong);
     let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
     harness.run(&["topic", "create", "t", "--partitions", "1"]);
@@ -70,13 +70,13 @@ async fn broker_with_wrong_credentials_serves_reports_them_and_catches_up_once_f
     assert!(finding.remedy.contains("credentials"), "{finding:?}");
     for output in [&finding.message, &status_text, &harness.broker.log()] {
         assert!(
-            !output.contains(&wrong.secret),
+            !output.contains(&wrong.secret_access_key),
             "a secret was leaked: {output}"
         );
     }
 
-    credentials.replace(server.root());
-    harness.await_settled("t").await;
+    credentials.replace(server.root_account());
+    harness.await_only_active_segments_local("t").await;
     harness.await_finding("TIER_UNAVAILABLE", false).await;
     assert!(harness.run(&["consume", "t"]) == lines(0));
     harness.verify();
@@ -88,7 +88,7 @@ async fn assert_tiers_with_environment(url: &str, variables: &[(&str, &str)], se
     let harness = TieredBroker::in_environment(url, variables);
     harness.run(&["topic", "create", "t", "--partitions", "1"]);
     produce(&harness, &lines(0));
-    let status = harness.await_settled("t").await;
+    let status = harness.await_only_active_segments_local("t").await;
     assert!(status[0].tier_end_offset.is_some());
     assert!(harness.run(&["consume", "t"]) == lines(0));
     let output = harness.diagnostics().await;
@@ -100,7 +100,10 @@ async fn assert_tiers_with_environment(url: &str, variables: &[(&str, &str)], se
 #[ignore = "needs versitygw"]
 async fn credentials_for_s3_come_from_the_environment() {
     let server = Versitygw::start();
-    let Account { access, secret } = server.root();
+    let Account {
+        access_key_id: access,
+        secret_access_key: secret,
+    } = server.root_account();
     let variables = [
         ("AWS_ACCESS_KEY_ID", access.as_str()),
         ("AWS_SECRET_ACCESS_KEY", secret),
@@ -117,7 +120,10 @@ async fn credentials_for_s3_come_from_the_environment() {
 #[ignore = "needs versitygw"]
 async fn credentials_for_s3_come_from_the_role_of_a_pod() {
     let server = Versitygw::start();
-    let Account { access, secret } = server.root();
+    let Account {
+        access_key_id: access,
+        secret_access_key: secret,
+    } = server.root_account();
     let response = serde_json::json!({
         "AccessKeyId": access, "SecretAccessKey": secret, "Token": "", "Expiration": "2999-01-01T00:00:00Z",
     });
@@ -177,7 +183,7 @@ async fn denied_with(url: &str, variables: &[(&str, &str)], secret: &str) -> Str
 #[tokio::test(flavor = "multi_thread")]
 async fn wrong_environment_credentials_are_reported_by_source_and_not_shown() {
     let server = S3Server::start().await;
-    let secret = Account::new("wrong").secret;
+    let secret = Account::new("wrong").secret_access_key;
     let variables = [
         ("AWS_ACCESS_KEY_ID", server.access_key()),
         ("AWS_SECRET_ACCESS_KEY", &secret),
@@ -191,7 +197,7 @@ async fn wrong_environment_credentials_are_reported_by_source_and_not_shown() {
 async fn broker_without_credentials_serves_and_lists_the_sources_it_tried() {
     let server = S3Server::start().await;
     // Only half of a key pair, and no instance metadata service.
-    let secret = Account::new("half").secret;
+    let secret = Account::new("half").secret_access_key;
     let variables = [
         ("AWS_SECRET_ACCESS_KEY", secret.as_str()),
         ("AWS_EC2_METADATA_DISABLED", "true"),

@@ -64,7 +64,7 @@ fn outside_bucket(object: &Path) -> PathBuf {
 async fn damaged_objects_are_reported_and_affect_nothing_else() {
     let server = Versitygw::start();
     let _guard = lock_shared().await;
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let mut harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
     let scratch = tempfile::tempdir().unwrap();
     let file = scratch.path().join("lines");
@@ -75,7 +75,7 @@ async fn damaged_objects_are_reported_and_affect_nothing_else() {
     for topic in ["t", "other"] {
         harness.run(&["topic", "create", topic, "--partitions", "1"]);
         harness.run(&["produce", topic, "--file", file.to_str().unwrap()]);
-        harness.await_settled(topic).await;
+        harness.await_only_active_segments_local(topic).await;
     }
     harness.verify();
     // Restart, because the broker's caches still hold intact data.
@@ -94,7 +94,7 @@ async fn damaged_objects_are_reported_and_affect_nothing_else() {
     }
     let key = |object: &Path| {
         object
-            .strip_prefix(server.bucket().join("e2e"))
+            .strip_prefix(server.bucket_dir().join("e2e"))
             .unwrap()
             .to_owned()
     };
@@ -176,7 +176,7 @@ async fn damaged_objects_are_reported_and_affect_nothing_else() {
 async fn object_directory(server: &Versitygw, harness: &TieredBroker, topic: &str) -> PathBuf {
     let admin = harness.broker.client().await.admin();
     let id = admin.get_topic(topic).await.unwrap().topic_id;
-    std::fs::read_dir(server.bucket().join("e2e"))
+    std::fs::read_dir(server.bucket_dir().join("e2e"))
         .unwrap()
         .map(|entry| entry.unwrap().path().join(&id))
         .find(|directory| directory.is_dir())

@@ -3,7 +3,7 @@
 use headwater_e2e::all_flights;
 
 /// Prefix of every line of the flights file.
-const TIMESTAMP: &str = "{\"timestamp_ms\":";
+const LINE_PREFIX: &str = "{\"timestamp_ms\":";
 
 /// All flights of 2013.
 pub(crate) fn year_of_flights() -> String {
@@ -12,7 +12,7 @@ pub(crate) fn year_of_flights() -> String {
 
 /// A flight's departure time.
 pub(crate) fn timestamp_ms(line: &str) -> i64 {
-    let rest = line.strip_prefix(TIMESTAMP).unwrap();
+    let rest = line.strip_prefix(LINE_PREFIX).unwrap();
     let (number, _) = rest.split_once(',').unwrap();
     number.parse().unwrap()
 }

@@ -30,7 +30,7 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
     let mut server = Versitygw::start();
     let _guard = lock_shared().await;
     let disk = SmallDisk::mount();
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let settings = bucket_settings(&server.url("e2e"), &credentials);
     let mut harness = TieredBroker::on_small_disk(&disk, &settings);
     let client = harness.broker.client().await;
@@ -61,8 +61,8 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
             "records that are not in the tier were deleted: {status:?}"
         );
     };
-    let watched = Instant::now();
-    while watched.elapsed() < OBSERVATION_TIME {
+    let observation_start = Instant::now();
+    while observation_start.elapsed() < OBSERVATION_TIME {
         assert_eq!(appender.append().await.unwrap_err(), FULL);
         assert_nothing_dropped(&harness.status("t").await[0]);
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -84,13 +84,13 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
     assert_nothing_dropped(&harness.status("t").await[0]);
 
     server.restart();
-    let back = Instant::now();
+    let store_restarted_at = Instant::now();
     appender.wait_for_recovery(RECOVERY_TIMEOUT).await;
-    let recovered = back.elapsed();
+    let recovery_time = store_restarted_at.elapsed();
     harness.await_finding(FULL, false).await;
     let status = harness.await_uploaded("t").await;
     eprintln!(
-        "{filled} batches until the disk was full; recovered {recovered:.1?} after the store was back"
+        "{filled} batches until the disk was full; recovered {recovery_time:.1?} after the store was back"
     );
     assert!(tiered_end < status[0].tier_end_offset, "{status:?}");
     let violations = appender.history.violations(&read_all(&client, "t").await);
@@ -119,15 +119,18 @@ async fn tier_on_the_same_disk_replaces_local_copies_and_counts_as_disk_usage() 
         for _ in 0..16 {
             appender.append().await.unwrap();
         }
-        let status = harness.await_settled("t").await.remove(0);
+        let status = harness
+            .await_only_active_segments_local("t")
+            .await
+            .remove(0);
         assert_eq!(Some(status.local_start_offset), status.tier_end_offset);
         // Only the active segment remains.
         harness.await_local_segments(1).await;
     }
 
-    let filled = appender.fill_up().await;
-    let in_tier = bytes(&harness, "tier");
-    let in_log = bytes(&harness, "topics");
+    let filled = appender.fill_until_stable().await;
+    let in_tier = directory_bytes(&harness, "tier");
+    let in_log = directory_bytes(&harness, "topics");
     eprintln!(
         "{filled} batches more until the disk was full: {} MiB in the tier, {} MiB in the log",
         in_tier / MIB,
@@ -136,11 +139,14 @@ async fn tier_on_the_same_disk_replaces_local_copies_and_counts_as_disk_usage() 
     // The disk has 64 MiB, of which 8 must stay free and some go to the reserve and the journals.
     // The tier and the log together have filled the rest. Segments that were sealed after there was
     // no more space for a copy are only in the log, so only uploads in progress are stored twice.
-    let both = in_tier + in_log;
-    let acked = (appender.history.acked_count() * BATCH_BYTES) as u64;
+    let total_bytes = in_tier + in_log;
+    let acked_bytes = (appender.history.acked_count() * BATCH_BYTES) as u64;
     assert!(16 * MIB < in_tier, "{in_tier} bytes in the tier");
-    assert!(40 * MIB < both, "{both} bytes");
-    assert!(both < acked + 4 * MIB, "{both} bytes for {acked}");
+    assert!(40 * MIB < total_bytes, "{total_bytes} bytes");
+    assert!(
+        total_bytes < acked_bytes + 4 * MIB,
+        "{total_bytes} bytes for {acked_bytes}"
+    );
     let violations = appender.history.violations(&read_all(&client, "t").await);
     assert_eq!(violations, [""; 0]);
 
@@ -177,23 +183,23 @@ async fn broker_with_the_tier_on_its_disk_starts_when_that_disk_is_full() {
     for _ in 0..12 {
         appender.append().await.unwrap();
     }
-    harness.await_settled("t").await;
+    harness.await_only_active_segments_local("t").await;
     harness.broker.kill();
-    let others = disk.path().join("others");
-    let filled = std::fs::write(&others, vec![0; 64 * MIB as usize]);
+    let filler_file = disk.path().join("others");
+    let filled = std::fs::write(&filler_file, vec![0; 64 * MIB as usize]);
     assert!(filled.is_err(), "there is free space left");
 
     harness.broker.restart();
     assert_eq!(appender.append().await.unwrap_err(), FULL);
     let violations = appender.history.violations(&read_all(&client, "t").await);
     assert_eq!(violations, [""; 0]);
-    std::fs::remove_file(&others).unwrap();
+    std::fs::remove_file(&filler_file).unwrap();
     appender.wait_for_recovery(RECOVERY_TIMEOUT).await;
-    harness.await_settled("t").await;
+    harness.await_only_active_segments_local("t").await;
 }
 
 /// Total size of the files below a subdirectory of the data directory.
-fn bytes(harness: &TieredBroker, directory: &str) -> u64 {
+fn directory_bytes(harness: &TieredBroker, directory: &str) -> u64 {
     let files = files(&harness.broker.data_dir().join(directory)).into_iter();
     // A file that is deleted meanwhile takes no space.
     files
@@ -206,7 +212,7 @@ fn bytes(harness: &TieredBroker, directory: &str) -> u64 {
 struct Appender {
     client: Client,
     history: History,
-    next: u64,
+    next_batch_number: u64,
 }
 
 impl Appender {
@@ -214,15 +220,15 @@ impl Appender {
         Appender {
             client: client.clone(),
             history: History::default(),
-            next: 0,
+            next_batch_number: 0,
         }
     }
 
     /// Appends a unique batch. Returns the error reason if it is rejected.
     async fn append(&mut self) -> Result<(), String> {
         let mut value = vec![7; BATCH_BYTES];
-        value[..8].copy_from_slice(&self.next.to_be_bytes());
-        self.next += 1;
+        value[..8].copy_from_slice(&self.next_batch_number.to_be_bytes());
+        self.next_batch_number += 1;
         let value = Bytes::from(value);
         let record = Record {
             value: Some(value.clone()),
@@ -234,7 +240,7 @@ impl Appender {
             .await
             .map_err(|error| error.reason().to_owned())?;
         let offset = ack.base_offset.expect("acks were requested");
-        self.history.acked(0, offset, value);
+        self.history.record_acked(0, offset, value);
         Ok(())
     }
 
@@ -252,14 +258,14 @@ impl Appender {
 
     /// Appends until the disk has stayed full for `OBSERVATION_TIME`, and returns the number of
     /// batches.
-    async fn fill_up(&mut self) -> u32 {
+    async fn fill_until_stable(&mut self) -> u32 {
         let mut batches = 0;
-        let mut full = Instant::now();
-        while full.elapsed() < OBSERVATION_TIME {
+        let mut full_since = Instant::now();
+        while full_since.elapsed() < OBSERVATION_TIME {
             let more = self.fill().await;
             if 0 < more {
                 batches += more;
-                full = Instant::now();
+                full_since = Instant::now();
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }

@@ -53,8 +53,12 @@ impl Credentials {
 
     /// Overwrites the files with another account.
     pub(crate) fn replace(&self, account: &Account) {
-        std::fs::write(self.path().join("access_key_id"), &account.access).unwrap();
-        std::fs::write(self.path().join("secret_access_key"), &account.secret).unwrap();
+        std::fs::write(self.path().join("access_key_id"), &account.access_key_id).unwrap();
+        std::fs::write(
+            self.path().join("secret_access_key"),
+            &account.secret_access_key,
+        )
+        .unwrap();
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -135,7 +139,7 @@ impl TieredBroker {
     fn start(
         segment_bytes: u64,
         data_dir: Option<&Path>,
-        more: &[String],
+        extra_settings: &[String],
         variables: &[(&str, &str)],
     ) -> TieredBroker {
         let mut settings = vec![
@@ -148,7 +152,7 @@ impl TieredBroker {
             "storage.retention_check_interval=200ms".to_owned(),
             "tier.commit_interval=250ms".to_owned(),
         ];
-        settings.extend_from_slice(more);
+        settings.extend_from_slice(extra_settings);
         let broker = Broker::start_with(BrokerOptions {
             data_dir: data_dir.map(Path::to_owned),
             settings,
@@ -201,17 +205,22 @@ impl TieredBroker {
     }
 
     /// Waits until only the active segments of a topic remain on disk.
-    pub(crate) async fn await_settled(&self, topic: &str) -> Vec<PartitionTierStatus> {
-        self.until(topic, |partition| self.is_settled(partition))
-            .await
+    pub(crate) async fn await_only_active_segments_local(
+        &self,
+        topic: &str,
+    ) -> Vec<PartitionTierStatus> {
+        self.await_status(topic, |partition| {
+            self.has_only_active_segment_local(partition)
+        })
+        .await
     }
 
     /// Waits until all sealed segments of a topic are uploaded, whether or not local copies remain.
     pub(crate) async fn await_uploaded(&self, topic: &str) -> Vec<PartitionTierStatus> {
-        self.until(topic, is_uploaded).await
+        self.await_status(topic, is_uploaded).await
     }
 
-    async fn until(
+    async fn await_status(
         &self,
         topic: &str,
         condition: impl Fn(&PartitionTierStatus) -> bool,
@@ -224,7 +233,7 @@ impl TieredBroker {
         .await
     }
 
-    fn is_settled(&self, partition: &PartitionTierStatus) -> bool {
+    fn has_only_active_segment_local(&self, partition: &PartitionTierStatus) -> bool {
         is_uploaded(partition)
             && partition.local_bytes <= self.segment_bytes as i64
             && partition.local_start_offset >= partition.tier_end_offset.unwrap_or_default()

@@ -18,7 +18,7 @@ async fn a_broker_killed_while_it_uploads_loses_nothing() {
     let mut server = Versitygw::start();
     let _guard = lock_shared().await;
     let mut rng = StdRng::seed_from_u64(seed());
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let mut harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
     let client = harness.broker.client().await;
     let admin = client.admin();
@@ -38,7 +38,7 @@ async fn a_broker_killed_while_it_uploads_loses_nothing() {
         harness.broker.restart();
     }
     let history = load.finish().await;
-    let status = harness.await_settled("t").await;
+    let status = harness.await_only_active_segments_local("t").await;
 
     let violations = history.violations(&read_all(&client, "t").await);
     assert!(
@@ -53,20 +53,20 @@ async fn a_broker_killed_while_it_uploads_loses_nothing() {
         "a restart must not leave outcomes unknown"
     );
     let verified = harness.verify();
-    let named: i64 = status
+    let referenced_segments: i64 = status
         .iter()
         .map(|partition| partition.tiered_segments)
         .sum();
-    let objects = segment_objects(&server.bucket()).len() as i64;
+    let objects = segment_objects(&server.bucket_dir()).len() as i64;
     eprintln!(
-        "{KILLS} kills: {} records acked, {named} segments in the tier, and {} objects of uploads \
+        "{KILLS} kills: {} records acked, {referenced_segments} segments in the tier, and {} objects of uploads \
          that were cut off\n{verified}",
         history.acked_count(),
-        objects - named,
+        objects - referenced_segments,
     );
-    assert!(named <= objects);
+    assert!(referenced_segments <= objects);
     assert!(
-        i64::from(KILLS) < named,
+        i64::from(KILLS) < referenced_segments,
         "there was hardly anything to upload"
     );
 }

@@ -32,7 +32,7 @@ const LOCAL_RETENTION_MS: i64 = 5_000;
 async fn store_outage_blocks_no_producer_and_uploads_catch_up() {
     let mut server = Versitygw::start();
     let _guard = lock_shared().await;
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
     let client = harness.broker.client().await;
     let admin = client.admin();
@@ -47,10 +47,10 @@ async fn store_outage_blocks_no_producer_and_uploads_catch_up() {
     let tail = Tail::start(&client).await;
     let pause = Duration::from_micros(200);
     let load = Load::start_throttled(&client, "t", PARTITIONS, 2, pause);
-    let stored_first = stored(&harness).await;
+    let stored_first = stored_record_count(&harness).await;
     tokio::time::sleep(WINDOW).await;
-    let stored_before = stored(&harness).await;
-    let before = (stored_before - stored_first) / WINDOW.as_secs_f64();
+    let stored_before = stored_record_count(&harness).await;
+    let rate_before = (stored_before - stored_first) / WINDOW.as_secs_f64();
 
     server.kill();
     let outage_start = Instant::now();
@@ -71,11 +71,12 @@ async fn store_outage_blocks_no_producer_and_uploads_catch_up() {
         OUTAGE
     };
     tokio::time::sleep(outage.saturating_sub(outage_start.elapsed())).await;
-    let during = (stored(&harness).await - stored_before) / outage_start.elapsed().as_secs_f64();
-    eprintln!("records a second: {before:.0} with the store, {during:.0} without");
+    let rate_during = (stored_record_count(&harness).await - stored_before)
+        / outage_start.elapsed().as_secs_f64();
+    eprintln!("records a second: {rate_before:.0} with the store, {rate_during:.0} without");
     assert!(
-        before * RATE_SHARE_MIN < during,
-        "{before:.0} with the store, {during:.0} without"
+        rate_before * RATE_SHARE_MIN < rate_during,
+        "{rate_before:.0} with the store, {rate_during:.0} without"
     );
     let lagging = harness.status("t").await;
     let backlog: i32 = lagging
@@ -94,19 +95,19 @@ async fn store_outage_blocks_no_producer_and_uploads_catch_up() {
     }
 
     server.restart();
-    let back = Instant::now();
+    let store_restarted_at = Instant::now();
     let history = load.finish().await;
-    harness.await_settled("t").await;
+    harness.await_only_active_segments_local("t").await;
     eprintln!(
         "{backlog} segments behind; all in the tier {:.1?} after it came back",
-        back.elapsed()
+        store_restarted_at.elapsed()
     );
     harness.await_finding("TIER_UNAVAILABLE", false).await;
-    let (followed, gap) = tail.take(history.acked_count()).await;
+    let (tailed_records, gap) = tail.take(history.acked_count()).await;
     eprintln!("the tailing consumer's longest gap was {gap:.1?}");
     assert!(gap < GAP_MAX, "silence of {gap:?}");
     assert_eq!(history.unknown_count(), 0);
-    for read in [followed, read_all(&client, "t").await] {
+    for read in [tailed_records, read_all(&client, "t").await] {
         let violations = history.violations(&read);
         assert!(
             violations.is_empty(),
@@ -119,7 +120,7 @@ async fn store_outage_blocks_no_producer_and_uploads_catch_up() {
 }
 
 /// The number of stored records.
-async fn stored(harness: &TieredBroker) -> f64 {
+async fn stored_record_count(harness: &TieredBroker) -> f64 {
     let status = harness.status("t").await;
     let stored: i64 = status
         .iter()
@@ -130,8 +131,8 @@ async fn stored(harness: &TieredBroker) -> f64 {
 
 /// A tailing consumer.
 struct Tail {
-    reading: JoinHandle<()>,
-    read: mpsc::UnboundedReceiver<(Instant, Vec<ConsumerRecord>)>,
+    task: JoinHandle<()>,
+    batches: mpsc::UnboundedReceiver<(Instant, Vec<ConsumerRecord>)>,
 }
 
 impl Tail {
@@ -147,25 +148,28 @@ impl Tail {
                 }
             }
         });
-        Tail { reading, read }
+        Tail {
+            task: reading,
+            batches: read,
+        }
     }
 
     /// Returns `count` records, and the longest gap between two of them.
     async fn take(mut self, count: usize) -> (Vec<ConsumerRecord>, Duration) {
         let mut all = Vec::new();
-        let mut silence = Duration::ZERO;
+        let mut longest_gap = Duration::ZERO;
         let mut last_received: Option<Instant> = None;
         while all.len() < count {
-            let next = tokio::time::timeout(GAP_MAX, self.read.recv()).await;
+            let next = tokio::time::timeout(GAP_MAX, self.batches.recv()).await;
             let (at, records) = next
                 .unwrap_or_else(|_| panic!("{} of {count} records came", all.len()))
                 .expect("the task reads until it is aborted");
-            silence = silence
+            longest_gap = longest_gap
                 .max(last_received.map_or(Duration::ZERO, |last_received| at - last_received));
             last_received = Some(at);
             all.extend(records);
         }
-        self.reading.abort();
-        (all, silence)
+        self.task.abort();
+        (all, longest_gap)
     }
 }

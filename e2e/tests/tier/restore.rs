@@ -15,7 +15,7 @@ const UNREACHABLE: &str = "127.0.0.1:1";
 async fn lost_brokers_flights_are_restored_from_its_bucket() {
     let server = Versitygw::start();
     let _guard = lock_shared().await;
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let url = server.url("lost");
     let text = year_of_flights();
     let source: Vec<&str> = text.lines().collect();
@@ -23,16 +23,18 @@ async fn lost_brokers_flights_are_restored_from_its_bucket() {
     let file = scratch.path().join("flights.ndjson");
     std::fs::write(&file, &text).unwrap();
 
-    let mut lost = TieredBroker::in_bucket(&url, &credentials, MIB);
+    let mut lost_broker = TieredBroker::in_bucket(&url, &credentials, MIB);
     let create = ["topic", "create", "flights", "--partitions", "1"];
-    lost.run(&[&create[..], &["--retention", "2h"]].concat());
-    lost.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
-    let status = lost.await_settled("flights").await;
+    lost_broker.run(&[&create[..], &["--retention", "2h"]].concat());
+    lost_broker.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
+    let status = lost_broker
+        .await_only_active_segments_local("flights")
+        .await;
     let tiered = status[0].tier_end_offset.unwrap() as usize;
     assert!(0 < tiered && tiered < source.len());
-    let described = lost.run(&["topic", "describe", "flights", "-o", "json"]);
-    lost.broker.kill();
-    std::fs::remove_dir_all(lost.broker.data_dir()).unwrap();
+    let described = lost_broker.run(&["topic", "describe", "flights", "-o", "json"]);
+    lost_broker.broker.kill();
+    std::fs::remove_dir_all(lost_broker.broker.data_dir()).unwrap();
 
     let data_dir = scratch.path().join("restored");
     let directory = credentials.path().to_str().unwrap();
@@ -70,7 +72,7 @@ async fn lost_brokers_flights_are_restored_from_its_bucket() {
 
     // The new broker continues where the old one ended, in the same bucket.
     restored.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
-    restored.await_settled("flights").await;
+    restored.await_only_active_segments_local("flights").await;
     let found = restored.run(&["consume", "flights", "-o", "ndjson"]);
     assert!(
         found

@@ -16,7 +16,7 @@ const MIB: u64 = 1 << 20;
 async fn flights_round_trip_through_s3() {
     let server = Versitygw::start();
     let _guard = lock_shared().await;
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, MIB);
     assert_round_trip(harness, 1, &year_of_flights(), &server.url("e2e")).await;
 }
@@ -26,7 +26,7 @@ async fn flights_round_trip_through_s3() {
 async fn flights_in_four_partitions_round_trip_through_s3() {
     let server = Versitygw::start();
     let _guard = lock_shared().await;
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, MIB);
     assert_round_trip(harness, 4, &year_of_flights(), &server.url("e2e")).await;
 }
@@ -38,8 +38,8 @@ async fn flights_round_trip_through_an_in_memory_s3_server() {
     let _guard = lock_shared().await;
     let server = S3Server::start().await;
     let credentials = Credentials::new(&Account {
-        access: server.access_key().to_owned(),
-        secret: server.secret_key().to_owned(),
+        access_key_id: server.access_key().to_owned(),
+        secret_access_key: server.secret_key().to_owned(),
     });
     let url = server.url("e2e");
     let harness = TieredBroker::in_bucket(&url, &credentials, MIB);
@@ -89,7 +89,7 @@ pub(crate) async fn assert_round_trip(
     let start = Instant::now();
     harness.run(&["produce", "flights", "--file", file]);
     let produced = start.elapsed();
-    let status = harness.await_settled("flights").await;
+    let status = harness.await_only_active_segments_local("flights").await;
     let tiered: i64 = status
         .iter()
         .map(|partition| partition.tiered_segments)

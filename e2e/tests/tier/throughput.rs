@@ -43,7 +43,7 @@ async fn uploads_and_cold_reads_are_measured() {
 }
 
 async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_bytes: u64) -> String {
-    let credentials = Credentials::new(server.root());
+    let credentials = Credentials::new(server.root_account());
     let mut harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, segment_bytes);
     let count = partitions.to_string();
     harness.run(&[
@@ -64,8 +64,8 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
     let before = puts(server);
     let start = Instant::now();
     harness.run(&["topic", "edit", "flights", "--tiering=true"]);
-    let status = harness.await_settled("flights").await;
-    let up = start.elapsed();
+    let status = harness.await_only_active_segments_local("flights").await;
+    let upload_time = start.elapsed();
     let puts = puts(server) - before;
     let segments: i64 = status
         .iter()
@@ -79,7 +79,7 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
     let client = harness.broker.client().await;
     let start = Instant::now();
     let records = read_all(&client, "flights").await;
-    let down = start.elapsed();
+    let read_time = start.elapsed();
     let ends: i64 = status
         .iter()
         .map(|partition| partition.high_watermark)
@@ -95,14 +95,14 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
     format!(
         "| {partitions} | {segments} of {} MiB | {:.0} MB/s | {:.0} MB/s | {puts} | {:.0} |\n",
         segment_bytes >> 20,
-        speed(up),
-        speed(down),
+        speed(upload_time),
+        speed(read_time),
         puts as f64 / (bytes as f64 / 1e9),
     )
 }
 
 fn puts(server: &Versitygw) -> usize {
-    let requests = server.requests();
+    let requests = server.requested_operations();
     let is_put = |request: &&String| WRITES.contains(&request.as_str());
     requests.iter().filter(is_put).count()
 }

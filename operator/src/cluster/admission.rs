@@ -45,8 +45,8 @@ async fn check_configuration(
     observed: &ObservedState,
 ) -> Result<(), Readiness> {
     let is_applied = observed.stateful_set.as_ref().is_some_and(|set| {
-        let memory = build::memory_of(set).zip(valid.limits.get("memory"));
-        build::configuration_of(set) == Some(&build::digest(&valid.configuration))
+        let memory = build::memory_limit_of(set).zip(valid.limits.get("memory"));
+        build::configuration_digest_of(set) == Some(&build::digest(&valid.configuration))
             && memory.is_some_and(|(actual, desired)| apply::is_same_amount(actual, desired))
     });
     if is_applied {

@@ -12,7 +12,7 @@ use crate::apply::is_same_amount;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     /// The volume has the desired size, or does not exist yet.
-    Nothing,
+    NoChange,
     /// Change the claim's requested size.
     Resize {
         /// The current request.
@@ -30,18 +30,26 @@ pub(super) enum Step {
         cause: String,
     },
     /// Both the claim's request and the volume are larger than the desired size.
-    Larger { capacity: String },
+    LargerThanDesired { capacity: String },
 }
 
 /// Compares a claim with the desired size. `template_size` is the size in the existing
 /// StatefulSet's claim template, which is the previously desired size.
-pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, desired: &str) -> Step {
-    let requested = claim.spec.as_ref().and_then(requested).map(str::to_owned);
+pub(super) fn plan(
+    claim: &PersistentVolumeClaim,
+    template_size: Option<&str>,
+    desired: &str,
+) -> Step {
+    let requested = claim
+        .spec
+        .as_ref()
+        .and_then(requested_size)
+        .map(str::to_owned);
     let Some((requested, status)) = requested.zip(claim.status.as_ref()) else {
-        return Step::Nothing;
+        return Step::NoChange;
     };
     let Some(capacity) = capacity(status) else {
-        return Step::Nothing;
+        return Step::NoChange;
     };
     let is_too_small = is_smaller(&capacity, desired);
     let resize_error = resize_error(status);
@@ -49,11 +57,11 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, desire
     // requested it, which is assumed when the request equals the template's size. A request made by
     // a user is left unchanged, unless it has failed and so keeps the volume from reaching the
     // desired size.
-    let is_ours = template.is_some_and(|size| is_same_amount(size, &requested));
-    let is_obsolete = is_smaller(desired, &requested)
+    let is_operator_request = template_size.is_some_and(|size| is_same_amount(size, &requested));
+    let should_lower_request = is_smaller(desired, &requested)
         && is_smaller(&capacity, &requested)
-        && (is_ours || is_too_small && resize_error.is_some());
-    if is_obsolete || is_too_small && is_smaller(&requested, desired) {
+        && (is_operator_request || is_too_small && resize_error.is_some());
+    if should_lower_request || is_too_small && is_smaller(&requested, desired) {
         return Step::Resize {
             from: requested,
             // Kubernetes allows lowering the request of an unfinished expansion, but only to a size
@@ -70,9 +78,9 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, desire
         (true, None) => Step::Expanding { capacity },
         (true, Some(cause)) => Step::Infeasible { capacity, cause },
         (false, _) if is_smaller(desired, &requested) && is_smaller(desired, &capacity) => {
-            Step::Larger { capacity }
+            Step::LargerThanDesired { capacity }
         }
-        (false, _) => Step::Nothing,
+        (false, _) => Step::NoChange,
     }
 }
 
@@ -84,17 +92,17 @@ pub(super) fn capacity(status: &PersistentVolumeClaimStatus) -> Option<String> {
 
 /// Returns the error with which the storage driver abandoned an expansion, if any.
 fn resize_error(status: &PersistentVolumeClaimStatus) -> Option<String> {
-    let resizing = status.allocated_resource_statuses.as_ref()?;
-    let resizing = resizing.get("storage")?;
+    let resize_status = status.allocated_resource_statuses.as_ref()?;
+    let resize_status = resize_status.get("storage")?;
     // The `…ResizeInfeasible` statuses were named `…ResizeFailed` before Kubernetes 1.31.
-    if !resizing.ends_with("Infeasible") && !resizing.ends_with("Failed") {
+    if !resize_status.ends_with("Infeasible") && !resize_status.ends_with("Failed") {
         return None;
     }
     let mut conditions = status.conditions.iter().flatten();
     let error = conditions
         .find(|condition| condition.type_.ends_with("ResizeError"))
         .and_then(|condition| condition.message.clone());
-    Some(error.unwrap_or_else(|| resizing.clone()))
+    Some(error.unwrap_or_else(|| resize_status.clone()))
 }
 
 /// Returns whether a claim is unbound and would get an empty volume, so that it can safely be
@@ -110,10 +118,10 @@ pub(super) fn is_unprovisioned(claim: &PersistentVolumeClaim) -> bool {
 
 /// Returns the size requested by a StatefulSet's claim template.
 pub(super) fn template_size(set: &StatefulSet) -> Option<&str> {
-    requested(template(set)?)
+    requested_size(claim_template_spec(set)?)
 }
 
-fn requested(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
+fn requested_size(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
     let resources = claim.resources.as_ref()?;
     let size = resources.requests.as_ref()?.get("storage")?;
     Some(&size.0)
@@ -122,14 +130,14 @@ fn requested(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
 /// Returns whether a StatefulSet's claim template has a different size or class. Templates are
 /// immutable, so a change requires replacing the StatefulSet while orphaning its pods.
 pub(super) fn template_differs(set: &StatefulSet, size: &str, class: Option<&str>) -> bool {
-    let Some(claim) = template(set) else {
+    let Some(claim) = claim_template_spec(set) else {
         return false;
     };
     let same_size = template_size(set).is_some_and(|current| is_same_amount(current, size));
     !same_size || claim.storage_class_name.as_deref() != class
 }
 
-fn template(set: &StatefulSet) -> Option<&PersistentVolumeClaimSpec> {
+fn claim_template_spec(set: &StatefulSet) -> Option<&PersistentVolumeClaimSpec> {
     let templates = set.spec.as_ref()?.volume_claim_templates.as_ref()?;
     templates.first()?.spec.as_ref()
 }

@@ -5,7 +5,7 @@ use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::dereference::{InternalSecret, ObservedState};
-use super::outcome::{Outcome, Pinned};
+use super::outcome::{Outcome, PinnedImage};
 use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
 use super::{Error, admission, children, claims, disk, disruption, form, members, observe, scale};
@@ -38,13 +38,13 @@ async fn apply_spec(
     observed: &ObservedState,
 ) -> Result<Outcome, Error> {
     if cluster.spec.paused {
-        return Ok(Outcome::of(validate::paused()));
+        return Ok(Outcome::from_readiness(validate::paused_readiness()));
     }
     let disk = disk::resize(context, cluster, observed).await?;
     let outcome = match admission::admit(context, cluster, observed).await {
         Ok(valid) => Outcome {
             valid_spec: Some(serde_json::to_string(&cluster.spec)?),
-            ..enforce(context, cluster, valid, observed, &disk.template).await?
+            ..enforce(context, cluster, valid, observed, &disk.template_size).await?
         },
         Err(rejection) => Outcome {
             is_configuration_rejected: rejection.reason() == Reason::InvalidConfiguration,
@@ -70,11 +70,11 @@ async fn enforce_last_valid_spec(
         // No last valid spec is recorded: the status was lost, or an older operator wrote it. Take
         // the replica count from the StatefulSet so that no existing pod is removed.
         effective.spec.replicas = set.and_then(|set| set.spec.as_ref()?.replicas).unwrap_or(1);
-        return operate_unchanged(context, &effective, observed, rejection).await;
+        return manage_existing_brokers(context, &effective, observed, rejection).await;
     };
     effective.spec = spec;
     let Ok(valid) = validate::validate_spec(&effective, observed, &context.settings) else {
-        return operate_unchanged(context, &effective, observed, rejection).await;
+        return manage_existing_brokers(context, &effective, observed, rejection).await;
     };
     let claim_size = set
         .and_then(claims::template_size)
@@ -95,17 +95,17 @@ async fn enforce(
         Some(secret) => secret.clone(),
         None => form::create_secret(context, &valid).await?,
     };
-    scale::release_claims(context, cluster, observed).await?;
+    scale::delete_unused_claims(context, cluster, observed).await?;
     let set = match children::ensure_all(context, cluster, &valid, observed, claim_size).await? {
         Ok(set) => set,
         Err(conflict @ Readiness::Stalled { .. }) => {
-            return operate_unchanged(context, cluster, observed, conflict).await;
+            return manage_existing_brokers(context, cluster, observed, conflict).await;
         }
-        Err(readiness) => return Ok(Outcome::of(readiness)),
+        Err(readiness) => return Ok(Outcome::from_readiness(readiness)),
     };
-    let outcome = operate(context, cluster, &set, &secret, observed).await?;
+    let outcome = manage_brokers(context, cluster, &set, &secret, observed).await?;
     Ok(Outcome {
-        pinned: should_pin(cluster, &outcome.readiness).then_some(Pinned {
+        pinned_image: should_pin(cluster, &outcome.readiness).then_some(PinnedImage {
             image: valid.image,
             version: valid.version,
         }),
@@ -115,7 +115,7 @@ async fn enforce(
 
 /// Manages the brokers of the existing StatefulSet without applying any child resource. Used when
 /// the spec is rejected or conflicts with another object; `blocked` describes that problem.
-async fn operate_unchanged(
+async fn manage_existing_brokers(
     context: &Context,
     cluster: &Cluster,
     observed: &ObservedState,
@@ -125,15 +125,15 @@ async fn operate_unchanged(
     let set = set.filter(|set| apply::ownership(*set, cluster) == Ownership::Ours);
     let secret = observed.secret.as_ref().filter(|secret| secret.is_usable());
     let Some((set, secret)) = set.zip(secret) else {
-        return Ok(Outcome::of(blocked));
+        return Ok(Outcome::from_readiness(blocked));
     };
-    scale::release_claims(context, cluster, observed).await?;
-    let outcome = operate(context, cluster, set, secret, observed).await?;
+    scale::delete_unused_claims(context, cluster, observed).await?;
+    let outcome = manage_brokers(context, cluster, set, secret, observed).await?;
     Ok(outcome.with_blocked_change(blocked))
 }
 
 /// Forms the pods into one cluster and keeps them up to date.
-async fn operate(
+async fn manage_brokers(
     context: &Context,
     cluster: &Cluster,
     set: &StatefulSet,
@@ -144,21 +144,21 @@ async fn operate(
     let restart = restart::plan(set, observed);
     let evict = async |eviction| disruption::evict(context, cluster, observed, eviction).await;
     if let Step::Evict(eviction) = &restart
-        && eviction.token_for.is_none()
+        && eviction.token_broker_id.is_none()
     {
-        return Ok(Outcome::of(evict(eviction).await?));
+        return Ok(Outcome::from_readiness(evict(eviction).await?));
     }
     if let Some(readiness) = form::reconcile_identity(context, cluster, secret, slots).await? {
-        return Ok(Outcome::of(readiness));
+        return Ok(Outcome::from_readiness(readiness));
     }
-    let scaled = scale::scale(context, cluster, observed).await?;
-    let readiness = match (scaled.applied, &restart) {
+    let scale_outcome = scale::scale(context, cluster, observed).await?;
+    let readiness = match (scale_outcome.applied, &restart) {
         (Some(applied), _) => applied,
         (None, Step::Evict(eviction)) => evict(eviction).await?,
         (None, Step::Hold(readiness)) => readiness.clone(),
-        (None, Step::Nothing) => scaled
+        (None, Step::Nothing) => scale_outcome
             .rejected
-            .or_else(|| members::former_broker_volume(slots, observed))
+            .or_else(|| members::report_former_broker_volume(slots, observed))
             .or_else(|| {
                 observe::worst_blocker(slots).map(|blocker| with_quorum_loss(blocker, observed))
             })
@@ -166,14 +166,17 @@ async fn operate(
             .unwrap_or_else(|| ready_summary(observed)),
     };
     Ok(Outcome {
-        balanced_over: scaled.balanced_over,
-        ..Outcome::of(readiness)
+        balanced_over: scale_outcome.balanced_over,
+        ..Outcome::from_readiness(readiness)
     })
 }
 
 /// Replaces the readiness with `QuorumLost` if the unready pods have caused a loss of quorum.
 fn with_quorum_loss(blocker: Readiness, observed: &ObservedState) -> Readiness {
-    if observed.quorum.is_some() || observed.serving.is_empty() || observed.is_too_old() {
+    if observed.quorum.is_some()
+        || observed.serving.is_empty()
+        || observed.is_broker_version_too_old()
+    {
         return blocker;
     }
     Readiness::Reconciling {

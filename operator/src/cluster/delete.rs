@@ -30,7 +30,7 @@ pub(super) async fn delete(
     // Skip this if the namespace is being deleted. Kubernetes then deletes the data anyway, and the
     // operator loses its permissions in that namespace first.
     if cluster.spec.deletion_policy == DeletionPolicy::Delete
-        && !context.is_terminating(&namespace).await
+        && !context.is_namespace_terminating(&namespace).await
         && let Some(pod) = delete_data(context, cluster).await?
     {
         report_waiting(api, cluster, &pod).await?;
@@ -55,17 +55,18 @@ async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<Stri
     }
     let pods: Api<Pod> = Api::namespaced(client.clone(), &namespace);
     let list_params = ListParams::default().labels(&build::selector(&name));
-    let slots: Vec<String> = build::pod_names(&name).collect();
-    let mut running = pods.list(&list_params).await?.items;
-    running.retain(|pod| build::belongs_to_cluster(pod, &name) && slots.contains(&pod.name_any()));
+    let pod_names: Vec<String> = build::pod_names(&name).collect();
+    let mut broker_pods = pods.list(&list_params).await?.items;
+    broker_pods
+        .retain(|pod| build::belongs_to_cluster(pod, &name) && pod_names.contains(&pod.name_any()));
     // Deleting the StatefulSet does not stop pods that have no owner, so evict them.
     let is_orphan =
         |pod: &&Pod| pod.owner_references().is_empty() && pod.metadata.deletion_timestamp.is_none();
-    for pod in running.iter().filter(is_orphan) {
+    for pod in broker_pods.iter().filter(is_orphan) {
         let uid = pod.uid().unwrap_or_default();
         apply::ignore_not_found(apply::evict(client, &namespace, &pod.name_any(), &uid).await)?;
     }
-    if let Some(pod) = running.first() {
+    if let Some(pod) = broker_pods.first() {
         return Ok(Some(pod.name_any()));
     }
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &namespace);
@@ -73,7 +74,7 @@ async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<Stri
     // copy that a user made as a backup, and must be kept.
     let is_ours = |claim: &PersistentVolumeClaim| {
         build::belongs_to_cluster(claim, &name)
-            && slots
+            && pod_names
                 .iter()
                 .any(|pod| build::claim_name(pod) == claim.name_any())
     };

@@ -13,7 +13,7 @@ use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
 use super::slot::{Node, Slot};
-use super::volume::{self, Stranded};
+use super::volume::{self, StrandedVolume};
 use super::{build, findings, placement};
 use crate::brokers::{BrokerEndpoint, BrokerError};
 use crate::context::Context;
@@ -41,7 +41,7 @@ pub(super) struct ObservedState {
     /// The brokers' health findings, if they are serving.
     pub(super) findings: Option<Vec<Finding>>,
     /// Set if a majority of the brokers share a node or a zone.
-    pub(super) placement: Option<Finding>,
+    pub(super) placement_finding: Option<Finding>,
     /// The bucket that holds, or may hold, sealed segments.
     pub(super) bucket: Option<String>,
 }
@@ -57,12 +57,12 @@ impl ObservedState {
     }
 
     /// Splits the slots into the first `count` and the rest.
-    pub(super) fn split(&self, count: i32) -> (&[Slot], &[Slot]) {
+    pub(super) fn split_slots_at(&self, count: i32) -> (&[Slot], &[Slot]) {
         self.slots.split_at(self.slots.len().min(count as usize))
     }
 
     /// Returns whether a serving broker's version is too old for a multi-broker cluster.
-    pub(super) fn is_too_old(&self) -> bool {
+    pub(super) fn is_broker_version_too_old(&self) -> bool {
         let mut serving = self
             .slots
             .iter()
@@ -107,7 +107,7 @@ pub(super) struct InternalSecret {
     /// UUID of the cluster, once it has been chosen.
     pub(super) cluster_id: Option<String>,
     /// The `resourceVersion` of the Secret when it was read.
-    pub(super) version: Option<String>,
+    pub(super) resource_version: Option<String>,
     /// Whether the cluster has been formed. From then on, an empty disk means data loss.
     pub(super) formed: bool,
 }
@@ -120,7 +120,7 @@ impl InternalSecret {
             (!text.is_empty()).then_some(text)
         };
         InternalSecret {
-            version: secret.resource_version(),
+            resource_version: secret.resource_version(),
             secret: text("secret").unwrap_or_default(),
             cluster_id: text("clusterId"),
             formed: text("formed").as_deref() == Some("true"),
@@ -156,7 +156,7 @@ pub(super) async fn dereference(
     )?;
     let secret = secret.as_ref().map(InternalSecret::read);
     let tier_keys = tier_secret.as_ref().map(keys_with_values);
-    let slots = slots(cluster, pods.items, claims.items).into_iter();
+    let slots = group_into_slots(cluster, pods.items, claims.items).into_iter();
     let is_single_broker = slots.len() == 1;
     let slots = slots.map(|slot| inspect_slot(context, is_single_broker, secret.as_ref(), slot));
     let mut observed = ObservedState {
@@ -170,14 +170,19 @@ pub(super) async fn dereference(
             .and_then(|status| status.tier.clone()),
         ..ObservedState::default()
     };
-    observed.placement = placement::finding(context, cluster, &observed.slots).await;
+    observed.placement_finding = placement::finding(context, cluster, &observed.slots).await;
     query_quorum(context, &mut observed).await;
     if let Some(serving) = observed.serving.first() {
         observed.findings = findings::collect(context, &observed.serving, &cluster.spec.config)
             .await
             .ok();
         if observed.bucket.is_none() && may_have_tier(cluster) {
-            let url = context.brokers.tier(serving).await.ok().flatten();
+            let url = context
+                .brokers
+                .tier_url_in_use(serving)
+                .await
+                .ok()
+                .flatten();
             observed.bucket = url.map(|url| headwater_crds::bucket_of(&url));
         }
     }
@@ -185,7 +190,7 @@ pub(super) async fn dereference(
 }
 
 /// Groups pods and claims into slots by ordinal.
-fn slots(
+fn group_into_slots(
     cluster: &Cluster,
     mut pods: Vec<Pod>,
     mut claims: Vec<PersistentVolumeClaim>,
@@ -193,10 +198,11 @@ fn slots(
     let slot = |name: String| {
         let claim = take_by_name(&mut claims, &build::claim_name(&name));
         let uid = claim.as_ref().and_then(|claim| claim.uid());
-        let mut known = cluster.status.iter().flat_map(|status| &status.brokers);
-        let known = known.find(|known| known.pod == name && known.claim_uid == uid);
+        let mut broker_status = cluster.status.iter().flat_map(|status| &status.brokers);
+        let broker_status = broker_status
+            .find(|broker_status| broker_status.pod == name && broker_status.claim_uid == uid);
         Slot {
-            last_status: known.cloned().unwrap_or_default(),
+            last_status: broker_status.cloned().unwrap_or_default(),
             pod: take_by_name(&mut pods, &name),
             claim,
             name,
@@ -223,16 +229,16 @@ async fn inspect_slot(
     mut slot: Slot,
 ) -> kube::Result<Slot> {
     if !is_single_broker {
-        slot.node = node(context, &slot).await?;
-        slot.stranded = stranded(context, &slot).await;
+        slot.node = look_up_node(context, &slot).await?;
+        slot.stranded = classify_stranded_volume(context, &slot).await;
     }
-    let Some((address, secret)) = address(slot.pod.as_ref()).zip(secret) else {
+    let Some((address, secret)) = internal_listener_address(slot.pod.as_ref()).zip(secret) else {
         return Ok(slot);
     };
     let secret = secret.secret.clone();
     let endpoint = BrokerEndpoint { address, secret };
     let described =
-        tokio::time::timeout(DESCRIBE_TIMEOUT, context.brokers.describe(&endpoint)).await;
+        tokio::time::timeout(DESCRIBE_TIMEOUT, context.brokers.describe_broker(&endpoint)).await;
     let timed_out = |_| {
         Err(BrokerError::Unreachable(format!(
             "no response within {DESCRIBE_TIMEOUT:?}"
@@ -250,7 +256,7 @@ async fn inspect_slot(
     Ok(slot)
 }
 
-async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
+async fn look_up_node(context: &Context, slot: &Slot) -> kube::Result<Node> {
     let last_node = slot.last_status.node.as_ref();
     if let Some(zone) = slot
         .last_status
@@ -263,7 +269,7 @@ async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
     let Some(name) = slot.node_name().or(last_node) else {
         return Ok(Node::Unknown);
     };
-    match placement::nodes(context).get_metadata_opt(name).await {
+    match placement::nodes_api(context).get_metadata_opt(name).await {
         Ok(Some(node)) => {
             let zone = node.labels().get(build::ZONE_LABEL).cloned();
             Ok(zone.map_or(Node::Unknown, Node::InZone))
@@ -280,7 +286,7 @@ async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
     }
 }
 
-async fn stranded(context: &Context, slot: &Slot) -> Option<Stranded> {
+async fn classify_stranded_volume(context: &Context, slot: &Slot) -> Option<StrandedVolume> {
     slot.unschedulable()
         .filter(|_| slot.node == Node::Deleted)?;
     let volume = slot.claim.as_ref()?.spec.as_ref()?.volume_name.as_ref()?;
@@ -332,7 +338,7 @@ fn may_have_tier(cluster: &Cluster) -> bool {
 async fn tier_secret(secrets: &Api<Secret>, cluster: &Cluster) -> kube::Result<Option<Secret>> {
     let tier = cluster.spec.tier.as_ref();
     match tier.and_then(|tier| tier.credentials_secret.as_ref()) {
-        Some(named) => secrets.get_opt(&named.name).await,
+        Some(secret_ref) => secrets.get_opt(&secret_ref.name).await,
         None => Ok(None),
     }
 }
@@ -355,7 +361,7 @@ fn take_by_name<K: kube::ResourceExt>(objects: &mut Vec<K>, name: &str) -> Optio
 }
 
 /// Returns the address of a running pod's internal listener.
-fn address(pod: Option<&Pod>) -> Option<String> {
+fn internal_listener_address(pod: Option<&Pod>) -> Option<String> {
     let status = pod?.status.as_ref()?;
     let running = status.container_statuses.iter().flatten().any(|container| {
         container

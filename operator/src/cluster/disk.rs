@@ -16,7 +16,7 @@ use crate::{apply, events};
 /// The result of resizing the disks.
 pub(super) struct ResizeOutcome {
     /// The size for the StatefulSet's claim template.
-    pub(super) template: String,
+    pub(super) template_size: String,
     /// The condition to report, if any.
     readiness: Option<Readiness>,
 }
@@ -60,12 +60,12 @@ pub(super) async fn resize(
         .as_ref()
         .and_then(claims::template_size);
     let mut worst = ResizeOutcome {
-        template: cluster.spec.storage.size.0.clone(),
+        template_size: cluster.spec.storage.size.0.clone(),
         readiness: None,
     };
     // Resize only the claims of pods that the StatefulSet keeps. The expansion of a claim that no
     // pod mounts would never finish.
-    let (slots, _) = observed.split(members::pods(cluster, observed));
+    let (slots, _) = observed.split_slots_at(members::required_pod_count(cluster, observed));
     for claim in slots.iter().filter_map(|slot| slot.claim.as_ref()) {
         let disk = resize_claim(context, cluster, claim, template).await?;
         worst = std::cmp::max_by_key(disk, worst, rank);
@@ -81,8 +81,8 @@ async fn resize_claim(
 ) -> Result<ResizeOutcome, Error> {
     let desired = &cluster.spec.storage.size.0;
     let name = claim.name_any();
-    let disk = |readiness| ResizeOutcome {
-        template: desired.clone(),
+    let outcome_with = |readiness| ResizeOutcome {
+        template_size: desired.clone(),
         readiness,
     };
     let expanding = |capacity: &str| Readiness::Reconciling {
@@ -104,13 +104,15 @@ async fn resize_claim(
         }
     };
     let (from, size, capacity) = match claims::plan(claim, template, desired) {
-        Step::Nothing => return Ok(disk(None)),
-        Step::Expanding { capacity } => return Ok(disk(Some(expanding(&capacity)))),
-        Step::Infeasible { capacity, cause } => return Ok(disk(Some(rejected(&capacity, &cause)))),
-        Step::Larger { capacity } => {
+        Step::NoChange => return Ok(outcome_with(None)),
+        Step::Expanding { capacity } => return Ok(outcome_with(Some(expanding(&capacity)))),
+        Step::Infeasible { capacity, cause } => {
+            return Ok(outcome_with(Some(rejected(&capacity, &cause))));
+        }
+        Step::LargerThanDesired { capacity } => {
             let message =
                 format!("claim {name} keeps its {capacity} because volumes cannot shrink");
-            return Ok(disk(Some(Readiness::Ready { message })));
+            return Ok(outcome_with(Some(Readiness::Ready { message })));
         }
         Step::Resize {
             from,
@@ -121,7 +123,7 @@ async fn resize_claim(
     let is_expansion = size == *desired;
     let patch = json!({"spec": {"resources": {"requests": {"storage": size}}}});
     let (parameters, patch) = (PatchParams::default(), Patch::Merge(patch));
-    match claims_of(context, cluster)
+    match claims_api(context, cluster)
         .patch(&name, &parameters, &patch)
         .await
     {
@@ -133,18 +135,18 @@ async fn resize_claim(
             };
             let note = format!("changed the storage request of claim {name} from {from} to {size}");
             events::normal(context, cluster, reason, note).await;
-            Ok(disk(is_expansion.then(|| expanding(&capacity))))
+            Ok(outcome_with(is_expansion.then(|| expanding(&capacity))))
         }
         Err(kube::Error::Api(rejection)) if matches!(rejection.code, 403 | 422) => {
             Ok(if is_expansion {
                 ResizeOutcome {
-                    template: from,
+                    template_size: from,
                     readiness: Some(rejected(&capacity, &rejection.message)),
                 }
             } else {
                 // The API server rejected lowering the request. That is harmless, because the
                 // volume is already large enough.
-                disk(None)
+                outcome_with(None)
             })
         }
         Err(error) => Err(error.into()),
@@ -163,7 +165,7 @@ pub(super) async fn delete_if_unchanged(
         ..apply::uid_precondition(claim)
     };
     let parameters = DeleteParams::default().preconditions(unchanged);
-    match claims_of(context, cluster)
+    match claims_api(context, cluster)
         .delete(&claim.name_any(), &parameters)
         .await
     {
@@ -172,7 +174,7 @@ pub(super) async fn delete_if_unchanged(
     }
 }
 
-fn claims_of(context: &Context, cluster: &Cluster) -> Api<PersistentVolumeClaim> {
+fn claims_api(context: &Context, cluster: &Cluster) -> Api<PersistentVolumeClaim> {
     let namespace = cluster.namespace().unwrap_or_default();
     Api::namespaced(context.client.clone(), &namespace)
 }

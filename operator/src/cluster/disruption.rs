@@ -24,7 +24,7 @@ pub(super) async fn evict(
         pod,
         uid,
         change,
-        token_for,
+        token_broker_id: token_for,
     } = eviction;
     let restarting = |message| {
         Ok(Readiness::Reconciling {
@@ -121,30 +121,31 @@ pub(super) async fn update_budget(
         quorum.any_may_stop && slots.iter().all(|slot| is_serving(slot, quorum))
     });
     // A single broker has no peers to wait for, and must not block its node's drain forever.
-    let allows_one = (is_safe || slots.len() == 1) && !slots.iter().any(Slot::is_claim_terminating);
-    set_budget(context, cluster, observed, allows_one).await
+    let allow_one_eviction =
+        (is_safe || slots.len() == 1) && !slots.iter().any(Slot::is_claim_terminating);
+    set_budget(context, cluster, observed, allow_one_eviction).await
 }
 
 async fn set_budget(
     context: &Context,
     cluster: &Cluster,
     observed: &ObservedState,
-    allows_one: bool,
+    allow_one_eviction: bool,
 ) -> Result<Option<Readiness>, Error> {
     // Kubernetes counts pods whose brokers never joined as unavailable. Add them to
     // `maxUnavailable` so that they do not use up the one allowed eviction.
-    let (desired, _) = observed.split(cluster.spec.replicas);
+    let (desired_slots, _) = observed.split_slots_at(cluster.spec.replicas);
     let is_pending = |slot: &&Slot| {
         observed
             .quorum
             .as_ref()
             .is_some_and(|quorum| slot.is_pending_capacity(quorum))
     };
-    let unavailable = if allows_one {
-        1 + desired.iter().filter(is_pending).count() as i32
+    let max_unavailable = if allow_one_eviction {
+        1 + desired_slots.iter().filter(is_pending).count() as i32
     } else {
         0
     };
-    let budget = serde_json::to_value(build::disruption_budget(cluster, unavailable))?;
+    let budget = serde_json::to_value(build::disruption_budget(cluster, max_unavailable))?;
     Ok(children::ensure(context, cluster, &budget).await?.err())
 }

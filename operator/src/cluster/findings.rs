@@ -78,7 +78,7 @@ fn finding_key(finding: &Finding) -> (Severity, &str, &str) {
 /// Returns the findings to write to the status: `old` if `current` has the same severities, reasons
 /// and subjects, otherwise `current`. Messages contain durations and byte counts, so keeping their
 /// text up to date would rewrite the status constantly.
-pub(super) fn next(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
+pub(super) fn findings_to_publish(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
     if old
         .iter()
         .map(finding_key)
@@ -126,10 +126,10 @@ async fn poll_for_change(context: &Context, cluster: ClusterKey) -> Option<Objec
         return None;
     };
     let status = cluster.status.as_ref()?;
-    let is_new = match collect(context, &brokers, &cluster.spec.config).await {
+    let needs_reconcile = match collect(context, &brokers, &cluster.spec.config).await {
         Ok(current) => {
             let old = from_brokers(status);
-            next(&old, current) != old
+            findings_to_publish(&old, current) != old
         }
         // Reconcile a Cluster that is still marked ready. The pod may look healthy to Kubernetes,
         // so no watch event would reveal that the broker is unreachable.
@@ -138,7 +138,7 @@ async fn poll_for_change(context: &Context, cluster: ClusterKey) -> Option<Objec
         }
         Err(_) => false,
     };
-    is_new.then(|| ObjectRef::from_obj(&*cluster))
+    needs_reconcile.then(|| ObjectRef::from_obj(&*cluster))
 }
 
 #[cfg(test)]
@@ -201,10 +201,10 @@ mod tests {
             let finding = finding(v1::Severity::Warning, "TIER_UNAVAILABLE", &message);
             select_for_status(vec![finding], &Config::new())
         };
-        let first = next(&[], unavailable_for(30));
+        let first = findings_to_publish(&[], unavailable_for(30));
         assert_eq!(first, unavailable_for(30));
-        assert_eq!(next(&first, unavailable_for(45)), first);
-        assert_eq!(next(&first, Vec::new()), []);
+        assert_eq!(findings_to_publish(&first, unavailable_for(45)), first);
+        assert_eq!(findings_to_publish(&first, Vec::new()), []);
     }
 
     #[tokio::test]

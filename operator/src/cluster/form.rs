@@ -28,7 +28,7 @@ pub(super) async fn create_secret(
     // Use create, not apply, so that a concurrently created Secret is not overwritten.
     let created = api.create(&PostParams::default(), &object).await?;
     Ok(InternalSecret {
-        version: created.resource_version(),
+        resource_version: created.resource_version(),
         secret,
         ..InternalSecret::default()
     })
@@ -47,19 +47,19 @@ pub(super) async fn reconcile_identity(
         broker: Some(broker),
         endpoint: Some(endpoint),
         ..
-    }) = identity::witness(secret, slots)
+    }) = identity::select_slot_to_compare(secret, slots)
     else {
         return Ok(None);
     };
     let name = cluster.name_any();
     let claim = build::claim_name(pod);
-    let mut version = secret.version.clone();
+    let mut resource_version = secret.resource_version.clone();
     let step = identity::plan(&name, &claim, secret, broker);
     let step = match step {
         identity::Step::GenerateId => {
             let cluster_id = Uuid::new_v4().to_string();
             let chosen = json!({"clusterId": cluster_id});
-            version = patch_secret(context, cluster, version, chosen).await?;
+            resource_version = patch_secret(context, cluster, resource_version, chosen).await?;
             identity::Step::Form {
                 cluster_id,
                 storage_id: broker.storage_id.clone(),
@@ -78,7 +78,7 @@ pub(super) async fn reconcile_identity(
         identity::Step::Stall(readiness) => Ok(Some(readiness)),
         identity::Step::Adopt { cluster_id } => {
             let adopted = json!({"clusterId": cluster_id, "formed": "true"});
-            patch_secret(context, cluster, version, adopted).await?;
+            patch_secret(context, cluster, resource_version, adopted).await?;
             if secret.cluster_id.as_ref() != Some(&cluster_id) {
                 let note = format!("adopted cluster {cluster_id} from the volume of claim {claim}");
                 events::normal(context, cluster, "ClusterAdopted", note).await;
@@ -99,10 +99,14 @@ pub(super) async fn reconcile_identity(
                     ),
                 }));
             };
-            match context.brokers.form(endpoint, uuid, storage_id).await {
+            match context
+                .brokers
+                .form_cluster(endpoint, uuid, storage_id)
+                .await
+            {
                 Ok(id) => {
                     let formed = json!({"formed": "true"});
-                    patch_secret(context, cluster, version, formed).await?;
+                    patch_secret(context, cluster, resource_version, formed).await?;
                     let note =
                         format!("formed cluster {cluster_id} with broker {id} as its first voter");
                     events::normal(context, cluster, "ClusterFormed", note).await;
@@ -126,13 +130,15 @@ pub(super) async fn reconcile_identity(
 async fn patch_secret(
     context: &Context,
     cluster: &Cluster,
-    version: Option<String>,
+    resource_version: Option<String>,
     data: serde_json::Value,
 ) -> Result<Option<String>, Error> {
     let namespace = cluster.namespace().unwrap_or_default();
     let api: Api<Secret> = Api::namespaced(context.client.clone(), &namespace);
     // Fails with a conflict if the Secret has changed since it was read.
-    let patch = Patch::Merge(json!({"metadata": {"resourceVersion": version}, "stringData": data}));
+    let patch = Patch::Merge(
+        json!({"metadata": {"resourceVersion": resource_version}, "stringData": data}),
+    );
     let name = status::secret_name(cluster);
     let patched = api.patch(&name, &PatchParams::default(), &patch).await?;
     Ok(patched.resource_version())

@@ -1,5 +1,5 @@
 //! Pure decisions about the cluster ID. It is chosen once, stored in a Secret that has no owner,
-//! and checked against the disks. Only one disk, selected by `witness`, is compared with the
+//! and checked against the disks. Only one disk, selected by `select_slot_to_compare`, is compared with the
 //! Secret.
 //!
 //! | Secret      | Disk             | Action                                       |
@@ -40,7 +40,10 @@ pub(super) enum Step {
 /// Returns the slot whose disk is compared with the Secret. Prefers a non-empty disk whose cluster
 /// ID differs from the Secret's, then any non-empty disk, then the first slot. The last fallback
 /// applies only if every broker responded, because an unreachable broker may hold the data.
-pub(super) fn witness<'a>(secret: &InternalSecret, slots: &'a [Slot]) -> Option<&'a Slot> {
+pub(super) fn select_slot_to_compare<'a>(
+    secret: &InternalSecret,
+    slots: &'a [Slot],
+) -> Option<&'a Slot> {
     let first = |predicate: &dyn Fn(&GetBrokerResponse) -> bool| {
         slots
             .iter()
@@ -63,12 +66,12 @@ pub(super) fn plan(
     let stall = |reason, message| Step::Stall(Readiness::Stalled { reason, message });
     let on_disk = Some(&broker.cluster_id).filter(|id| !id.is_empty());
     match (&secret.cluster_id, secret.formed, on_disk) {
-        (Some(known), true, Some(observed)) if known == observed => Step::Matches,
-        (Some(known), true, Some(observed)) => stall(
+        (Some(secret_id), true, Some(disk_id)) if secret_id == disk_id => Step::Matches,
+        (Some(secret_id), true, Some(disk_id)) => stall(
             Reason::ClusterIdMismatch,
             format!(
-                "the volume of claim {claim} belongs to cluster {observed}, but the Secret \
-                 {secret_name} specifies {known}; restore the claim's original volume, or, if \
+                "the volume of claim {claim} belongs to cluster {disk_id}, but the Secret \
+                 {secret_name} specifies {secret_id}; restore the claim's original volume, or, if \
                  this volume is correct, delete the Secret so that the operator adopts the \
                  volume's cluster"
             ),
@@ -80,25 +83,25 @@ pub(super) fn plan(
                  its contents, and bind the claim to an empty volume or to the correct one"
             ),
         ),
-        (known, true, None) => stall(
+        (secret_id, true, None) => stall(
             Reason::StorageLost,
             format!(
                 "cluster {} was formed, but the volume of claim {claim} is now empty and its \
                  data is missing. Restore the claim's volume, or delete the Secret \
                  {secret_name} to start over with an empty cluster",
-                known.as_deref().unwrap_or("of this name")
+                secret_id.as_deref().unwrap_or("of this name")
             ),
         ),
-        (_, false, Some(observed)) => Step::Adopt {
-            cluster_id: observed.clone(),
+        (_, false, Some(disk_id)) => Step::Adopt {
+            cluster_id: disk_id.clone(),
         },
-        (Some(known), false, None) => Step::Form {
-            cluster_id: known.clone(),
+        (Some(secret_id), false, None) => Step::Form {
+            cluster_id: secret_id.clone(),
             storage_id: broker.storage_id.clone(),
         },
         (None, false, None) => Step::GenerateId,
-        (None, true, Some(observed)) => Step::Adopt {
-            cluster_id: observed.clone(),
+        (None, true, Some(disk_id)) => Step::Adopt {
+            cluster_id: disk_id.clone(),
         },
     }
 }

@@ -7,7 +7,7 @@ use k8s_openapi::jiff::Timestamp;
 
 use super::dereference::ObservedState;
 use super::slot::{Node, Slot};
-use super::volume::Stranded;
+use super::volume::StrandedVolume;
 use super::{build, claims};
 
 /// Default of `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
@@ -38,8 +38,8 @@ pub(super) enum Step<'a> {
 
 /// Returns the number of pods that the StatefulSet needs. A pod is not removed until the quorum
 /// confirms that its broker has left.
-pub(super) fn pods(cluster: &Cluster, observed: &ObservedState) -> i32 {
-    if observed.is_too_old() {
+pub(super) fn required_pod_count(cluster: &Cluster, observed: &ObservedState) -> i32 {
+    if observed.is_broker_version_too_old() {
         return 1;
     }
     let formed = observed.secret.as_ref().is_some_and(|secret| secret.formed);
@@ -60,11 +60,14 @@ pub(super) fn pods(cluster: &Cluster, observed: &ObservedState) -> i32 {
 
 /// Returns the slots whose claims can safely be deleted, because their broker has left or none ever
 /// joined.
-pub(super) fn reclaimable<'a>(cluster: &Cluster, observed: &'a ObservedState) -> Vec<&'a Slot> {
+pub(super) fn reclaimable_slots<'a>(
+    cluster: &Cluster,
+    observed: &'a ObservedState,
+) -> Vec<&'a Slot> {
     let Some(quorum) = &observed.quorum else {
         return Vec::new();
     };
-    let (remaining, surplus) = observed.split(pods(cluster, observed));
+    let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
     // Require that the broker was seen as a member while it used this claim. Otherwise the volume
     // may have been restored manually, and may hold records that the cluster has declared lost.
     let has_left = |slot: &Slot| slot.last_status.joined && slot.is_retired(quorum);
@@ -90,7 +93,10 @@ pub(super) fn reclaimable<'a>(cluster: &Cluster, observed: &'a ObservedState) ->
 
 /// Reports a slot that has the volume of a former broker. The operator does not delete such a
 /// volume.
-pub(super) fn former_broker_volume(slots: &[Slot], observed: &ObservedState) -> Option<Readiness> {
+pub(super) fn report_former_broker_volume(
+    slots: &[Slot],
+    observed: &ObservedState,
+) -> Option<Readiness> {
     let quorum = observed.quorum.as_ref()?;
     let slot = slots
         .iter()
@@ -114,7 +120,7 @@ pub(super) fn plan<'a>(
     let Some(quorum) = &observed.quorum else {
         return Vec::new();
     };
-    let (desired, _) = observed.split(cluster.spec.replicas);
+    let (desired, _) = observed.split_slots_at(cluster.spec.replicas);
     let mut steps: Vec<Step<'a>> = desired
         .iter()
         .filter_map(|slot| {
@@ -180,23 +186,23 @@ fn abandon<'a>(
 ) -> Option<Step<'a>> {
     let unschedulable = slot
         .unschedulable()
-        .filter(|_| slot.stranded == Some(Stranded::LostWithNode))?;
+        .filter(|_| slot.stranded == Some(StrandedVolume::LostWithNode))?;
     let waited = now.duration_since(unschedulable.last_transition_time.as_ref()?.0);
     let replace_after = cluster
         .spec
         .replace_after_seconds
         .unwrap_or(REPLACE_AFTER_SECONDS_DEFAULT);
     let member = slot.member(quorum)?;
-    let down = quorum.members.iter().filter(|member| member.fenced);
+    let fenced_members = quorum.members.iter().filter(|member| member.fenced);
     let is_due = waited.as_secs() >= replace_after
-        && down.eq([member])
+        && fenced_members.eq([member])
         && quorum.partitions_unavailable == 0;
     is_due.then_some(Step::Abandon(slot, member))
 }
 
 /// Returns the members whose pod ordinals are beyond `spec.replicas`, whether or not those pods
 /// exist.
-fn surplus<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Vec<&'a Member> {
+fn surplus_members<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Vec<&'a Member> {
     let name = cluster.metadata.name.as_deref().unwrap_or_default();
     let names: Vec<String> = build::pod_names(name)
         .skip(cluster.spec.replicas as usize)
@@ -209,7 +215,7 @@ fn surplus<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Vec<&'a Mem
 }
 
 fn scale_in<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Option<Step<'a>> {
-    let surplus = surplus(cluster, quorum);
+    let surplus = surplus_members(cluster, quorum);
     surplus
         .iter()
         .any(|member| member.assigned || !member.leaving)
@@ -241,7 +247,7 @@ fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'stati
 /// such as a membership change or replicas catching up.
 pub(super) fn progress(cluster: &Cluster, observed: &ObservedState) -> Option<Readiness> {
     let reconciling = |reason, message| Some(Readiness::Reconciling { reason, message });
-    if observed.is_too_old() {
+    if observed.is_broker_version_too_old() {
         return (cluster.spec.replicas > 1).then(|| Readiness::Stalled {
             reason: Reason::VersionTooOld,
             message: format!(
@@ -263,7 +269,7 @@ pub(super) fn progress(cluster: &Cluster, observed: &ObservedState) -> Option<Re
     };
     let describe =
         |member: &Member| format!("broker {} of pod {}", member.broker_id, member.node_name);
-    if let Some(member) = surplus(cluster, quorum).last() {
+    if let Some(member) = surplus_members(cluster, quorum).last() {
         return reconciling(
             Reason::Scaling,
             format!("{} is leaving; {partitions}", describe(member)),

@@ -46,7 +46,7 @@ use kube::runtime::watcher;
 use tokio::sync::watch;
 
 use self::dereference::ObservedState;
-use self::volume::Stranded;
+use self::volume::StrandedVolume;
 use crate::context::Context;
 use crate::triggers::ClusterWatch;
 use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
@@ -99,9 +99,9 @@ pub(crate) async fn run(
             |claim| owning_cluster(&claim),
         )
         .reconcile_on(findings::changes(context.clone(), namespace.to_owned()))
-        .reconcile_on(clusters.woken)
+        .reconcile_on(clusters.triggered)
         .graceful_shutdown_on(wait_for_stop(stopped))
-        .run(reconcile, retry, context.clone())
+        .run(reconcile, error_policy, context.clone())
         .for_each(async |outcome| {
             if let Err(error) = outcome {
                 tracing::debug!(%error, "a Cluster was not reconciled");
@@ -132,20 +132,22 @@ fn owning_cluster<K: kube::ResourceExt>(object: &K) -> Option<ObjectRef<Cluster>
     Some(ObjectRef::new(name).within(&object.namespace()?))
 }
 
-fn retry(cluster: Arc<Cluster>, error: &Error, _: Arc<Context>) -> Action {
+fn error_policy(cluster: Arc<Cluster>, error: &Error, _: Arc<Context>) -> Action {
     tracing::warn!(cluster = cluster.name_any(), %error, "reconciliation failed; retrying");
     Action::requeue(RETRY_AFTER)
 }
 
 async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Action, Error> {
     let started = Instant::now();
-    let once = tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&cluster, &context));
-    let result = once.await.unwrap_or(Err(Error::Timeout));
+    let reconciliation =
+        tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&cluster, &context));
+    let result = reconciliation.await.unwrap_or(Err(Error::Timeout));
     if let Err(error) = &result {
         let namespace = cluster.namespace().unwrap_or_default();
         let api = Api::namespaced(context.client.clone(), &namespace);
-        let new = status::with_readiness(&cluster, &Readiness::error(error));
-        let status_update = apply::update_status(&api, &*cluster, cluster.status.as_ref(), &new);
+        let new_status = status::with_readiness(&cluster, &Readiness::error(error));
+        let status_update =
+            apply::update_status(&api, &*cluster, cluster.status.as_ref(), &new_status);
         // If the status update fails too, the error is still logged.
         drop(tokio::time::timeout(RETRY_AFTER, status_update).await);
     }
@@ -179,26 +181,27 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
         context.directory.update(key, observed.serving.clone());
     }
     let outcome = converge::converge(context, cluster, &observed).await?;
-    let old = cluster.status.clone().unwrap_or_default();
-    let new = status::status(&old, cluster, &outcome, &observed);
-    apply::update_status(&api, cluster, cluster.status.as_ref(), &new).await?;
+    let old_status = cluster.status.clone().unwrap_or_default();
+    let new_status = status::status(&old_status, cluster, &outcome, &observed);
+    apply::update_status(&api, cluster, cluster.status.as_ref(), &new_status).await?;
     let readiness = &outcome.readiness;
     if let Readiness::Stalled { reason, message } = readiness
-        && headwater_crds::ready_reason(&old.conditions) != Some(reason.as_str())
+        && headwater_crds::ready_reason(&old_status.conditions) != Some(reason.as_str())
     {
         events::warning(context, cluster, reason.as_str(), message.clone()).await;
     }
-    let reported = condition(&old.conditions, READY).map_or("", |ready| &ready.message);
+    let previous_message =
+        condition(&old_status.conditions, READY).map_or("", |ready| &ready.message);
     for slot in &observed.slots {
-        if let Some(Stranded::Kept(why)) = &slot.stranded
+        if let Some(StrandedVolume::Kept(why)) = &slot.stranded
             && readiness.message().contains(why)
-            && !reported.contains(why)
+            && !previous_message.contains(why)
         {
             let note = format!("pod {} has lost its node; its {why}", slot.name);
             events::warning(context, cluster, "VolumeKept", note).await;
         }
     }
-    let readiness_values = [readiness].into_iter().chain(&outcome.running);
+    let readiness_values = [readiness].into_iter().chain(&outcome.running_readiness);
     let delay = readiness_values
         .filter_map(|readiness| requeue_delay(readiness, &observed))
         .min();
@@ -209,7 +212,7 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
 /// needed because a change in a broker's internal state produces no watch event, unlike a change to
 /// a pod, claim or other child resource.
 fn requeue_delay(readiness: &Readiness, observed: &ObservedState) -> Option<Duration> {
-    let serving = !observed.serving.is_empty();
+    let is_serving = !observed.serving.is_empty();
     // While no broker may be stopped, keep polling. The replicas of the groups topic catch up
     // without producing an event, and the PodDisruptionBudget must be relaxed once they have.
     let is_disruption_blocked = observed
@@ -224,7 +227,7 @@ fn requeue_delay(readiness: &Readiness, observed: &ObservedState) -> Option<Dura
         Readiness::Stalled {
             reason: Reason::Paused,
             ..
-        } if serving => None,
+        } if is_serving => None,
         Readiness::Reconciling {
             reason: Reason::Unschedulable | Reason::ImagePullFailed | Reason::BrokerFailing,
             ..

@@ -5,11 +5,11 @@ use headwater_proto::internal::v1::BrokerState;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 
 use super::slot::Slot;
-use super::volume::Stranded;
+use super::volume::StrandedVolume;
 
 /// Container waiting reasons that mean the image cannot be pulled. They persist until someone
 /// intervenes.
-const IMAGE_REASONS: [&str; 5] = [
+const IMAGE_PULL_FAILURE_REASONS: [&str; 5] = [
     "ErrImagePull",
     "ImagePullBackOff",
     "InvalidImageName",
@@ -52,14 +52,14 @@ pub(super) fn blocker(slot: &Slot) -> Option<Readiness> {
     if let Some(condition) = slot.unschedulable() {
         let message = condition.message.as_deref().unwrap_or_default();
         if let Some(stranded) = &slot.stranded {
-            let next = match stranded {
-                Stranded::LostWithNode => "Its volume was bound to that node, so the broker is replaced after \
+            let next_step = match stranded {
+                StrandedVolume::LostWithNode => "Its volume was bound to that node, so the broker is replaced after \
                      spec.replaceAfterSeconds, provided that all other brokers and all partitions are available"
                     .to_owned(),
-                Stranded::Kept(cause) => format!("Its {cause}. Add a node that can mount it"),
+                StrandedVolume::Kept(cause) => format!("Its {cause}. Add a node that can mount it"),
             };
             let message = format!(
-                "pod {name} has lost its node: {message}. {next}. To abandon the volume and \
+                "pod {name} has lost its node: {message}. {next_step}. To abandon the volume and \
                  replace the broker now, delete its claim and its pod"
             );
             return reconciling(Reason::Unschedulable, message);
@@ -131,7 +131,7 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
     let waiting = state.waiting.as_ref()?;
     let reason = waiting.reason.as_deref().unwrap_or_default();
     let message = waiting.message.as_deref().unwrap_or_default();
-    if IMAGE_REASONS.contains(&reason) {
+    if IMAGE_PULL_FAILURE_REASONS.contains(&reason) {
         let image = &container.image;
         let message = format!(
             "the image {image} cannot be pulled ({reason}: {message}); correct spec.image, or \

@@ -10,7 +10,7 @@ pub(super) struct Outcome {
     pub(super) restart_reason: Reason,
     /// The image and version to record in the status as the defaults for when the spec sets
     /// neither. `None` keeps the previous ones.
-    pub(super) pinned: Option<Pinned>,
+    pub(super) pinned_image: Option<PinnedImage>,
     /// Digest of the set of brokers across which partitions were just rebalanced.
     pub(super) balanced_over: Option<String>,
     /// The resource's spec as JSON, if it was accepted.
@@ -18,26 +18,26 @@ pub(super) struct Outcome {
     pub(super) is_configuration_rejected: bool,
     /// If `readiness` reports a change that cannot be applied, the readiness of the brokers that
     /// keep running without that change.
-    pub(super) running: Option<Readiness>,
+    pub(super) running_readiness: Option<Readiness>,
 }
 
 /// The image and version that are used until the spec specifies others.
-pub(super) struct Pinned {
+pub(super) struct PinnedImage {
     pub(super) image: String,
     pub(super) version: String,
 }
 
 impl Outcome {
     /// Creates an outcome that changes only the conditions.
-    pub(super) fn of(readiness: Readiness) -> Outcome {
+    pub(super) fn from_readiness(readiness: Readiness) -> Outcome {
         Outcome {
             restart_reason: readiness.reason(),
             readiness,
-            pinned: None,
+            pinned_image: None,
             balanced_over: None,
             valid_spec: None,
             is_configuration_rejected: false,
-            running: None,
+            running_readiness: None,
         }
     }
 
@@ -54,7 +54,7 @@ impl Outcome {
         }
         Outcome {
             readiness: blocked,
-            running: self.running.or(Some(self.readiness)),
+            running_readiness: self.running_readiness.or(Some(self.readiness)),
             ..self
         }
     }

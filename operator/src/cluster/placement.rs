@@ -11,7 +11,7 @@ use super::slot::{Node, Slot};
 use crate::context::Context;
 
 /// Returns the API for Nodes. It is untyped, because only their metadata is read.
-pub(super) fn nodes(context: &Context) -> Api<DynamicObject> {
+pub(super) fn nodes_api(context: &Context) -> Api<DynamicObject> {
     Api::all_with(context.client.clone(), &ApiResource::erase::<v1::Node>(&()))
 }
 
@@ -41,14 +41,14 @@ pub(super) async fn finding(
              deleted too, which is safe for topics with replicas on other brokers"
         ),
     };
-    if let Some(shared) = majority(&brokers, node_of) {
+    if let Some(shared) = majority_domain(&brokers, node_of) {
         return Some(warning(Finding::MAJORITY_ON_ONE_NODE, "node", shared));
     }
-    let (zone, pods) = majority(&brokers, zone_of)?;
+    let (zone, pods) = majority_domain(&brokers, zone_of)?;
     let mut zones = brokers.iter().filter_map(|slot| zone_of(slot));
-    let has_choice =
+    let has_alternative_zone =
         zones.any(|other| other != zone) || has_other_zone(context, cluster, zone).await;
-    has_choice.then(|| warning(Finding::MAJORITY_IN_ONE_ZONE, "zone", (zone, pods)))
+    has_alternative_zone.then(|| warning(Finding::MAJORITY_IN_ONE_ZONE, "zone", (zone, pods)))
 }
 
 /// Returns the node of a slot's pod. A pod that is being recreated is attributed to its last node,
@@ -68,7 +68,7 @@ fn zone_of(slot: &Slot) -> Option<&String> {
 
 /// Returns the failure domain that holds more than half of the brokers, and at least two, with the
 /// names of their pods.
-fn majority<'a>(
+fn majority_domain<'a>(
     brokers: &[&'a Slot],
     domain_of: fn(&Slot) -> Option<&String>,
 ) -> Option<(&'a String, Vec<&'a str>)> {
@@ -90,7 +90,7 @@ async fn has_other_zone(context: &Context, cluster: &Cluster, zone: &str) -> boo
     let mut selector = vec![format!("{ZONE_LABEL},{ZONE_LABEL}!={zone}")];
     selector.extend(required.map(|(key, value)| format!("{key}={value}")));
     let params = ListParams::default().labels(&selector.join(",")).limit(1);
-    nodes(context)
+    nodes_api(context)
         .list_metadata(&params)
         .await
         .is_ok_and(|nodes| !nodes.items.is_empty())

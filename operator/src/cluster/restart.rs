@@ -33,13 +33,13 @@ pub(super) struct Eviction {
     pub(super) change: String,
     /// The broker for which a restart token must be taken from the quorum first. `None` if no token
     /// is needed, because it is the only broker or is already out of service.
-    pub(super) token_for: Option<i32>,
+    pub(super) token_broker_id: Option<i32>,
 }
 
 /// Returns the slots within the StatefulSet's replica count.
 pub(super) fn slots_of<'a>(set: &StatefulSet, observed: &'a ObservedState) -> &'a [Slot] {
     let pods = set.spec.as_ref().and_then(|spec| spec.replicas);
-    observed.split(pods.unwrap_or(1)).0
+    observed.split_slots_at(pods.unwrap_or(1)).0
 }
 
 /// Compares the pods with the last applied StatefulSet. Broken pods restart first and the quorum
@@ -59,7 +59,7 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
         .status
         .as_ref()
         .filter(|status| status.observed_generation == set.metadata.generation);
-    let Some(newest) = status.and_then(|status| status.update_revision.as_ref()) else {
+    let Some(update_revision) = status.and_then(|status| status.update_revision.as_ref()) else {
         return Step::Hold(Readiness::Reconciling {
             reason: Reason::Applying,
             message: "waiting for the StatefulSet controller".to_owned(),
@@ -70,7 +70,7 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
             pod: pod.name_any(),
             uid: pod.uid().unwrap_or_default(),
             change,
-            token_for,
+            token_broker_id: token_for,
         })
     };
     let quorum = observed.quorum.as_ref();
@@ -83,10 +83,11 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
 
     let would_lose_volume = |slot: &Slot| slot.is_claim_terminating() && slot.node_name().is_some();
     if let Some((slot, _)) = running.iter().find(|(slot, _)| would_lose_volume(slot)) {
-        return Step::Hold(claim_terminating(&slot.name));
+        return Step::Hold(report_claim_terminating(&slot.name));
     }
 
-    let is_updated = |(_, pod): &(&Slot, &Pod)| pod.labels().get(REVISION_LABEL) == Some(newest);
+    let is_updated =
+        |(_, pod): &(&Slot, &Pod)| pod.labels().get(REVISION_LABEL) == Some(update_revision);
     let (updated, mut outdated): (Vec<_>, Vec<_>) = running.into_iter().partition(is_updated);
     let blocker_reason = |slot: &Slot| observe::blocker(slot).map(|readiness| readiness.reason());
     let is_failing = |slot: &Slot| {
@@ -143,7 +144,7 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
     }
 }
 
-fn claim_terminating(pod: &str) -> Readiness {
+fn report_claim_terminating(pod: &str) -> Readiness {
     Readiness::Stalled {
         reason: Reason::ClaimTerminating,
         message: format!(

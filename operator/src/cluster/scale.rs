@@ -30,18 +30,18 @@ pub(super) struct ScaleOutcome {
 
 /// Deletes the claims of brokers that have left the cluster. Kubernetes keeps each claim until its
 /// pod has stopped.
-pub(super) async fn release_claims(
+pub(super) async fn delete_unused_claims(
     context: &Context,
     cluster: &Cluster,
     observed: &ObservedState,
 ) -> Result<(), Error> {
-    for slot in members::reclaimable(cluster, observed) {
-        release(context, cluster, slot).await?;
+    for slot in members::reclaimable_slots(cluster, observed) {
+        delete_claim(context, cluster, slot).await?;
     }
     Ok(())
 }
 
-async fn release(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<(), Error> {
+async fn delete_claim(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<(), Error> {
     if let Some(claim) = &slot.claim
         && build::belongs_to_cluster(claim, &cluster.name_any())
         && disk::delete_if_unchanged(context, cluster, claim).await?
@@ -68,7 +68,7 @@ pub(super) async fn scale(
     for step in members::plan(cluster, observed, Timestamp::now()) {
         let (reason, event, message) = describe_step(&step);
         if let Err(error) = send_step(context, cluster, observed, endpoint, &step).await {
-            scaled.rejected = Some(rejection(&step, &error));
+            scaled.rejected = Some(rejection_readiness(&step, &error));
             continue;
         }
         match step {
@@ -81,7 +81,7 @@ pub(super) async fn scale(
         match step {
             Step::Rebalance(digest) => scaled.balanced_over = Some(digest),
             Step::Abandon(slot, _) => {
-                release(context, cluster, slot).await?;
+                delete_claim(context, cluster, slot).await?;
                 let namespace = cluster.namespace().unwrap_or_default();
                 let uid = slot
                     .pod
@@ -154,8 +154,11 @@ async fn join(
             .chain(dns_addresses)
             .collect(),
     };
-    let joining = slot.endpoint.as_ref().expect("its broker has responded");
-    context.brokers.join(joining, request).await
+    let joining_endpoint = slot.endpoint.as_ref().expect("its broker has responded");
+    context
+        .brokers
+        .join_cluster(joining_endpoint, request)
+        .await
 }
 
 /// Returns the condition reason, the event reason and their shared message.
@@ -225,7 +228,7 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
     }
 }
 
-fn rejection(step: &Step<'_>, error: &BrokerError) -> Readiness {
+fn rejection_readiness(step: &Step<'_>, error: &BrokerError) -> Readiness {
     match (step, error) {
         (Step::ScaleIn(_), BrokerError::Rejected { .. }) => Readiness::Stalled {
             reason: Reason::ScaleInRefused,
@@ -233,7 +236,7 @@ fn rejection(step: &Step<'_>, error: &BrokerError) -> Readiness {
                 "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"
             ),
         },
-        (Step::Replace { old, new }, _) if error.is(BrokerReason::LastCopy) => {
+        (Step::Replace { old, new }, _) if error.has_reason(BrokerReason::LastCopy) => {
             let command = format!("`headwater broker replace {} --accept-loss`", old.broker_id);
             let remedy = match new {
                 None => format!(

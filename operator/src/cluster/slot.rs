@@ -4,7 +4,7 @@ use headwater_crds::BrokerStatus;
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse, Member};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, PodCondition};
 
-use super::volume::Stranded;
+use super::volume::StrandedVolume;
 use crate::brokers::{BrokerEndpoint, BrokerError};
 
 /// A pod name and the objects and state associated with it.
@@ -20,7 +20,7 @@ pub(super) struct Slot {
     pub(super) node: Node,
     /// The state of the volume, if the pod's node was deleted and the pod cannot be scheduled on
     /// another node.
-    pub(super) stranded: Option<Stranded>,
+    pub(super) stranded: Option<StrandedVolume>,
     /// The broker's internal listener, if it is running.
     pub(super) endpoint: Option<BrokerEndpoint>,
     /// The broker's self-description, if it responded.

@@ -24,7 +24,7 @@ pub(super) fn status(
     let mut conditions = old.conditions.clone();
     set_conditions(&mut conditions, &outcome.readiness, generation, &now);
     let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
-    let pinned = outcome.pinned.as_ref();
+    let pinned = outcome.pinned_image.as_ref();
     let count =
         |predicate: fn(&&Slot) -> bool| observed.slots.iter().filter(predicate).count() as i32;
     // While a broker is leaving, `balanced_over` is cleared. A scale-in moves replicas, so even a
@@ -36,9 +36,9 @@ pub(super) fn status(
         .any(|member| member.leaving);
     let mut findings = findings::from_brokers(old);
     if let Some(now) = &observed.findings {
-        findings = findings::next(&findings, now.clone());
+        findings = findings::findings_to_publish(&findings, now.clone());
     }
-    findings.extend(observed.placement.clone());
+    findings.extend(observed.placement_finding.clone());
     ClusterStatus {
         observed_generation: generation,
         conditions,
@@ -61,7 +61,7 @@ pub(super) fn status(
         brokers: observed
             .slots
             .iter()
-            .filter_map(|slot| broker(slot, observed))
+            .filter_map(|slot| broker_status(slot, observed))
             .collect(),
         balanced_over: outcome
             .balanced_over
@@ -91,7 +91,7 @@ pub(super) fn with_readiness(cluster: &Cluster, readiness: &Readiness) -> Cluste
 
 /// Returns the status of a slot that has a pod or a claim. An unreachable broker keeps its last
 /// reported values.
-fn broker(slot: &Slot, observed: &ObservedState) -> Option<BrokerStatus> {
+fn broker_status(slot: &Slot, observed: &ObservedState) -> Option<BrokerStatus> {
     if slot.pod.is_none() && slot.claim.is_none() {
         return None;
     }
@@ -113,10 +113,10 @@ fn broker(slot: &Slot, observed: &ObservedState) -> Option<BrokerStatus> {
         broker.claim_uid = claim.uid();
         broker.capacity = claim.status.as_ref().and_then(claims::capacity);
     }
-    if let Some(described) = &slot.broker {
-        broker.broker_id = described.broker_id;
-        broker.storage_id = Some(described.storage_id.clone());
-        broker.version = Some(described.version.clone());
+    if let Some(description) = &slot.broker {
+        broker.broker_id = description.broker_id;
+        broker.storage_id = Some(description.storage_id.clone());
+        broker.version = Some(description.version.clone());
     }
     Some(broker)
 }

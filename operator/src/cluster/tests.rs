@@ -18,7 +18,7 @@ use super::dereference::{InternalSecret, ObservedState};
 use super::outcome::Outcome;
 use super::slot::Slot;
 use super::status::status;
-use super::validate::{ValidCluster, paused, validate};
+use super::validate::{ValidCluster, paused_readiness, validate};
 use crate::context::Settings;
 
 fn settings() -> Settings {
@@ -65,7 +65,7 @@ fn children(cluster: &Cluster) -> String {
 }
 
 /// Compares with a golden file. `HEADWATER_BLESS=1` rewrites the file.
-fn check(cluster_yaml: &str, file: &str, golden: &str) {
+fn assert_children_match_golden(cluster_yaml: &str, file: &str, golden: &str) {
     let generated = children(&cluster(cluster_yaml));
     if std::env::var_os("HEADWATER_BLESS").is_some() {
         let path = format!("{}/src/cluster/tests/{file}", env!("CARGO_MANIFEST_DIR"));
@@ -82,7 +82,7 @@ fn check(cluster_yaml: &str, file: &str, golden: &str) {
 
 #[test]
 fn a_minimal_cluster_matches_its_golden_children() {
-    check(
+    assert_children_match_golden(
         MINIMAL,
         "minimal-children.yaml",
         include_str!("tests/minimal-children.yaml"),
@@ -91,7 +91,7 @@ fn a_minimal_cluster_matches_its_golden_children() {
 
 #[test]
 fn a_cluster_with_every_field_matches_its_golden_children() {
-    check(
+    assert_children_match_golden(
         EVERYTHING,
         "everything-children.yaml",
         include_str!("tests/everything-children.yaml"),
@@ -134,7 +134,7 @@ fn a_resource_that_lost_its_status_keeps_the_running_image() {
     // The running image is also kept after a first reconciliation that applies nothing and only
     // writes a status.
     resource.metadata.generation = Some(1);
-    let rejected = Outcome::of(paused());
+    let rejected = Outcome::from_readiness(paused_readiness());
     let status = status(&ClusterStatus::default(), &resource, &rejected, &observed);
     resource.status = Some(status);
     assert_eq!(image(&resource), "example.com/hw:7");
@@ -262,24 +262,27 @@ fn the_pod_meets_the_restricted_pod_security_standard() {
     let resource = cluster(MINIMAL);
     let set = build::stateful_set(&resource, &valid(&resource), "1Gi");
     let pod = serde_json::to_value(set.spec.unwrap().template.spec.unwrap()).unwrap();
-    let at = |path: &str| pod.pointer(path).cloned().unwrap_or(Value::Null);
-    assert_eq!(at("/securityContext/runAsNonRoot"), true);
-    assert_eq!(at("/securityContext/seccompProfile/type"), "RuntimeDefault");
+    let value_at = |path: &str| pod.pointer(path).cloned().unwrap_or(Value::Null);
+    assert_eq!(value_at("/securityContext/runAsNonRoot"), true);
     assert_eq!(
-        at("/containers/0/securityContext/allowPrivilegeEscalation"),
+        value_at("/securityContext/seccompProfile/type"),
+        "RuntimeDefault"
+    );
+    assert_eq!(
+        value_at("/containers/0/securityContext/allowPrivilegeEscalation"),
         false
     );
     assert_eq!(
-        at("/containers/0/securityContext/readOnlyRootFilesystem"),
+        value_at("/containers/0/securityContext/readOnlyRootFilesystem"),
         true
     );
     assert_eq!(
-        at("/containers/0/securityContext/capabilities/drop/0"),
+        value_at("/containers/0/securityContext/capabilities/drop/0"),
         "ALL"
     );
-    assert_eq!(at("/automountServiceAccountToken"), false);
+    assert_eq!(value_at("/automountServiceAccountToken"), false);
     assert_eq!(
-        at("/enableServiceLinks"),
+        value_at("/enableServiceLinks"),
         false,
         "service link variables would be read as broker settings"
     );
@@ -287,9 +290,9 @@ fn the_pod_meets_the_restricted_pod_security_standard() {
 
 #[test]
 fn a_disk_of_another_cluster_is_detected() {
-    let observed_with = |known: Option<&str>, formed, on_disk: &str| ObservedState {
+    let observed_with = |secret_id: Option<&str>, formed, on_disk: &str| ObservedState {
         secret: Some(InternalSecret {
-            cluster_id: known.map(str::to_owned),
+            cluster_id: secret_id.map(str::to_owned),
             formed,
             ..InternalSecret::default()
         }),

@@ -18,7 +18,7 @@ const GRACE_SECONDS_DEFAULT: i64 = 120;
 const SHUTDOWN_DELAY_SECONDS: i64 = 5;
 /// Maximum time for connections to drain at shutdown. In-flight requests complete within
 /// milliseconds, so the limit is reached only if a peer has become unresponsive.
-const CONNECTIONS_SECONDS_MAX: i64 = 15;
+const CONNECTION_DRAIN_SECONDS_MAX: i64 = 15;
 /// Mount path of the volume. The data is in a subdirectory, because a file system has `lost+found`
 /// at its root.
 pub(super) const VOLUME_DIR: &str = "/var/lib/headwater";
@@ -37,7 +37,7 @@ pub(super) struct ValidCluster {
     pub(super) namespace: String,
     pub(super) name: String,
     /// Replica count of the StatefulSet. Exceeds `spec.replicas` during a scale-in.
-    pub(super) pods: i32,
+    pub(super) pod_count: i32,
     pub(super) image: String,
     pub(super) version: String,
     /// The broker's configuration file.
@@ -72,7 +72,7 @@ impl ValidCluster {
 }
 
 /// Returns the result for a Cluster with `spec.paused` set.
-pub(super) fn paused() -> Readiness {
+pub(super) fn paused_readiness() -> Readiness {
     Readiness::Stalled {
         reason: Reason::Paused,
         message: "paused: the brokers keep running and no changes are applied; set spec.paused to \
@@ -133,13 +133,14 @@ pub(super) fn validate_spec(
     let grace_seconds = pod
         .termination_grace_period_seconds
         .unwrap_or(GRACE_SECONDS_DEFAULT);
-    let configuration = configuration(cluster, &namespace, grace_seconds).map_err(invalid)?;
+    let configuration =
+        render_configuration(cluster, &namespace, grace_seconds).map_err(invalid)?;
     let (requests, limits) = resources(cluster).map_err(invalid)?;
-    let (image, version) = image(cluster, observed, settings);
+    let (image, version) = resolve_image(cluster, observed, settings);
     Ok(ValidCluster {
         name: cluster.name_any(),
         namespace,
-        pods: members::pods(cluster, observed),
+        pod_count: members::required_pod_count(cluster, observed),
         omits_anti_affinity: runs_without_anti_affinity(cluster, observed, &image),
         image,
         version,
@@ -216,7 +217,11 @@ fn check_tier_secret(
 /// Returns the image and version to run. The spec takes precedence, then the values recorded in the
 /// status, then the operator's defaults. A resource restored from a backup without its status keeps
 /// the running image.
-fn image(cluster: &Cluster, observed: &ObservedState, settings: &Settings) -> (String, String) {
+fn resolve_image(
+    cluster: &Cluster,
+    observed: &ObservedState,
+    settings: &Settings,
+) -> (String, String) {
     let spec = &cluster.spec;
     let status = cluster.status.as_ref();
     let pinned_version = status.and_then(|status| status.version.clone());
@@ -234,7 +239,7 @@ fn image(cluster: &Cluster, observed: &ObservedState, settings: &Settings) -> (S
         return (reference, version);
     }
     if spec.version.is_some() {
-        return (tagged(&settings.default_image, &version), version);
+        return (with_version_tag(&settings.default_image, &version), version);
     }
     let pinned = observed.pinned_image(status);
     (
@@ -245,16 +250,16 @@ fn image(cluster: &Cluster, observed: &ObservedState, settings: &Settings) -> (S
 
 /// Returns `reference` with its tag replaced by `version`. If `version` is the operator's own
 /// version, `reference` is returned unchanged, because its tag may be more specific.
-fn tagged(reference: &str, version: &str) -> String {
+fn with_version_tag(reference: &str, version: &str) -> String {
     if version == env!("CARGO_PKG_VERSION") {
         return reference.to_owned();
     }
     let without_digest = reference.split('@').next().unwrap_or(reference);
-    let name_at = without_digest.rfind('/').map_or(0, |slash| slash + 1);
+    let name_start = without_digest.rfind('/').map_or(0, |slash| slash + 1);
     let name_end = without_digest
-        .get(name_at..)
+        .get(name_start..)
         .and_then(|name| name.find(':'))
-        .map_or(without_digest.len(), |colon| name_at + colon);
+        .map_or(without_digest.len(), |colon| name_start + colon);
     let repository = without_digest.get(..name_end).unwrap_or(without_digest);
     format!("{repository}:{version}")
 }
@@ -313,19 +318,23 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
 
 /// Renders the broker's configuration file from the operator's settings, the topic defaults and
 /// `spec.config`.
-fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Result<String, String> {
+fn render_configuration(
+    cluster: &Cluster,
+    namespace: &str,
+    grace_seconds: i64,
+) -> Result<String, String> {
     let spec = &cluster.spec;
     // Draining connections may take at most half of the grace period that remains after the
     // shutdown delay. The other half is for closing the logs.
-    let connections_seconds =
-        CONNECTIONS_SECONDS_MAX.min((grace_seconds - SHUTDOWN_DELAY_SECONDS) / 2);
+    let drain_seconds =
+        CONNECTION_DRAIN_SECONDS_MAX.min((grace_seconds - SHUTDOWN_DELAY_SECONDS) / 2);
     let mut keys: BTreeMap<&str, String> = BTreeMap::from([
         ("log.format", "json".to_owned()),
         ("data_dir", DATA_DIR.to_owned()),
         ("default_namespace", namespace.to_owned()),
         ("internal.secret_file", format!("{SECRET_DIR}/secret")),
         ("shutdown_delay", format!("{SHUTDOWN_DELAY_SECONDS}s")),
-        ("shutdown_grace", format!("{connections_seconds}s")),
+        ("shutdown_grace", format!("{drain_seconds}s")),
     ]);
     let defaults = spec.topic_defaults.clone().unwrap_or_default();
     if let Some(partitions) = defaults.partitions {
@@ -370,7 +379,8 @@ mod tests {
 
     #[test]
     fn another_version_is_another_tag_of_the_same_repository() {
-        let check = |reference: &str, tag: &str| assert_eq!(tagged(reference, "9.1.0"), tag);
+        let check =
+            |reference: &str, tag: &str| assert_eq!(with_version_tag(reference, "9.1.0"), tag);
         check(
             "docker.io/headwater/headwater:0.1.0",
             "docker.io/headwater/headwater:9.1.0",
@@ -386,7 +396,7 @@ mod tests {
     fn the_operator_version_keeps_the_configured_tag() {
         let operator_version = env!("CARGO_PKG_VERSION");
         assert_eq!(
-            tagged("example.com/hw:0.1.0-abc", operator_version),
+            with_version_tag("example.com/hw:0.1.0-abc", operator_version),
             "example.com/hw:0.1.0-abc"
         );
     }

@@ -12,7 +12,7 @@ const SHARED_DOMAINS: [&str; 3] = ["zone", "region", "rack"];
 
 /// The volume of an unschedulable pod whose node was deleted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Stranded {
+pub(super) enum StrandedVolume {
     /// Only the deleted node could mount it.
     LostWithNode,
     /// The volume may be intact. The text explains why it is kept.
@@ -23,23 +23,24 @@ pub(super) enum Stranded {
 #[derive(Debug, PartialEq, Eq)]
 enum Host<'a> {
     /// The deleted Node, which the affinity selects by name.
-    Named,
+    ByName,
     /// Any node with this label and value.
-    Labelled(&'a str, &'a str),
+    ByLabel(&'a str, &'a str),
 }
 
 /// Classifies a volume that was last mounted on the deleted `node`. In case of doubt, the volume is
 /// kept.
-pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Stranded {
-    let kept = |why: String| Stranded::Kept(format!("volume {volume} is kept, because {why}"));
+pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> StrandedVolume {
+    let kept =
+        |why: String| StrandedVolume::Kept(format!("volume {volume} is kept, because {why}"));
     let volumes: Api<PersistentVolume> = Api::all(context.client.clone());
     let volume = match volumes.get(volume).await {
         Ok(volume) => volume,
         Err(error) => return kept(describe_failure("get persistentvolumes", &error)),
     };
     let (key, value) = match sole_host(&volume, node) {
-        Some(Host::Named) => return Stranded::LostWithNode,
-        Some(Host::Labelled(key, value)) => (key, value),
+        Some(Host::ByName) => return StrandedVolume::LostWithNode,
+        Some(Host::ByLabel(key, value)) => (key, value),
         None => {
             return kept(format!(
                 "its node affinity does not bind it to node {node} alone, so it may be intact"
@@ -49,8 +50,8 @@ pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Str
     // The same machine may have registered again as a Node with another name, so look for a node
     // with the label.
     let labelled = ListParams::default().labels(&format!("{key}={value}"));
-    match placement::nodes(context).list_metadata(&labelled).await {
-        Ok(nodes) if nodes.items.is_empty() => Stranded::LostWithNode,
+    match placement::nodes_api(context).list_metadata(&labelled).await {
+        Ok(nodes) if nodes.items.is_empty() => StrandedVolume::LostWithNode,
         Ok(_) => kept(format!("another node has its label {key}={value}")),
         Err(error) => kept(describe_failure("list nodes", &error)),
     }
@@ -84,7 +85,7 @@ fn sole_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
 fn host_of<'a>(term: &'a NodeSelectorTerm, node: &str) -> Option<Host<'a>> {
     let mut fields = term.match_fields.iter().flatten().filter_map(single_value);
     if fields.any(|field| field == ("metadata.name", node)) {
-        return Some(Host::Named);
+        return Some(Host::ByName);
     }
     let is_per_node = |(key, value): &(&str, &str)| {
         let name = key.rsplit('/').next().unwrap_or(key).to_lowercase();
@@ -93,7 +94,7 @@ fn host_of<'a>(term: &'a NodeSelectorTerm, node: &str) -> Option<Host<'a>> {
     };
     let labels = term.match_expressions.iter().flatten();
     let (key, value) = labels.filter_map(single_value).find(is_per_node)?;
-    Some(Host::Labelled(key, value))
+    Some(Host::ByLabel(key, value))
 }
 
 fn single_value(requirement: &NodeSelectorRequirement) -> Option<(&str, &str)> {
@@ -174,8 +175,8 @@ mod tests {
                 })
             });
             match classify(&fake::context_with_client(client), "pv", "n1").await {
-                Stranded::LostWithNode => "lost".to_owned(),
-                Stranded::Kept(why) => why,
+                StrandedVolume::LostWithNode => "lost".to_owned(),
+                StrandedVolume::Kept(why) => why,
             }
         };
         assert_eq!(classified("", json!([])).await, "lost");

@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::{apply, events};
 
 /// Maximum time that a Topic in a terminating namespace waits for unreachable brokers.
-const TERMINATING_WAIT: Duration = Duration::from_secs(30);
+const TERMINATING_NAMESPACE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Deletes the topic if the policy requires it, then removes the finalizer.
 pub(super) async fn delete(
@@ -96,11 +96,13 @@ async fn delete_bound_topic(
 }
 
 /// Returns whether to keep waiting for unreachable brokers. A terminating namespace is blocked for
-/// at most `TERMINATING_WAIT`.
+/// at most `TERMINATING_NAMESPACE_TIMEOUT`.
 async fn should_wait(context: &Context, topic: &Topic) -> bool {
-    let since = topic.metadata.deletion_timestamp.as_ref();
-    let waited = since.map(|since| Timestamp::now().duration_since(since.0).as_secs());
-    let timed_out = waited.is_some_and(|waited| waited > TERMINATING_WAIT.as_secs() as i64);
+    let deleted_at = topic.metadata.deletion_timestamp.as_ref();
+    let waited =
+        deleted_at.map(|deleted_at| Timestamp::now().duration_since(deleted_at.0).as_secs());
+    let timed_out =
+        waited.is_some_and(|waited| waited > TERMINATING_NAMESPACE_TIMEOUT.as_secs() as i64);
     let namespace = topic.namespace().unwrap_or_default();
-    !(timed_out && context.is_terminating(&namespace).await)
+    !(timed_out && context.is_namespace_terminating(&namespace).await)
 }

@@ -11,16 +11,16 @@ pub(super) struct ObservedState {
     pub(super) cluster: ClusterLookup,
     pub(super) brokers: Endpoints,
     /// Another Topic, as `namespace/name`, that declares the same topic and takes precedence.
-    pub(super) conflicting: Option<String>,
+    pub(super) conflicting_topic: Option<String>,
 }
 
 impl ObservedState {
     /// Returns whether the state is still unknown because the operator has just started.
-    pub(super) fn is_unknown(&self) -> bool {
+    pub(super) fn is_cache_warming_up(&self) -> bool {
         match self.cluster {
-            ClusterLookup::NotListed => true,
+            ClusterLookup::CacheNotSynced => true,
             ClusterLookup::Present(_) => self.brokers == Endpoints::Unknown,
-            ClusterLookup::NotOperated | ClusterLookup::Absent => false,
+            ClusterLookup::NamespaceNotManaged | ClusterLookup::Absent => false,
         }
     }
 
@@ -28,9 +28,11 @@ impl ObservedState {
     pub(super) fn may_delete(&self) -> bool {
         match &self.cluster {
             ClusterLookup::Present(cluster) => {
-                self.conflicting.is_none() && cluster.metadata.deletion_timestamp.is_none()
+                self.conflicting_topic.is_none() && cluster.metadata.deletion_timestamp.is_none()
             }
-            ClusterLookup::NotOperated | ClusterLookup::NotListed | ClusterLookup::Absent => false,
+            ClusterLookup::NamespaceNotManaged
+            | ClusterLookup::CacheNotSynced
+            | ClusterLookup::Absent => false,
         }
     }
 }
@@ -44,7 +46,7 @@ pub(super) fn dereference(context: &Context, topic: &Topic) -> ObservedState {
         brokers: context
             .directory
             .get(&(namespace.to_owned(), name.to_owned())),
-        conflicting: conflicting_topic(topic, all.iter().map(|other| &**other)),
+        conflicting_topic: conflicting_topic(topic, all.iter().map(|other| &**other)),
     }
 }
 

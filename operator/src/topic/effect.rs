@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::events;
 
 /// The event's reason.
-const REASON: &str = "RetentionChanges";
+const EVENT_REASON: &str = "RetentionChanges";
 
 /// Formats durations and sizes as in a resource spec.
 const UNITS: Units = Units {
@@ -28,7 +28,7 @@ pub(super) struct Notice {
 }
 
 /// Returns whether an update of the fields in `paths` may affect stored records.
-pub(super) fn is_possible(paths: &[String]) -> bool {
+pub(super) fn may_affect_records(paths: &[String]) -> bool {
     paths
         .iter()
         .any(|path| RETENTION_PATHS.contains(&path.as_str()))
@@ -42,15 +42,15 @@ pub(super) fn notice(
     has_tier: bool,
 ) -> Option<Notice> {
     let (before, after) = ((*before).into(), (*after).into());
-    let deleted = delete_effect(&before, &after, UNITS);
-    let moved = tiering_effect(&before, &after, UNITS).filter(|_| has_tier);
-    let is_warning = deleted.is_some()
-        || moved
+    let deletion_effect = delete_effect(&before, &after, UNITS);
+    let tier_effect = tiering_effect(&before, &after, UNITS).filter(|_| has_tier);
+    let is_warning = deletion_effect.is_some()
+        || tier_effect
             .as_ref()
             .is_some_and(|effect| effect.needs_confirmation);
-    let descriptions: Vec<String> = deleted
+    let descriptions: Vec<String> = deletion_effect
         .into_iter()
-        .chain(moved)
+        .chain(tier_effect)
         .map(|effect| effect.description)
         .collect();
     (!descriptions.is_empty()).then(|| Notice {
@@ -63,9 +63,9 @@ impl Notice {
     /// Publishes the notice as an event on the Topic.
     pub(super) async fn publish(self, context: &Context, topic: &Topic) {
         if self.is_warning {
-            events::warning(context, topic, REASON, self.note).await
+            events::warning(context, topic, EVENT_REASON, self.note).await
         } else {
-            events::normal(context, topic, REASON, self.note).await
+            events::normal(context, topic, EVENT_REASON, self.note).await
         }
     }
 }

@@ -57,17 +57,17 @@ enum Error {
 /// Runs the controller until stopped.
 pub(crate) async fn run(
     context: Arc<Context>,
-    woken: UnboundedReceiver<ObjectRef<Topic>>,
+    triggered: UnboundedReceiver<ObjectRef<Topic>>,
     stopped: watch::Receiver<bool>,
 ) {
     let all: Api<Topic> = Api::all(context.client.clone());
     let controller = Controller::new(all, watcher::Config::default())
         .with_config(Config::default().concurrency(CONCURRENCY))
-        .reconcile_on(woken)
+        .reconcile_on(triggered)
         .graceful_shutdown_on(wait_for_stop(stopped));
     drop(context.topics.set(controller.store()));
     controller
-        .run(reconcile, retry, context)
+        .run(reconcile, error_policy, context)
         .for_each(async |outcome| {
             if let Err(error) = outcome {
                 tracing::debug!(%error, "a Topic was not reconciled");
@@ -76,15 +76,15 @@ pub(crate) async fn run(
         .await;
 }
 
-fn retry(topic: Arc<Topic>, error: &Error, _: Arc<Context>) -> Action {
+fn error_policy(topic: Arc<Topic>, error: &Error, _: Arc<Context>) -> Action {
     tracing::warn!(topic = topic.full_name(), %error, "reconciliation failed; retrying");
     Action::requeue(RETRY_AFTER)
 }
 
 async fn reconcile(topic: Arc<Topic>, context: Arc<Context>) -> Result<Action, Error> {
     let started = std::time::Instant::now();
-    let once = tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&topic, &context));
-    let result = once.await.unwrap_or(Err(Error::Timeout));
+    let reconciliation = tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&topic, &context));
+    let result = reconciliation.await.unwrap_or(Err(Error::Timeout));
     if let Err(error) = &result {
         // If the status update fails too, the error is still logged.
         drop(tokio::time::timeout(RETRY_AFTER, report_error(&topic, &context, error)).await);
@@ -118,7 +118,7 @@ fn now() -> Time {
 async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Error> {
     let api = api(cached, context);
     let observed = dereference::dereference(context, cached);
-    if observed.is_unknown() {
+    if observed.is_cache_warming_up() {
         // Wait until the Clusters have been listed and observed.
         return Ok(Action::requeue(RETRY_AFTER));
     }
@@ -126,7 +126,7 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
         return Ok(Action::await_change());
     };
     let old = topic.status.clone().unwrap_or_default();
-    let is_managed = !matches!(observed.cluster, ClusterLookup::NotOperated);
+    let is_managed = !matches!(observed.cluster, ClusterLookup::NamespaceNotManaged);
     if !is_managed && status::is_written_by_another_operator(&old) {
         return Ok(Action::await_change());
     }
@@ -193,18 +193,18 @@ async fn converge(
         .status
         .as_ref()
         .and_then(|status| status.plan.as_ref());
-    let mut applicable = valid.clone();
+    let mut applicable_spec = valid.clone();
     let mut partitions = Vec::new();
     if let Some(actual) = &actual {
         partitions = brokers.partitions(endpoint, valid.name.clone()).await?;
-        applicable = replicas::applicable_now(valid, actual, &partitions, published_plan);
+        applicable_spec = replicas::applicable_now(valid, actual, &partitions, published_plan);
     }
     let previous_id = topic
         .status
         .as_ref()
         .and_then(|status| status.topic_id.clone());
-    let before = actual.as_ref().and_then(|topic| topic.effective_config);
-    let step = plan::plan(&applicable, actual);
+    let config_before = actual.as_ref().and_then(|topic| topic.effective_config);
+    let step = plan::plan(&applicable_spec, actual);
     let has_changes = !matches!(step, Step::Nothing(_));
     let actual = match step {
         Step::Nothing(actual) => actual,
@@ -213,7 +213,7 @@ async fn converge(
             let note = format!(
                 "created topic {} with {}",
                 created.name,
-                status::partitions(created.partitions as usize)
+                status::format_partition_count(created.partitions as usize)
             );
             match previous_id {
                 None => events::normal(context, topic, "TopicCreated", note).await,
@@ -230,14 +230,14 @@ async fn converge(
             paths,
             summary,
         } => {
-            if effect::is_possible(&paths) {
+            if effect::may_affect_records(&paths) {
                 let after = brokers
                     .dry_run_update_topic(endpoint, wanted.clone(), paths.clone())
                     .await?
                     .effective_config
                     .unwrap_or_default();
-                let before = before.unwrap_or_default();
-                if let Some(notice) = effect::notice(&before, &after, valid.has_tier) {
+                let config_before = config_before.unwrap_or_default();
+                if let Some(notice) = effect::notice(&config_before, &after, valid.has_tier) {
                     notice.publish(context, topic).await;
                 }
             }
@@ -261,7 +261,7 @@ async fn converge(
     }
     Ok(status::TopicState {
         plan: replicas::plan(valid, &actual, &partitions, published_plan),
-        is_deferred: applicable != *valid,
+        is_deferred: applicable_spec != *valid,
         topic: actual,
         partitions,
     })
@@ -272,7 +272,7 @@ fn error_readiness(error: &BrokerError) -> Readiness {
     match error {
         // This is transient. Validation has confirmed that the Cluster resource specifies enough
         // brokers, so some have not joined yet.
-        _ if error.is(BrokerReason::NotEnoughBrokers) => Readiness::Reconciling {
+        _ if error.has_reason(BrokerReason::NotEnoughBrokers) => Readiness::Reconciling {
             reason: Reason::ClusterNotReady,
             message: "waiting for more brokers to join the cluster".to_owned(),
         },

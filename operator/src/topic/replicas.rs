@@ -17,7 +17,7 @@ pub(super) fn applicable_now(
     partitions: &[v1::Partition],
     published: Option<&ReplicationPlan>,
 ) -> ValidTopic {
-    let in_sync = partitions
+    let smallest_isr_size = partitions
         .iter()
         .map(|partition| match partition.leader {
             ..0 => 0,
@@ -25,7 +25,7 @@ pub(super) fn applicable_now(
         })
         .min()
         .unwrap_or_default();
-    let minimum = actual
+    let current_min_isr = actual
         .effective_config
         .unwrap_or_default()
         .min_in_sync_replicas();
@@ -40,14 +40,14 @@ pub(super) fn applicable_now(
     // Also defer a decrease while any partition is below its minimum ISR size.
     let is_published =
         published.is_some_and(|plan| plan.requested && (plan.from, plan.to) == (from, to));
-    if from != to && !is_published || to < from && in_sync < minimum {
+    if from != to && !is_published || to < from && smallest_isr_size < current_min_isr {
         applicable.replication_factor = None;
     }
     // Defer an increase of the minimum ISR size beyond the current ISR size, because writes would
     // be rejected until the new replicas have caught up. A minimum above the replication factor is
     // not deferred, so that the cluster rejects it.
-    let requested = valid.config.min_in_sync_replicas();
-    if requested > minimum.max(in_sync) && requested <= to {
+    let requested_min_isr = valid.config.min_in_sync_replicas();
+    if requested_min_isr > current_min_isr.max(smallest_isr_size) && requested_min_isr <= to {
         applicable.config.min_in_sync_replicas =
             actual.config.unwrap_or_default().min_in_sync_replicas;
     }
@@ -90,11 +90,11 @@ pub(super) fn plan(
         requested,
         bytes,
         minutes: (bytes as u64).div_ceil(COPY_BYTES_PER_MINUTE) as i64,
-        risk: risk(from, to),
+        risk: describe_risk(from, to),
     })
 }
 
-fn risk(from: i32, to: i32) -> String {
+fn describe_risk(from: i32, to: i32) -> String {
     match to {
         _ if from < to => "copying uses disk space and bandwidth; no replica is removed".to_owned(),
         1 => "replicas are deleted; afterwards each restart pauses partitions, and one lost volume loses records".to_owned(),

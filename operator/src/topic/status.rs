@@ -28,8 +28,9 @@ fn problem(partition: &v1::Partition) -> Option<ProblemPartition> {
     let problem = if partition.leader < 0 {
         "has no leader".to_owned()
     } else if partition.in_sync_replicas.len() < partition.replicas.len() {
-        let (in_sync, all) = (partition.in_sync_replicas.len(), partition.replicas.len());
-        format!("{in_sync} of {all} replicas are in sync")
+        let (in_sync_count, replica_count) =
+            (partition.in_sync_replicas.len(), partition.replicas.len());
+        format!("{in_sync_count} of {replica_count} replicas are in sync")
     } else {
         return None;
     };
@@ -40,15 +41,15 @@ fn problem(partition: &v1::Partition) -> Option<ProblemPartition> {
 }
 
 /// Formats a partition count, such as `1 partition` or `6 partitions`.
-pub(super) fn partitions(count: usize) -> String {
+pub(super) fn format_partition_count(count: usize) -> String {
     let plural = if count == 1 { "" } else { "s" };
     format!("{count} partition{plural}")
 }
 
 /// Determines the conditions of a topic whose spec has been applied.
 pub(super) fn readiness(state: &TopicState) -> Readiness {
-    let unhealthy = state.partitions.iter().filter_map(problem).count();
-    let all = state.partitions.len();
+    let unhealthy_count = state.partitions.iter().filter_map(problem).count();
+    let partition_count = state.partitions.len();
     if let Some(ReplicationPlan {
         from,
         to,
@@ -64,7 +65,7 @@ pub(super) fn readiness(state: &TopicState) -> Readiness {
             ),
         };
     }
-    if unhealthy == 0 && state.is_deferred {
+    if unhealthy_count == 0 && state.is_deferred {
         return Readiness::Reconciling {
             reason: Reason::Replicating,
             message: "spec.minInSyncReplicas will be applied once each partition has that many \
@@ -72,7 +73,7 @@ pub(super) fn readiness(state: &TopicState) -> Readiness {
                 .to_owned(),
         };
     }
-    if unhealthy == 0 {
+    if unhealthy_count == 0 {
         let advice = state.plan.as_ref().map(|plan| {
             format!(
                 "; set spec.replicationFactor to {} to use the other brokers, see status.plan",
@@ -82,7 +83,7 @@ pub(super) fn readiness(state: &TopicState) -> Readiness {
         return Readiness::Ready {
             message: format!(
                 "{}, all in sync{}",
-                partitions(all),
+                format_partition_count(partition_count),
                 advice.unwrap_or_default()
             ),
         };
@@ -90,8 +91,8 @@ pub(super) fn readiness(state: &TopicState) -> Readiness {
     Readiness::Reconciling {
         reason: Reason::PartitionsNotInSync,
         message: format!(
-            "{unhealthy} of {} not in sync, see status.problemPartitions",
-            partitions(all)
+            "{unhealthy_count} of {} not in sync, see status.problemPartitions",
+            format_partition_count(partition_count)
         ),
     }
 }

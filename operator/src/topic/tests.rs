@@ -43,7 +43,7 @@ fn observed_state() -> ObservedState {
     ObservedState {
         cluster: ClusterLookup::Present(cluster("")),
         brokers: Endpoints::Serving(vec![endpoint()]),
-        conflicting: None,
+        conflicting_topic: None,
     }
 }
 
@@ -121,7 +121,7 @@ fn an_invalid_topic_is_rejected_with_a_remedy() {
     );
     check(
         "",
-        &with(ClusterLookup::NotOperated),
+        &with(ClusterLookup::NamespaceNotManaged),
         Reason::ClusterNotOperated,
         "clusterNamespaces",
     );
@@ -136,7 +136,7 @@ fn an_invalid_topic_is_rejected_with_a_remedy() {
         "spec.topicNamespaces",
     );
     let conflicted = ObservedState {
-        conflicting: Some("shop/older".to_owned()),
+        conflicting_topic: Some("shop/older".to_owned()),
         ..observed_state()
     };
     check("", &conflicted, Reason::Conflict, "shop/older");
@@ -177,7 +177,7 @@ fn an_invalid_topic_is_rejected_with_a_remedy() {
     check("", &starting, Reason::ClusterNotReady, "is not serving yet");
 }
 
-fn actual(config: v1::TopicConfig) -> v1::Topic {
+fn actual_topic(config: v1::TopicConfig) -> v1::Topic {
     v1::Topic {
         name: "shop/orders".to_owned(),
         topic_id: "t".to_owned(),
@@ -192,14 +192,14 @@ fn actual(config: v1::TopicConfig) -> v1::Topic {
 #[test]
 fn an_up_to_date_topic_is_left_alone() {
     let valid = valid("  partitions: 6\n  retention: {time: 7d}\n");
-    let current = actual(valid.config);
+    let current = actual_topic(valid.config);
     assert_eq!(plan(&valid, Some(current.clone())), Step::Nothing(current));
 }
 
 #[test]
 fn only_changed_fields_are_updated_conditionally_on_the_revision() {
     let valid = valid("  partitions: 8\n  retention: {time: 7d}\n");
-    let current = actual(v1::TopicConfig {
+    let current = actual_topic(v1::TopicConfig {
         segment_bytes: Some(1 << 20),
         ..v1::TopicConfig::default()
     });
@@ -227,7 +227,7 @@ fn only_changed_fields_are_updated_conditionally_on_the_revision() {
 #[test]
 fn tiering_is_changed_by_name_and_returns_to_the_default() {
     let summary = |spec: &str, current: v1::TopicConfig| {
-        let step = plan(&valid(spec), Some(actual(current)));
+        let step = plan(&valid(spec), Some(actual_topic(current)));
         let Step::Update { paths, summary, .. } = step else {
             panic!("expected an update");
         };
@@ -265,7 +265,7 @@ fn topic_state(leaders: &[i32]) -> TopicState {
         in_sync_replicas: if *leader < 0 { Vec::new() } else { vec![1] },
         ..v1::Partition::default()
     };
-    let mut topic = actual(v1::TopicConfig::default());
+    let mut topic = actual_topic(v1::TopicConfig::default());
     topic.effective_config = Some(v1::TopicConfig {
         retention_ms: Some(604_800_000),
         retention_bytes: Some(-1),
@@ -364,17 +364,17 @@ fn of_two_conflicting_resources_the_bound_or_older_one_wins() {
         topic.metadata.creation_timestamp = Some(Time(Timestamp::from_second(second).unwrap()));
         topic
     };
-    let (old, young, twin) = (
+    let (old, young, same_age) = (
         created_at("old", "b", 1),
         created_at("young", "a", 2),
         created_at("twin", "c", 1),
     );
-    let all = [&old, &young, &twin];
+    let all = [&old, &young, &same_age];
     let conflict_of = |topic| dereference::conflicting_topic(topic, all.into_iter());
     assert_eq!(conflict_of(&old), None);
     assert_eq!(conflict_of(&young).as_deref(), Some("shop/old"));
     assert_eq!(
-        conflict_of(&twin).as_deref(),
+        conflict_of(&same_age).as_deref(),
         Some("shop/old"),
         "equal creation times are ordered by UID"
     );
@@ -390,7 +390,11 @@ fn of_two_conflicting_resources_the_bound_or_older_one_wins() {
         topic_id: Some("t".to_owned()),
         ..TopicStatus::default()
     });
-    assert_eq!(conflict_of(&applied), None, "the resource that is bound to the topic takes precedence");
+    assert_eq!(
+        conflict_of(&applied),
+        None,
+        "the resource that is bound to the topic takes precedence"
+    );
     assert_eq!(
         dereference::conflicting_topic(&old, [&old, &applied].into_iter()).as_deref(),
         Some("shop/young")
@@ -412,13 +416,13 @@ fn only_the_owning_resource_deletes_a_topic_and_only_from_a_live_cluster() {
         observed.may_delete()
     };
     assert!(!may_delete_after(
-        |observed| observed.conflicting = Some("shop/older".to_owned())
+        |observed| observed.conflicting_topic = Some("shop/older".to_owned())
     ));
     assert!(!may_delete_after(
         |observed| observed.cluster = ClusterLookup::Absent
     ));
     assert!(!may_delete_after(
-        |observed| observed.cluster = ClusterLookup::NotOperated
+        |observed| observed.cluster = ClusterLookup::NamespaceNotManaged
     ));
     assert!(!may_delete_after(|observed| {
         let mut terminating = Cluster::clone(&cluster(""));
@@ -429,17 +433,17 @@ fn only_the_owning_resource_deletes_a_topic_and_only_from_a_live_cluster() {
 
 #[test]
 fn the_state_is_unknown_until_clusters_are_listed_and_observed() {
-    assert!(!observed_state().is_unknown());
+    assert!(!observed_state().is_cache_warming_up());
     let with = |cluster, brokers| ObservedState {
         cluster,
         brokers,
-        conflicting: None,
+        conflicting_topic: None,
     };
     let present = || ClusterLookup::Present(cluster(""));
-    assert!(with(ClusterLookup::NotListed, Endpoints::Unknown).is_unknown());
-    assert!(with(present(), Endpoints::Unknown).is_unknown());
-    assert!(!with(present(), Endpoints::NotServing).is_unknown());
-    assert!(!with(ClusterLookup::Absent, Endpoints::Unknown).is_unknown());
+    assert!(with(ClusterLookup::CacheNotSynced, Endpoints::Unknown).is_cache_warming_up());
+    assert!(with(present(), Endpoints::Unknown).is_cache_warming_up());
+    assert!(!with(present(), Endpoints::NotServing).is_cache_warming_up());
+    assert!(!with(ClusterLookup::Absent, Endpoints::Unknown).is_cache_warming_up());
 }
 
 #[test]

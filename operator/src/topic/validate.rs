@@ -45,24 +45,24 @@ pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidT
     let spec = &topic.spec;
     let (cluster_namespace, cluster_name) = topic.cluster();
     let topic_namespace = topic.metadata.namespace.as_deref().unwrap_or_default();
-    let remedy = if topic.is_bound() {
+    let remedy_prefix = if topic.is_bound() {
         "declare a new Topic with another"
     } else {
         "set another"
     };
     let cluster = match &observed.cluster {
         ClusterLookup::Present(cluster) => cluster,
-        ClusterLookup::Absent | ClusterLookup::NotListed => {
+        ClusterLookup::Absent | ClusterLookup::CacheNotSynced => {
             let message = format!(
                 "there is no Cluster {cluster_name} in namespace {cluster_namespace}; create it, or \
-                 {remedy} spec.clusterRef"
+                 {remedy_prefix} spec.clusterRef"
             );
             return Err(reconciling(Reason::ClusterNotFound, message));
         }
-        ClusterLookup::NotOperated => {
+        ClusterLookup::NamespaceNotManaged => {
             let message = format!(
                 "no operator manages Clusters in namespace {cluster_namespace}; add it to \
-                 clusterNamespaces in the chart's values, or {remedy} spec.clusterRef.namespace"
+                 clusterNamespaces in the chart's values, or {remedy_prefix} spec.clusterRef.namespace"
             );
             return Err(stalled(Reason::ClusterNotOperated, message));
         }
@@ -77,9 +77,9 @@ pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidT
         );
         return Err(stalled(Reason::NamespaceNotAllowed, message));
     }
-    if let Some(conflicting) = &observed.conflicting {
+    if let Some(conflicting) = &observed.conflicting_topic {
         let message = format!(
-            "Topic {conflicting} already declares {}; delete one of the two, or {remedy} \
+            "Topic {conflicting} already declares {}; delete one of the two, or {remedy_prefix} \
              spec.topicName",
             topic.full_name()
         );
@@ -89,22 +89,25 @@ pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidT
     let name = TopicName::parse(&topic.full_name(), topic_namespace)
         .map_err(|error| invalid(format!("spec.topicName: {error}; set another topicName")))?;
     // A scale-in may be rejected or cancelled, so count the running brokers too.
-    let running = cluster.status.as_ref().map_or(0, |status| status.replicas);
-    let brokers = cluster.spec.replicas.max(running);
-    let s = if brokers == 1 { "" } else { "s" };
-    if let Some(factor) = spec.replication_factor.filter(|factor| *factor > brokers) {
+    let running_count = cluster.status.as_ref().map_or(0, |status| status.replicas);
+    let broker_count = cluster.spec.replicas.max(running_count);
+    let plural_suffix = if broker_count == 1 { "" } else { "s" };
+    if let Some(factor) = spec
+        .replication_factor
+        .filter(|factor| *factor > broker_count)
+    {
         return Err(invalid(format!(
-            "spec.replicationFactor is {factor}, but Cluster {cluster_name} has {brokers} broker{s}; \
-             unset it, lower it to {brokers}, or raise spec.replicas of the Cluster"
+            "spec.replicationFactor is {factor}, but Cluster {cluster_name} has {broker_count} broker{plural_suffix}; \
+             unset it, lower it to {broker_count}, or raise spec.replicas of the Cluster"
         )));
     }
     if let Some(minimum) = spec
         .min_in_sync_replicas
-        .filter(|minimum| *minimum > brokers)
+        .filter(|minimum| *minimum > broker_count)
     {
         return Err(invalid(format!(
-            "spec.minInSyncReplicas is {minimum}, but Cluster {cluster_name} has {brokers} broker{s}, so \
-             that no batch could be stored; unset it or lower it to {brokers}"
+            "spec.minInSyncReplicas is {minimum}, but Cluster {cluster_name} has {broker_count} broker{plural_suffix}, so \
+             that no batch could be stored; unset it or lower it to {broker_count}"
         )));
     }
     let config = config(topic).map_err(invalid)?;
@@ -124,7 +127,7 @@ pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidT
         name: name.as_str().to_owned(),
         partitions: spec.partitions,
         replication_factor: spec.replication_factor,
-        replication_factor_default: brokers.min(REPLICATION_FACTOR_DEFAULT as i32),
+        replication_factor_default: broker_count.min(REPLICATION_FACTOR_DEFAULT as i32),
         config,
         has_tier: cluster.spec.tier.is_some(),
     })

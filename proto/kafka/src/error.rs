@@ -32,13 +32,13 @@ pub struct CodecError {
     pub field: String,
     /// Number of bytes read or written before the error.
     pub position: usize,
-    pub problem: Problem,
+    pub problem: CodecErrorKind,
 }
 
 /// The problem with a field.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum Problem {
+pub enum CodecErrorKind {
     /// The frame ends too early.
     #[error("{needed} bytes are needed and {remaining} left")]
     Truncated {
@@ -49,7 +49,7 @@ pub enum Problem {
     },
     /// A list has more elements than the rest of the frame can hold.
     #[error("a list of {count} elements has {remaining} bytes left")]
-    Count {
+    ListTooLong {
         /// The declared element count.
         count: usize,
         /// Bytes remaining in the frame.
@@ -59,7 +59,7 @@ pub enum Problem {
     #[error(
         "the lists of the message take more than the {max} bytes of memory that its size allows"
     )]
-    Memory {
+    MemoryLimitExceeded {
         /// The limit, see [`limits`](crate::limits).
         max: usize,
     },
@@ -73,7 +73,7 @@ pub enum Problem {
     },
     /// A non-nullable field is null.
     #[error("it is null")]
-    Null,
+    UnexpectedNull,
     /// A string is not valid UTF-8.
     #[error("it is not UTF-8")]
     NotUtf8,
@@ -84,7 +84,7 @@ pub enum Problem {
 
 impl CodecError {
     /// Prepends the name of the enclosing field to the path.
-    pub(crate) fn within(mut self, name: &str) -> CodecError {
+    pub(crate) fn in_field(mut self, name: &str) -> CodecError {
         if !self.field.is_empty() {
             self.field.insert(0, '.');
         }

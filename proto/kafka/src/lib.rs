@@ -23,7 +23,7 @@ mod wire;
 mod writer;
 
 pub use bytes_utils::Str;
-pub use error::{CodecError, Problem, RequestError};
+pub use error::{CodecError, CodecErrorKind, RequestError};
 pub use error_code::ErrorCode;
 pub use frame::{FrameError, HEAD_BYTES, frame_bytes};
 pub use messages::{ApiKey, Request, Response};

@@ -6,7 +6,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use bytes_utils::Str;
 
-use crate::error::{CodecError, Problem};
+use crate::error::{CodecError, CodecErrorKind};
 use crate::limits::{LIST_BYTES_BASE, LIST_BYTES_MAX, LIST_BYTES_PER_BYTE, STRING_BYTES_MAX};
 use crate::wire::{Tagged, Wire, read};
 
@@ -20,7 +20,7 @@ pub(crate) struct Reader {
     version: i16,
     is_flexible: bool,
     /// Remaining memory budget for lists.
-    list_bytes: usize,
+    list_budget_bytes: usize,
 }
 
 impl Reader {
@@ -32,7 +32,7 @@ impl Reader {
             end: frame.len(),
             version: 0,
             is_flexible: false,
-            list_bytes: list_bytes_max(&frame),
+            list_budget_bytes: list_bytes_max(&frame),
             frame,
         }
     }
@@ -50,7 +50,7 @@ impl Reader {
     fn take(&mut self, needed: usize) -> Result<Range<usize>, CodecError> {
         let remaining = self.remaining();
         if remaining < needed {
-            return Err(self.error(Problem::Truncated { needed, remaining }));
+            return Err(self.error(CodecErrorKind::Truncated { needed, remaining }));
         }
         let start = self.position;
         self.position += needed;
@@ -69,7 +69,7 @@ impl Reader {
                 return Ok(value);
             }
         }
-        Err(self.error(Problem::VarintTooLong))
+        Err(self.error(CodecErrorKind::VarintTooLong))
     }
 
     /// Reads a length in flexible versions, which is encoded plus one so that 0 means null.
@@ -113,11 +113,11 @@ impl Wire for Reader {
         };
         if bytes > STRING_BYTES_MAX {
             let max = STRING_BYTES_MAX;
-            return Err(self.error(Problem::TooLong { bytes, max }));
+            return Err(self.error(CodecErrorKind::TooLong { bytes, max }));
         }
         let range = self.take(bytes)?;
         let text = Str::try_from(self.frame.slice(range));
-        *value = Some(text.map_err(|_| self.error(Problem::NotUtf8))?);
+        *value = Some(text.map_err(|_| self.error(CodecErrorKind::NotUtf8))?);
         Ok(())
     }
 
@@ -143,13 +143,13 @@ impl Wire for Reader {
         // Every element takes at least one byte.
         let remaining = self.remaining();
         if remaining < count {
-            return Err(self.error(Problem::Count { count, remaining }));
+            return Err(self.error(CodecErrorKind::ListTooLong { count, remaining }));
         }
-        let Some(list_bytes) = self.list_bytes.checked_sub(count * element_bytes) else {
+        let Some(list_bytes) = self.list_budget_bytes.checked_sub(count * element_bytes) else {
             let max = list_bytes_max(&self.frame);
-            return Err(self.error(Problem::Memory { max }));
+            return Err(self.error(CodecErrorKind::MemoryLimitExceeded { max }));
         };
-        self.list_bytes = list_bytes;
+        self.list_budget_bytes = list_bytes;
         Ok(Some(count))
     }
 
@@ -167,7 +167,7 @@ impl Wire for Reader {
                 tagged
                     .value
                     .visit(self)
-                    .map_err(|error| error.within(tagged.name))?;
+                    .map_err(|error| error.in_field(tagged.name))?;
                 self.end = end;
             }
             // Skip any data that newer versions have added to the field.
@@ -176,7 +176,7 @@ impl Wire for Reader {
         Ok(())
     }
 
-    fn error(&self, problem: Problem) -> CodecError {
+    fn error(&self, problem: CodecErrorKind) -> CodecError {
         CodecError {
             field: String::new(),
             position: self.position,

@@ -182,7 +182,7 @@ fn unsupported_apis_and_versions_are_rejected_by_name() {
 #[test]
 fn error_codes_match_the_kafka_protocol_crate() {
     use kafka_protocol::ResponseError;
-    let mut known = 0;
+    let mut matched_count = 0;
     for code in ErrorCode::ALL {
         match ResponseError::try_from_code(i16::from(*code)) {
             None => assert_eq!(*code, ErrorCode::None),
@@ -190,23 +190,23 @@ fn error_codes_match_the_kafka_protocol_crate() {
             Some(ResponseError::Unknown(_)) => {}
             Some(reference_code) => {
                 assert_eq!(format!("{reference_code:?}"), format!("{code:?}"));
-                known += 1;
+                matched_count += 1;
             }
         }
     }
-    assert!(known > 120, "only {known} are known");
+    assert!(matched_count > 120, "only {matched_count} are known");
 }
 
 #[test]
 fn error_code_has_a_name_and_a_retriable_flag() {
-    let moved = ErrorCode::NotLeaderOrFollower;
+    let not_leader = ErrorCode::NotLeaderOrFollower;
     assert_eq!(
-        (moved.name(), moved.is_retriable()),
+        (not_leader.name(), not_leader.is_retriable()),
         ("NOT_LEADER_OR_FOLLOWER", true)
     );
-    let large = ErrorCode::MessageTooLarge;
+    let too_large = ErrorCode::MessageTooLarge;
     assert_eq!(
-        (large.name(), large.is_retriable()),
+        (too_large.name(), too_large.is_retriable()),
         ("MESSAGE_TOO_LARGE", false)
     );
 }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use bytes_utils::Str;
 use uuid::Uuid;
 
-use crate::error::{CodecError, Problem};
+use crate::error::{CodecError, CodecErrorKind};
 
 /// A visitor for the fields of a message, in order. A [`Reader`](crate::reader::Reader) fills them
 /// from a frame; a [`Writer`](crate::writer::Writer) encodes them and leaves them unchanged.
@@ -37,7 +37,7 @@ pub(crate) trait Wire {
     fn tags(&mut self, known: &mut [Tagged<'_>]) -> Result<(), CodecError>;
 
     /// Returns an error at the current position.
-    fn error(&self, problem: Problem) -> CodecError;
+    fn error(&self, problem: CodecErrorKind) -> CodecError;
 }
 
 /// A tagged field: an optional field at the end of a struct, identified by its tag.
@@ -59,7 +59,7 @@ pub(crate) trait Field {
 impl dyn Wire + '_ {
     /// Visits a struct's field, and adds its name to any error.
     pub(crate) fn field(&mut self, name: &str, value: &mut dyn Field) -> Result<(), CodecError> {
-        value.visit(self).map_err(|error| error.within(name))
+        value.visit(self).map_err(|error| error.in_field(name))
     }
 }
 
@@ -155,6 +155,6 @@ where
 {
     let mut nullable = Some(mem::take(value));
     nullable.visit(wire)?;
-    *value = nullable.ok_or_else(|| wire.error(Problem::Null))?;
+    *value = nullable.ok_or_else(|| wire.error(CodecErrorKind::UnexpectedNull))?;
     Ok(())
 }

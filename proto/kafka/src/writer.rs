@@ -3,7 +3,7 @@
 use bytes::{BufMut, Bytes, BytesMut};
 use bytes_utils::Str;
 
-use crate::error::{CodecError, Problem};
+use crate::error::{CodecError, CodecErrorKind};
 use crate::limits::{COPIED_BYTES_MAX, STRING_BYTES_MAX};
 use crate::wire::{Tagged, Wire};
 
@@ -17,7 +17,7 @@ pub(crate) struct Writer {
     /// Everything except the large values.
     bytes: BytesMut,
     /// The large values, with their positions in `bytes`.
-    large: Vec<(usize, Bytes)>,
+    large_values: Vec<(usize, Bytes)>,
 }
 
 impl Writer {
@@ -26,7 +26,7 @@ impl Writer {
             version,
             is_flexible,
             bytes: BytesMut::new(),
-            large: Vec::new(),
+            large_values: Vec::new(),
         }
     }
 
@@ -34,7 +34,7 @@ impl Writer {
     pub(crate) fn len(&self) -> usize {
         self.bytes.len()
             + self
-                .large
+                .large_values
                 .iter()
                 .map(|(_, value)| value.len())
                 .sum::<usize>()
@@ -49,7 +49,7 @@ impl Writer {
     pub(crate) fn frame(mut self) -> Result<Vec<Bytes>, CodecError> {
         let (bytes, max) = (self.len() - LENGTH_BYTES, i32::MAX as usize);
         if bytes > max {
-            return Err(self.error(Problem::TooLong { bytes, max }));
+            return Err(self.error(CodecErrorKind::TooLong { bytes, max }));
         }
         self.bytes[..LENGTH_BYTES].copy_from_slice(&(bytes as i32).to_be_bytes());
         Ok(self.parts())
@@ -58,9 +58,9 @@ impl Writer {
     /// Returns the written buffers in order.
     pub(crate) fn parts(self) -> Vec<Bytes> {
         let mut rest = self.bytes.freeze();
-        let mut parts = Vec::with_capacity(2 * self.large.len() + 1);
+        let mut parts = Vec::with_capacity(2 * self.large_values.len() + 1);
         let mut done = 0;
-        for (position, value) in self.large {
+        for (position, value) in self.large_values {
             parts.push(rest.split_to(position - done));
             parts.push(value);
             done = position;
@@ -84,7 +84,7 @@ impl Writer {
         let max = i32::MAX as usize;
         let bytes = length.unwrap_or_default();
         if bytes > max {
-            return Err(self.error(Problem::TooLong { bytes, max }));
+            return Err(self.error(CodecErrorKind::TooLong { bytes, max }));
         }
         if self.is_flexible {
             self.varint(length.map_or(0, |length| length as u32 + 1));
@@ -111,7 +111,7 @@ impl Wire for Writer {
         let bytes = length.unwrap_or_default();
         if bytes > STRING_BYTES_MAX {
             let max = STRING_BYTES_MAX;
-            return Err(self.error(Problem::TooLong { bytes, max }));
+            return Err(self.error(CodecErrorKind::TooLong { bytes, max }));
         }
         if self.is_flexible {
             self.varint(length.map_or(0, |length| length as u32 + 1));
@@ -128,7 +128,7 @@ impl Wire for Writer {
         self.length(value.as_ref().map(Bytes::len))?;
         match value {
             Some(value) if value.len() > COPIED_BYTES_MAX => {
-                self.large.push((self.bytes.len(), value.clone()));
+                self.large_values.push((self.bytes.len(), value.clone()));
             }
             Some(value) => self.bytes.put_slice(value),
             None => {}
@@ -154,7 +154,7 @@ impl Wire for Writer {
             tagged
                 .value
                 .visit(&mut value)
-                .map_err(|error| error.within(tagged.name))?;
+                .map_err(|error| error.in_field(tagged.name))?;
             self.varint(tagged.tag);
             self.varint(value.len() as u32);
             value
@@ -165,7 +165,7 @@ impl Wire for Writer {
         Ok(())
     }
 
-    fn error(&self, problem: Problem) -> CodecError {
+    fn error(&self, problem: CodecErrorKind) -> CodecError {
         CodecError {
             field: String::new(),
             position: self.len(),

@@ -33,16 +33,16 @@ fn lists_of_empty_elements_stay_within_the_stated_memory() {
         for position in 0..30 {
             for count in [1_000, 4_000, 8_000, 16_000, usize::MAX >> 33] {
                 let frame = frame(api, position, count);
-                let stated = LIST_BYTES_PER_BYTE * frame.len() + LIST_BYTES_BASE;
-                let before = MEMORY.current_usage();
+                let bound_bytes = LIST_BYTES_PER_BYTE * frame.len() + LIST_BYTES_BASE;
+                let usage_before = MEMORY.current_usage();
                 MEMORY.reset_peak_usage();
                 drop(Request::read(frame));
-                let used = MEMORY.peak_usage().saturating_sub(before);
+                let peak_bytes = MEMORY.peak_usage().saturating_sub(usage_before);
                 assert!(
-                    used <= stated + SLACK_BYTES,
-                    "{api:?} with {count} elements at byte {position}: {used} bytes, {stated} are stated"
+                    peak_bytes <= bound_bytes + SLACK_BYTES,
+                    "{api:?} with {count} elements at byte {position}: {peak_bytes} bytes, {bound_bytes} are stated"
                 );
-                max_percent = max_percent.max(used * 100 / stated);
+                max_percent = max_percent.max(peak_bytes * 100 / bound_bytes);
             }
         }
     }

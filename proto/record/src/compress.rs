@@ -10,7 +10,7 @@ use lz4_flex::frame::{BlockMode, BlockSize, FrameDecoder, FrameEncoder, FrameInf
 use zstd::zstd_safe::{self, DCtx, zstd_sys::ZSTD_ErrorCode};
 
 use crate::limits::{
-    FIRST_OUTPUT_BYTES_MIN, FIRST_OUTPUT_RATIO, ZSTD_LIKELY_RATIO_MAX, ZSTD_WINDOW_LOG_MAX,
+    INITIAL_OUTPUT_BYTES_MIN, INITIAL_OUTPUT_RATIO, ZSTD_LIKELY_RATIO_MAX, ZSTD_WINDOW_LOG_MAX,
 };
 use crate::{RecordError, snappy};
 
@@ -83,12 +83,12 @@ impl Compression {
             }
             Compression::Snappy => snappy::decompress(&compressed, max)?,
             Compression::Lz4 if !compressed.starts_with(&LZ4_MAGIC) => {
-                return Err(self.damaged("not an LZ4 frame"));
+                return Err(self.corruption_error("not an LZ4 frame"));
             }
             Compression::Lz4 => {
                 self.read_bounded(FrameDecoder::new(&compressed[..]), &compressed, max)?
             }
-            Compression::Zstd => unzstd(&compressed, max)?,
+            Compression::Zstd => decompress_zstd(&compressed, max)?,
         };
         uncompressed
             .map(Bytes::from)
@@ -101,7 +101,7 @@ impl Compression {
         compressed: &[u8],
         window_bytes_max: usize,
     ) -> Result<Box<dyn BufRead + '_>, RecordError> {
-        let damaged = |error: io::Error| self.damaged(&error.to_string());
+        let damaged = |error: io::Error| self.corruption_error(&error.to_string());
         Ok(match self {
             Compression::None => Box::new(compressed),
             Compression::Gzip => {
@@ -130,7 +130,7 @@ impl Compression {
             Compression::Lz4 => check_lz4_frame(compressed),
             Compression::Zstd => check_zstd_window(compressed),
         };
-        checked.map_err(|reason| self.damaged(reason))
+        checked.map_err(|reason| self.corruption_error(reason))
     }
 
     /// Reads to the end. Returns `None` if the output exceeds `max` bytes.
@@ -140,7 +140,7 @@ impl Compression {
         compressed: &[u8],
         max: usize,
     ) -> Result<Option<Vec<u8>>, RecordError> {
-        let damaged = |error: io::Error| self.damaged(&error.to_string());
+        let damaged = |error: io::Error| self.corruption_error(&error.to_string());
         let mut out = Vec::with_capacity(initial_capacity(compressed.len(), max));
         loop {
             let start = out.len();
@@ -149,7 +149,7 @@ impl Compression {
                 return Ok((more == 0).then_some(out));
             }
             if start == out.capacity() {
-                out.reserve_exact(start.max(FIRST_OUTPUT_BYTES_MIN).min(max - start));
+                out.reserve_exact(start.max(INITIAL_OUTPUT_BYTES_MIN).min(max - start));
             }
             let capacity = (out.capacity() - start).min(max - start);
             let mut limited = (&mut reader).take(capacity as u64);
@@ -160,7 +160,7 @@ impl Compression {
     }
 
     /// Builds the error for corrupt compressed data.
-    pub(crate) fn damaged(self, reason: &str) -> RecordError {
+    pub(crate) fn corruption_error(self, reason: &str) -> RecordError {
         RecordError::Compressed {
             codec: self,
             reason: reason.to_owned(),
@@ -251,20 +251,21 @@ fn zstd(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
 /// Each attempt is a single call in which the output buffer also serves as the window. The window
 /// size that the frame declares (up to 128 MiB at the levels that Kafka allows) therefore causes no
 /// allocation. If the output does not fit, the next attempt has four times the capacity.
-fn unzstd(compressed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
-    let too_small = (ZSTD_ErrorCode::ZSTD_error_dstSize_tooSmall as usize).wrapping_neg();
+fn decompress_zstd(compressed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
+    let output_too_small_code =
+        (ZSTD_ErrorCode::ZSTD_error_dstSize_tooSmall as usize).wrapping_neg();
     let mut context = DCtx::create();
     let mut capacity = initial_zstd_capacity(compressed, max);
     loop {
         let mut out = Vec::with_capacity(capacity);
         match context.decompress(&mut out, compressed) {
             Ok(_) => return Ok(Some(out)),
-            Err(code) if code == too_small && capacity < max => {
+            Err(code) if code == output_too_small_code && capacity < max => {
                 capacity = capacity.saturating_mul(4).min(max);
             }
-            Err(code) if code == too_small => return Ok(None),
+            Err(code) if code == output_too_small_code => return Ok(None),
             Err(code) => {
-                return Err(Compression::Zstd.damaged(zstd_safe::get_error_name(code)));
+                return Err(Compression::Zstd.corruption_error(zstd_safe::get_error_name(code)));
             }
         }
     }
@@ -272,18 +273,21 @@ fn unzstd(compressed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError>
 
 /// Returns the frame's declared content size, capped at a plausible compression ratio.
 fn initial_zstd_capacity(compressed: &[u8], max: usize) -> usize {
-    let claimed = zstd_safe::get_frame_content_size(compressed).ok().flatten();
-    let Some(claimed) = claimed.and_then(|size| usize::try_from(size).ok()) else {
+    let declared_size = zstd_safe::get_frame_content_size(compressed).ok().flatten();
+    let Some(declared_size) = declared_size.and_then(|size| usize::try_from(size).ok()) else {
         return initial_capacity(compressed.len(), max);
     };
-    let likely = compressed.len().saturating_mul(ZSTD_LIKELY_RATIO_MAX);
-    claimed.min(likely).max(FIRST_OUTPUT_BYTES_MIN).min(max)
+    let plausible_size_max = compressed.len().saturating_mul(ZSTD_LIKELY_RATIO_MAX);
+    declared_size
+        .min(plausible_size_max)
+        .max(INITIAL_OUTPUT_BYTES_MIN)
+        .min(max)
 }
 
 fn initial_capacity(compressed_len: usize, max: usize) -> usize {
     compressed_len
-        .saturating_mul(FIRST_OUTPUT_RATIO)
-        .max(FIRST_OUTPUT_BYTES_MIN)
+        .saturating_mul(INITIAL_OUTPUT_RATIO)
+        .max(INITIAL_OUTPUT_BYTES_MIN)
         .min(max)
 }
 

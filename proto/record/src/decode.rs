@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::header::CRC_COVERS_FROM;
+use crate::header::CRC_RANGE_START;
 use crate::limits::{HEADER_BYTES_MIN, RECORD_BYTES_MIN};
 use crate::{BatchHeader, Header, LeaderEpoch, Offset, Record, RecordError, StoredRecord, varint};
 
@@ -35,7 +35,7 @@ impl Batch {
                 extra: got - size,
             });
         }
-        let (stored, computed) = (header.crc, crc_fast::crc32_iscsi(&bytes[CRC_COVERS_FROM..]));
+        let (stored, computed) = (header.crc, crc_fast::crc32_iscsi(&bytes[CRC_RANGE_START..]));
         if stored != computed {
             return Err(RecordError::Crc { stored, computed });
         }
@@ -108,7 +108,7 @@ impl Batch {
         Ok(Records {
             header: self.header,
             payload,
-            at: 0,
+            position: 0,
             remaining: count,
         })
     }
@@ -153,7 +153,7 @@ fn next_batch(rest: &mut Bytes) -> Result<Batch, RecordError> {
 pub struct Records {
     header: BatchHeader,
     payload: Bytes,
-    at: usize,
+    position: usize,
     remaining: u32,
 }
 
@@ -182,8 +182,8 @@ impl Records {
     fn read_next(&mut self) -> Result<StoredRecord, RecordError> {
         let index = self.header.record_count - self.remaining;
         let malformed = |what| RecordError::Record { index, what };
-        let mut rest = self.payload.get(self.at..).unwrap_or_default();
-        let body = take_sized(&mut rest)
+        let mut rest = self.payload.get(self.position..).unwrap_or_default();
+        let body = take_length_prefixed(&mut rest)
             .map_err(malformed)?
             .ok_or(malformed("no length"))?;
         let next_at = self.payload.len() - rest.len();
@@ -197,7 +197,7 @@ impl Records {
         if self.remaining == 1 && !rest.is_empty() {
             return Err(RecordError::TrailingRecords { extra: rest.len() });
         }
-        self.at = next_at;
+        self.position = next_at;
         self.remaining -= 1;
         Ok(StoredRecord {
             offset: self.header.base_offset.plus(u64::from(index)),
@@ -250,7 +250,7 @@ impl Body<'_> {
             .ok_or("bad header count")?;
         let mut headers = Vec::with_capacity(count);
         for _ in 0..count {
-            let name = take_sized(&mut self.rest)?.ok_or("a header name is null")?;
+            let name = take_length_prefixed(&mut self.rest)?.ok_or("a header name is null")?;
             headers.push(Header {
                 // Kafka accepts any bytes as a header name, and its consumer replaces invalid
                 // UTF-8. Do the same.
@@ -262,13 +262,13 @@ impl Body<'_> {
     }
 
     fn take_bytes(&mut self) -> Result<Option<Bytes>, &'static str> {
-        let slice = take_sized(&mut self.rest)?;
+        let slice = take_length_prefixed(&mut self.rest)?;
         Ok(slice.map(|slice| self.payload.slice_ref(slice)))
     }
 }
 
 /// Reads a length-prefixed byte string. Returns `None` for length -1.
-fn take_sized<'a>(rest: &mut &'a [u8]) -> Result<Option<&'a [u8]>, &'static str> {
+fn take_length_prefixed<'a>(rest: &mut &'a [u8]) -> Result<Option<&'a [u8]>, &'static str> {
     let length = varint::take_i32(rest).ok_or("bad length")?;
     if length == -1 {
         return Ok(None);

@@ -2,7 +2,7 @@
 
 use bytes::{BufMut, BytesMut};
 
-use crate::header::CRC_COVERS_FROM;
+use crate::header::CRC_RANGE_START;
 use crate::limits::BATCH_BYTES_MAX;
 use crate::{
     Batch, BatchHeader, Compression, LeaderEpoch, Offset, ProducerIdentity, Record, RecordError,
@@ -115,7 +115,7 @@ impl BatchBuilder {
         let bytes = match self.compression {
             Compression::None => {
                 let mut bytes = self.bytes;
-                seal(&mut header, &mut bytes)?;
+                write_header(&mut header, &mut bytes)?;
                 bytes.freeze()
             }
             codec => {
@@ -123,7 +123,7 @@ impl BatchBuilder {
                 let mut bytes = Vec::with_capacity(head.len() + records.len() / 2);
                 bytes.extend_from_slice(head);
                 codec.compress(records, &mut bytes)?;
-                seal(&mut header, &mut bytes)?;
+                write_header(&mut header, &mut bytes)?;
                 bytes.into()
             }
         };
@@ -138,14 +138,15 @@ impl Batch {
         let mut header = *self.header();
         header.producer = Some(producer);
         let mut bytes = self.bytes().to_vec();
-        seal(&mut header, &mut bytes).expect("the size is unchanged and the identity is valid");
+        write_header(&mut header, &mut bytes)
+            .expect("the size is unchanged and the identity is valid");
         Batch::from_encoded(header, bytes.into())
     }
 }
 
 /// Sets the size and CRC in `header` and writes it to the front of `bytes`. Fails if the batch is
 /// larger than the format allows or its producer identity is invalid.
-fn seal(header: &mut BatchHeader, bytes: &mut [u8]) -> Result<(), RecordError> {
+fn write_header(header: &mut BatchHeader, bytes: &mut [u8]) -> Result<(), RecordError> {
     if let Some(producer) = header.producer {
         producer.check(header.attributes)?;
     }
@@ -157,7 +158,7 @@ fn seal(header: &mut BatchHeader, bytes: &mut [u8]) -> Result<(), RecordError> {
         });
     }
     bytes[..BatchHeader::SIZE_BYTES].copy_from_slice(&header.encode());
-    header.crc = crc_fast::crc32_iscsi(&bytes[CRC_COVERS_FROM..]);
+    header.crc = crc_fast::crc32_iscsi(&bytes[CRC_RANGE_START..]);
     bytes[..BatchHeader::SIZE_BYTES].copy_from_slice(&header.encode());
     Ok(())
 }
@@ -167,15 +168,16 @@ fn body_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> usize 
         .headers
         .iter()
         .map(|header| {
-            sized_size(Some(header.name.as_bytes())) + sized_size(header.value.as_deref())
+            length_prefixed_size(Some(header.name.as_bytes()))
+                + length_prefixed_size(header.value.as_deref())
         })
         .sum();
     let attributes = 1;
     attributes
         + varint::size(timestamp_delta)
         + varint::size(offset_delta)
-        + sized_size(record.key.as_deref())
-        + sized_size(record.value.as_deref())
+        + length_prefixed_size(record.key.as_deref())
+        + length_prefixed_size(record.value.as_deref())
         + varint::size(record.headers.len() as i64)
         + headers
 }
@@ -184,20 +186,20 @@ fn put_body(out: &mut BytesMut, record: &Record, timestamp_delta: i64, offset_de
     out.put_u8(0);
     varint::put(out, timestamp_delta);
     varint::put(out, offset_delta);
-    put_sized(out, record.key.as_deref());
-    put_sized(out, record.value.as_deref());
+    put_length_prefixed(out, record.key.as_deref());
+    put_length_prefixed(out, record.value.as_deref());
     varint::put(out, record.headers.len() as i64);
     for header in &record.headers {
-        put_sized(out, Some(header.name.as_bytes()));
-        put_sized(out, header.value.as_deref());
+        put_length_prefixed(out, Some(header.name.as_bytes()));
+        put_length_prefixed(out, header.value.as_deref());
     }
 }
 
-fn sized_size(bytes: Option<&[u8]>) -> usize {
+fn length_prefixed_size(bytes: Option<&[u8]>) -> usize {
     bytes.map_or(1, |bytes| varint::size(bytes.len() as i64) + bytes.len())
 }
 
-fn put_sized(out: &mut BytesMut, bytes: Option<&[u8]>) {
+fn put_length_prefixed(out: &mut BytesMut, bytes: Option<&[u8]>) {
     let Some(bytes) = bytes else {
         return varint::put(out, -1);
     };

@@ -10,7 +10,7 @@ const MAGIC: u8 = 2;
 const LENGTH_EXCLUDES_BYTES: usize = 12;
 
 /// Byte position in the batch from which the CRC is computed, up to the end of the batch.
-pub(crate) const CRC_COVERS_FROM: usize = 21;
+pub(crate) const CRC_RANGE_START: usize = 21;
 
 const CODEC_MASK: u16 = 0b0000_0111;
 pub(crate) const APPEND_TIME: u16 = 1 << 3;

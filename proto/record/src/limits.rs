@@ -40,14 +40,14 @@ pub const CODEC_BYTES_MAX: usize = 3 * 4 * 1024 * 1024 + 64 * 1024 + 256 * 1024;
 
 /// Initial size of a decompression buffer, as a multiple of the compressed size. Text and JSON
 /// usually compress to a quarter or less, so at most one to three doublings follow.
-pub(crate) const FIRST_OUTPUT_RATIO: usize = 4;
+pub(crate) const INITIAL_OUTPUT_RATIO: usize = 4;
 
 /// A zstd frame's declared content size is trusted for the initial buffer up to this compression
 /// ratio, which ordinary records do not exceed.
 pub(crate) const ZSTD_LIKELY_RATIO_MAX: usize = 64;
 
 /// Minimum initial size of a decompression buffer. Below this, doubling costs more than it saves.
-pub(crate) const FIRST_OUTPUT_BYTES_MIN: usize = 4 * 1024;
+pub(crate) const INITIAL_OUTPUT_BYTES_MIN: usize = 4 * 1024;
 
 /// Maximum expansion of a snappy block: a 3-byte copy produces up to 64 bytes. A block that
 /// declares more is corrupt, which bounds the allocation.
@@ -58,4 +58,4 @@ pub const ZSTD_WINDOW_LOG_MAX: u32 = 27;
 
 /// Maximum number of bytes that are decompressed to find the maximum timestamp of a batch whose
 /// header leaves it unset. The producers that write such batches limit them to 1 MB by default.
-pub(crate) const UNSET_DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const TIMESTAMP_SCAN_BYTES_MAX: usize = 16 * 1024 * 1024;

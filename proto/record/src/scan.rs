@@ -24,22 +24,22 @@ pub(crate) fn scan(
             scanner
                 .record(header, index, bytes_max)
                 .map_err(|fault| match fault {
-                    Fault::Codec(error) => codec.damaged(&error.to_string()),
-                    Fault::Malformed(what) => RecordError::Record { index, what },
-                    Fault::OffsetDelta(got) => RecordError::OffsetDelta { index, got, codec },
-                    Fault::Timestamp => RecordError::TimestampOverflow { index },
-                    Fault::TooLarge => RecordError::DecodedTooLarge { max: bytes_max },
+                    ScanError::Codec(error) => codec.corruption_error(&error.to_string()),
+                    ScanError::Malformed(what) => RecordError::Record { index, what },
+                    ScanError::OffsetDelta(got) => RecordError::OffsetDelta { index, got, codec },
+                    ScanError::Timestamp => RecordError::TimestampOverflow { index },
+                    ScanError::TooLarge => RecordError::DecodedTooLarge { max: bytes_max },
                 })?;
         visit(index, timestamp_ms);
     }
     match scanner.input.fill_buf() {
         Ok([]) => Ok(scanner.position),
         Ok(rest) => Err(RecordError::TrailingRecords { extra: rest.len() }),
-        Err(error) => Err(codec.damaged(&error.to_string())),
+        Err(error) => Err(codec.corruption_error(&error.to_string())),
     }
 }
 
-enum Fault {
+enum ScanError {
     Codec(io::Error),
     Malformed(&'static str),
     OffsetDelta(i32),
@@ -47,7 +47,7 @@ enum Fault {
     TooLarge,
 }
 
-const ENDS_EARLY: Fault = Fault::Malformed("the batch ends before it is complete");
+const ENDS_EARLY: ScanError = ScanError::Malformed("the batch ends before it is complete");
 
 struct Scanner<R> {
     input: R,
@@ -58,31 +58,36 @@ struct Scanner<R> {
 
 impl<R: BufRead> Scanner<R> {
     /// Consumes one record and returns its timestamp.
-    fn record(&mut self, header: &BatchHeader, index: u32, bytes_max: usize) -> Result<i64, Fault> {
-        let length = self.length()?.ok_or(Fault::Malformed("no length"))?;
+    fn record(
+        &mut self,
+        header: &BatchHeader,
+        index: u32,
+        bytes_max: usize,
+    ) -> Result<i64, ScanError> {
+        let length = self.length()?.ok_or(ScanError::Malformed("no length"))?;
         self.record_end = self.position.saturating_add(length);
         if self.record_end > bytes_max {
-            return Err(Fault::TooLarge);
+            return Err(ScanError::TooLarge);
         }
         let _attributes = self.byte()?;
         let timestamp_delta = self.varint()?;
         let offset_delta = self.varint_i32()?;
-        self.skip_sized()?;
-        self.skip_sized()?;
-        let headers = usize::try_from(self.varint_i32()?)
+        self.skip_length_prefixed()?;
+        self.skip_length_prefixed()?;
+        let header_count = usize::try_from(self.varint_i32()?)
             .ok()
             .filter(|count| *count <= length / HEADER_BYTES_MIN);
-        for _ in 0..headers.ok_or(Fault::Malformed("bad header count"))? {
-            if !self.skip_sized()? {
-                return Err(Fault::Malformed("a header name is null"));
+        for _ in 0..header_count.ok_or(ScanError::Malformed("bad header count"))? {
+            if !self.skip_length_prefixed()? {
+                return Err(ScanError::Malformed("a header name is null"));
             }
-            self.skip_sized()?;
+            self.skip_length_prefixed()?;
         }
         if self.position != self.record_end {
-            return Err(Fault::Malformed("its length does not match its fields"));
+            return Err(ScanError::Malformed("its length does not match its fields"));
         }
         if u32::try_from(offset_delta) != Ok(index) {
-            return Err(Fault::OffsetDelta(offset_delta));
+            return Err(ScanError::OffsetDelta(offset_delta));
         }
         if header.has_append_time() {
             return Ok(header.max_timestamp_ms);
@@ -90,23 +95,23 @@ impl<R: BufRead> Scanner<R> {
         header
             .base_timestamp_ms
             .checked_add(timestamp_delta)
-            .ok_or(Fault::Timestamp)
+            .ok_or(ScanError::Timestamp)
     }
 
     /// Skips a length-prefixed byte string. Returns `false` if it is null.
-    fn skip_sized(&mut self) -> Result<bool, Fault> {
+    fn skip_length_prefixed(&mut self) -> Result<bool, ScanError> {
         let Some(mut remaining) = self.length()? else {
             return Ok(false);
         };
         self.position = self.position.saturating_add(remaining);
         if self.position > self.record_end {
-            return Err(Fault::Malformed("a length passes the end"));
+            return Err(ScanError::Malformed("a length passes the end"));
         }
         while remaining > 0 {
             let step = self
                 .input
                 .fill_buf()
-                .map_err(Fault::Codec)?
+                .map_err(ScanError::Codec)?
                 .len()
                 .min(remaining);
             if step == 0 {
@@ -119,25 +124,25 @@ impl<R: BufRead> Scanner<R> {
     }
 
     /// Reads a length. Returns `None` for -1.
-    fn length(&mut self) -> Result<Option<usize>, Fault> {
+    fn length(&mut self) -> Result<Option<usize>, ScanError> {
         match self.varint_i32()? {
             -1 => Ok(None),
             length => usize::try_from(length)
                 .map(Some)
-                .map_err(|_| Fault::Malformed("a length is negative")),
+                .map_err(|_| ScanError::Malformed("a length is negative")),
         }
     }
 
-    fn varint_i32(&mut self) -> Result<i32, Fault> {
-        i32::try_from(self.varint()?).map_err(|_| Fault::Malformed("a number exceeds 32 bits"))
+    fn varint_i32(&mut self) -> Result<i32, ScanError> {
+        i32::try_from(self.varint()?).map_err(|_| ScanError::Malformed("a number exceeds 32 bits"))
     }
 
-    fn varint(&mut self) -> Result<i64, Fault> {
-        varint::read_i64(|| self.byte())?.ok_or(Fault::Malformed("a number exceeds 64 bits"))
+    fn varint(&mut self) -> Result<i64, ScanError> {
+        varint::read_i64(|| self.byte())?.ok_or(ScanError::Malformed("a number exceeds 64 bits"))
     }
 
-    fn byte(&mut self) -> Result<u8, Fault> {
-        let Some(&byte) = self.input.fill_buf().map_err(Fault::Codec)?.first() else {
+    fn byte(&mut self) -> Result<u8, ScanError> {
+        let Some(&byte) = self.input.fill_buf().map_err(ScanError::Codec)?.first() else {
             return Err(ENDS_EARLY);
         };
         self.input.consume(1);

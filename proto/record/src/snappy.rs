@@ -128,5 +128,5 @@ fn blocks(compressed: &[u8]) -> impl Iterator<Item = Result<&[u8], RecordError>>
 }
 
 fn damaged(reason: &str) -> RecordError {
-    Compression::Snappy.damaged(reason)
+    Compression::Snappy.corruption_error(reason)
 }

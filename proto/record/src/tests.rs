@@ -237,7 +237,7 @@ fn the_last_record_may_be_just_below_the_largest_offset() {
 }
 
 #[test]
-fn a_bare_snappy_block_is_read_as_well_as_a_framed_stream() {
+fn a_raw_snappy_block_is_read_as_well_as_a_framed_stream() {
     let records = edge_case_records();
     let plain = batch_of(Compression::None, &records).bytes().slice(61..);
     let packed = snap::raw::Encoder::new()

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::limits::UNSET_DECODED_BYTES_MAX;
+use crate::limits::TIMESTAMP_SCAN_BYTES_MAX;
 use crate::{Batch, BatchHeader, Decoding, Offset, RecordError};
 
 impl BatchHeader {
@@ -20,7 +20,7 @@ impl Batch {
         if !header.has_unset_max_timestamp() {
             return header.max_timestamp_ms;
         }
-        let bytes_max = UNSET_DECODED_BYTES_MAX;
+        let bytes_max = TIMESTAMP_SCAN_BYTES_MAX;
         let mut max_ms = i64::MIN;
         self.scan(Decoding::Buffered { bytes_max }, |_, timestamp_ms| {
             max_ms = max_ms.max(timestamp_ms);

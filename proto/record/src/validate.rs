@@ -1,6 +1,6 @@
 //! Validation of a produced batch's records, and the correction of its header.
 
-use crate::header::{APPEND_TIME, CRC_COVERS_FROM};
+use crate::header::{APPEND_TIME, CRC_RANGE_START};
 use crate::limits::BATCH_BYTES_MAX;
 use crate::scan::scan;
 use crate::{Batch, BatchHeader, Compression, RecordError};
@@ -108,7 +108,7 @@ impl Batch {
             return self.clone();
         }
         let mut bytes = [&header.encode()[..], self.payload()].concat();
-        header.crc = crc_fast::crc32_iscsi(&bytes[CRC_COVERS_FROM..]);
+        header.crc = crc_fast::crc32_iscsi(&bytes[CRC_RANGE_START..]);
         bytes[..BatchHeader::SIZE_BYTES].copy_from_slice(&header.encode());
         Batch::from_encoded(header, bytes.into())
     }

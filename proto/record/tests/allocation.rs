@@ -30,7 +30,7 @@ thread_local! {
     static CALLS: Cell<usize> = const { Cell::new(0) };
 }
 
-fn count(bytes: isize) {
+fn record_allocation(bytes: isize) {
     let live = LIVE.get() + bytes;
     LIVE.set(live);
     if bytes > 0 {
@@ -42,25 +42,25 @@ fn count(bytes: isize) {
 // SAFETY: every call goes to the system's allocator unchanged.
 unsafe impl GlobalAlloc for CountingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        count(layout.size() as isize);
+        record_allocation(layout.size() as isize);
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, pointer: *mut u8, layout: Layout) {
-        count(-(layout.size() as isize));
+        record_allocation(-(layout.size() as isize));
         unsafe { System.dealloc(pointer, layout) }
     }
 
     unsafe fn realloc(&self, pointer: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         // The old and the new allocation coexist while the bytes move.
-        count(size as isize);
-        count(-(layout.size() as isize));
+        record_allocation(size as isize);
+        record_allocation(-(layout.size() as isize));
         unsafe { System.realloc(pointer, layout, size) }
     }
 }
 
 /// Returns the result of `run`, its peak memory and its number of allocations.
-fn measured<T>(run: impl FnOnce() -> T) -> (T, usize, usize) {
+fn measure_allocations<T>(run: impl FnOnce() -> T) -> (T, usize, usize) {
     let (live, calls) = (LIVE.get(), CALLS.get());
     PEAK.set(live);
     let result = run();
@@ -73,7 +73,7 @@ const MIB: usize = 1 << 20;
 const SLACK_BYTES: usize = 1024;
 
 /// Wraps `payload` in a valid header and CRC.
-fn batch_around(codec: Compression, record_count: u32, payload: &[u8]) -> Batch {
+fn batch_with_payload(codec: Compression, record_count: u32, payload: &[u8]) -> Batch {
     let mut builder = BatchBuilder::new(codec);
     builder.push(&Record::default()).expect("a record fits");
     let template = builder.build().expect("a batch builds");
@@ -140,8 +140,8 @@ fn a_decompression_bomb_stops_at_the_limit_in_every_codec() {
             "{codec}: {} bytes are no bomb",
             bomb.len()
         );
-        let batch = batch_around(codec, 1, &bomb);
-        let (result, peak, _) = measured(|| batch.records(max));
+        let batch = batch_with_payload(codec, 1, &bomb);
+        let (result, peak, _) = measure_allocations(|| batch.records(max));
         assert_eq!(result, Err(RecordError::DecodedTooLarge { max }), "{codec}");
         assert!(
             peak <= 2 * max + CODEC_BYTES_MAX + SLACK_BYTES,
@@ -170,7 +170,8 @@ fn a_batch_at_the_limit_takes_at_most_twice_the_limit() {
                 .expect("a record fits");
             let max = builder.size_bytes() - BatchHeader::SIZE_BYTES;
             let batch = builder.build().expect("a batch builds");
-            let (result, peak, _) = measured(|| batch.records(max).map(|records| records.len()));
+            let (result, peak, _) =
+                measure_allocations(|| batch.records(max).map(|records| records.len()));
             assert_eq!(result, Ok(1), "{codec}");
             let workspace = if codec == Compression::None {
                 0
@@ -189,7 +190,7 @@ fn a_batch_at_the_limit_takes_at_most_twice_the_limit() {
 }
 
 #[test]
-fn claimed_sizes_reserve_no_memory() {
+fn untrusted_size_fields_reserve_no_memory() {
     let mut zstd_claim = 0xFD2F_B528_u32.to_le_bytes().to_vec();
     zstd_claim.put_u8(0b1100_0000); // an 8-byte content size follows the window
     zstd_claim.put_u8(0xff); // a window of several TiB
@@ -241,8 +242,8 @@ fn claimed_sizes_reserve_no_memory() {
         ),
         ("snappy block size", Compression::Snappy, 1, framed_claim),
     ] {
-        let batch = batch_around(codec, count, &payload);
-        let (result, peak, _) = measured(|| batch.records(usize::MAX));
+        let batch = batch_with_payload(codec, count, &payload);
+        let (result, peak, _) = measure_allocations(|| batch.records(usize::MAX));
         assert!(result.is_err(), "{name}: {result:?}");
         assert!(peak <= 8 * 1024, "{name}: {peak} bytes");
     }
@@ -270,7 +271,7 @@ fn structs_of_many_tiny_records_and_headers_stay_within_their_ratio() {
         }
         let batch = builder.build().expect("a batch builds");
         let decoded = batch.bytes().len() - BatchHeader::SIZE_BYTES;
-        let (read, peak, _) = measured(|| batch.records(decoded));
+        let (read, peak, _) = measure_allocations(|| batch.records(decoded));
         assert_eq!(read.expect("an own batch decodes").len(), records.len());
         let bound = STRUCT_BYTES_PER_DECODED_BYTE * decoded;
         assert!(peak <= bound, "{name}: {peak} bytes, {bound} allowed");
@@ -293,7 +294,7 @@ fn verifying_stamping_and_iterating_allocate_nothing() {
     let batch = builder.build().expect("a batch builds");
     let joined = Bytes::from([batch.bytes().as_ref(), batch.bytes()].concat());
     drop(joined.clone()); // the first clone of a vector allocates its reference count
-    let (iterated, _, calls) = measured(|| {
+    let (iterated, _, calls) = measure_allocations(|| {
         let verified =
             Batch::verify(batch.bytes().clone(), usize::MAX).expect("an own batch verifies");
         black_box(verified.stamp(Default::default(), Default::default()));
@@ -310,7 +311,7 @@ fn pushing_allocates_only_as_the_buffer_doubles() {
         ..Record::default()
     };
     let mut builder = BatchBuilder::new(Compression::None);
-    let ((), _, calls) = measured(|| {
+    let ((), _, calls) = measure_allocations(|| {
         for _ in 0..10_000 {
             builder.push(&record).expect("records fit");
         }

@@ -58,7 +58,7 @@ pub fn tiering_effect(
             needs_confirmation: false,
         })
     };
-    let (old, new) = (before.local(), after.local());
+    let (old, new) = (before.local_bounds(), after.local_bounds());
     match (before.tiering, after.tiering) {
         (true, false) => Some(Effect {
             description:
@@ -79,7 +79,7 @@ pub fn tiering_effect(
              earlier"
                 .to_owned(),
         ),
-        (true, true) if !lowers(new, old) => notice(format!(
+        (true, true) if !lowers_any_limit(new, old) => notice(format!(
             "local copies of uploaded segments are deleted {}; they are read from the tier from \
              then on, and do not come back if you undo this",
             describe_local_deletion(new, units)
@@ -99,8 +99,8 @@ pub fn delete_effect(
     after: &RetentionSettings,
     units: Units,
 ) -> Option<Effect> {
-    let (old, new) = (before.total(), after.total());
-    lowers(old, new).then(|| Effect {
+    let (old, new) = (before.total_bounds(), after.total_bounds());
+    lowers_any_limit(old, new).then(|| Effect {
         description: format!(
             "records are deleted {}, wherever they are; they do not come back if you undo this",
             describe_limits(new, "they were", "", units)
@@ -113,11 +113,11 @@ pub fn delete_effect(
 type Bounds = (u64, u64);
 
 impl RetentionSettings {
-    fn total(&self) -> Bounds {
+    fn total_bounds(&self) -> Bounds {
         (bound(self.retention_ms), bound(self.retention_bytes))
     }
 
-    fn local(&self) -> Bounds {
+    fn local_bounds(&self) -> Bounds {
         (
             bound(self.local_retention_ms),
             bound(self.local_retention_bytes),
@@ -132,7 +132,7 @@ fn bound(limit: Option<i64>) -> u64 {
 }
 
 /// Returns whether either limit of `second` is below that of `first`.
-fn lowers(first: Bounds, second: Bounds) -> bool {
+fn lowers_any_limit(first: Bounds, second: Bounds) -> bool {
     second.0 < first.0 || second.1 < first.1
 }
 
@@ -184,20 +184,23 @@ mod tests {
             assert!(!effect.needs_confirmation);
             Some(effect.description)
         };
-        let words = |description: Option<String>, words: &str| {
+        let assert_contains = |description: Option<String>, assert_contains: &str| {
             let description = description.unwrap();
-            assert!(description.contains(words), "{words}: {description}");
+            assert!(
+                description.contains(assert_contains),
+                "{assert_contains}: {description}"
+            );
         };
         let day = total(86_400_000, -1);
-        words(
+        assert_contains(
             description(RetentionSettings::default(), day),
             "deleted 86400000 ms after they were appended, wherever",
         );
-        words(
+        assert_contains(
             description(day, total(-1, 7)),
             "deleted while a partition takes more than 7 bytes, wherever",
         );
-        words(
+        assert_contains(
             description(day, total(86_400_000, 7)),
             "appended, and earlier while",
         );

@@ -18,8 +18,8 @@ use super::{LARGE_BYTES, PREFIX_BYTES};
 /// chunks.
 #[derive(Debug, Default)]
 pub(super) struct EncodeBuffer {
-    closed: VecDeque<Bytes>,
-    open: BytesMut,
+    chunks: VecDeque<Bytes>,
+    tail: BytesMut,
 }
 
 impl EncodeBuffer {
@@ -29,10 +29,10 @@ impl EncodeBuffer {
         let Ok(length) = u32::try_from(message.encoded_len()) else {
             return false;
         };
-        self.open
+        self.tail
             .reserve(PREFIX_BYTES + LARGE_BYTES.min(length as usize));
-        self.open.put_u8(0);
-        self.open.put_u32(length);
+        self.tail.put_u8(0);
+        self.tail.put_u32(length);
         message.encode(self).expect("the buffer grows as needed");
         true
     }
@@ -41,43 +41,44 @@ impl EncodeBuffer {
     pub(super) fn pop(&mut self) -> Option<Bytes> {
         // Take the whole buffer instead of splitting it. Splitting would keep its largest
         // allocation alive for the life of the stream.
-        let open = || Some(mem::take(&mut self.open).freeze()).filter(|open| !open.is_empty());
-        self.closed.pop_front().or_else(open)
+        let take_tail =
+            || Some(mem::take(&mut self.tail).freeze()).filter(|take_tail| !take_tail.is_empty());
+        self.chunks.pop_front().or_else(take_tail)
     }
 
     /// Returns whether enough is buffered to be worth sending.
     pub(super) fn is_large(&self) -> bool {
-        !self.closed.is_empty() || LARGE_BYTES <= self.open.len()
+        !self.chunks.is_empty() || LARGE_BYTES <= self.tail.len()
     }
 }
 
 // SAFETY: all methods that expose or advance spare capacity delegate to `tail`.
 unsafe impl BufMut for EncodeBuffer {
     fn remaining_mut(&self) -> usize {
-        self.open.remaining_mut()
+        self.tail.remaining_mut()
     }
 
     unsafe fn advance_mut(&mut self, count: usize) {
         // SAFETY: the caller has initialized `count` bytes of the slice from `chunk_mut`, which
         // belongs to `tail`.
-        unsafe { self.open.advance_mut(count) }
+        unsafe { self.tail.advance_mut(count) }
     }
 
     fn chunk_mut(&mut self) -> &mut UninitSlice {
-        self.open.chunk_mut()
+        self.tail.chunk_mut()
     }
 
     fn put<T: Buf>(&mut self, mut source: T) {
         if source.remaining() < LARGE_BYTES {
-            return self.open.put(source);
+            return self.tail.put(source);
         }
-        self.closed.push_back(self.open.split().freeze());
+        self.chunks.push_back(self.tail.split().freeze());
         // For `Bytes`, this does not copy.
-        self.closed
+        self.chunks
             .push_back(source.copy_to_bytes(source.remaining()));
     }
 
     fn put_slice(&mut self, source: &[u8]) {
-        self.open.put_slice(source);
+        self.tail.put_slice(source);
     }
 }

@@ -23,12 +23,12 @@ use super::{LARGE_BYTES, PREFIX_BYTES};
 pub struct Receiving<M> {
     body: SyncWrapper<Body>,
     /// Received bytes that are not yet decoded. They precede those in `tail`.
-    closed: SegmentedBuf<Bytes>,
+    chunks: SegmentedBuf<Bytes>,
     /// Small frames, copied together. Keeping each separately would use far more memory than its
     /// contents.
-    open: BytesMut,
+    tail: BytesMut,
     /// Length of the next message, once its prefix has arrived.
-    length: Option<usize>,
+    message_length: Option<usize>,
     message_bytes_max: usize,
     check: Option<Check>,
     has_ended: bool,
@@ -43,9 +43,9 @@ impl<M: Message + Default> Receiving<M> {
     pub fn new(body: Body, message_bytes_max: usize) -> Receiving<M> {
         Receiving {
             body: SyncWrapper::new(body),
-            closed: SegmentedBuf::new(),
-            open: BytesMut::new(),
-            length: None,
+            chunks: SegmentedBuf::new(),
+            tail: BytesMut::new(),
+            message_length: None,
             message_bytes_max,
             check: None,
             has_ended: false,
@@ -86,11 +86,11 @@ impl<M: Message + Default> Receiving<M> {
 
     fn poll_length(&mut self, context: &mut Context<'_>) -> Poll<Result<Option<usize>, Status>> {
         loop {
-            if self.length.is_none() {
-                self.length = self.next_length()?;
+            if self.message_length.is_none() {
+                self.message_length = self.next_length()?;
             }
-            if self.length.is_some() || !ready!(self.poll_frame(context))? {
-                return Poll::Ready(Ok(self.length));
+            if self.message_length.is_some() || !ready!(self.poll_frame(context))? {
+                return Poll::Ready(Ok(self.message_length));
             }
         }
     }
@@ -99,21 +99,21 @@ impl<M: Message + Default> Receiving<M> {
         if frame.len() < LARGE_BYTES {
             // Reserve all missing bytes at once, to avoid repeated copies while growing.
             let missing = self
-                .length
+                .message_length
                 .map(|length| length.saturating_sub(self.buffered().remaining()));
-            self.open
+            self.tail
                 .reserve(missing.unwrap_or_default().max(frame.len()));
-            return self.open.extend_from_slice(&frame);
+            return self.tail.extend_from_slice(&frame);
         }
-        if !self.open.is_empty() {
-            self.closed.push(mem::take(&mut self.open).freeze());
+        if !self.tail.is_empty() {
+            self.chunks.push(mem::take(&mut self.tail).freeze());
         }
-        self.closed.push(frame);
+        self.chunks.push(frame);
     }
 
     /// Returns all received bytes that are not yet decoded.
     fn buffered(&mut self) -> Chain<&mut SegmentedBuf<Bytes>, &mut BytesMut> {
-        (&mut self.closed).chain(&mut self.open)
+        (&mut self.chunks).chain(&mut self.tail)
     }
 
     /// Returns the length of the next message, once its prefix has arrived.
@@ -140,25 +140,25 @@ impl<M: Message + Default> Receiving<M> {
 
     /// Decodes the first buffered message, if it is complete.
     fn decode(&mut self) -> Result<Option<M>, Status> {
-        if self.length.is_none() {
-            self.length = self.next_length()?;
+        if self.message_length.is_none() {
+            self.message_length = self.next_length()?;
         }
         let Some(length) = self
-            .length
+            .message_length
             .filter(|length| *length <= self.buffered().remaining())
         else {
             return Ok(None);
         };
         if let Some(check) = self.check {
-            check(&mut self.closed.clone().chain(&self.open[..]).take(length))?;
+            check(&mut self.chunks.clone().chain(&self.tail[..]).take(length))?;
         }
         let message = M::decode(self.buffered().take(length))
             .map_err(|error| Status::internal(error.to_string()))?;
-        self.length = None;
-        if self.open.is_empty() {
+        self.message_length = None;
+        if self.tail.is_empty() {
             // Free the buffer, which would otherwise retain the largest allocation for the life of
             // the stream.
-            self.open = BytesMut::new();
+            self.tail = BytesMut::new();
         }
         Ok(Some(message))
     }
@@ -182,19 +182,19 @@ impl<M: Message + Default> Receiving<M> {
                 self.push(data);
                 return Poll::Ready(Ok(true));
             }
-            Some(Err(trailers)) => self.end(trailers.trailers_ref()),
-            None => self.end(None),
+            Some(Err(trailers)) => self.finish(trailers.trailers_ref()),
+            None => self.finish(None),
         };
         Poll::Ready(ended.map(|_| false))
     }
 
     /// Handles the end of the body, and returns its final status.
-    fn end(&mut self, trailers: Option<&HeaderMap>) -> Result<Option<M>, Status> {
+    fn finish(&mut self, trailers: Option<&HeaderMap>) -> Result<Option<M>, Status> {
         let status = trailers.and_then(Status::from_header_map);
         if let Some(status) = status.filter(|status| status.code() != Code::Ok) {
             return Err(status);
         }
-        if self.length.is_some() || self.buffered().has_remaining() {
+        if self.message_length.is_some() || self.buffered().has_remaining() {
             Err(Status::internal("the stream ends within a message"))
         } else {
             Ok(None)
@@ -221,7 +221,7 @@ impl<M: Message + Default> Stream for Receiving<M> {
 impl<M> fmt::Debug for Receiving<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Receiving")
-            .field("length", &self.length)
+            .field("length", &self.message_length)
             .field("has_ended", &self.has_ended)
             .finish_non_exhaustive()
     }

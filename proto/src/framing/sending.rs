@@ -19,7 +19,7 @@ pub struct Sending<S> {
     buffer: EncodeBuffer,
     side: Side,
     /// The final status of the message stream, until it is sent.
-    end: Option<Status>,
+    final_status: Option<Status>,
     has_ended: bool,
 }
 
@@ -45,7 +45,7 @@ impl<S> Sending<S> {
             messages,
             buffer: EncodeBuffer::default(),
             side,
-            end: None,
+            final_status: None,
             has_ended: false,
         }
     }
@@ -68,7 +68,7 @@ where
                 Poll::Ready(Some(Err(status))) => status,
                 Poll::Ready(None) => Status::ok(""),
             };
-            self.end = Some(end);
+            self.final_status = Some(end);
             self.has_ended = true;
         }
     }
@@ -86,18 +86,18 @@ where
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        let mut piece = self.buffer.pop();
-        if piece.is_none() {
+        let mut chunk = self.buffer.pop();
+        if chunk.is_none() {
             self.fill_buffer(context);
-            piece = self.buffer.pop();
+            chunk = self.buffer.pop();
         }
-        if let Some(piece) = piece {
-            return Poll::Ready(Some(Ok(Frame::data(piece))));
+        if let Some(chunk) = chunk {
+            return Poll::Ready(Some(Ok(Frame::data(chunk))));
         }
         if !self.has_ended {
             return Poll::Pending;
         }
-        Poll::Ready(self.end.take().and_then(|status| match self.side {
+        Poll::Ready(self.final_status.take().and_then(|status| match self.side {
             Side::Server => {
                 let mut trailers = HeaderMap::new();
                 let added = status.add_header(&mut trailers);

@@ -52,7 +52,7 @@ fn messages() -> Vec<ProduceStreamRequest> {
 }
 
 /// Collects a body's data frames and the status in its trailers.
-fn frames(
+fn collect_frames(
     mut body: impl http_body::Body<Data = Bytes, Error = Status> + Unpin,
 ) -> (Vec<Bytes>, Option<Status>) {
     let mut data = Vec::new();
@@ -89,7 +89,9 @@ impl http_body::Body for Frames {
     }
 }
 
-fn received(frames: impl IntoIterator<Item = Bytes>) -> Vec<Result<ProduceStreamRequest, Status>> {
+fn receive_all(
+    frames: impl IntoIterator<Item = Bytes>,
+) -> Vec<Result<ProduceStreamRequest, Status>> {
     let body = Body::new(Frames(frames.into_iter().collect()));
     block_on(Receiving::new(body, MESSAGE_BYTES_MAX).collect())
 }
@@ -97,7 +99,7 @@ fn received(frames: impl IntoIterator<Item = Bytes>) -> Vec<Result<ProduceStream
 #[test]
 fn messages_round_trip_however_the_frames_are_split() {
     let sent = messages();
-    let (frames, _) = frames(Sending::request(stream::iter(
+    let (frames, _) = collect_frames(Sending::request(stream::iter(
         sent.clone().into_iter().map(Ok),
     )));
     let all_bytes: Bytes = frames
@@ -112,7 +114,7 @@ fn messages_round_trip_however_the_frames_are_split() {
         splits.push(split.map(Bytes::copy_from_slice).collect());
     }
     for split in splits {
-        let received: Vec<_> = received(split).into_iter().map(Result::unwrap).collect();
+        let received: Vec<_> = receive_all(split).into_iter().map(Result::unwrap).collect();
         assert_eq!(received, sent);
     }
 }
@@ -140,7 +142,7 @@ fn the_length_of_a_message_is_known_before_its_body_is_read() {
 #[test]
 fn the_encoding_is_standard_grpc_framing() {
     let sent = messages();
-    let (frames, _) = frames(Sending::request(stream::iter(
+    let (frames, _) = collect_frames(Sending::request(stream::iter(
         sent.clone().into_iter().map(Ok),
     )));
     let mut all_bytes = frames.into_iter().flatten().collect::<VecDeque<u8>>();
@@ -157,19 +159,24 @@ fn the_encoding_is_standard_grpc_framing() {
 #[test]
 fn a_large_batch_is_never_copied() {
     let batch = Bytes::from(vec![7; LARGE_BYTES]);
-    let (frames, _) = frames(Sending::request(stream::iter([Ok(message(
+    let (frames, _) = collect_frames(Sending::request(stream::iter([Ok(message(
         1,
         batch.clone(),
     ))])));
     assert!(frames.iter().any(|frame| frame.as_ptr() == batch.as_ptr()));
-    let received = received(frames).pop().unwrap().unwrap();
+    let received = receive_all(frames).pop().unwrap().unwrap();
     assert_eq!(batch_of(&received).as_ptr(), batch.as_ptr());
 }
 
 #[test]
 fn small_messages_are_coalesced_and_large_ones_are_pulled_on_demand() {
     let small = (0..10).map(|seq| Ok(message(seq, Bytes::from_static(b"small"))));
-    assert_eq!(frames(Sending::request(stream::iter(small))).0.len(), 1);
+    assert_eq!(
+        collect_frames(Sending::request(stream::iter(small)))
+            .0
+            .len(),
+        1
+    );
 
     let mut pulled = 0;
     let large = stream::iter(0..10).map(|seq| {
@@ -189,7 +196,7 @@ fn small_messages_are_coalesced_and_large_ones_are_pulled_on_demand() {
 #[test]
 fn a_status_follows_the_responses_and_ends_the_stream() {
     let end = |last: Vec<Result<ProduceStreamRequest, Status>>| {
-        let (frames, status) = frames(Sending::answer(stream::iter(last)));
+        let (frames, status) = collect_frames(Sending::answer(stream::iter(last)));
         (frames.len(), status.unwrap().code())
     };
     assert_eq!(end(vec![]), (0, Code::Ok));
@@ -224,7 +231,7 @@ fn the_peers_status_arrives_after_its_messages() {
 #[test]
 fn invalid_frames_are_rejected_before_memory_is_allocated() {
     let rejected = |bytes: &[u8]| {
-        let received = received([Bytes::copy_from_slice(bytes)]);
+        let received = receive_all([Bytes::copy_from_slice(bytes)]);
         let [Err(status)] = &received[..] else {
             panic!("{received:?}");
         };

@@ -2554,13 +2554,13 @@ pub struct AppendRequest {
     /// UUID of the topic, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub topic_id: ::prost::bytes::Bytes,
-    /// The partition.
+    /// Partition index.
     #[prost(int32, tag = "3")]
     pub partition: i32,
     /// The legacy JSON encoding of `options`.
     #[prost(bytes = "bytes", tag = "4")]
     pub terms: ::prost::bytes::Bytes,
-    /// In place of all others: this stream of a client has ended, and its order can be forgotten.
+    /// If set, the only field: this client stream has ended, and its ordering state can be dropped.
     #[prost(uint64, optional, tag = "5")]
     pub ended_stream: ::core::option::Option<u64>,
     /// Set from feature level 7 on.
@@ -2570,17 +2570,17 @@ pub struct AppendRequest {
     #[prost(bytes = "bytes", tag = "15")]
     pub batch: ::prost::bytes::Bytes,
 }
-/// What became of batches.
+/// The outcomes of appended batches.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AppendResponse {
     /// At least one.
     #[prost(message, repeated, tag = "1")]
     pub outcomes: ::prost::alloc::vec::Vec<AppendOutcome>,
 }
-/// What became of one batch.
+/// The outcome of one batch.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AppendOutcome {
-    /// That of the request.
+    /// The `number` of the request.
     #[prost(uint64, tag = "1")]
     pub number: u64,
     /// The legacy JSON encoding of `result`.
@@ -2590,10 +2590,10 @@ pub struct AppendOutcome {
     #[prost(message, optional, tag = "3")]
     pub result: ::core::option::Option<AppendResult>,
 }
-/// A question about groups.
+/// A forwarded group request.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AskCoordinatorRequest {
-    /// The partition of the groups topic whose coordinator is asked.
+    /// The partition of the groups topic whose coordinator is called.
     #[prost(int32, tag = "1")]
     pub partition: i32,
     /// The legacy JSON encoding of `request`.
@@ -2603,7 +2603,7 @@ pub struct AskCoordinatorRequest {
     #[prost(message, optional, tag = "3")]
     pub request: ::core::option::Option<CoordinatorRequest>,
 }
-/// The coordinator's answer.
+/// The coordinator's response.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AskCoordinatorResponse {
     /// The legacy JSON encoding of `result`.
@@ -2624,9 +2624,9 @@ pub mod forward_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// What a broker cannot do itself and hands to the one that can: so any broker serves the whole
-    /// cluster. Served on the internal listener only, to brokers of the same cluster, and never handed on
-    /// again. Reads go by the public services of that listener.
+    /// Executes requests that another broker forwards, so that any broker can serve the whole cluster.
+    /// Served only on the internal listener, to brokers of the same cluster. A request is never
+    /// forwarded twice. Forwarded reads use that listener's public services.
     ///
     /// Below feature level 7, requests use the legacy JSON fields in place of the messages. A response
     /// has the encoding of its request.
@@ -2738,7 +2738,7 @@ pub mod forward_service_client {
                 );
             self.inner.streaming(req, path, codec).await
         }
-        /// Asks a coordinator of groups.
+        /// Calls a group coordinator on this broker.
         pub async fn ask_coordinator(
             &mut self,
             request: impl tonic::IntoRequest<super::AskCoordinatorRequest>,
@@ -2795,7 +2795,7 @@ pub mod forward_service_server {
             &self,
             request: tonic::Request<tonic::Streaming<super::AppendRequest>>,
         ) -> std::result::Result<tonic::Response<Self::AppendStream>, tonic::Status>;
-        /// Asks a coordinator of groups.
+        /// Calls a group coordinator on this broker.
         async fn ask_coordinator(
             &self,
             request: tonic::Request<super::AskCoordinatorRequest>,
@@ -2804,9 +2804,9 @@ pub mod forward_service_server {
             tonic::Status,
         >;
     }
-    /// What a broker cannot do itself and hands to the one that can: so any broker serves the whole
-    /// cluster. Served on the internal listener only, to brokers of the same cluster, and never handed on
-    /// again. Reads go by the public services of that listener.
+    /// Executes requests that another broker forwards, so that any broker can serve the whole cluster.
+    /// Served only on the internal listener, to brokers of the same cluster. A request is never
+    /// forwarded twice. Forwarded reads use that listener's public services.
     ///
     /// Below feature level 7, requests use the legacy JSON fields in place of the messages. A response
     /// has the encoding of its request.

@@ -160,7 +160,7 @@ impl Check {
         let object = bucket
             .get(&key)
             .ok_or(format!("{key} is named and not there"))?;
-        if !self.verified.insert(entry.upload) {
+        if !self.verified.insert(entry.upload_id) {
             return Ok(());
         }
         let bytes = &object.bytes;

@@ -183,7 +183,7 @@ impl Process {
             storage_full: now_ms < self.full_until_ms,
             wall_clock_suspect: false,
             lease_expired: self.is_cut_off(now_ms),
-            within_grace: lease::is_within_grace(
+            within_lease_grace_period: lease::is_within_grace(
                 self.last_confirmed_ms,
                 self.now(now_ms).monotonic_ms,
             ),

@@ -85,19 +85,23 @@ impl Check {
         let mut before = self.committed_at.range(..informed_ms.unwrap_or(0));
         let needed = before.next_back().map_or(0, |(_, index)| *index);
         assert!(
-            status.applied >= needed,
+            status.applied_index >= needed,
             "{broker} does not know entry {needed}"
         );
         let known = self
             .images
-            .entry(status.applied)
+            .entry(status.applied_index)
             .or_insert_with(|| image.clone());
         let agree = Arc::ptr_eq(known, image) || known == image;
-        assert!(agree, "the images after entry {} differ", status.applied);
-        if status.applied <= self.applied {
+        assert!(
+            agree,
+            "the images after entry {} differ",
+            status.applied_index
+        );
+        if status.applied_index <= self.applied {
             return Vec::new();
         }
-        self.applied = status.applied;
+        self.applied = status.applied_index;
         let before = std::mem::replace(&mut self.image, image.clone());
         let mut changed = Vec::new();
         for (key, after) in partitions(image) {

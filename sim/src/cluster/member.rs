@@ -28,7 +28,7 @@ impl Simulation {
             .step(&context, inputs)
             .expect("the disk is well");
         let status = process.quorum.status(&context);
-        process.lease_ms = status.lease_ms.unwrap_or(0);
+        process.lease_ms = status.lease_renewed_at_ms.unwrap_or(0);
         let confirmed_ms = status.confirmed_ms.unwrap_or(0);
         process.last_confirmed_ms = process.last_confirmed_ms.max(confirmed_ms);
         let informed_ms = status.fresh_as_of_ms.map(|ms| process.started_ms + ms - 1);
@@ -150,7 +150,7 @@ impl Simulation {
         let unconfirmed = |topic: &&uuid::Uuid| {
             image
                 .deleted_topics()
-                .any(|(id, gone)| id.0 == **topic && gone.brokers.contains(&peer.broker))
+                .any(|(id, gone)| id.0 == **topic && gone.pending_brokers.contains(&peer.broker))
         };
         let gone = storage.gone.iter().filter(unconfirmed);
         wishes.extend(gone.map(|topic| Command::ConfirmTopicDeleted {

@@ -28,7 +28,7 @@ pub(super) enum Message {
         asks: bool,
     },
     /// The leader's response to the fetching process.
-    Records(ProcessId, PartitionKey, replica::Records),
+    Records(ProcessId, PartitionKey, replica::FetchedRecords),
     Diverged(ProcessId, PartitionKey, replica::Diverged),
     Produce(Produce),
     Read(Read),

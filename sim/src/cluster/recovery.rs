@@ -1,7 +1,7 @@
 //! The state that a cluster must recover by itself once faults have ended.
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::Condition;
+use headwater_core::metadata::ReplicaHealth;
 use headwater_log::PartitionKey;
 
 use super::check::partitions;
@@ -58,7 +58,7 @@ impl Simulation {
             .image
             .partition(key)
             .is_some_and(|it| it.replicas.len() > 1);
-        if slot.condition != Condition::Healthy && has_others {
+        if slot.condition != ReplicaHealth::Healthy && has_others {
             return Err(format!("{key:?} of {id} is not repaired"));
         }
         let replica = &slot.replica;

@@ -2,7 +2,7 @@
 //! `broker/src/metadata/reconcile/repair.rs`.
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{Command, Condition, Repair, ReportReplicas};
+use headwater_core::metadata::{Command, RepairAction, ReplicaHealth, ReportReplicas};
 use headwater_core::replica::{Disposal, LogMatch};
 
 use super::simulation::Simulation;
@@ -15,7 +15,7 @@ impl Simulation {
             let place = any.checked_rem(storage.slots.len())?;
             storage.slots.values_mut().nth(place)
         });
-        slot.map(|slot| slot.condition = Condition::Damaged)
+        slot.map(|slot| slot.condition = ReplicaHealth::Damaged)
             .is_some()
     }
 
@@ -27,7 +27,7 @@ impl Simulation {
         let slots = storage.slots.iter();
         let due = slots.filter_map(|(key, slot)| {
             let agreement = slot.replica.log_match();
-            let is_rejected = matches!(agreement, LogMatch::LeaderLacks { .. });
+            let is_rejected = matches!(agreement, LogMatch::LeaderMissingRecords { .. });
             assert!(!is_rejected, "{id} has {agreement:?} in {key:?}");
             Some((
                 *key,
@@ -63,12 +63,16 @@ impl Simulation {
                 .expect("the broker is running")
                 .rounds
                 .are_idle();
-            match image.repair(key, id, condition) {
-                Some(Repair::YieldLeadership | Repair::TakeOffline | Repair::BringOnline) => {
+            match image.next_repair_step(key, id, condition) {
+                Some(
+                    RepairAction::YieldLeadership
+                    | RepairAction::TakeOffline
+                    | RepairAction::BringOnline,
+                ) => {
                     conditions.push((key, condition));
                 }
-                Some(Repair::Discard) if is_disk_idle => self.reopen_empty(id, key),
-                Some(Repair::Discard) | None => {}
+                Some(RepairAction::Discard) if is_disk_idle => self.reopen_empty(id, key),
+                Some(RepairAction::Discard) | None => {}
             }
         }
         if !conditions.is_empty() {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use headwater_core::ids::{BrokerId, Peer};
-use headwater_core::replica::{Fetch, Input, Records, UnverifiedLeader};
+use headwater_core::replica::{Fetch, FetchedRecords, Input, UnverifiedLeader};
 use headwater_log::PartitionKey;
 use headwater_record::{Offset, batches};
 
@@ -137,7 +137,7 @@ impl Simulation {
         }
         let (view, high_watermark) = (slot.replica.view(), slot.replica.high_watermark());
         let bounds = (high_watermark, view.log_start());
-        let unverified = slot.replica.unverified();
+        let unverified = slot.replica.unverified_leader();
         let mut responses = Vec::new();
         for report in slot.following.reports.values_mut() {
             let (fetch, process) = (report.fetch, report.process);
@@ -145,7 +145,7 @@ impl Simulation {
                 continue;
             }
             if let Some(diverged) = fetch.divergence_in(&view) {
-                let is_behind = |leader: &UnverifiedLeader| leader.is_behind(&fetch);
+                let is_behind = |leader: &UnverifiedLeader| leader.is_behind_follower(&fetch);
                 if report.asks
                     && !unverified.as_ref().is_some_and(is_behind)
                     && let Ok(diverged) = diverged.with_producers(&view)
@@ -155,14 +155,14 @@ impl Simulation {
                 }
                 continue;
             }
-            let has_records = report.asks && fetch.from < view.end() && !fetch.is_leaving;
+            let has_records = report.asks && fetch.fetch_offset < view.end() && !fetch.is_leaving;
             let has_bounds = tells_bounds && (report.told != bounds || fetch.is_leaving);
             if !has_records && !has_bounds {
                 continue;
             }
             let bytes_max = if has_records { RESPONSE_BYTES } else { 0 };
             let read = if has_records {
-                view.read_copy(fetch.from, bytes_max)
+                view.read_copy(fetch.fetch_offset, bytes_max)
                     .expect("it is there")
                     .bytes
             } else {
@@ -170,7 +170,7 @@ impl Simulation {
             };
             report.asks &= !has_records;
             report.told = bounds;
-            let records = Records {
+            let records = FetchedRecords {
                 leader_epoch: fetch.leader_epoch,
                 batches: batches(read)
                     .map(|batch| batch.expect("it is well"))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerEpoch, BrokerId, TopicId};
-use headwater_core::metadata::{Condition, EffectiveConfig, Image, Topic};
+use headwater_core::metadata::{EffectiveConfig, Image, ReplicaHealth, Topic};
 use headwater_core::replica::{Input, Replica, ReplicaConfig, Ticket};
 use headwater_core::role::Role;
 use headwater_log::limits::PRODUCERS_MAX;
@@ -50,7 +50,7 @@ pub(super) struct Slot {
     /// Everything below this was compared with the committed history.
     pub(super) compared: Offset,
     pub(super) following: Following,
-    pub(super) condition: Condition,
+    pub(super) condition: ReplicaHealth,
     /// Appends awaiting a response.
     pub(super) appends: BTreeMap<Ticket, Produce>,
 }
@@ -160,7 +160,7 @@ impl Storage {
             .deleted_topics()
             .filter(|(id, gone)| {
                 let is_known = self.gone.contains(&id.0) || self.leaving.contains(&id.0);
-                gone.brokers.contains(&own) && !is_known
+                gone.pending_brokers.contains(&own) && !is_known
             })
             .map(|(id, _)| id.0);
         self.trash.await_confirmation(unconfirmed);
@@ -176,7 +176,7 @@ impl Storage {
     /// Unlinks some of the deleted files.
     pub(super) fn empty_trash(&mut self) {
         let step = self.trash.step(8).expect("the disk is well");
-        self.gone.extend(step.finished);
+        self.gone.extend(step.finished_topic);
     }
 }
 
@@ -199,7 +199,7 @@ impl Simulation {
         for (key, topic) in held(&image, id, storage.slots.keys().copied().collect()) {
             let config = replica_config(&image, topic);
             let partition = &topic.partitions[key.index as usize];
-            let role = Role::of(&image, partition, id);
+            let role = Role::from_metadata(&image, partition, id);
             let storage = self.storage(id).expect("it was opened");
             match storage.slots.get_mut(&key) {
                 None => self.open_partition(id, key, config, role),
@@ -228,7 +228,7 @@ impl Simulation {
             .identity
             .prune_incarnations(process.incarnation)
             .expect("the disk is well");
-        let clean = process.identity.startup_state().clean;
+        let clean = process.identity.startup_state().clean_shutdown;
         let was_shrunk = |name: &str| shrunk.iter().any(|id| id.to_string() == name);
         let mut storage = Storage::open(disk, salt, image, was_shrunk);
         let stored = storage.trash.stored_replicas().expect("the disk is well");
@@ -244,7 +244,7 @@ impl Simulation {
                 is_well,
                 "{id} has lost what was synced of {key:?}: {report:?}"
             );
-            let role = Role::of(image, &topic.partitions[key.index as usize], id);
+            let role = Role::from_metadata(image, &topic.partitions[key.index as usize], id);
             storage.slots.insert(key, Slot::new(log, config, role));
         }
         storage
@@ -255,10 +255,10 @@ impl Simulation {
         process.open = Some((epoch, storage));
         process
             .identity
-            .confirm(process.incarnation, id)
+            .confirm_registration(process.incarnation, id)
             .expect("the disk is well");
         for (key, topic) in held {
-            let role = Role::of(image, &topic.partitions[key.index as usize], id);
+            let role = Role::from_metadata(image, &topic.partitions[key.index as usize], id);
             self.begin_role(id, key, role);
         }
     }
@@ -365,7 +365,7 @@ impl Slot {
             config,
             role,
             following: Following::default(),
-            condition: Condition::Healthy,
+            condition: ReplicaHealth::Healthy,
             appends: BTreeMap::new(),
         }
     }

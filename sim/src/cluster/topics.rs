@@ -48,7 +48,7 @@ impl Simulation {
         let update = UpdateTopic {
             id: topic.id,
             expected_revision: topic.revision,
-            partitions: None,
+            partition_count: None,
             replication_factor: Some(if topic.replication_factor == 3 { 2 } else { 3 }),
             assignments: Vec::new(),
             config: topic.config.clone(),
@@ -120,7 +120,7 @@ impl Simulation {
             id: TopicId(self.rng.uuid()),
             name: name(number),
             default_namespace: "default".to_owned(),
-            partitions,
+            partition_count: partitions,
             replication_factor: None,
             assignments,
             config,

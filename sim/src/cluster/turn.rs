@@ -2,8 +2,8 @@
 //! step per input.
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{ChangeInSync, Command, InSyncChange};
-use headwater_core::replica::{Acks, Input, Outcome, Output, ProposedInSync, Rejection, Ticket};
+use headwater_core::metadata::{AlterIsr, Command, IsrChange};
+use headwater_core::replica::{Acks, Input, IsrProposal, Outcome, Output, Rejection, Ticket};
 use headwater_log::PartitionKey;
 
 use super::broker::Process;
@@ -76,7 +76,7 @@ impl Simulation {
             }
             Output::Publish => {}
             Output::Fetch(fetch) => self.fetch(id, key, fetch),
-            Output::ChangeInSync(proposed) => self.change_in_sync(id, key, proposed),
+            Output::AlterIsr(proposed) => self.change_in_sync(id, key, proposed),
             Output::StorageFailed(error) => panic!("storage failed: {error}"),
         }
     }
@@ -126,16 +126,16 @@ impl Simulation {
         }));
     }
 
-    fn change_in_sync(&mut self, id: BrokerId, key: PartitionKey, proposed: ProposedInSync) {
-        let change = InSyncChange {
+    fn change_in_sync(&mut self, id: BrokerId, key: PartitionKey, proposed: IsrProposal) {
+        let change = IsrChange {
             partition: key,
             leader_epoch: proposed.leader_epoch,
             partition_epoch: proposed.partition_epoch,
-            in_sync: proposed.in_sync,
+            in_sync_followers: proposed.in_sync,
             resign_in_favor_of: proposed.resign_in_favor_of,
         };
         let (broker, changes) = (id, vec![change]);
-        self.propose(id, &Command::ChangeInSync(ChangeInSync { broker, changes }));
+        self.propose(id, &Command::AlterIsr(AlterIsr { broker, changes }));
     }
 
     /// Ticks all replicas of a broker.

@@ -206,7 +206,7 @@ impl Simulation {
             storage_full: self.broker.storage_full,
             wall_clock_suspect: false,
             lease_expired: false,
-            within_grace: false,
+            within_lease_grace_period: false,
         }
     }
 

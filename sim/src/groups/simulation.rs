@@ -198,7 +198,7 @@ impl Simulation {
             let members = alive.count();
             let summary = self.describe(self.groups[number].key.clone());
             let is_settled = |summary: &GroupSummary| {
-                summary.state == GroupState::Stable && summary.members == members
+                summary.state == GroupState::Stable && summary.member_count == members
             };
             if !summary.as_ref().is_some_and(is_settled) {
                 let text = format!("{members} members of group {number} are alive: {summary:?}");

@@ -25,7 +25,13 @@ impl Topics {
     /// Creates a topic, replacing any with the same name.
     pub(super) fn create(&mut self, rng: &mut Rng, name: TopicName, partitions: u32) {
         let id = TopicId(rng.uuid());
-        self.topics.insert(name, TopicInfo { id, partitions });
+        self.topics.insert(
+            name,
+            TopicInfo {
+                id,
+                partition_count: partitions,
+            },
+        );
     }
 
     /// Adds partitions to a topic.
@@ -34,7 +40,7 @@ impl Topics {
             .topics
             .get_mut(name)
             .expect("topics of a run stay by name");
-        shape.partitions += more;
+        shape.partition_count += more;
     }
 
     pub(super) fn topology(&self) -> Arc<Topology> {
@@ -49,7 +55,7 @@ impl Topics {
         let shapes = names.iter().filter_map(|name| self.topics.get(name));
         let keys = |shape: &TopicInfo| {
             let id = shape.id;
-            (0..shape.partitions).map(move |index| id.partition(PartitionIdx(index)))
+            (0..shape.partition_count).map(move |index| id.partition(PartitionIdx(index)))
         };
         shapes.flat_map(keys).collect()
     }

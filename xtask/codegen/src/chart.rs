@@ -84,12 +84,12 @@ fn leaves<'a>(schema: &'a Value, path: &str) -> Vec<(String, &'a Value)> {
     let Some(properties) = schema["properties"].as_object() else {
         return vec![(path.to_owned(), schema)];
     };
-    let below = |(key, property): (&String, &'a Value)| match path {
+    let leaves_of_property = |(key, property): (&String, &'a Value)| match path {
         "" => leaves(property, key),
         path => leaves(property, &format!("{path}.{key}")),
     };
     let properties: &'a Map<String, Value> = properties;
-    properties.iter().flat_map(below).collect()
+    properties.iter().flat_map(leaves_of_property).collect()
 }
 
 /// Wraps a CRD in a template that honours `crds.install` and `crds.keep`.

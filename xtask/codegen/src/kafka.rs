@@ -147,7 +147,7 @@ fn snake_case(name: &str) -> String {
 }
 
 /// Wraps text as a doc comment of at most 100 columns.
-fn comment(text: &str) -> String {
+fn doc_comment(text: &str) -> String {
     const COLUMNS: usize = 90;
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {

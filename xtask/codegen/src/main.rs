@@ -22,7 +22,7 @@ use anyhow::{Context, Result};
 use prost::Message;
 
 /// Output directory for the protobuf code, relative to the repository root.
-const OUTPUT: &str = "proto/src/gen";
+const PROTO_OUTPUT: &str = "proto/src/gen";
 /// Output directory for the Kafka messages.
 const KAFKA_OUTPUT: &str = "proto/kafka/src/messages";
 
@@ -41,7 +41,7 @@ fn repository() -> &'static Path {
 
 /// Writes the generated files and removes obsolete ones.
 fn write(repository: &Path) -> Result<()> {
-    write_directory(repository, OUTPUT, generate(repository)?)?;
+    write_directory(repository, PROTO_OUTPUT, generate(repository)?)?;
     write_directory(repository, KAFKA_OUTPUT, kafka::generate(repository)?)?;
     for (output, packages) in storage::OUTPUTS {
         write_directory(repository, output, storage::generate(repository, packages)?)?;
@@ -78,11 +78,11 @@ fn write_directory(
     Ok(())
 }
 
-/// Generates the files for [`OUTPUT`], by name.
+/// Generates the files for [`PROTO_OUTPUT`], by name.
 fn generate(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let root = repository.join("proto");
-    let mut sources = protos(&root.join("headwater"))?;
-    sources.retain(|path| !path.starts_with(root.join(storage::SOURCE)));
+    let mut sources = find_proto_files(&root.join("headwater"))?;
+    sources.retain(|path| !path.starts_with(root.join(storage::SOURCE_DIR)));
     let descriptors = protox::compile(sources, [&root]).context("parsing .proto files")?;
 
     let scratch = tempfile::tempdir()?;
@@ -121,7 +121,7 @@ fn read_files(directory: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
 }
 
 /// All `.proto` files below a directory, sorted.
-fn protos(directory: &Path) -> Result<Vec<PathBuf>> {
+fn find_proto_files(directory: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     let mut directories = vec![directory.to_owned()];
     while let Some(directory) = directories.pop() {
@@ -147,7 +147,7 @@ mod tests {
 
     #[test]
     fn the_generated_protobuf_code_is_up_to_date() {
-        check_directory(OUTPUT, generate(crate::repository()).unwrap());
+        check_directory(PROTO_OUTPUT, generate(crate::repository()).unwrap());
     }
 
     #[test]

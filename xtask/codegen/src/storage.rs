@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 
 /// Directory of the storage packages' `.proto` files, relative to `proto`.
-pub(crate) const SOURCE: &str = "headwater/storage";
+pub(crate) const SOURCE_DIR: &str = "headwater/storage";
 
 /// Each output directory with the packages that it holds.
 pub(crate) const OUTPUTS: [(&str, &[&str]); 2] = [
@@ -28,7 +28,9 @@ pub(crate) fn generate(repository: &Path, packages: &[&str]) -> Result<BTreeMap<
     let root = repository.join("proto");
     let mut sources = Vec::new();
     for package in packages {
-        sources.extend(crate::protos(&root.join(SOURCE).join(package))?);
+        sources.extend(crate::find_proto_files(
+            &root.join(SOURCE_DIR).join(package),
+        )?);
     }
     let descriptors = protox::compile(sources, [&root]).context("parsing .proto files")?;
     let scratch = tempfile::tempdir()?;
@@ -81,7 +83,7 @@ mod tests {
     fn every_persisted_field_has_golden_bytes() {
         let root = crate::repository().join("proto");
         let mut compiler = protox::Compiler::new([&root]).unwrap();
-        let sources = crate::protos(&root.join(SOURCE)).unwrap();
+        let sources = crate::find_proto_files(&root.join(SOURCE_DIR)).unwrap();
         let pool = compiler.open_files(sources).unwrap().descriptor_pool();
 
         let mut covered = BTreeSet::new();
@@ -105,6 +107,9 @@ mod tests {
             .map(|field| field.full_name().to_owned())
             .filter(|name| !covered.contains(name))
             .collect();
-        assert!(missing.is_empty(), "no golden fixture sets the fields {missing:?}");
+        assert!(
+            missing.is_empty(),
+            "no golden fixture sets the fields {missing:?}"
+        );
     }
 }

@@ -40,7 +40,7 @@ const BIDI_PATH: &str = "/headwater.floor.Echo/Bidi";
 
 /// Options of the echo benchmark.
 #[derive(Args)]
-pub(crate) struct Load {
+pub(crate) struct EchoOptions {
     /// The kind of RPC.
     #[arg(long, value_enum, default_value_t = Mode::Bidi)]
     mode: Mode,
@@ -71,7 +71,7 @@ struct Message {
 }
 
 /// Starts an echo server and measures round trips to it.
-pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
+pub(crate) fn measure(options: &EchoOptions, server_cpus: Option<&str>) -> Result<Value> {
     tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()?
@@ -83,29 +83,29 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
                 .max_frame_size(FRAME_BYTES)
                 .connect()
                 .await?;
-            let mut client = Client::open(channel, load.mode).await?;
+            let mut client = Client::open(channel, options.mode).await?;
             let message = Message {
-                payload: Bytes::from(vec![7; load.message_bytes]),
+                payload: Bytes::from(vec![7; options.message_bytes]),
             };
-            for _ in 0..load.warmup {
+            for _ in 0..options.warmup {
                 client.round_trip(&message).await?;
             }
 
             let mut latency_us = histogram_us();
             let cpu_before = process::cpu_seconds(server.pid())?;
             let start = Instant::now();
-            for _ in 0..load.messages {
+            for _ in 0..options.messages {
                 let sent_at = Instant::now();
                 client.round_trip(&message).await?;
                 latency_us.saturating_record(sent_at.elapsed().as_micros() as u64);
             }
-            let floor = match load.mode {
+            let floor = match options.mode {
                 Mode::Unary => "echo-unary",
                 Mode::Bidi => "echo-bidi",
             };
             Measurement {
-                records: load.messages,
-                bytes: load.messages * load.message_bytes as u64,
+                records: options.messages,
+                bytes: options.messages * options.message_bytes as u64,
                 elapsed: start.elapsed(),
                 server_cpu_seconds: process::cpu_seconds(server.pid())? - cpu_before,
                 latency_us,

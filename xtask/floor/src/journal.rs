@@ -39,7 +39,7 @@ enum Strategy {
 
 /// Options of the journal experiment.
 #[derive(Args)]
-pub(crate) struct Load {
+pub(crate) struct JournalOptions {
     /// Strategy for storing appends.
     #[arg(long, value_enum)]
     way: Strategy,
@@ -67,7 +67,7 @@ pub(crate) struct Load {
 /// offset, generation, length, checksum.
 const ENTRY_HEADER_BYTES: usize = 64;
 const BLOCK_BYTES: u64 = 64 << 20;
-const BLOCKS: usize = 2;
+const BLOCK_COUNT: usize = 2;
 /// Number of threads that sync files in parallel, the same as in the broker.
 const SYNC_THREADS: usize = 8;
 const ALLOCATE_FROM_BYTES: u64 = 1 << 20;
@@ -76,15 +76,15 @@ const ALLOCATE_BYTES_MAX: u64 = 64 << 20;
 struct Segment {
     file: Arc<File>,
     position: u64,
-    allocated: u64,
+    allocated_bytes: u64,
 }
 
 impl Segment {
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         let end = self.position + bytes.len() as u64;
-        if ALLOCATE_FROM_BYTES <= end && self.allocated < end {
-            self.allocated = end + end.next_power_of_two().min(ALLOCATE_BYTES_MAX);
-            fallocate(&self.file, FallocateFlags::empty(), 0, self.allocated)?;
+        if ALLOCATE_FROM_BYTES <= end && self.allocated_bytes < end {
+            self.allocated_bytes = end + end.next_power_of_two().min(ALLOCATE_BYTES_MAX);
+            fallocate(&self.file, FallocateFlags::empty(), 0, self.allocated_bytes)?;
         }
         self.file.write_all_at(bytes, self.position)?;
         self.position = end;
@@ -93,17 +93,17 @@ impl Segment {
 }
 
 /// Appends for the configured duration and reports throughput, CPU time and latency.
-pub(crate) fn measure(load: &Load) -> Result<Value> {
+pub(crate) fn measure(options: &JournalOptions) -> Result<Value> {
     ensure!(
-        0 < load.partitions && 0 < load.append_bytes && 0 < load.group,
+        0 < options.partitions && 0 < options.append_bytes && 0 < options.group,
         "there is nothing to append"
     );
-    let scratch = match &load.dir {
+    let scratch = match &options.dir {
         Some(dir) => tempfile::tempdir_in(dir)?,
         None => tempfile::tempdir()?,
     };
-    let mut segments = Vec::with_capacity(load.partitions);
-    for partition in 0..load.partitions {
+    let mut segments = Vec::with_capacity(options.partitions);
+    for partition in 0..options.partitions {
         let dir = scratch.path().join(partition.to_string());
         fs::create_dir(&dir)?;
         let file = File::create(dir.join("0.log"))
@@ -111,27 +111,27 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
         segments.push(Segment {
             file: Arc::new(file),
             position: 0,
-            allocated: 0,
+            allocated_bytes: 0,
         });
     }
-    let blocks: Vec<File> = (0..BLOCKS)
+    let blocks: Vec<File> = (0..BLOCK_COUNT)
         .map(|n| zero_filled(&scratch.path().join(format!("block-{n}"))))
         .collect::<Result<_>>()?;
     rustix::fs::sync();
 
-    let entry = vec![0xA5_u8; ENTRY_HEADER_BYTES + load.append_bytes];
+    let entry = vec![0xA5_u8; ENTRY_HEADER_BYTES + options.append_bytes];
     let append = &entry[ENTRY_HEADER_BYTES..];
     let (to_checkpoint, dirty) = channel();
     let (done, checkpointed) = channel();
     let checkpoints = thread::spawn(move || checkpoint(&dirty, &done));
     let mut journal = Journal {
         blocks,
-        block: 0,
+        block_index: 0,
         position: 0,
-        covered: BTreeSet::new(),
+        dirty_partitions: BTreeSet::new(),
         to_checkpoint,
         checkpointed,
-        running: 0,
+        checkpoints_in_flight: 0,
     };
 
     let pid = std::process::id();
@@ -139,35 +139,35 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
     let started = Instant::now();
     let mut latency_us = histogram_us();
     let (mut random, mut appends, mut buffer) = (0x9e37_79b9_7f4a_7c15_u64, 0_u64, Vec::new());
-    while started.elapsed() < Duration::from_secs(load.seconds) {
+    while started.elapsed() < Duration::from_secs(options.seconds) {
         let group_start = Instant::now();
         let mut touched = BTreeSet::new();
         buffer.clear();
-        for _ in 0..load.group {
+        for _ in 0..options.group {
             random = random
                 .wrapping_mul(6_364_136_223_846_793_005)
                 .wrapping_add(1_442_695_040_888_963_407);
-            let partition = (random >> 33) as usize % load.partitions;
-            if load.way != Strategy::Shared {
+            let partition = (random >> 33) as usize % options.partitions;
+            if options.way != Strategy::Shared {
                 segments[partition].append(append)?;
                 touched.insert(partition);
             }
-            if load.way != Strategy::Files {
+            if options.way != Strategy::Files {
                 buffer.extend_from_slice(&entry);
             }
         }
-        if load.way == Strategy::Files {
-            if load.sync {
+        if options.way == Strategy::Files {
+            if options.sync {
                 let files = touched.iter().map(|one| Arc::clone(&segments[*one].file));
                 sync_all(&files.collect::<Vec<_>>())?;
             }
         } else {
-            journal.append(&buffer, &touched, &segments, load.sync)?;
+            journal.append(&buffer, &touched, &segments, options.sync)?;
         }
-        appends += load.group as u64;
+        appends += options.group as u64;
         latency_us.saturating_record(group_start.elapsed().as_micros() as u64);
     }
-    if load.sync {
+    if options.sync {
         journal.finish(&segments)?;
     }
     drop(journal);
@@ -176,10 +176,10 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
     let cpu_seconds = process::cpu_seconds(pid)? - cpu_before;
     Ok(json!({
         "floor": "journal",
-        "partitions": load.partitions,
+        "partitions": options.partitions,
         "appends": appends,
         "appends_per_second": appends as f64 / seconds,
-        "mib_per_second": (appends * load.append_bytes as u64) as f64 / f64::from(1 << 20) / seconds,
+        "mib_per_second": (appends * options.append_bytes as u64) as f64 / f64::from(1 << 20) / seconds,
         "cpu_us_per_append": cpu_seconds * 1e6 / appends as f64,
         "group_p50_us": latency_us.value_at_quantile(0.50),
         "group_p99_us": latency_us.value_at_quantile(0.99),
@@ -188,13 +188,13 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
 
 struct Journal {
     blocks: Vec<File>,
-    block: usize,
+    block_index: usize,
     position: u64,
     /// Partitions with an entry in the current block.
-    covered: BTreeSet<usize>,
+    dirty_partitions: BTreeSet<usize>,
     to_checkpoint: Sender<Vec<Arc<File>>>,
     checkpointed: Receiver<()>,
-    running: usize,
+    checkpoints_in_flight: usize,
 }
 
 impl Journal {
@@ -212,36 +212,36 @@ impl Journal {
                 self.next_block(segments)?;
             }
             self.position = 0;
-            self.block = (self.block + 1) % BLOCKS;
+            self.block_index = (self.block_index + 1) % BLOCK_COUNT;
         }
-        let block = &self.blocks[self.block];
+        let block = &self.blocks[self.block_index];
         block.write_all_at(entries, self.position)?;
         if sync {
             block.sync_data()?;
         }
         self.position += entries.len() as u64;
-        self.covered.extend(touched);
+        self.dirty_partitions.extend(touched);
         Ok(())
     }
 
     /// Starts a checkpoint of the current block, and waits until the next block is free.
     fn next_block(&mut self, segments: &[Segment]) -> Result<()> {
-        let covered = std::mem::take(&mut self.covered);
+        let covered = std::mem::take(&mut self.dirty_partitions);
         let files = covered.iter().map(|one| Arc::clone(&segments[*one].file));
         self.to_checkpoint.send(files.collect())?;
-        self.running += 1;
-        if self.running == BLOCKS {
+        self.checkpoints_in_flight += 1;
+        if self.checkpoints_in_flight == BLOCK_COUNT {
             self.checkpointed.recv()?;
-            self.running -= 1;
+            self.checkpoints_in_flight -= 1;
         }
         Ok(())
     }
 
     fn finish(&mut self, segments: &[Segment]) -> Result<()> {
         self.next_block(segments)?;
-        while 0 < self.running {
+        while 0 < self.checkpoints_in_flight {
             self.checkpointed.recv()?;
-            self.running -= 1;
+            self.checkpoints_in_flight -= 1;
         }
         Ok(())
     }

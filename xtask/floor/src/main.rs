@@ -40,16 +40,16 @@ struct Arguments {
 #[derive(Subcommand)]
 enum Floor {
     /// Baseline for bulk produce: batches over a loopback socket, CRC-32C, file write, ack.
-    SocketWrite(socket_write::Load),
+    SocketWrite(socket_write::SocketWriteOptions),
     /// Baseline for a single record: one message round trip at a time through stock tonic.
-    Echo(echo::Load),
+    Echo(echo::EchoOptions),
     /// Baseline for the tier: objects written and read through opendal.
-    Store(store::Load),
+    Store(store::StoreOptions),
     /// Appends to many partitions, synced file by file or through a shared journal: the experiment of ADR 0007.
-    Journal(journal::Load),
+    Journal(journal::JournalOptions),
     /// The server side of `socket-write`.
     #[command(hide = true)]
-    ServeSocketWrite(socket_write::Serve),
+    ServeSocketWrite(socket_write::ServerOptions),
     /// The server side of `echo`.
     #[command(hide = true)]
     ServeEcho,
@@ -69,10 +69,10 @@ fn main() -> Result<()> {
     }
     let cpus = arguments.server_cpus.as_deref();
     let report = match arguments.floor {
-        Floor::SocketWrite(load) => socket_write::measure(&load, cpus)?,
-        Floor::Echo(load) => echo::measure(&load, cpus)?,
-        Floor::Store(load) => store::measure(&load)?,
-        Floor::Journal(load) => journal::measure(&load)?,
+        Floor::SocketWrite(options) => socket_write::measure(&options, cpus)?,
+        Floor::Echo(options) => echo::measure(&options, cpus)?,
+        Floor::Store(options) => store::measure(&options)?,
+        Floor::Journal(options) => journal::measure(&options)?,
         Floor::ServeSocketWrite(serve) => return socket_write::serve(&serve),
         Floor::ServeEcho => return echo::serve(),
         Floor::ServeReader => return store::serve_reader(),

@@ -24,7 +24,7 @@ const GROUP_MAX: usize = 1_024;
 
 /// Options of the socket-write benchmark.
 #[derive(Args)]
-pub(crate) struct Load {
+pub(crate) struct SocketWriteOptions {
     /// Total bytes to send.
     #[arg(long, default_value_t = 4 << 30)]
     bytes: u64,
@@ -47,7 +47,7 @@ pub(crate) struct Load {
 
 /// Settings of the server.
 #[derive(Args)]
-pub(crate) struct Serve {
+pub(crate) struct ServerOptions {
     /// Directory for the file.
     dir: PathBuf,
     /// Sync before each ack.
@@ -56,12 +56,12 @@ pub(crate) struct Serve {
 }
 
 /// Starts a server and measures sending batches to it.
-pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
+pub(crate) fn measure(options: &SocketWriteOptions, server_cpus: Option<&str>) -> Result<Value> {
     ensure!(
-        0 < load.in_flight && 0 < load.batch_bytes,
+        0 < options.in_flight && 0 < options.batch_bytes,
         "--in-flight and --batch-bytes must be positive"
     );
-    let scratch = match &load.dir {
+    let scratch = match &options.dir {
         Some(dir) => tempfile::tempdir_in(dir)?,
         None => tempfile::tempdir()?,
     };
@@ -70,19 +70,19 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
         .to_str()
         .context("the directory name is not UTF-8")?;
     let mut arguments = vec!["serve-socket-write", directory];
-    arguments.extend(load.sync.then_some("--sync"));
+    arguments.extend(options.sync.then_some("--sync"));
     let server = Server::start(&arguments, server_cpus)?;
     let mut sending = TcpStream::connect((Ipv4Addr::LOCALHOST, server.port))?;
     sending.set_nodelay(true)?;
     let mut acks = sending.try_clone()?;
 
-    let frame = frame(load.batch_bytes);
-    let batches = load.bytes.div_ceil(load.batch_bytes as u64);
+    let frame = frame(options.batch_bytes);
+    let batches = options.bytes.div_ceil(options.batch_bytes as u64);
     let cpu_before = process::cpu_seconds(server.pid())?;
     let start = Instant::now();
     // The channel's capacity limits the number of unacknowledged batches: sending blocks while it
     // is full.
-    let (sent, unacknowledged) = sync_channel::<Instant>(load.in_flight);
+    let (sent, unacknowledged) = sync_channel::<Instant>(options.in_flight);
     let reader = thread::spawn(move || -> Result<_> {
         let mut latency_us = histogram_us();
         for sent_at in unacknowledged {
@@ -99,16 +99,16 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     drop(sent);
     let latency_us = reader.join().expect("the reader does not panic")?;
 
-    let bytes = batches * load.batch_bytes as u64;
+    let bytes = batches * options.batch_bytes as u64;
     Measurement {
-        records: bytes / load.record_bytes as u64,
+        records: bytes / options.record_bytes as u64,
         bytes,
         elapsed: start.elapsed(),
         server_cpu_seconds: process::cpu_seconds(server.pid())? - cpu_before,
         latency_us,
     }
     .report(
-        if load.sync {
+        if options.sync {
             "socket-write-sync"
         } else {
             "socket-write"
@@ -138,7 +138,7 @@ pub(crate) fn frame_header(batch: &[u8]) -> [u8; 8] {
 }
 
 /// Receives batches until killed.
-pub(crate) fn serve(serve: &Serve) -> Result<()> {
+pub(crate) fn serve(serve: &ServerOptions) -> Result<()> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     println!("{}", listener.local_addr()?.port());
     for connection in listener.incoming() {

@@ -28,7 +28,7 @@ use super::{Server, socket_write};
 
 /// Options of the store benchmark.
 #[derive(Args)]
-pub(crate) struct Load {
+pub(crate) struct StoreOptions {
     /// Total bytes.
     #[arg(long, default_value_t = 1 << 30)]
     bytes: u64,
@@ -63,18 +63,18 @@ const CONCURRENT_RANGES: usize = 4;
 const CHUNK_BYTES: usize = 5 << 20;
 
 /// Writes and reads the objects, and reports the throughput of both.
-pub(crate) fn measure(load: &Load) -> Result<Value> {
+pub(crate) fn measure(options: &StoreOptions) -> Result<Value> {
     ensure!(
-        0 < load.object_bytes && 0 < load.at_once,
+        0 < options.object_bytes && 0 < options.at_once,
         "--object-bytes and --at-once must be positive"
     );
-    let scratch = match &load.dir {
+    let scratch = match &options.dir {
         Some(dir) => tempfile::tempdir_in(dir)?,
         None => tempfile::tempdir()?,
     };
     let source = scratch.path().join("source");
-    write_source(&source, load.object_bytes)?;
-    let operator = match (&load.s3_endpoint, &load.s3_bucket) {
+    write_source(&source, options.object_bytes)?;
+    let operator = match (&options.s3_endpoint, &options.s3_bucket) {
         (Some(endpoint), Some(bucket)) => {
             // A provider may already be installed.
             drop(rustls::crypto::ring::default_provider().install_default());
@@ -88,29 +88,29 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
             Operator::new(services::Fs::default().root(root))?
         }
     };
-    let objects: Vec<String> = (0..load.bytes.div_ceil(load.object_bytes))
+    let objects: Vec<String> = (0..options.bytes.div_ceil(options.object_bytes))
         .map(|n| format!("object-{n}"))
         .collect();
     let runtime = tokio::runtime::Runtime::new()?;
-    let written = runtime.block_on(timed(&objects, load.at_once, |object| {
-        write(&operator, &source, object, load.object_bytes)
+    let write_duration = runtime.block_on(timed(&objects, options.at_once, |object| {
+        write(&operator, &source, object, options.object_bytes)
     }))?;
-    let read = runtime.block_on(timed(&objects, load.at_once, |object| {
-        read(&operator, object, load.object_bytes)
+    let read = runtime.block_on(timed(&objects, options.at_once, |object| {
+        read(&operator, object, options.object_bytes)
     }))?;
-    let sent = load
+    let send_duration = options
         .reader_cpus
         .as_deref()
-        .map(|cpus| runtime.block_on(send_all(&operator, &objects, load, cpus)))
+        .map(|cpus| runtime.block_on(send_all(&operator, &objects, options, cpus)))
         .transpose()?;
     let mib_per_second =
-        |took: Duration| load.bytes as f64 / f64::from(1 << 20) / took.as_secs_f64();
+        |took: Duration| options.bytes as f64 / f64::from(1 << 20) / took.as_secs_f64();
     Ok(json!({
         "floor": "store",
-        "bytes": load.bytes,
-        "write_mib_per_second": mib_per_second(written),
+        "bytes": options.bytes,
+        "write_mib_per_second": mib_per_second(write_duration),
         "read_mib_per_second": mib_per_second(read),
-        "socket_mib_per_second": sent.map(mib_per_second),
+        "socket_mib_per_second": send_duration.map(mib_per_second),
     }))
 }
 
@@ -120,7 +120,7 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
 async fn send_all(
     operator: &Operator,
     objects: &[String],
-    load: &Load,
+    options: &StoreOptions,
     cpus: &str,
 ) -> Result<Duration> {
     let reader = Server::start(&["serve-reader"], Some(cpus))?;
@@ -128,14 +128,14 @@ async fn send_all(
     connection.set_nodelay(true)?;
     let connection = Mutex::new(connection);
     let started = Instant::now();
-    timed(objects, load.at_once, |object| {
-        send(operator, object, load.object_bytes, &connection)
+    timed(objects, options.at_once, |object| {
+        send(operator, object, options.object_bytes, &connection)
     })
     .await?;
     let mut connection = connection.into_inner();
     connection.shutdown().await?;
     let received = connection.read_u64().await?;
-    let bytes = objects.len() as u64 * load.object_bytes;
+    let bytes = objects.len() as u64 * options.object_bytes;
     ensure!(
         received == bytes,
         "the reader has {received} bytes of {bytes}"
@@ -149,7 +149,7 @@ async fn send(
     bytes: u64,
     connection: &Mutex<TcpStream>,
 ) -> Result<()> {
-    let mut pieces = pieces(operator, object, bytes);
+    let mut pieces = read_ranges(operator, object, bytes);
     while let Some(piece) = pieces.try_next().await? {
         let head = socket_write::frame_header(&piece);
         let mut connection = connection.lock().await;
@@ -246,7 +246,7 @@ async fn read(operator: &Operator, object: &str, bytes: u64) -> Result<()> {
 }
 
 async fn checksum(operator: &Operator, object: &str, bytes: u64) -> Result<u64> {
-    let pieces = pieces(operator, object, bytes);
+    let pieces = read_ranges(operator, object, bytes);
     let crc = pieces.try_fold(
         Digest::new(CrcAlgorithm::Crc32Iscsi),
         async |mut crc, piece| {
@@ -258,7 +258,7 @@ async fn checksum(operator: &Operator, object: &str, bytes: u64) -> Result<u64> 
 }
 
 /// Streams an object in order, reading several ranges concurrently.
-fn pieces<'a>(
+fn read_ranges<'a>(
     operator: &'a Operator,
     object: &'a str,
     bytes: u64,

@@ -25,7 +25,7 @@ pub(super) struct Image<'a> {
     /// Version of the programs.
     pub(super) version: &'a str,
     /// Creation time of the image.
-    pub(super) created: u32,
+    pub(super) created_unix_seconds: u32,
 }
 
 pub(super) struct ImageArchive {
@@ -68,7 +68,7 @@ pub(super) fn pack(image: Image<'_>) -> Result<ImageArchive> {
             &mut tar,
             name,
             &File::regular(0o644, content),
-            image.created,
+            image.created_unix_seconds,
         )?;
     }
     Ok(ImageArchive {
@@ -79,7 +79,7 @@ pub(super) fn pack(image: Image<'_>) -> Result<ImageArchive> {
 
 /// Returns the image configuration as JSON, following the OCI image specification.
 fn config(image: &Image<'_>, layer_hash: &str) -> Vec<u8> {
-    let created = UNIX_EPOCH + Duration::from_secs(image.created.into());
+    let created = UNIX_EPOCH + Duration::from_secs(image.created_unix_seconds.into());
     let created = humantime::format_rfc3339_seconds(created).to_string();
     let config = json!({
         "architecture": image.architecture,
@@ -133,7 +133,7 @@ mod tests {
             layer: tree::pack(&files, "", created).unwrap(),
             repository: "headwater/headwater",
             version: "1.2.3",
-            created,
+            created_unix_seconds: created,
         };
         pack(image).unwrap()
     }

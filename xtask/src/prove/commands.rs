@@ -11,7 +11,7 @@ use crate::execute;
 use crate::programs::{PACKAGES, static_cargo};
 
 /// The test targets of [`Proof::SingleBroker`].
-pub(super) const SINGLE_BROKER: [&str; 7] = [
+pub(super) const SINGLE_BROKER_TESTS: [&str; 7] = [
     "e2e/tests/disk_full.rs",
     "e2e/tests/flights.rs",
     "e2e/tests/groups.rs",
@@ -22,7 +22,7 @@ pub(super) const SINGLE_BROKER: [&str; 7] = [
 ];
 
 /// Environment variable that makes tests run at full length.
-const EXHAUSTIVE: &str = "HEADWATER_EXHAUSTIVE";
+const EXHAUSTIVE_VARIABLE: &str = "HEADWATER_EXHAUSTIVE";
 
 pub(super) fn prove(proof: Proof, seeds: u64) -> Result<()> {
     let path = install(tools(proof))?;
@@ -54,18 +54,18 @@ fn tools(proof: Proof) -> &'static str {
 }
 
 fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
-    let with = |mut command: Command, variable: &str, value: &str| {
+    let with_env = |mut command: Command, variable: &str, value: &str| {
         command.env(variable, value);
         command
     };
-    let exhaustive = |command: Command| with(command, EXHAUSTIVE, "1");
+    let exhaustive = |command: Command| with_env(command, EXHAUSTIVE_VARIABLE, "1");
     Ok(match proof {
         Proof::TierSimulation => vec![simulator(seeds, &[])],
         Proof::GroupSimulation => vec![simulator(seeds, &["--groups"])],
         Proof::ClusterSimulation => vec![simulator(seeds, &["--cluster"])],
         Proof::CrashImages => vec![exhaustive(cargo("test -p headwater-log -p headwater-core"))],
         Proof::Instructions => vec![xtask("instructions")],
-        Proof::SingleBroker => SINGLE_BROKER
+        Proof::SingleBroker => SINGLE_BROKER_TESTS
             .iter()
             .filter_map(|path| Path::new(path).file_stem()?.to_str())
             .map(|target| e2e(target, 2, ""))
@@ -81,11 +81,11 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
                 1,
                 "three_brokers rolling_restart --skip upgrade::",
             );
-            vec![with(exhaustive(tests), "HEADWATER_FAULTS", "50")]
+            vec![with_env(exhaustive(tests), "HEADWATER_FAULTS", "50")]
         }
         Proof::AdminOperations => {
             let tests = e2e("cluster", 1, "admin::random_operations");
-            vec![with(exhaustive(tests), "HEADWATER_OPERATIONS", "200")]
+            vec![with_env(exhaustive(tests), "HEADWATER_OPERATIONS", "200")]
         }
         Proof::Upgrade => {
             let mut tests = e2e("cluster", 1, "upgrade::");
@@ -96,12 +96,12 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             // The runs against three brokers skip these modules, because they start three brokers
             // in any case and the default run covers them.
             let tests = || e2e("kafka", 4, "--skip failover:: --skip long:: --skip tour::");
-            let three = |brokers| with(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
+            let on_three_brokers = |brokers| with_env(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
             vec![
                 script("clients/kafka/install"),
                 e2e("kafka", 4, ""),
-                three("all"),
-                three("one"),
+                on_three_brokers("all"),
+                on_three_brokers("one"),
             ]
         }
         Proof::KafkaEcosystem => {
@@ -133,7 +133,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
 
 fn kafka_proofs(filters: &str) -> Vec<Command> {
     let mut tests = e2e("kafka_proofs", 1, filters);
-    tests.env(EXHAUSTIVE, "1");
+    tests.env(EXHAUSTIVE_VARIABLE, "1");
     vec![
         script("clients/kafka/install"),
         script("clients/kafka/install-proofs"),

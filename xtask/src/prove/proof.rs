@@ -4,7 +4,7 @@ use std::fmt;
 
 use clap::ValueEnum;
 
-const DETERMINISTIC: &[&str] = &[
+const DETERMINISTIC_SOURCES: &[&str] = &[
     "broker/core",
     "broker/log",
     "broker/tier",
@@ -12,7 +12,7 @@ const DETERMINISTIC: &[&str] = &[
     "proto/settings",
 ];
 /// The sources that every test of broker processes depends on.
-const PROCESSES: &[&str] = &[
+const BROKER_PROCESS_SOURCES: &[&str] = &[
     "broker",
     "proto",
     "client",
@@ -20,8 +20,8 @@ const PROCESSES: &[&str] = &[
     "e2e/wait",
     "e2e/Cargo.toml",
 ];
-const OPERATOR: &[&str] = &["operator", "crds", "proto/settings"];
-const PACKAGING: &[&str] = &["xtask/src", "LICENSE"];
+const OPERATOR_SOURCES: &[&str] = &["operator", "crds", "proto/settings"];
+const PACKAGING_SOURCES: &[&str] = &["xtask/src", "LICENSE"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Proof {
@@ -86,16 +86,26 @@ impl Proof {
     pub(super) fn inputs(self) -> Vec<&'static str> {
         match self {
             Proof::TierSimulation | Proof::GroupSimulation | Proof::ClusterSimulation => {
-                [DETERMINISTIC, &["sim"]].concat()
+                [DETERMINISTIC_SOURCES, &["sim"]].concat()
             }
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],
             Proof::Instructions => vec!["broker/log", "proto/record"],
-            Proof::SingleBroker => [PROCESSES, &super::commands::SINGLE_BROKER].concat(),
-            Proof::Tier | Proof::StoreOutage => [PROCESSES, &["e2e/tests/tier"]].concat(),
-            Proof::Packages => [PACKAGING, &["client/cli", "e2e/tests/installation.rs"]].concat(),
-            Proof::BrokerKills => [PROCESSES, &["e2e/tests/kill.rs"]].concat(),
+            Proof::SingleBroker => [
+                BROKER_PROCESS_SOURCES,
+                &super::commands::SINGLE_BROKER_TESTS,
+            ]
+            .concat(),
+            Proof::Tier | Proof::StoreOutage => {
+                [BROKER_PROCESS_SOURCES, &["e2e/tests/tier"]].concat()
+            }
+            Proof::Packages => [
+                PACKAGING_SOURCES,
+                &["client/cli", "e2e/tests/installation.rs"],
+            ]
+            .concat(),
+            Proof::BrokerKills => [BROKER_PROCESS_SOURCES, &["e2e/tests/kill.rs"]].concat(),
             Proof::Cluster | Proof::ClusterFaults | Proof::AdminOperations | Proof::Upgrade => {
-                [PROCESSES, &["e2e/tests/cluster"]].concat()
+                [BROKER_PROCESS_SOURCES, &["e2e/tests/cluster"]].concat()
             }
             Proof::KafkaClients => vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka"],
             Proof::KafkaEcosystem
@@ -105,13 +115,21 @@ impl Proof {
             | Proof::KafkaCost => {
                 vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka_proofs"]
             }
-            Proof::KafkaProtocol => [PROCESSES, &["e2e/tests/kafka_protocol"]].concat(),
+            Proof::KafkaProtocol => {
+                [BROKER_PROCESS_SOURCES, &["e2e/tests/kafka_protocol"]].concat()
+            }
             Proof::Examples => vec!["broker", "proto", "examples", "e2e/tests/spring_boot"],
             Proof::Compare => vec!["e2e/compare", "e2e/src", "xtask/floor"],
-            Proof::OperatorCrashes => OPERATOR.to_vec(),
+            Proof::OperatorCrashes => OPERATOR_SOURCES.to_vec(),
             Proof::Operator | Proof::Kubernetes => {
                 let specific = ["charts", "examples/kubernetes", "e2e/tests/kubernetes"];
-                [PROCESSES, OPERATOR, PACKAGING, &specific].concat()
+                [
+                    BROKER_PROCESS_SOURCES,
+                    OPERATOR_SOURCES,
+                    PACKAGING_SOURCES,
+                    &specific,
+                ]
+                .concat()
             }
         }
     }

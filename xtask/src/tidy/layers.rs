@@ -37,7 +37,7 @@ fn the_broker_imports_only_lower_layers() {
 }
 
 #[test]
-fn comments_and_unit_tests_are_no_imports() {
+fn comments_and_unit_tests_do_not_count_as_imports() {
     assert!(imports("use crate::facade::Broker;", "facade"));
     assert!(!imports("/// See [`crate::facade::Broker`].", "facade"));
     assert!(!imports(

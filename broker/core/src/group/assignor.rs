@@ -24,14 +24,14 @@ pub enum Assignor {
 /// A topic to assign. Members are identified by index.
 pub(super) struct SubscribedTopic {
     pub(super) topic: TopicId,
-    pub(super) partitions: u32,
+    pub(super) partition_count: u32,
     /// Subscribers in ascending order. Never empty.
     pub(super) members: Vec<usize>,
 }
 
 impl SubscribedTopic {
     fn keys(&self) -> impl Iterator<Item = PartitionKey> {
-        (0..self.partitions).map(|index| self.topic.partition(PartitionIdx(index)))
+        (0..self.partition_count).map(|index| self.topic.partition(PartitionIdx(index)))
     }
 }
 
@@ -57,8 +57,8 @@ impl Assignor {
 fn range(topic: &SubscribedTopic) -> impl Iterator<Item = (PartitionKey, usize)> {
     let subscribers = topic.members.len();
     let (per_member, remainder) = (
-        topic.partitions as usize / subscribers,
-        topic.partitions as usize % subscribers,
+        topic.partition_count as usize / subscribers,
+        topic.partition_count as usize % subscribers,
     );
     let shares = topic.members.iter().enumerate();
     let owners = shares.flat_map(move |(position, &member)| {
@@ -68,16 +68,19 @@ fn range(topic: &SubscribedTopic) -> impl Iterator<Item = (PartitionKey, usize)>
 }
 
 fn round_robin(topics: &[SubscribedTopic]) -> TargetAssignment {
-    let mut next = 0;
+    let mut next_member_index = 0;
     let mut assignment = TargetAssignment::new();
     for topic in topics {
         for key in topic.keys() {
-            let next_subscriber = topic.members.iter().find(|&&member| member >= next);
+            let next_subscriber = topic
+                .members
+                .iter()
+                .find(|&&member| member >= next_member_index);
             let member = *next_subscriber
                 .or(topic.members.first())
                 .expect("a topic has at least one subscriber");
             assignment.insert(key, member);
-            next = member + 1;
+            next_member_index = member + 1;
         }
     }
     assignment
@@ -97,7 +100,7 @@ mod tests {
         let build_topic =
             |(number, (partitions, members)): (usize, &(u32, &[usize]))| SubscribedTopic {
                 topic: topic_id(number as u128 + 1),
-                partitions: *partitions,
+                partition_count: *partitions,
                 members: members.to_vec(),
             };
         specs.iter().enumerate().map(build_topic).collect()

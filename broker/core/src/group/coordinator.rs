@@ -57,7 +57,7 @@ pub struct Coordinator {
     pub(super) classic: ClassicGroups,
     pub(super) outbox: Outbox,
     pub(super) topology: Arc<Topology>,
-    /// Incremented on each topology change, see [`super::state::Group::assigned_topology`].
+    /// Incremented on each topology change, see [`super::state::Group::assigned_topology_version`].
     pub(super) topology_version: u64,
     /// Groups ordered by their next deadline.
     pub(super) timers: BTreeSet<(u64, GroupKey)>,
@@ -81,7 +81,7 @@ pub(super) struct Rewrite {
     /// Size of the log before `start`.
     pub(super) log_bytes_before: u64,
     /// The last group rewritten so far.
-    pub(super) last: Option<GroupKey>,
+    pub(super) last_group: Option<GroupKey>,
 }
 
 impl Coordinator {
@@ -113,7 +113,7 @@ impl Coordinator {
         };
         coordinator.restore_classic();
         coordinator.loaded_bytes = coordinator.memory_bytes();
-        coordinator.arm_all();
+        coordinator.schedule_all_timers();
         coordinator
     }
 
@@ -230,10 +230,7 @@ impl Coordinator {
             Request::Join(join) => self.join(group, *join),
             Request::Heartbeat(caller) => self.heartbeat(group, &caller),
             Request::Leave(caller) => self.leave(group, &caller),
-            Request::Commit {
-                caller: by,
-                offsets,
-            } => self.commit(group, by.as_ref(), offsets),
+            Request::Commit { caller, offsets } => self.commit(group, caller.as_ref(), offsets),
             Request::FetchOffsets { partitions } => Ok(self.fetch_offsets(group, partitions)),
             Request::DeleteOffsets(partitions) => self.delete_offsets(group, &partitions),
             Request::Describe => self.describe(group),

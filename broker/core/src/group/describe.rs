@@ -63,7 +63,7 @@ impl Group {
             state: self.state(),
             epoch: self.epoch,
             assignor: self.assignor(),
-            members: self.members.len(),
+            member_count: self.members.len(),
             empty_since_ms: self.empty_since_ms,
             classic_protocol: None,
         }
@@ -86,7 +86,7 @@ impl Coordinator {
     }
 
     pub(super) fn describe(&mut self, key: &GroupKey) -> Result<Response, Rejection> {
-        self.refresh(key);
+        self.rebalance_if_topology_changed(key);
         let group = self
             .groups
             .get(key)
@@ -101,7 +101,7 @@ impl Coordinator {
         if self.groups.get(key).is_none() {
             return Err(Rejection::GroupNotFound { group: key.clone() });
         }
-        self.remove(key);
+        self.remove_group(key);
         Ok(Response::Done)
     }
 }

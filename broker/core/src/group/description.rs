@@ -30,7 +30,7 @@ pub struct GroupSummary {
     /// Epoch of the latest assignment.
     pub epoch: GroupEpoch,
     pub assignor: Assignor,
-    pub members: usize,
+    pub member_count: usize,
     /// Unix time at which the group became empty.
     pub empty_since_ms: Option<i64>,
     /// Set for a classic group with members.

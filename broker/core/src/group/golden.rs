@@ -6,7 +6,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::assignor::Assignor;
 use super::backup::GroupOffsets;
-use super::classic::{Generation, GenerationMember, MemberAssignment, MemberProfile};
+use super::classic::{Generation, GenerationMember, MemberAssignment, MemberInfo};
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
 use super::record::{decode, encode};
 use super::state::{Change, Client, CommittedOffset, GroupKind, Membership, Ownership};
@@ -66,7 +66,7 @@ fn member(assignor: Assignor) -> Change {
 
 fn generation() -> Change {
     let member = GenerationMember {
-        profile: MemberProfile {
+        info: MemberInfo {
             instance: Some(InstanceId::new("instance").unwrap()),
             client: client(),
             session_timeout_ms: 45_000,
@@ -74,7 +74,7 @@ fn generation() -> Change {
             subscription: Subscription::from_topics(vec![name("orders")]).unwrap(),
         },
         metadata: Bytes::from_static(b"metadata"),
-        assigned: MemberAssignment {
+        assignment: MemberAssignment {
             bytes: Bytes::from_static(b"assignment"),
             partitions: vec![partition(0), partition(200)],
         },

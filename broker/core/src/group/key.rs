@@ -32,7 +32,7 @@ pub enum KeyError {
     },
 }
 
-fn check(what: &'static str, text: &str, max: usize) -> Result<(), KeyError> {
+fn check_length(what: &'static str, text: &str, max: usize) -> Result<(), KeyError> {
     match text.len() {
         0 => Err(KeyError::Empty { what, max }),
         bytes if bytes > max => Err(KeyError::TooLong { what, bytes, max }),
@@ -53,7 +53,7 @@ impl GroupKey {
             return Err(KeyError::Namespace { namespace });
         }
         if !name.is_empty() {
-            check("group's name", name, GROUP_NAME_BYTES_MAX)?;
+            check_length("group's name", name, GROUP_NAME_BYTES_MAX)?;
         }
         Ok(GroupKey(format!("{namespace}/{name}").into()))
     }
@@ -85,8 +85,8 @@ impl GroupKey {
 
     /// Returns the partition of the groups topic whose leader coordinates the group. The mapping
     /// must never change, because the group's records are stored there.
-    pub fn partition(&self, partitions: u32) -> PartitionIdx {
-        PartitionIdx(partition_for_key(self.0.as_bytes(), partitions))
+    pub fn partition(&self, partition_count: u32) -> PartitionIdx {
+        PartitionIdx(partition_for_key(self.0.as_bytes(), partition_count))
     }
 }
 
@@ -111,7 +111,7 @@ macro_rules! member_text {
         impl $name {
             /// Accepts any non-empty string within the length limit.
             pub fn new(text: &str) -> Result<$name, KeyError> {
-                check($what, text, MEMBER_ID_BYTES_MAX)?;
+                check_length($what, text, MEMBER_ID_BYTES_MAX)?;
                 Ok($name(text.into()))
             }
 

@@ -28,16 +28,16 @@ impl Coordinator {
         if self.classic.member_count(key) > 0 {
             return Err(Rejection::GroupKindMismatch { group: key.clone() });
         }
-        self.check_member(key, &join)?;
+        self.check_join_limits(key, &join)?;
         // Apply topology changes before adding the member. A newly created topic that existing
         // members already subscribe to is then consumed from its first record, instead of being
         // treated as first subscribed to by this join.
-        self.refresh(key);
+        self.rebalance_if_topology_changed(key);
         let kind = self.groups.get(key).map(|group| group.kind);
         if kind != Some(GroupKind::Consumer) {
             self.classic.remove(key);
-            let created = Change::group(GroupKind::Consumer, self.epoch(key), None);
-            self.write(key, created);
+            let group_change = Change::group(GroupKind::Consumer, self.epoch(key), None);
+            self.write(key, group_change);
         }
         self.track_new_topics(key, &join.subscription);
 
@@ -84,8 +84,8 @@ impl Coordinator {
         caller: &Caller,
     ) -> Result<Response, Rejection> {
         self.renew_session(key, caller)?;
-        self.refresh(key);
-        self.release(key, &caller.member, caller.epoch);
+        self.rebalance_if_topology_changed(key);
+        self.release_revoked_partitions(key, &caller.member, caller.epoch);
         let group = self.groups.get(key);
         let member = group.and_then(|group| group.members.get(&caller.member));
         let membership = &member.expect("the caller was validated").membership;
@@ -110,20 +110,22 @@ impl Coordinator {
     ) -> Result<(), Rejection> {
         let now_ms = self.context.now.monotonic_ms;
         let group = self.groups.get_mut(key);
-        let unknown = || Rejection::UnknownMember {
+        let unknown_member_error = || Rejection::UnknownMember {
             group: key.clone(),
             member: caller.member.clone(),
         };
-        let group = group.ok_or_else(unknown)?;
+        let group = group.ok_or_else(unknown_member_error)?;
         let Some(member) = group.members.get_mut(&caller.member) else {
             let instance = caller.instance.as_ref();
             return Err(
-                match instance.and_then(|instance| Some((instance, group.instance(instance)?))) {
+                match instance
+                    .and_then(|instance| Some((instance, group.member_with_instance_id(instance)?)))
+                {
                     Some((instance, current)) => Rejection::FencedInstance {
                         instance: instance.clone(),
                         current: current.clone(),
                     },
-                    None => unknown(),
+                    None => unknown_member_error(),
                 },
             );
         };
@@ -143,14 +145,14 @@ impl Coordinator {
     /// Rejects a join that would exceed the member limit or the coordinator's memory limit. A
     /// member that rejoins, or that replaces a static member with the same instance id, does not
     /// count as a new member.
-    fn check_member(&self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
+    fn check_join_limits(&self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
         let Some(group) = self.groups.get(key) else {
             return self.check_new_group();
         };
         let static_member = join
             .instance
             .as_ref()
-            .and_then(|instance| group.instance(instance));
+            .and_then(|instance| group.member_with_instance_id(instance));
         let existing = group
             .members
             .get(&join.member)
@@ -173,11 +175,14 @@ impl Coordinator {
         let topic_infos = names
             .into_iter()
             .filter_map(|name| self.topology.topic(name));
-        let new = topic_infos.filter(|topic_info| {
+        let new_topics = topic_infos.filter(|topic_info| {
             !tracked.is_some_and(|tracked| tracked.contains_key(&topic_info.id))
         });
-        for topic_info in new.copied().collect::<Vec<_>>() {
-            self.write(key, Change::topic(topic_info.id, topic_info.partitions));
+        for topic_info in new_topics.copied().collect::<Vec<_>>() {
+            self.write(
+                key,
+                Change::topic(topic_info.id, topic_info.partition_count),
+            );
         }
     }
 
@@ -195,7 +200,7 @@ impl Coordinator {
         let static_member = join
             .instance
             .as_ref()
-            .and_then(|instance| group.instance(instance));
+            .and_then(|instance| group.member_with_instance_id(instance));
         let replaced = static_member.filter(|id| **id != join.member).cloned();
         let owned = |id: &MemberId| {
             group

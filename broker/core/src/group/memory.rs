@@ -39,14 +39,14 @@ impl Coordinator {
 
     /// Checks that there is enough memory for a new member or offset in an existing group.
     pub(super) fn check_growth(&self) -> Result<(), Rejection> {
-        self.check_either(self.config.state_bytes_max, self.guaranteed_bytes())
+        self.check_total_unless_guaranteed(self.config.state_bytes_max, self.guaranteed_bytes())
     }
 
     /// Checks that there is enough memory for a classic member that rejoins with larger metadata.
     /// The limits are 50% higher here: the metadata lists the member's partitions, so it grows in
     /// ordinary rebalances, and these must not evict the member.
     pub(super) fn check_rejoin(&self) -> Result<(), Rejection> {
-        self.check_either(
+        self.check_total_unless_guaranteed(
             self.config.state_bytes_max / 2 * 3,
             self.guaranteed_bytes() / 2 * 3,
         )
@@ -63,11 +63,15 @@ impl Coordinator {
         self.loaded_bytes + self.reserve_bytes() / GROUPS_TOPIC_PARTITIONS as usize
     }
 
-    fn check_either(&self, total_max: usize, own_max: usize) -> Result<(), Rejection> {
-        if self.memory_bytes() < own_max {
+    fn check_total_unless_guaranteed(
+        &self,
+        total_bytes_max: usize,
+        guaranteed_bytes: usize,
+    ) -> Result<(), Rejection> {
+        if self.memory_bytes() < guaranteed_bytes {
             return Ok(());
         }
-        self.check_total(total_max)
+        self.check_total(total_bytes_max)
     }
 
     fn check_total(&self, bytes_max: usize) -> Result<(), Rejection> {
@@ -75,6 +79,6 @@ impl Coordinator {
         if bytes < bytes_max || self.memory.is_restoring {
             return Ok(());
         }
-        Err(Rejection::TooManyGroups { bytes, bytes_max })
+        Err(Rejection::MemoryLimitExceeded { bytes, bytes_max })
     }
 }

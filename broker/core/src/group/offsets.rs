@@ -32,7 +32,9 @@ impl Group {
         let topic = self.topics.get(&TopicId(partition.topic));
         match self.committed(partition) {
             Some(committed) => Progress::Committed(committed.clone()),
-            None if planted::substitute(Bug::GroupAddedIsNowhere, false, true) => Progress::NoOffset,
+            None if planted::substitute(Bug::GroupAddedIsNowhere, false, true) => {
+                Progress::NoOffset
+            }
             None if topic.is_some_and(|topic| partition.index >= topic.initial_partitions) => {
                 Progress::NewPartition
             }
@@ -70,7 +72,7 @@ impl Coordinator {
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     ) -> Result<Vec<Result<(), Rejection>>, Rejection> {
         self.check_storage()?;
-        self.refresh(key);
+        self.rebalance_if_topology_changed(key);
         let group = self.groups.get(key);
         let validated = offsets.iter().map(|(partition, offset)| {
             self.check_offset(*partition, offset)?;
@@ -80,7 +82,11 @@ impl Coordinator {
             // The memory limit is checked per offset. If the first offset for a partition is
             // rejected, the offsets that need no more memory are still committed.
             match group.map(|group| group.committed(*partition)) {
-                Some(Some(known)) if known.metadata.len() >= offset.metadata.len() => Ok(()),
+                Some(Some(stored_offset))
+                    if stored_offset.metadata.len() >= offset.metadata.len() =>
+                {
+                    Ok(())
+                }
                 Some(_) => self.check_growth(),
                 None => Ok(()),
             }
@@ -104,7 +110,7 @@ impl Coordinator {
             let now_ms = self.context.now.wall_ms;
             let kind = group.map_or(GroupKind::Consumer, |group| group.kind);
             self.write(key, Change::group(kind, self.epoch(key), Some(now_ms)));
-            self.arm(key);
+            self.schedule_timer(key);
         }
         for (topic, offsets) in topics {
             let initial_partitions = self.initial_partitions(key, topic);
@@ -124,7 +130,7 @@ impl Coordinator {
             .and_then(|group| group.topics.get(&topic));
         let current = || {
             let name = self.topology.name(topic)?;
-            Some(self.topology.topic(name)?.partitions)
+            Some(self.topology.topic(name)?.partition_count)
         };
         tracked
             .map(|tracked| tracked.initial_partitions)
@@ -182,7 +188,7 @@ impl Coordinator {
         key: &GroupKey,
         partitions: Option<Vec<PartitionKey>>,
     ) -> Response {
-        self.refresh(key);
+        self.rebalance_if_topology_changed(key);
         let Some(group) = self.groups.get(key) else {
             let requested = partitions.unwrap_or_default().into_iter();
             return Response::Offsets(
@@ -205,7 +211,7 @@ impl Coordinator {
         partitions: &[PartitionKey],
     ) -> Result<Response, Rejection> {
         self.check_storage()?;
-        self.refresh(key);
+        self.rebalance_if_topology_changed(key);
         let group = self
             .groups
             .get(key)
@@ -264,12 +270,12 @@ impl Coordinator {
 
     /// Rejects changes from outside the group while it has members.
     pub(super) fn check_empty(&self, key: &GroupKey) -> Result<(), Rejection> {
-        let members = self.groups.get(key).map_or(0, |group| group.members.len());
-        match members + self.classic.member_count(key) {
+        let member_count = self.groups.get(key).map_or(0, |group| group.members.len());
+        match member_count + self.classic.member_count(key) {
             0 => Ok(()),
-            members => Err(Rejection::GroupNotEmpty {
+            member_count => Err(Rejection::GroupNotEmpty {
                 group: key.clone(),
-                members,
+                members: member_count,
             }),
         }
     }

@@ -14,8 +14,8 @@ use super::messages::{Output, Rejection};
 #[derive(Debug)]
 pub(super) struct Outbox {
     /// Offset of the next record.
-    end: Offset,
-    committed: Offset,
+    end_offset: Offset,
+    high_watermark: Offset,
     /// The open batch, which starts at `batch_start`.
     batch: BatchBuilder,
     batch_start: Offset,
@@ -29,8 +29,8 @@ pub(super) struct Outbox {
 impl Outbox {
     pub(super) fn new(end: Offset, log_bytes: u64) -> Outbox {
         Outbox {
-            end,
-            committed: Offset::ZERO,
+            end_offset: end,
+            high_watermark: Offset::ZERO,
             batch: BatchBuilder::new(Compression::None),
             batch_start: end,
             log_bytes,
@@ -49,11 +49,11 @@ impl Outbox {
         self.batch
             .push(&record)
             .expect("a batch is closed long before the format's limits");
-        self.end = self.end.plus(1);
+        self.end_offset = self.end_offset.plus(1);
         if self.batch.size_bytes() >= BATCH_BYTES {
             self.end_batch();
         }
-        self.end
+        self.end_offset
     }
 
     /// Closes the open batch and returns the offset at which the next one starts.
@@ -64,15 +64,16 @@ impl Outbox {
                 .build()
                 .expect("a batch with records and without a producer");
             self.log_bytes += batch.header().size_bytes as u64;
-            let base_offset = std::mem::replace(&mut self.batch_start, self.end);
+            let base_offset = std::mem::replace(&mut self.batch_start, self.end_offset);
             self.ready.push(Output::Append { base_offset, batch });
         }
-        self.end
+        self.end_offset
     }
 
     /// Releases `output` once the high watermark reaches `offset`.
     pub(super) fn release_after(&mut self, offset: Offset, output: Output) {
-        if offset <= self.committed || planted::substitute(Bug::GroupResponseUncommitted, false, true)
+        if offset <= self.high_watermark
+            || planted::substitute(Bug::GroupResponseUncommitted, false, true)
         {
             self.ready.push(output);
         } else {
@@ -81,10 +82,10 @@ impl Outbox {
     }
 
     /// Advances the high watermark and releases the outputs that waited for it.
-    pub(super) fn advance_committed(&mut self, high_watermark: Offset) {
-        self.committed = self.committed.max(high_watermark);
+    pub(super) fn advance_committed(&mut self, new_high_watermark: Offset) {
+        self.high_watermark = self.high_watermark.max(new_high_watermark);
         while let Some(held) = self.held.first_entry()
-            && *held.key() <= self.committed
+            && *held.key() <= self.high_watermark
         {
             self.ready.extend(held.remove());
         }
@@ -92,7 +93,7 @@ impl Outbox {
 
     /// Returns the offset of the next record.
     pub(super) fn end(&self) -> Offset {
-        self.end
+        self.end_offset
     }
 
     /// Returns the number of bytes that a restart would replay, excluding the open batch.

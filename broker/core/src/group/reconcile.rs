@@ -65,9 +65,9 @@ impl Group {
     }
 
     /// Returns the current target owner of each partition.
-    fn assignment(&self, members: &[&MemberId]) -> TargetAssignment {
+    fn target_assignment(&self, members: &[&MemberId]) -> TargetAssignment {
         let indexes: BTreeMap<_, _> = members.iter().copied().zip(0..).collect();
-        let mut assignment = TargetAssignment::new();
+        let mut target_assignment = TargetAssignment::new();
         for (id, member) in &self.members {
             for (&partition, ownership) in &member.membership.owned {
                 let owner = match ownership.revoked {
@@ -75,21 +75,23 @@ impl Group {
                     Some(_) => self.next_owners.get(&partition),
                 };
                 if let Some(index) = owner.and_then(|owner| indexes.get(owner)) {
-                    assignment.insert(partition, *index);
+                    target_assignment.insert(partition, *index);
                 }
             }
         }
-        assignment
+        target_assignment
     }
 }
 
 impl Coordinator {
     /// Rebalances a group if the topology has changed since its last assignment.
-    pub(super) fn refresh(&mut self, key: &GroupKey) {
+    pub(super) fn rebalance_if_topology_changed(&mut self, key: &GroupKey) {
         let Some(group) = self.groups.get(key) else {
             return;
         };
-        if group.assigned_topology == Some(self.topology_version) || self.context.storage_full {
+        if group.assigned_topology_version == Some(self.topology_version)
+            || self.context.storage_full
+        {
             return;
         }
         let deleted = group
@@ -118,9 +120,9 @@ impl Coordinator {
             self.write(key, Change::group(group.kind, group.epoch, Some(now_ms)));
         }
         if let Some(group) = self.groups.get_mut(key) {
-            group.assigned_topology = Some(self.topology_version);
+            group.assigned_topology_version = Some(self.topology_version);
         }
-        self.arm(key);
+        self.schedule_timer(key);
     }
 
     fn rebalance_members(&mut self, key: &GroupKey) {
@@ -134,14 +136,14 @@ impl Coordinator {
                 let topic_info = self.topology.topic(name)?;
                 Some(SubscribedTopic {
                     topic: topic_info.id,
-                    partitions: topic_info.partitions,
+                    partition_count: topic_info.partition_count,
                     members,
                 })
             })
             .collect();
         let assignment = group
             .assignor()
-            .assign(&topics, &group.assignment(&members));
+            .assign(&topics, &group.target_assignment(&members));
         let member = |index: usize| members.get(index).copied().cloned();
         let owners: BTreeMap<_, _> = assignment
             .into_iter()
@@ -149,11 +151,11 @@ impl Coordinator {
             .collect();
         // The group subscribed to these topics before they existed. An initial partition count of 0
         // makes it consume all their partitions from the first record.
-        let new = topics
+        let new_topics = topics
             .iter()
             .map(|subscribed_topic| subscribed_topic.topic)
             .filter(|topic| !group.topics.contains_key(topic));
-        for topic in new.collect::<Vec<_>>() {
+        for topic in new_topics.collect::<Vec<_>>() {
             self.write(key, Change::topic(topic, 0));
         }
         self.reconcile(key, owners);
@@ -200,14 +202,19 @@ impl Coordinator {
             changes
                 .entry(owner)
                 .or_default()
-                .push((partition, granted(epoch)));
+                .push((partition, granted_ownership(epoch)));
         }
         self.assign(key, epoch, changes);
     }
 
     /// Releases the member's partitions that were revoked up to `epoch`, and grants them to their
     /// next owners.
-    pub(super) fn release(&mut self, key: &GroupKey, id: &MemberId, epoch: GroupEpoch) {
+    pub(super) fn release_revoked_partitions(
+        &mut self,
+        key: &GroupKey,
+        id: &MemberId,
+        epoch: GroupEpoch,
+    ) {
         let group = self.groups.get_mut(key).expect("the group has a member");
         let member = group.members.get_mut(id).expect("the caller was validated");
         if member.revoking_since_ms.is_none() || self.context.storage_full {
@@ -233,19 +240,19 @@ impl Coordinator {
         }
         // The member is making progress, so restart the timeout for its remaining revocations.
         member.revoking_since_ms = None;
-        let next = group.epoch.next();
+        let next_epoch = group.epoch.next();
         let mut changes: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for partition in released {
             if let Some(owner) = group.next_owners.remove(&partition) {
                 changes
                     .entry(owner)
                     .or_default()
-                    .push((partition, granted(next)));
+                    .push((partition, granted_ownership(next_epoch)));
             }
         }
         self.write(key, Change::Member(id.clone(), membership));
         self.update_revocation_timer(key, id);
-        self.assign(key, next, changes);
+        self.assign(key, next_epoch, changes);
     }
 
     /// Writes the members' new assignments and notifies them once committed.
@@ -292,7 +299,7 @@ impl Coordinator {
 }
 
 /// Returns the ownership of a newly granted partition.
-fn granted(since: GroupEpoch) -> Ownership {
+fn granted_ownership(since: GroupEpoch) -> Ownership {
     Ownership {
         since,
         revoked: None,

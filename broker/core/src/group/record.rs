@@ -126,10 +126,10 @@ fn offset_message(
 pub(super) fn decode(value: &[u8]) -> Result<(GroupKey, Change), WireError> {
     let envelope = pb::Record::decode(value)?;
     if envelope.version > VERSION {
-        return Err(WireError::Newer {
+        return Err(WireError::UnsupportedVersion {
             what: "the version of a group's record,",
             found: envelope.version.into(),
-            known: VERSION.into(),
+            supported_max: VERSION.into(),
         });
     }
     let group = GroupKey::parse(&envelope.group).map_err(invalid_key)?;

@@ -179,7 +179,7 @@ pub enum Rejection {
         "consumer groups use {bytes} bytes of the broker's memory and may not grow beyond {bytes_max}; \
          delete unused groups, or raise memory.limit_bytes"
     )]
-    TooManyGroups { bytes: usize, bytes_max: usize },
+    MemoryLimitExceeded { bytes: usize, bytes_max: usize },
 }
 
 impl Rejection {
@@ -211,7 +211,7 @@ impl Rejection {
             Rejection::GroupNotEmpty { .. } => Reason::GroupNotEmpty,
             Rejection::TopicSubscribed { .. } => Reason::TopicSubscribed,
             Rejection::TooManyMembers { .. }
-            | Rejection::TooManyGroups { .. }
+            | Rejection::MemoryLimitExceeded { .. }
             | Rejection::MetadataTooLarge { .. }
             | Rejection::AssignmentsTooLarge { .. } => Reason::LimitExceeded,
         }

@@ -64,9 +64,9 @@ impl Replay {
         if header.is_control() {
             return Ok(());
         }
-        let unreadable = |error| ReplayError::Batch { at, error };
-        for stored in batch.iter_records(DECODED_BYTES_MAX).map_err(unreadable)? {
-            let stored = stored.map_err(unreadable)?;
+        let batch_error = |error| ReplayError::Batch { at, error };
+        for stored in batch.iter_records(DECODED_BYTES_MAX).map_err(batch_error)? {
+            let stored = stored.map_err(batch_error)?;
             let at = stored.offset;
             let value = stored.record.value.unwrap_or_default();
             let (group, change) =

@@ -30,13 +30,13 @@ impl Coordinator {
             None if self.outbox.log_bytes() > self.log_bytes_max() => Rewrite {
                 start,
                 log_bytes_before: self.outbox.log_bytes(),
-                last: None,
+                last_group: None,
             },
             None => return,
         };
         let budget_bytes = written_bytes + self.groups.bytes() as u64 / REWRITE_STEPS_MAX;
         let mut rewritten_bytes = 0;
-        while let Some((key, group)) = self.groups.after(rewrite.last.as_ref()).next() {
+        while let Some((key, group)) = self.groups.after(rewrite.last_group.as_ref()).next() {
             if rewritten_bytes >= budget_bytes {
                 self.rewrite = Some(rewrite);
                 return;
@@ -51,7 +51,7 @@ impl Coordinator {
                 rewritten_bytes += value.len() as u64;
                 self.outbox.write(value, self.context.now.wall_ms);
             }
-            rewrite.last = Some(key.clone());
+            rewrite.last_group = Some(key.clone());
         }
         let end = if planted::substitute(Bug::GroupStartEarly, false, true) {
             start

@@ -173,12 +173,12 @@ pub(super) struct Group {
     pub(super) written_end: Offset,
     /// The coordinator's topology version when the group's assignment was last computed. `None` if
     /// a new assignment is needed.
-    pub(super) assigned_topology: Option<u64>,
+    pub(super) assigned_topology_version: Option<u64>,
     /// Target owners of the partitions that are not yet released. Not persisted: recomputed after a
     /// restart.
     pub(super) next_owners: BTreeMap<PartitionKey, MemberId>,
     /// Monotonic time at which the group's timer fires.
-    pub(super) timer_ms: Option<u64>,
+    pub(super) timer_deadline_ms: Option<u64>,
 }
 
 /// One change to a group. It holds complete values, never deltas, so the last change to an item
@@ -248,9 +248,9 @@ impl Group {
             topics: BTreeMap::new(),
             generation: None,
             written_end: Offset::ZERO,
-            assigned_topology: None,
+            assigned_topology_version: None,
             next_owners: BTreeMap::new(),
-            timer_ms: None,
+            timer_deadline_ms: None,
         }
     }
 
@@ -260,8 +260,12 @@ impl Group {
     }
 
     /// Returns the static member with this instance id.
-    pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
-        let has_instance = |member: &Member| member.membership.instance.as_ref() == Some(instance);
+    pub(super) fn member_with_instance_id(
+        &self,
+        member_with_instance_id: &InstanceId,
+    ) -> Option<&MemberId> {
+        let has_instance =
+            |member: &Member| member.membership.instance.as_ref() == Some(member_with_instance_id);
         self.members
             .iter()
             .find(|(_, member)| has_instance(member))
@@ -399,10 +403,11 @@ impl Groups {
             .get_mut(key)
             .expect("the group was inserted above");
         group.written_end = end;
-        let records = group.record_count();
+        let previous_record_count = group.record_count();
         let (added, freed) = group.apply(change);
-        self.bytes =
-            self.bytes + added + group.record_count() * name_bytes - freed - records * name_bytes;
+        self.bytes = self.bytes + added + group.record_count() * name_bytes
+            - freed
+            - previous_record_count * name_bytes;
     }
 
     pub(super) fn get(&self, key: &GroupKey) -> Option<&Group> {

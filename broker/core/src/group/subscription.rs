@@ -26,7 +26,7 @@ pub enum SubscriptionError {
         "namespace {namespace:?} of the pattern is not a DNS label; a pattern matches topics of one \
          namespace, `namespace/pattern`"
     )]
-    Namespace {
+    InvalidNamespace {
         /// The given value, truncated to just over the allowed length.
         namespace: String,
     },
@@ -34,7 +34,7 @@ pub enum SubscriptionError {
     PatternTooLong { bytes: usize },
     /// The pattern is not a valid regular expression.
     #[error("the pattern is not a regular expression: {reason}")]
-    Pattern {
+    InvalidPattern {
         /// The regex parser's error message.
         reason: String,
     },
@@ -58,7 +58,7 @@ impl TopicPattern {
         }
         if !is_namespace(namespace) {
             let namespace = namespace.chars().take(NAMESPACE_BYTES_MAX + 1).collect();
-            return Err(SubscriptionError::Namespace { namespace });
+            return Err(SubscriptionError::InvalidNamespace { namespace });
         }
         // Compile the pattern without anchors first. A pattern such as `a)|(b` is invalid, but
         // would compile inside the parentheses that anchoring adds.
@@ -113,7 +113,7 @@ fn compile(pattern: &str) -> Result<Regex, SubscriptionError> {
         .unicode(false)
         .size_limit(PATTERN_COMPILED_BYTES_MAX)
         .build()
-        .map_err(|error| SubscriptionError::Pattern {
+        .map_err(|error| SubscriptionError::InvalidPattern {
             reason: error.to_string(),
         })
 }
@@ -228,13 +228,13 @@ mod tests {
         let parse = |pattern: &str| TopicPattern::parse(pattern, "default").unwrap_err();
         for pattern in ["(", "a)|(b", "*"] {
             assert!(
-                matches!(parse(pattern), SubscriptionError::Pattern { .. }),
+                matches!(parse(pattern), SubscriptionError::InvalidPattern { .. }),
                 "{pattern}"
             );
         }
         assert!(matches!(
             parse("Shop/a"),
-            SubscriptionError::Namespace { .. }
+            SubscriptionError::InvalidNamespace { .. }
         ));
         assert!(matches!(
             parse(&"a".repeat(1_025)),

@@ -26,7 +26,13 @@ pub(super) fn topology(topics: &[(&str, u32)]) -> Topology {
     let entry = |(number, (text, partitions)): (u128, &(&str, u32))| {
         let id = topic_id(number);
         let partitions = *partitions;
-        (name(text), TopicInfo { id, partitions })
+        (
+            name(text),
+            TopicInfo {
+                id,
+                partition_count: partitions,
+            },
+        )
     };
     Topology::new((1..).zip(topics).map(entry))
 }
@@ -87,8 +93,8 @@ pub(super) struct Harness {
     pub(super) commits_paused: bool,
     responses: HashMap<Ticket, Result<Response, Rejection>>,
     /// Members that were notified of a new assignment.
-    pub(super) assigned: Vec<String>,
-    pub(super) tickets: u64,
+    pub(super) notified_members: Vec<String>,
+    pub(super) last_ticket: u64,
 }
 
 impl Harness {
@@ -105,7 +111,7 @@ impl Harness {
             storage_full: false,
             wall_clock_suspect: false,
             lease_expired: false,
-            within_grace: false,
+            within_lease_grace_period: false,
         };
         let topology = Arc::new(topology(topics));
         let replay = Replay::new(Offset::ZERO);
@@ -120,8 +126,8 @@ impl Harness {
             verify_rewrites: false,
             commits_paused: false,
             responses: HashMap::new(),
-            assigned: Vec::new(),
-            tickets: 0,
+            notified_members: Vec::new(),
+            last_ticket: 0,
         }
     }
 
@@ -144,12 +150,13 @@ impl Harness {
         let log_start = self.log_start;
         for output in self.coordinator.step(&self.context, inputs) {
             match output {
-                Output::Append {
-                    base_offset: at,
-                    batch,
-                } => {
-                    assert_eq!(at, self.log_end(), "appends must start at the log end");
-                    self.log.push(batch.stamped(at, LeaderEpoch(1)));
+                Output::Append { base_offset, batch } => {
+                    assert_eq!(
+                        base_offset,
+                        self.log_end(),
+                        "appends must start at the log end"
+                    );
+                    self.log.push(batch.stamped(base_offset, LeaderEpoch(1)));
                 }
                 Output::Response(ticket, result) => {
                     assert!(
@@ -157,7 +164,7 @@ impl Harness {
                         "one response per request"
                     );
                 }
-                Output::Assigned { member, .. } => self.assigned.push(member.to_string()),
+                Output::Assigned { member, .. } => self.notified_members.push(member.to_string()),
                 Output::AdvanceLogStart(start) => self.log_start = start,
             }
         }
@@ -170,8 +177,8 @@ impl Harness {
 
     /// Sends a request without waiting for the response.
     pub(super) fn send(&mut self, group: &str, request: Request) -> Ticket {
-        self.tickets += 1;
-        let ticket = Ticket(self.tickets);
+        self.last_ticket += 1;
+        let ticket = Ticket(self.last_ticket);
         let group = key(group);
         self.run(vec![Input::Request {
             ticket,
@@ -261,11 +268,11 @@ impl Consumer {
         };
         match harness.request(group, Request::Join(Box::new(join))) {
             Ok(Response::Joined {
-                join_epoch: joined,
+                join_epoch,
                 assignment,
                 ..
             }) => {
-                consumer.caller.join_epoch = joined;
+                consumer.caller.join_epoch = join_epoch;
                 consumer.apply_assignment(assignment);
             }
             other => panic!("{other:?}"),

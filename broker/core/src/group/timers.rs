@@ -20,13 +20,13 @@ impl Coordinator {
             && due_ms <= now_ms
         {
             self.on_timer(&key);
-            self.arm(&key);
+            self.schedule_timer(&key);
         }
     }
 
     /// Sets a group's timer to its next deadline.
-    pub(super) fn arm(&mut self, key: &GroupKey) {
-        self.disarm(key);
+    pub(super) fn schedule_timer(&mut self, key: &GroupKey) {
+        self.cancel_timer(key);
         let classic = self
             .classic
             .get(key)
@@ -40,27 +40,27 @@ impl Coordinator {
         };
         self.timers.insert((due_ms, key.clone()));
         if let Some(group) = self.groups.get_mut(key) {
-            group.timer_ms = Some(due_ms);
+            group.timer_deadline_ms = Some(due_ms);
         }
     }
 
-    fn disarm(&mut self, key: &GroupKey) {
+    fn cancel_timer(&mut self, key: &GroupKey) {
         let group = self.groups.get_mut(key);
-        if let Some(due_ms) = group.and_then(|group| group.timer_ms.take()) {
+        if let Some(due_ms) = group.and_then(|group| group.timer_deadline_ms.take()) {
             self.timers.remove(&(due_ms, key.clone()));
         }
     }
 
     /// Deletes a group with its timer and classic state.
-    pub(super) fn remove(&mut self, key: &GroupKey) {
-        self.disarm(key);
+    pub(super) fn remove_group(&mut self, key: &GroupKey) {
+        self.cancel_timer(key);
         self.classic.remove(key);
         self.write(key, Change::GroupDeleted);
     }
 
     /// Schedules the timers of all groups, and restarts the rebalance timeout of each member that
     /// still has partitions to revoke.
-    pub(super) fn arm_all(&mut self) {
+    pub(super) fn schedule_all_timers(&mut self) {
         if planted::substitute(Bug::GroupTimersForgotten, false, true) {
             return;
         }
@@ -75,7 +75,7 @@ impl Coordinator {
                 let revoking = member.membership.revoking().next().is_some();
                 member.revoking_since_ms = revoking.then_some(self.sessions_start_ms);
             }
-            self.arm(&key);
+            self.schedule_timer(&key);
         }
     }
 
@@ -123,7 +123,7 @@ impl Coordinator {
         };
         if let Some(since_ms) = group.empty_since_ms {
             if self.retention_left_ms(since_ms) == 0 && !self.context.wall_clock_suspect {
-                self.remove(key);
+                self.remove_group(key);
             }
             return;
         }

@@ -11,7 +11,7 @@ use crate::names::TopicName;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TopicInfo {
     pub id: TopicId,
-    pub partitions: u32,
+    pub partition_count: u32,
 }
 
 /// A snapshot of all topics that clients may read. Shared by all coordinators of a broker.
@@ -46,7 +46,7 @@ impl Topology {
     /// Returns a partition's topic name and index, if it exists.
     pub(super) fn partition(&self, key: PartitionKey) -> Option<(&TopicName, PartitionIdx)> {
         let name = self.name(TopicId(key.topic))?;
-        let exists = key.index < self.topic(name)?.partitions;
+        let exists = key.index < self.topic(name)?.partition_count;
         exists.then_some((name, PartitionIdx(key.index)))
     }
 }

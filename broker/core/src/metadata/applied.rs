@@ -6,7 +6,7 @@ use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 
 use super::entities::NamedProducer;
-use super::in_sync::InSyncResults;
+use super::in_sync::IsrChangeResults;
 use super::tier::TierHeadResults;
 use crate::ids::{BrokerEpoch, BrokerId, ProducerId, TopicId};
 
@@ -17,7 +17,7 @@ pub enum Applied {
     NoChange,
     ClusterFormed,
     /// A broker registered, or was already registered.
-    BrokerRegistered(Registered),
+    BrokerRegistered(BrokerRegistration),
     IncarnationConfirmed,
     /// A topic was created. Its replicas must open their partitions and take their roles.
     TopicCreated {
@@ -28,17 +28,17 @@ pub enum Applied {
         /// Whether the topic's settings changed.
         config_changed: bool,
         /// The new partitions, which are opened like those of a new topic.
-        added: Range<u32>,
+        added_partitions: Range<u32>,
     },
     /// A topic was deleted. Brokers with replicas close them, remove the directory and confirm.
     TopicDeleted {
         id: TopicId,
-        partitions: u32,
+        partition_count: u32,
     },
     /// A broker or the tier has removed its data of a deleted topic.
     TopicDeletionConfirmed {
         /// Whether this was the last confirmation, so that the deleted-topic marker was dropped.
-        last: bool,
+        was_last_confirmation: bool,
     },
     /// Producer ids allocated exclusively to the proposer.
     ProducerIds(Range<ProducerId>),
@@ -67,7 +67,7 @@ pub enum Applied {
     /// The broker was elected leader despite possible data loss.
     UncleanLeaderElected,
     /// The results of proposed ISR changes.
-    InSync(InSyncResults),
+    InSync(IsrChangeResults),
     /// Log ends were recorded. A leader was elected for each partition that now has all the reports
     /// that it needs.
     LogEndsReported,
@@ -87,7 +87,7 @@ pub enum Applied {
 
 /// The result of a broker's registration.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Registered {
+pub struct BrokerRegistration {
     pub broker: BrokerId,
     pub epoch: BrokerEpoch,
     /// Whether the incarnation id recorded in the metadata is missing from the broker's data

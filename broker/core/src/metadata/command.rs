@@ -13,7 +13,7 @@ use crate::names::{ProducerName, TopicName};
 use super::election::ElectLeaders;
 use super::entities::{AdminState, TopicDefaults};
 use super::impairment::Impairment;
-use super::in_sync::ChangeInSync;
+use super::in_sync::AlterIsr;
 use super::log_ends::ReportLogEnds;
 use super::moves::MoveReplicas;
 use super::repair::ReportReplicas;
@@ -105,7 +105,7 @@ pub enum Command {
     UnfenceBroker(Peer),
     /// Applies a leader's ISR changes. Each is validated separately; if all are rejected, the
     /// command succeeds without effect.
-    ChangeInSync(ChangeInSync),
+    AlterIsr(AlterIsr),
     /// Starts or cancels the draining or removal of a broker. Idempotent.
     SetAdminState {
         broker: BrokerId,
@@ -160,7 +160,7 @@ pub enum Command {
     ReturnDisruptionToken {
         broker: BrokerId,
     },
-    /// Reports the condition of some of a broker's replicas. [`super::Image::repair`] determines
+    /// Reports the condition of some of a broker's replicas. [`super::Image::next_repair_step`] determines
     /// the action for each.
     ReportReplicas(ReportReplicas),
     /// Like [`Command::MoveReplicas`], but with Kafka's rules:
@@ -170,7 +170,7 @@ pub enum Command {
     /// - A change that only reorders the replicas applies immediately and keeps the leader.
     /// - An empty replica list cancels the reassignment.
     ReassignPartitions(MoveReplicas),
-    /// Elects the leader that [`super::Image::election`] picks for each partition, if any.
+    /// Elects the leader that [`super::Image::evaluate_election`] picks for each partition, if any.
     ElectLeaders(ElectLeaders),
 }
 
@@ -204,7 +204,7 @@ impl Command {
                 defaults.config.feature_level().max(GROUPS_LEVEL)
             }
             Command::CreateGroupsTopic(_) => GROUPS_LEVEL,
-            Command::ChangeInSync(command)
+            Command::AlterIsr(command)
                 if command
                     .changes
                     .iter()
@@ -214,7 +214,7 @@ impl Command {
             }
             Command::FenceBroker(_)
             | Command::UnfenceBroker(_)
-            | Command::ChangeInSync(_)
+            | Command::AlterIsr(_)
             | Command::SetAdminState { .. }
             | Command::RetireBroker { .. }
             | Command::MoveReplicas(_)
@@ -315,9 +315,9 @@ pub struct CreateTopic {
     pub id: TopicId,
     pub name: TopicName,
     /// The namespace of unqualified topic names. Determines which names would look the same to
-    /// Kafka clients, see [`TopicName::collides_with`].
+    /// Kafka clients, see [`TopicName::colliding_name`].
     pub default_namespace: String,
-    pub partitions: u32,
+    pub partition_count: u32,
     /// `None` selects the cluster's default. Ignored if there are assignments.
     pub replication_factor: Option<u32>,
     /// The replicas of each partition, the preferred leader first. If it is empty, the cluster places them.
@@ -334,7 +334,7 @@ pub struct UpdateTopic {
     /// The command is rejected unless the topic still has this revision.
     pub expected_revision: Revision,
     /// The new partition count, which can only grow.
-    pub partitions: Option<u32>,
+    pub partition_count: Option<u32>,
     pub replication_factor: Option<u32>,
     /// The replicas of each added partition, as in [`CreateTopic::assignments`].
     pub assignments: Vec<Vec<BrokerId>>,

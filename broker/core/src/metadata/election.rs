@@ -25,7 +25,7 @@ pub enum ElectionKind {
 
 /// The result that an election would have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Election {
+pub enum ElectionOutcome {
     /// The partition already has a leader of the requested kind.
     NotNeeded,
     /// No replica qualifies.

@@ -21,11 +21,11 @@ impl EncodedCommand {
     /// it, and every broker that cannot read a command in the log has to stop.
     pub fn encode(command: &Command, image: &Image) -> Result<EncodedCommand, Rejected> {
         let required = command.feature_level();
-        if !image.supports(required) {
-            let known = image.feature_level_max();
-            return Err(Rejected::FeatureLevelUnknown {
+        if !image.supports_feature_level(required) {
+            let supported_level = image.feature_level_max();
+            return Err(Rejected::FeatureLevelUnsupported {
                 requested: required,
-                known,
+                known: supported_level,
             });
         }
         EncodedCommand::from_bytes(encode_command(command).into()).map_err(|error| {

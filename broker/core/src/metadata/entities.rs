@@ -49,7 +49,7 @@ pub struct Broker {
     /// As last reported by the broker. Survives restarts.
     pub impairment: Option<Impairment>,
     /// Number of replicas on the broker, derived from the topics.
-    pub replicas: usize,
+    pub replica_count: usize,
 }
 
 /// A broker's administrative state, set by an operator. Survives restarts.
@@ -117,7 +117,7 @@ pub struct Topic {
 
 impl Topic {
     /// Returns the number of replicas per partition once all moves are complete.
-    pub fn replicas(&self) -> usize {
+    pub fn final_replica_count(&self) -> usize {
         self.partitions
             .first()
             .map_or(0, |partition| partition.final_replicas().len())
@@ -151,7 +151,7 @@ impl Topic {
     pub(super) fn apply_min_in_sync(&mut self) {
         let min_in_sync = self.min_in_sync();
         for partition in &mut self.partitions {
-            partition.change(|partition| partition.set_in_sync(partition.isr.clone(), min_in_sync));
+            partition.change(|partition| partition.set_isr(partition.isr.clone(), min_in_sync));
         }
     }
 
@@ -159,7 +159,7 @@ impl Topic {
     /// replicas has two in sync.
     pub(super) fn update_default_min_in_sync(&mut self) {
         let has_two_in_sync = |partition: &Partition| partition.isr.len() > 1;
-        let has_three_replicas = self.replicas() > 2 && self.replication_factor > 2;
+        let has_three_replicas = self.final_replica_count() > 2 && self.replication_factor > 2;
         self.default_min_in_sync_is_two |=
             has_three_replicas && self.partitions.iter().all(has_two_in_sync);
     }
@@ -242,10 +242,10 @@ impl LogEnd {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeletedTopic {
     pub name: TopicName,
-    pub partitions: u32,
+    pub partition_count: u32,
     /// Brokers that have not yet confirmed the removal of their replicas. Can be empty only if
     /// `tiered` is set, because the marker is otherwise dropped.
-    pub brokers: BTreeSet<BrokerId>,
+    pub pending_brokers: BTreeSet<BrokerId>,
     /// Whether the tier may still hold objects.
     pub tiered: bool,
     /// Tier heads by partition index. Empty unless `tiered`.
@@ -267,7 +267,7 @@ pub struct NamedProducer {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TopicDefaults {
     /// Partition count of a topic that is created without one.
-    pub partitions: u32,
+    pub partition_count: u32,
     /// Default values for all topic settings that the proposing broker knows. For a setting that is
     /// absent, each broker uses its local configuration.
     pub config: TopicConfig,

@@ -38,22 +38,22 @@ pub enum MetadataError {
     },
     /// The file was written by a newer version.
     #[error(
-        "{} was written by a newer version: {what} {found}, this one knows up to {known}; start \
+        "{} was written by a newer version: {version_kind} {found_version}, this one knows up to {max_supported_version}; start \
          that version or a newer one",
         path.display()
     )]
-    Newer {
+    UnsupportedVersion {
         /// The file, relative to the data directory.
         path: PathBuf,
-        what: &'static str,
+        version_kind: &'static str,
         /// The version in the file.
-        found: u64,
+        found_version: u64,
         /// The highest version that this build supports.
-        known: u64,
+        max_supported_version: u64,
     },
     /// Metadata already exists where new metadata was to be created.
     #[error("{} already exists; use an empty data directory", path.display())]
-    Exists { path: PathBuf },
+    AlreadyExists { path: PathBuf },
     /// An earlier write of the metadata or the identity failed, so the state on disk is unknown.
     #[error("the metadata accepts no changes after an earlier I/O error; restart the broker")]
     Failed,

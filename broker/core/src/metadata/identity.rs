@@ -2,7 +2,7 @@
 //!
 //! Every change replaces the small `identity` file atomically: write a temporary file, sync,
 //! rename, sync the directory. `docs/format/identity.md` describes the format and the order of
-//! steps at start and stop. A failed sync is recorded in a separate `poisoned` file, because a disk
+//! steps at start and stop. A failed sync is recorded in a separate `poison_reason` file, because a disk
 //! that cannot sync should not be trusted to replace the identity.
 
 mod file;
@@ -39,14 +39,14 @@ const REMEDY: &str = "the owner of this data is unknown, so the broker does not 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StartupState {
     /// The directory was empty.
-    pub created: bool,
+    pub newly_created: bool,
     /// The last shutdown was clean: everything was synced and closed.
-    pub clean: bool,
+    pub clean_shutdown: bool,
     /// The host has rebooted since the last confirmed registration, or may have. Unsynced writes
     /// may be lost.
-    pub rebooted: bool,
+    pub host_rebooted: bool,
     /// The reason, if a sync failed in an earlier run.
-    pub poisoned: Option<String>,
+    pub poison_reason: Option<String>,
     /// The host crashed, and synced journal frames cannot be read.
     pub journal_damaged: bool,
     /// The wall clock when the identity was last written, in milliseconds since the epoch.
@@ -58,15 +58,16 @@ impl StartupState {
     pub fn lost_writes(&self) -> LostWrites {
         match self {
             StartupState {
-                poisoned: Some(_), ..
+                poison_reason: Some(_),
+                ..
             }
             | StartupState {
                 journal_damaged: true,
                 ..
             } => LostWrites::Any,
             StartupState {
-                rebooted: true,
-                clean: false,
+                host_rebooted: true,
+                clean_shutdown: false,
                 ..
             } => LostWrites::Unsynced,
             _ => LostWrites::None,
@@ -78,7 +79,7 @@ impl StartupState {
 pub struct Identity {
     disk: Arc<dyn Disk>,
     /// The contents of the file.
-    state: State,
+    state: IdentityState,
     /// The host's current boot id.
     boot_id: String,
     startup_state: StartupState,
@@ -88,7 +89,7 @@ pub struct Identity {
 
 /// The contents of the identity file.
 #[derive(Clone, PartialEq, Eq, Debug)]
-struct State {
+struct IdentityState {
     storage: StorageId,
     cluster: Option<ClusterId>,
     broker: Option<BrokerId>,
@@ -98,7 +99,7 @@ struct State {
     /// Incarnation ids from the last confirmed one onwards, oldest first.
     incarnations: Vec<IncarnationId>,
     last_wall_ms: Option<i64>,
-    clean: bool,
+    clean_shutdown: bool,
 }
 
 impl Identity {
@@ -119,19 +120,19 @@ impl Identity {
             return Identity::create(disk, new_storage_id, boot_id, poisoned);
         };
         let state = decode(&bytes).map_err(|error| match error {
-            FileError::Newer { version } => MetadataError::Newer {
+            FileError::UnsupportedVersion { version } => MetadataError::UnsupportedVersion {
                 path: FILE.into(),
-                what: "format",
-                found: version.into(),
-                known: FORMAT_VERSION.into(),
+                version_kind: "format",
+                found_version: version.into(),
+                max_supported_version: FORMAT_VERSION.into(),
             },
             FileError::Damaged { position, detail } => damaged(position as u64, detail),
         })?;
         let startup_state = StartupState {
-            created: false,
-            clean: state.clean,
-            rebooted: boot_id.is_empty() || state.boot_id != boot_id,
-            poisoned,
+            newly_created: false,
+            clean_shutdown: state.clean_shutdown,
+            host_rebooted: boot_id.is_empty() || state.boot_id != boot_id,
+            poison_reason: poisoned,
             journal_damaged: false,
             last_wall_ms: state.last_wall_ms,
         };
@@ -156,20 +157,20 @@ impl Identity {
                 return Err(damaged(0, format!("the file is missing, but {dir} exists")));
             }
         }
-        let state = State {
+        let state = IdentityState {
             storage,
             cluster: None,
             broker: None,
             boot_id: boot_id.clone(),
             incarnations: Vec::new(),
             last_wall_ms: None,
-            clean: false,
+            clean_shutdown: false,
         };
         let startup_state = StartupState {
-            created: true,
-            clean: false,
-            rebooted: false,
-            poisoned,
+            newly_created: true,
+            clean_shutdown: false,
+            host_rebooted: false,
+            poison_reason: poisoned,
             journal_damaged: false,
             last_wall_ms: None,
         };
@@ -240,7 +241,7 @@ impl Identity {
         match self.state.cluster {
             Some(current) if current == cluster => Ok(()),
             Some(current) => Err(Rejected::AlreadyFormed { cluster: current }.into()),
-            None => self.replace(State {
+            None => self.replace(IdentityState {
                 cluster: Some(cluster),
                 ..self.state.clone()
             }),
@@ -251,7 +252,7 @@ impl Identity {
     /// quorum's files are created and before the broker sends any Raft message, because a voter
     /// must be able to restart without requesting its id.
     pub fn record_broker_id(&mut self, broker: BrokerId) -> Result<(), MetadataError> {
-        self.replace(State {
+        self.replace(IdentityState {
             broker: Some(broker),
             ..self.state.clone()
         })
@@ -279,7 +280,7 @@ impl Identity {
         }
         state.incarnations.push(incarnation);
         state.last_wall_ms = Some(wall_ms);
-        state.clean = false;
+        state.clean_shutdown = false;
         self.replace(state)
     }
 
@@ -290,14 +291,14 @@ impl Identity {
     /// # Errors
     /// As [`Identity::begin_incarnation`].
     pub fn prune_incarnations(&mut self, incarnation: IncarnationId) -> Result<(), MetadataError> {
-        let before = self.incarnations_before(incarnation);
+        let older_count = self.incarnations_before(incarnation);
         // If the previous start succeeded, there is only one older incarnation. It is dropped when
         // the registration is confirmed, so no write is needed here.
-        if before <= 1 {
+        if older_count <= 1 {
             return Ok(());
         }
         let mut state = self.state.clone();
-        state.incarnations.drain(..before);
+        state.incarnations.drain(..older_count);
         self.replace(state)
     }
 
@@ -315,7 +316,7 @@ impl Identity {
     ///
     /// # Errors
     /// [`MetadataError::Damaged`] if the directory belongs to another broker.
-    pub fn confirm(
+    pub fn confirm_registration(
         &mut self,
         incarnation: IncarnationId,
         broker: BrokerId,
@@ -339,9 +340,9 @@ impl Identity {
     /// Marks a clean shutdown. Call it last, after all logs are synced and closed.
     pub fn mark_clean(&mut self, wall_ms: i64) -> Result<(), MetadataError> {
         let last_wall_ms = Some(wall_ms);
-        self.replace(State {
+        self.replace(IdentityState {
             last_wall_ms,
-            clean: true,
+            clean_shutdown: true,
             ..self.state.clone()
         })
     }
@@ -363,7 +364,7 @@ impl Identity {
         disk.sync_dir(root).map_err(MetadataError::sync(root))
     }
 
-    fn replace(&mut self, state: State) -> Result<(), MetadataError> {
+    fn replace(&mut self, state: IdentityState) -> Result<(), MetadataError> {
         if self.failed {
             return Err(MetadataError::Failed);
         }
@@ -381,7 +382,7 @@ impl Identity {
 }
 
 /// Replaces the file. The commit point is the sync of the directory.
-fn write(disk: &dyn Disk, state: &State) -> Result<(), MetadataError> {
+fn write(disk: &dyn Disk, state: &IdentityState) -> Result<(), MetadataError> {
     let (new, path, root) = (Path::new(FILE_NEW), Path::new(FILE), Path::new(""));
     let file = disk
         .open(new, true)

@@ -50,18 +50,18 @@ pub struct Image {
     pub(super) cluster: Option<Cluster>,
     pub(super) brokers: BTreeMap<BrokerId, Broker>,
     /// Ids of permanently removed brokers, keyed by the id of their data directory.
-    pub(super) retired: BTreeMap<StorageId, BrokerId>,
+    pub(super) retired_brokers: BTreeMap<StorageId, BrokerId>,
     pub(super) topics: BTreeMap<TopicName, Arc<Topic>>,
     /// The internal topic that stores consumer groups. It is kept out of `topics`, so that lookups
     /// by name and listings do not return it.
     pub(super) groups_topic: Option<Arc<Topic>>,
     pub(super) topic_defaults: Option<TopicDefaults>,
     /// Maps the id of each topic in `topics` to its name.
-    pub(super) names: BTreeMap<TopicId, TopicName>,
+    pub(super) topic_names: BTreeMap<TopicId, TopicName>,
     pub(super) deleted_topics: BTreeMap<TopicId, DeletedTopic>,
     pub(super) named_producers: Arc<BTreeMap<ProducerName, NamedProducer>>,
-    pub(super) next_broker: BrokerId,
-    pub(super) next_producer: ProducerId,
+    pub(super) next_broker_id: BrokerId,
+    pub(super) next_producer_id: ProducerId,
     /// The initial leader epoch of new partitions. It exceeds the epochs of deleted topics, because
     /// clients that identify a topic by name treat a lower epoch as stale.
     pub(super) first_leader_epoch: LeaderEpoch,
@@ -76,15 +76,15 @@ impl Default for Image {
             feature_level: FEATURE_LEVEL,
             cluster: None,
             brokers: BTreeMap::new(),
-            retired: BTreeMap::new(),
+            retired_brokers: BTreeMap::new(),
             topics: BTreeMap::new(),
             groups_topic: None,
             topic_defaults: None,
-            names: BTreeMap::new(),
+            topic_names: BTreeMap::new(),
             deleted_topics: BTreeMap::new(),
             named_producers: Arc::default(),
-            next_broker: BrokerId(1),
-            next_producer: ProducerId(1),
+            next_broker_id: BrokerId(1),
+            next_producer_id: ProducerId(1),
             first_leader_epoch: LeaderEpoch(0),
             restored_from: None,
             disruption_token: None,
@@ -124,7 +124,7 @@ impl Image {
             Command::CreateGroupsTopic(create) => self.create_groups_topic(create)?,
             Command::FenceBroker(broker) => self.fence_broker(*broker)?,
             Command::UnfenceBroker(broker) => self.unfence_broker(*broker)?,
-            Command::ChangeInSync(change) => Applied::InSync(self.change_in_sync(change)?),
+            Command::AlterIsr(change) => Applied::InSync(self.alter_isr(change)?),
             Command::ReportLogEnds(report) => self.report_log_ends(report)?,
             Command::ReportReplicas(report) => self.report_replicas(report)?,
             Command::SetImpairment { broker, impairment } => {
@@ -173,13 +173,13 @@ impl Image {
     }
 
     /// Whether the cluster is at a feature level, or can be raised to it.
-    pub fn supports(&self, level: u32) -> bool {
+    pub fn supports_feature_level(&self, level: u32) -> bool {
         self.feature_level >= level || self.brokers().all(|it| it.feature_level_max >= level)
     }
 
     /// Whether the current feature level allows this topic name. Long names need `KAFKA_LEVEL`,
     /// because older brokers cannot read them. Always true for the name of an existing topic.
-    pub fn can_store(&self, name: &TopicName) -> bool {
+    pub fn supports_topic_name(&self, name: &TopicName) -> bool {
         !name.is_long() || self.feature_level >= KAFKA_LEVEL
     }
 
@@ -198,24 +198,24 @@ impl Image {
     }
 
     /// Returns the retired broker that owned a data directory, if any.
-    pub fn retired(&self, storage: StorageId) -> Option<BrokerId> {
-        self.retired.get(&storage).copied()
+    pub fn retired_broker_id(&self, storage: StorageId) -> Option<BrokerId> {
+        self.retired_brokers.get(&storage).copied()
     }
 
     /// Whether the id can no longer be used: it belonged to a broker that has been removed, or a
     /// quorum recovery skipped it.
     pub fn is_retired(&self, id: BrokerId) -> bool {
-        id < self.next_broker && !self.brokers.contains_key(&id)
+        id < self.next_broker_id && !self.brokers.contains_key(&id)
     }
 
     /// The id that the next new broker gets.
-    pub fn next_broker(&self) -> BrokerId {
-        self.next_broker
+    pub fn next_broker_id(&self) -> BrokerId {
+        self.next_broker_id
     }
 
     /// The data directories of all retired brokers.
     pub fn retired_storage(&self) -> impl Iterator<Item = StorageId> {
-        self.retired.keys().copied()
+        self.retired_brokers.keys().copied()
     }
 
     /// Returns all brokers in id order, excluding retired ones.
@@ -229,7 +229,7 @@ impl Image {
 
     /// Looks up a topic by id, including the groups topic.
     pub fn topic_by_id(&self, id: TopicId) -> Option<&Topic> {
-        match self.names.get(&id) {
+        match self.topic_names.get(&id) {
             Some(name) => self.topic(name),
             None => self.groups_topic.as_deref().filter(|topic| topic.id == id),
         }
@@ -303,12 +303,12 @@ impl Image {
             revision: self.revision,
             feature_level: self.feature_level,
             cluster: self.cluster,
-            next_broker: self.next_broker,
-            next_producer: self.next_producer,
+            next_broker_id: self.next_broker_id,
+            next_producer_id: self.next_producer_id,
             first_leader_epoch: self.first_leader_epoch,
             ..Image::default()
         };
-        let topic = self.names.get(&id).and_then(|name| self.topic(name));
+        let topic = self.topic_names.get(&id).and_then(|name| self.topic(name));
         if let Some(topic) = topic {
             image.import_topic(topic);
         }
@@ -326,7 +326,7 @@ impl Image {
 
     /// As [`Image::topic_by_id`].
     fn topic_mut(&mut self, id: TopicId) -> Option<&mut Arc<Topic>> {
-        match self.names.get(&id) {
+        match self.topic_names.get(&id) {
             Some(name) => self.topics.get_mut(name),
             None => self.groups_topic.as_mut().filter(|topic| topic.id == id),
         }
@@ -344,7 +344,7 @@ impl Image {
         match command {
             // Raising the level does not require the new level.
             Command::RaiseFeatureLevel { .. } => Ok(()),
-            _ if required > current => Err(Rejected::FeatureLevel {
+            _ if required > current => Err(Rejected::FeatureLevelTooLow {
                 needed: required,
                 current,
             }),
@@ -361,7 +361,7 @@ impl Image {
         let supported_max = self.feature_level_max();
         if level > supported_max {
             let requested = level;
-            return Err(Rejected::FeatureLevelUnknown {
+            return Err(Rejected::FeatureLevelUnsupported {
                 requested,
                 known: supported_max,
             });
@@ -375,13 +375,13 @@ impl Image {
             cluster: id,
             first_storage,
         } = *form;
-        let formed = Cluster { id, first_storage };
+        let new_cluster = Cluster { id, first_storage };
         match self.cluster {
             None => {
-                self.cluster = Some(formed);
+                self.cluster = Some(new_cluster);
                 Ok(Applied::ClusterFormed)
             }
-            Some(current) if current == formed => Ok(Applied::NoChange),
+            Some(current) if current == new_cluster => Ok(Applied::NoChange),
             Some(current) => Err(Rejected::AlreadyFormed {
                 cluster: current.id,
             }),

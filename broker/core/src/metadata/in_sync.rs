@@ -5,26 +5,26 @@ use headwater_record::LeaderEpoch;
 
 use crate::ids::{BrokerId, Peer};
 
-/// See [`super::Command::ChangeInSync`].
+/// See [`super::Command::AlterIsr`].
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ChangeInSync {
+pub struct AlterIsr {
     /// The leader of the partitions.
     pub broker: BrokerId,
     /// At most [`crate::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX`]. Each is validated separately, in
     /// order.
-    pub changes: Vec<InSyncChange>,
+    pub changes: Vec<IsrChange>,
 }
 
 /// A proposed ISR for one partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct InSyncChange {
+pub struct IsrChange {
     pub partition: PartitionKey,
     /// The proposing leader's epoch.
     pub leader_epoch: LeaderEpoch,
     /// The partition epoch that the proposal is based on.
     pub partition_epoch: u32,
     /// The ISR members other than the leader.
-    pub in_sync: Vec<Peer>,
+    pub in_sync_followers: Vec<Peer>,
     /// If set, the leader resigns instead of changing the ISR, because this follower holds records
     /// that the leader is missing. The leader leaves the ISR and does not become an eligible leader
     /// replica. The follower becomes the leader, unless another replica is in sync or eligible.
@@ -33,16 +33,16 @@ pub struct InSyncChange {
 
 /// The results of one command's ISR changes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct InSyncResults {
+pub struct IsrChangeResults {
     /// Partitions whose change was applied, in command order.
     pub changed: Vec<PartitionKey>,
     /// Partitions whose change was rejected, with the reason.
-    pub rejected: Vec<(PartitionKey, InSyncRejected)>,
+    pub rejected: Vec<(PartitionKey, IsrChangeRejected)>,
 }
 
 /// The reason an ISR change was rejected. It does not affect the command's other changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum InSyncRejected {
+pub enum IsrChangeRejected {
     /// The partition does not exist.
     #[error("the topic is gone")]
     TopicDeleted,

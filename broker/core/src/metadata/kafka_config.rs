@@ -18,7 +18,7 @@ use headwater_settings::{Form, MESSAGE_BYTES_MAX, Setting, TOPIC_SETTINGS};
 pub use self::keys::{KAFKA_KEYS, KafkaKey};
 pub use self::syntax::Syntax;
 use super::topic_config::{
-    CleanupPolicy, Durability, EffectiveConfig, TopicConfig, Value as _, allowed,
+    CleanupPolicy, Durability, EffectiveConfig, TopicConfig, Value as _, allowed_range,
 };
 use crate::limits::{KAFKA_VALUE_BYTES_MAX, KAFKA_VALUE_BYTES_SHORT};
 
@@ -26,7 +26,7 @@ const MIN_IN_SYNC: &str = "min.insync.replicas";
 
 /// Values that are rejected because they would break one of Headwater's guarantees, as
 /// `(key, value, reason and remedy)`.
-const UNSUPPORTED: [(&str, &str, &str); 2] = [
+const UNSUPPORTED_VALUES: [(&str, &str, &str); 2] = [
     (
         "message.timestamp.type",
         "LogAppendTime",
@@ -160,7 +160,7 @@ impl TopicConfig {
             .map(ToString::to_string)
             .or_else(|| {
                 let setting = key.setting()?;
-                Some(print(setting, self.get(setting)?))
+                Some(format_as_kafka(setting, self.get(setting)?))
             })
     }
 
@@ -181,7 +181,7 @@ impl TopicConfig {
             let quoted: String = text.chars().take(KAFKA_VALUE_BYTES_SHORT).collect();
             rejected(format!("is {quoted:?}; give {}", key.syntax.allowed()))
         })?;
-        let mut unsupported = UNSUPPORTED.iter();
+        let mut unsupported = UNSUPPORTED_VALUES.iter();
         if let Some((.., reason)) = unsupported.find(|it| (it.0, it.1) == (name, &value)) {
             return Err(rejected(format!("cannot be {value}: {reason}")));
         }
@@ -192,7 +192,8 @@ impl TopicConfig {
                 .expect("a clamped number is a value of its setting");
             // A `min.insync.replicas` above 1 is always kept as a Kafka value too. It may later
             // exceed the replication factor, and the Kafka value is what causes it to be capped.
-            is_exact = print(setting, number) == value && (name != MIN_IN_SYNC || number == 1);
+            is_exact =
+                format_as_kafka(setting, number) == value && (name != MIN_IN_SYNC || number == 1);
         }
         if is_exact {
             self.kafka.0.remove(name);
@@ -290,7 +291,7 @@ fn split(items: &str) -> impl Iterator<Item = &str> {
 /// Converts a normalized Kafka value to the nearest valid value of the native setting. A retention
 /// time above the maximum becomes unlimited, so that retention is never shortened.
 fn clamp(setting: &Setting, value: &str) -> i64 {
-    let (min, max, _) = allowed(setting, u32::MAX);
+    let (min, max, _) = allowed_range(setting, u32::MAX);
     match (setting.form, value.parse::<u64>()) {
         (Form::Switch, _) => i64::from(value == "true"),
         (Form::Choice(_), _) => match (value.contains("compact"), value.contains("delete")) {
@@ -306,7 +307,7 @@ fn clamp(setting: &Setting, value: &str) -> i64 {
 }
 
 /// Formats the value of a native setting as Kafka formats it.
-fn print(setting: &Setting, number: i64) -> String {
+fn format_as_kafka(setting: &Setting, number: i64) -> String {
     match setting.form {
         Form::Choice(_) => setting.form.format_plain(number).replace("_and_", ","),
         // In Kafka, -2 means that local retention is the same as the topic's overall retention.

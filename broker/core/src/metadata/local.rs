@@ -12,7 +12,9 @@ use super::applied::Applied;
 use super::command::Command;
 use super::error::MetadataError;
 use super::image::Image;
-use super::log::{Contents, Entry, EntryLog, Format, MetadataReport, newer, unreadable};
+use super::log::{
+    Contents, Entry, EntryLog, Format, MetadataReport, unreadable, unsupported_version,
+};
 use super::rejected::Rejected;
 use super::typed_command::TypedCommand;
 use super::wire::{WireError, decode_command, decode_image, encode_command, encode_image};
@@ -47,7 +49,7 @@ impl LocalBackend {
     /// metadata.
     ///
     /// # Errors
-    /// [`MetadataError::Exists`] if there is metadata, even if incomplete.
+    /// [`MetadataError::AlreadyExists`] if there is metadata, even if incomplete.
     pub fn create_with(disk: Arc<dyn Disk>, image: Image) -> Result<LocalBackend, MetadataError> {
         EntryLog::check_absent(disk.as_ref())?;
         LocalBackend::create(disk, image)
@@ -105,10 +107,10 @@ impl LocalBackend {
         let responses = commands
             .iter()
             .map(|command| {
-                let before = image.revision();
+                let revision_before = image.revision();
                 let command = command.at_level(image.feature_level());
                 let applied = image.apply(&command)?;
-                if image.revision() != before {
+                if image.revision() != revision_before {
                     entries.push((image.revision().0, encode_command(&command)));
                 }
                 Ok(applied)
@@ -164,7 +166,11 @@ fn replay(log: &Contents<'_>) -> Result<Image, MetadataError> {
 
 fn decode_error(entry: &Entry<'_>, error: WireError) -> MetadataError {
     match error {
-        WireError::Newer { what, found, known } => newer(what, found, known),
+        WireError::UnsupportedVersion {
+            what,
+            found,
+            supported_max: known,
+        } => unsupported_version(what, found, known),
         WireError::Malformed(detail) => entry.damaged(&detail),
     }
 }

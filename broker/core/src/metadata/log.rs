@@ -22,7 +22,7 @@ pub(crate) use self::mark::{MarkFile, MarkState};
 pub(super) use self::read::LOG;
 #[cfg(test)]
 pub(super) use self::read::REMEDY;
-pub(crate) use self::read::{Contents, Entry, damaged, newer, unreadable};
+pub(crate) use self::read::{Contents, Entry, damaged, unreadable, unsupported_version};
 use self::read::{SyncedPrefix, read};
 use crate::limits::{
     COMMAND_BYTES_MAX, METADATA_LOG_BYTES_COMPACT, METADATA_LOG_BYTES_MAX,
@@ -40,9 +40,9 @@ const DATA_DIRS: [&str; 2] = ["topics", "marks"];
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct MetadataReport {
     /// There was no metadata: this is a new data directory.
-    pub created: bool,
+    pub newly_created: bool,
     /// Number of commands replayed on top of the snapshot.
-    pub replayed: u64,
+    pub replayed_commands: u64,
     /// Bytes truncated above the sync mark: an incomplete write that was never acknowledged.
     pub truncated_bytes: u64,
     /// Number of the truncated bytes that were not zero.
@@ -74,9 +74,9 @@ pub(crate) struct EntryLog {
     /// File position of the first entry.
     snapshot_end: u64,
     /// End position of each entry.
-    ends: Vec<u64>,
+    entry_ends: Vec<u64>,
     /// Compaction is due once the entries exceed this size.
-    pub(crate) compact_bytes: u64,
+    pub(crate) compaction_threshold_bytes: u64,
     /// A write or sync failed, so the state on disk is unknown.
     failed: bool,
     pub(crate) report: MetadataReport,
@@ -105,16 +105,16 @@ impl EntryLog {
         }
         let (mark, state) = MarkFile::open(disk.as_ref(), Path::new(MARK))?;
         match state {
-            MarkState::None if !has_log => Ok(None),
+            MarkState::Missing if !has_log => Ok(None),
             // The first sync mark is written before the log is created. The process stopped between
             // the two steps, so there is no metadata yet.
-            MarkState::Some { mark: first, .. } if !has_log && first.generation == 0 => Ok(None),
-            MarkState::None => {
+            MarkState::Found { mark: first, .. } if !has_log && first.generation == 0 => Ok(None),
+            MarkState::Missing => {
                 let detail = "neither slot of the sync mark can be read";
                 Err(damaged(MARK, 0, detail))
             }
-            MarkState::Some { .. } if !has_log => Err(damaged(LOG, 0, "the file is missing")),
-            MarkState::Some { slot_lost, .. } => {
+            MarkState::Found { .. } if !has_log => Err(damaged(LOG, 0, "the file is missing")),
+            MarkState::Found { slot_lost, .. } => {
                 EntryLog::recover(disk, mark, slot_lost, replay).map(Some)
             }
         }
@@ -124,7 +124,7 @@ impl EntryLog {
     pub(crate) fn check_absent(disk: &dyn Disk) -> Result<(), MetadataError> {
         for path in [LOG, MARK] {
             if exists(disk, path)? {
-                return Err(MetadataError::Exists { path: path.into() });
+                return Err(MetadataError::AlreadyExists { path: path.into() });
             }
         }
         Ok(())
@@ -153,11 +153,11 @@ impl EntryLog {
             mark,
             generation: 1,
             snapshot_end: end,
-            ends: Vec::new(),
-            compact_bytes: METADATA_LOG_BYTES_COMPACT,
+            entry_ends: Vec::new(),
+            compaction_threshold_bytes: METADATA_LOG_BYTES_COMPACT,
             failed: false,
             report: MetadataReport {
-                created: true,
+                newly_created: true,
                 ..MetadataReport::default()
             },
         })
@@ -206,12 +206,12 @@ impl EntryLog {
             mark,
             generation,
             snapshot_end,
-            ends: contents.entries.iter().map(Entry::end).collect(),
-            compact_bytes: snapshot_end.max(METADATA_LOG_BYTES_COMPACT),
+            entry_ends: contents.entries.iter().map(Entry::end).collect(),
+            compaction_threshold_bytes: snapshot_end.max(METADATA_LOG_BYTES_COMPACT),
             failed: false,
             report: MetadataReport {
-                created: false,
-                replayed: contents.entries.len() as u64,
+                newly_created: false,
+                replayed_commands: contents.entries.len() as u64,
                 truncated_bytes: tail.len() as u64,
                 truncated_nonzero_bytes: tail.iter().filter(|byte| **byte != 0).count() as u64,
                 mark_slot_lost: slot_lost,
@@ -235,7 +235,7 @@ impl EntryLog {
 
     /// Returns the file position of the next entry.
     fn end(&self) -> u64 {
-        self.ends.last().copied().unwrap_or(self.snapshot_end)
+        self.entry_ends.last().copied().unwrap_or(self.snapshot_end)
     }
 
     /// Appends consecutively numbered entries with one sync. On `Ok` they are durable. After an
@@ -259,7 +259,7 @@ impl EntryLog {
         self.mark
             .write(self.generation, start + frames.len() as u64)?;
         self.failed = false;
-        self.ends.extend(ends);
+        self.entry_ends.extend(ends);
         Ok(())
     }
 
@@ -267,7 +267,7 @@ impl EntryLog {
     /// file is truncated, because recovery treats missing data below the mark as damage.
     pub(crate) fn truncate(&mut self, len: usize) -> Result<(), MetadataError> {
         self.check_usable()?;
-        self.ends.truncate(len);
+        self.entry_ends.truncate(len);
         let (path, end) = (Path::new(LOG), self.end());
         self.failed = true;
         self.mark.write(self.generation, end)?;
@@ -281,7 +281,7 @@ impl EntryLog {
 
     /// Whether the entries are large enough to be replaced by a snapshot.
     pub(crate) fn needs_compaction(&self) -> bool {
-        self.end() - self.snapshot_end > self.compact_bytes
+        self.end() - self.snapshot_end > self.compaction_threshold_bytes
     }
 
     /// Replaces the log with a snapshot followed by `entries`. Returns `false` if the disk is full.
@@ -296,7 +296,7 @@ impl EntryLog {
             Ok(()) => Ok(true),
             Err(error) if error.is_full() && !self.failed => {
                 tracing::warn!(%error, "no space to compact the metadata log; trying again later");
-                self.compact_bytes += METADATA_LOG_BYTES_COMPACT;
+                self.compaction_threshold_bytes += METADATA_LOG_BYTES_COMPACT;
                 Ok(false)
             }
             Err(error) => {
@@ -327,8 +327,8 @@ impl EntryLog {
         self.format = format;
         self.generation += 1;
         self.snapshot_end = snapshot_end;
-        self.ends = ends;
-        self.compact_bytes = snapshot_end.max(METADATA_LOG_BYTES_COMPACT);
+        self.entry_ends = ends;
+        self.compaction_threshold_bytes = snapshot_end.max(METADATA_LOG_BYTES_COMPACT);
         self.mark.write_both(self.generation, end)?;
         self.failed = false;
         Ok(())

@@ -30,14 +30,14 @@ mod topic_config;
 mod typed_command;
 mod wire;
 
-pub use applied::{Applied, Registered};
+pub use applied::{Applied, BrokerRegistration};
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
     FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, KAFKA_LEVEL, LostWrites,
     OPERATOR_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL, TIER_LEVEL,
     UpdateTopic,
 };
-pub use election::{ElectLeaders, Election, ElectionKind};
+pub use election::{ElectLeaders, ElectionKind, ElectionOutcome};
 pub use encoded::EncodedCommand;
 pub use entities::{
     AdminState, Broker, Cluster, DeletedTopic, DisruptionToken, LogEnd, NamedProducer, Partition,
@@ -47,16 +47,18 @@ pub use error::MetadataError;
 pub use identity::{Identity, StartupState};
 pub use image::Image;
 pub use impairment::Impairment;
-pub use in_sync::{ChangeInSync, InSyncChange, InSyncRejected, InSyncResults};
+pub use in_sync::{AlterIsr, IsrChange, IsrChangeRejected, IsrChangeResults};
 pub use kafka_config::{KAFKA_KEYS, KafkaConfigError, KafkaKey, KafkaValues, Syntax};
 pub use local::LocalBackend;
-pub(crate) use log::{Contents, Entry, EntryLog, MarkFile, MarkState, damaged, newer, unreadable};
+pub(crate) use log::{
+    Contents, Entry, EntryLog, MarkFile, MarkState, damaged, unreadable, unsupported_version,
+};
 pub use log::{Format, MetadataReport};
 pub use log_ends::ReportLogEnds;
 pub use moves::{MoveReplicas, Reassignment, ReplicaMove};
 pub(crate) use racks::Racks;
 pub use rejected::Rejected;
-pub use repair::{Condition, Repair, ReportReplicas};
+pub use repair::{RepairAction, ReplicaHealth, ReportReplicas};
 pub use tier::{
     CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
 };

@@ -115,7 +115,7 @@ pub enum Rejected {
     },
     /// The first broker to register must have the data directory that formed the cluster.
     #[error("storage {storage} is not the one that the cluster was formed with, {first}")]
-    NotTheFirstStorage {
+    BootstrapStorageMismatch {
         /// The registering broker's directory.
         storage: StorageId,
         /// The directory that formed the cluster.
@@ -147,7 +147,7 @@ pub enum Rejected {
         "this needs feature level {needed}, the cluster is at {current}; upgrade every broker, then \
          raise the level"
     )]
-    FeatureLevel {
+    FeatureLevelTooLow {
         /// The level that the command requires.
         needed: u32,
         /// The cluster's feature level.
@@ -157,7 +157,7 @@ pub enum Rejected {
     #[error(
         "feature level {requested} is above {known}, the highest that all brokers support; upgrade them"
     )]
-    FeatureLevelUnknown {
+    FeatureLevelUnsupported {
         requested: u32,
         /// The highest level that all brokers support.
         known: u32,
@@ -189,11 +189,11 @@ impl Rejected {
             Rejected::BrokerNotFound { .. } => Reason::BrokerNotFound,
             Rejected::BrokerRetired { .. } => Reason::BrokerRetired,
             Rejected::BrokerEpochStale { .. } => Reason::BrokerEpochStale,
-            Rejected::NotTheFirstStorage { .. } => Reason::NotTheFirstStorage,
+            Rejected::BootstrapStorageMismatch { .. } => Reason::NotTheFirstStorage,
             Rejected::NodeNameTaken { .. } => Reason::NodeNameTaken,
             Rejected::BrokerTooOld { .. } => Reason::BrokerTooOld,
-            Rejected::FeatureLevel { .. } => Reason::FeatureLevelTooLow,
-            Rejected::FeatureLevelUnknown { .. } => Reason::FeatureLevelUnknown,
+            Rejected::FeatureLevelTooLow { .. } => Reason::FeatureLevelTooLow,
+            Rejected::FeatureLevelUnsupported { .. } => Reason::FeatureLevelUnknown,
             Rejected::NotRestoredFrom { .. } => Reason::NotRestoredFrom,
         }
     }
@@ -207,7 +207,7 @@ impl Rejected {
             Rejected::NotEnoughBrokers { .. } => Some("replication_factor"),
             Rejected::TooFewBrokersLeft { .. } | Rejected::LastCopy { .. } => Some("broker_id"),
             Rejected::RevisionMismatch { .. } => Some("revision"),
-            Rejected::FeatureLevelUnknown { .. } => Some("level"),
+            Rejected::FeatureLevelUnsupported { .. } => Some("level"),
             Rejected::NotRestoredFrom { .. } => Some("cluster"),
             _ => None,
         }
@@ -271,7 +271,7 @@ impl Rejected {
                 ("current", current.to_string()),
                 ("given", given.to_string()),
             ],
-            Rejected::NotTheFirstStorage { storage, first } => {
+            Rejected::BootstrapStorageMismatch { storage, first } => {
                 vec![
                     ("storage_id", storage.to_string()),
                     ("first", first.to_string()),
@@ -286,14 +286,14 @@ impl Rejected {
             Rejected::BrokerTooOld { needed, level } => {
                 vec![("needed", needed.to_string()), ("level", level.to_string())]
             }
-            Rejected::FeatureLevel {
+            Rejected::FeatureLevelTooLow {
                 needed,
                 current: present,
             } => vec![
                 ("needed", needed.to_string()),
                 ("present", present.to_string()),
             ],
-            Rejected::FeatureLevelUnknown { requested, known } => {
+            Rejected::FeatureLevelUnsupported { requested, known } => {
                 vec![
                     ("asked", requested.to_string()),
                     ("known", known.to_string()),

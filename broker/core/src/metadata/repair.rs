@@ -10,24 +10,24 @@ pub struct ReportReplicas {
     /// The broker that holds the replicas.
     pub broker: Peer,
     /// At most [`crate::limits::REPLICA_REPORTS_PER_COMMAND_MAX`].
-    pub conditions: Vec<(PartitionKey, Condition)>,
+    pub conditions: Vec<(PartitionKey, ReplicaHealth)>,
 }
 
 /// The state of a replica's log, as far as its broker knows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Condition {
+pub enum ReplicaHealth {
     /// No fault is known.
     Healthy,
     /// Some synced records cannot be read.
     Damaged,
     /// The log could not be opened. Its files are never discarded, because the data may be intact
     /// and the cause harmless.
-    Unopened,
+    OpenFailed,
 }
 
-/// The next step for a replica, see [`super::Image::repair`].
+/// The next step for a replica, see [`super::Image::next_repair_step`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Repair {
+pub enum RepairAction {
     /// Report the replica's health to the quorum. Another replica then becomes the leader, and this
     /// one stays in the ISR.
     YieldLeadership,

@@ -17,7 +17,7 @@ use crate::names::{ProducerName, TopicName};
 pub(crate) const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(0xC1));
 pub(crate) const STORAGE: StorageId = StorageId(Uuid::from_u128(0x51));
 
-pub(crate) fn form() -> Command {
+pub(crate) fn form_cluster() -> Command {
     Command::FormCluster(FormCluster {
         cluster: CLUSTER,
         first_storage: STORAGE,
@@ -46,7 +46,7 @@ pub(crate) fn registration(number: u128, incarnations: &[u128]) -> RegisterBroke
     }
 }
 
-pub(crate) fn allocate(count: u32) -> Command {
+pub(crate) fn allocate_producer_ids(count: u32) -> Command {
     AllocateProducerIds { count }.into()
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn create(topic: &str, number: u128, partitions: u32) -> CreateTopic 
         id: topic_id(number),
         name: name(topic),
         default_namespace: "default".to_owned(),
-        partitions,
+        partition_count: partitions,
         replication_factor: None,
         assignments: Vec::new(),
         config: TopicConfig::default(),
@@ -82,7 +82,10 @@ pub(crate) fn topic_defaults(partitions: u32) -> TopicDefaults {
         durability: Some(Durability::Fsync),
         ..TopicConfig::default()
     };
-    TopicDefaults { partitions, config }
+    TopicDefaults {
+        partition_count: partitions,
+        config,
+    }
 }
 
 /// A hex-encoded image written at feature level 1: broker 1, topic `orders` with settings, a
@@ -149,10 +152,10 @@ pub(crate) fn peer(image: &Image, broker: u32) -> Peer {
 }
 
 /// Returns a formed cluster with this many live brokers.
-pub(crate) fn cluster(brokers: u32) -> Image {
+pub(crate) fn cluster(broker_count: u32) -> Image {
     let mut image = Image::default();
-    image.apply(&form()).unwrap();
-    for number in 1..=brokers {
+    image.apply(&form_cluster()).unwrap();
+    for number in 1..=broker_count {
         let register = register(number.into(), &[number.into()]);
         image.apply(&register).unwrap();
         let broker = peer(&image, number);

@@ -131,7 +131,8 @@ macro_rules! configs {
 topic_settings!(configs);
 
 fn value<T: Value>(setting: &Setting, number: i64) -> Result<T, ConfigError> {
-    T::from_number(number).ok_or_else(|| rejected(setting, number, REPLICATION_FACTOR_MAX))
+    T::from_number(number)
+        .ok_or_else(|| out_of_range_error(setting, number, REPLICATION_FACTOR_MAX))
 }
 
 fn default<T: Value>(name: &str) -> T {
@@ -264,7 +265,7 @@ pub struct ConfigError {
 /// The range is wider than the one allowed for the broker-wide defaults, because clients send the
 /// largest possible number to mean no limit. A retention of 0 is excluded: it would delete
 /// everything, which a client is unlikely to intend.
-pub(super) fn allowed(setting: &Setting, replicas: u32) -> (u64, u64, &'static str) {
+pub(super) fn allowed_range(setting: &Setting, replicas: u32) -> (u64, u64, &'static str) {
     const NUMBER_MAX: u64 = i64::MAX as u64;
     let (min, max) = setting.form.range();
     match setting.name {
@@ -285,8 +286,8 @@ pub(super) fn allowed(setting: &Setting, replicas: u32) -> (u64, u64, &'static s
     }
 }
 
-fn rejected(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
-    let (min, max, suffix) = allowed(setting, replicas);
+fn out_of_range_error(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
+    let (min, max, suffix) = allowed_range(setting, replicas);
     ConfigError {
         field: setting.name,
         given: given.into(),
@@ -303,11 +304,11 @@ impl TopicConfig {
             replication_factor
         };
         for setting in TOPIC_SETTINGS {
-            let (min, max, _) = allowed(setting, replication_factor);
+            let (min, max, _) = allowed_range(setting, replication_factor);
             let given = self.get(setting).unwrap_or(-1);
             // Negative means absent or unbounded.
             if u64::try_from(given).is_ok_and(|given| !(min..=max).contains(&given)) {
-                return Err(rejected(setting, given, replication_factor));
+                return Err(out_of_range_error(setting, given, replication_factor));
             }
         }
         Ok(())
@@ -333,11 +334,11 @@ mod tests {
 
     use super::*;
 
-    fn check(change: impl FnOnce(&mut TopicConfig), rejected: Option<&str>) {
+    fn check(change: impl FnOnce(&mut TopicConfig), expected_error: Option<&str>) {
         let mut config = TopicConfig::default();
         change(&mut config);
         let error = config.validate(3).err().map(|error| error.to_string());
-        assert_eq!(error.as_deref(), rejected);
+        assert_eq!(error.as_deref(), expected_error);
     }
 
     #[test]

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use super::applied::{Applied, Registered};
+use super::applied::{Applied, BrokerRegistration};
 use super::command::{AllocateProducerIds, Command, InitNamedProducer, RegisterBroker};
 use super::entities::NamedProducer;
-use super::in_sync::{ChangeInSync, InSyncResults};
+use super::in_sync::{AlterIsr, IsrChangeResults};
 use super::tier::{CommitTierHeads, TierHeadResults};
 use crate::ids::ProducerId;
 
@@ -48,9 +48,9 @@ macro_rules! typed_commands {
 }
 
 typed_commands! {
-    RegisterBroker => BrokerRegistered(Registered);
+    RegisterBroker => BrokerRegistered(BrokerRegistration);
     AllocateProducerIds => ProducerIds(Range<ProducerId>);
     InitNamedProducer => NamedProducer(NamedProducer);
     CommitTierHeads => TierHeads(TierHeadResults);
-    ChangeInSync => InSync(InSyncResults);
+    AlterIsr => InSync(IsrChangeResults);
 }

@@ -3,8 +3,8 @@
 //!
 //! Decoding revalidates all ids, names, numbers and references.
 
+mod admin_state;
 mod command;
-mod duty;
 #[cfg(test)]
 mod golden;
 mod image;
@@ -33,13 +33,13 @@ use crate::pb::metadata as pb;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
     /// Written by a newer version.
-    #[error("{what} {found} is newer than {known}")]
-    Newer {
+    #[error("{what} {found} is newer than {supported_max}")]
+    UnsupportedVersion {
         what: &'static str,
         /// The version in the data.
         found: u64,
         /// The highest version that this build supports.
-        known: u64,
+        supported_max: u64,
     },
     /// The contents are invalid.
     #[error("{0}")]

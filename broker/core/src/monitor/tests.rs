@@ -1,6 +1,6 @@
 use super::*;
 use crate::metadata::testing::{cluster, create, peer, topic_id};
-use crate::metadata::{ChangeInSync, InSyncChange, Partition};
+use crate::metadata::{AlterIsr, IsrChange, Partition};
 
 /// Broker 1 and its monitor, in a cluster of three brokers with one partition, which broker 1
 /// leads.
@@ -45,7 +45,7 @@ impl Harness {
         )
     }
 
-    fn lag(&mut self, followers: &[u32], idle_ms: u64) {
+    fn set_follower_lag(&mut self, followers: &[u32], idle_ms: u64) {
         let lag_ms = STALL_MS;
         let lags = followers
             .iter()
@@ -55,22 +55,22 @@ impl Harness {
 
     fn set_isr(&mut self, followers: &[u32]) {
         let partition = self.partition();
-        let change = InSyncChange {
+        let change = IsrChange {
             resign_in_favor_of: None,
             partition: self.image.all_partitions().next().unwrap().0,
             leader_epoch: partition.leader_epoch,
             partition_epoch: partition.epoch,
-            in_sync: followers.iter().map(|id| peer(&self.image, *id)).collect(),
+            in_sync_followers: followers.iter().map(|id| peer(&self.image, *id)).collect(),
         };
         let (broker, changes) = (partition.leader.unwrap(), vec![change]);
         self.image
-            .apply(&ChangeInSync { broker, changes }.into())
+            .apply(&AlterIsr { broker, changes }.into())
             .unwrap();
     }
 }
 
 #[test]
-fn a_full_broker_yields_leadership_and_recovers_later_after_each_relapse() {
+fn a_broker_with_a_full_disk_yields_leadership_and_recovers_later_each_time() {
     let mut harness = Harness::new();
     for recovering_seconds in [10, 20, 40] {
         harness.observation.disk_full = true;
@@ -91,11 +91,11 @@ fn a_full_broker_yields_leadership_and_recovers_later_after_each_relapse() {
 #[test]
 fn lagging_followers_count_against_the_leader_only_if_its_probes_fail() {
     let mut harness = Harness::new();
-    harness.lag(&[2, 3], 0);
+    harness.set_follower_lag(&[2, 3], 0);
     assert_eq!(harness.run(60), (1, 3));
     harness.probes_pass = false;
     assert_eq!(harness.run(2), (2, 2));
-    harness.lag(&[], 0);
+    harness.set_follower_lag(&[], 0);
     harness.run(3_600);
     assert!(harness.image.broker(BrokerId(1)).unwrap().is_impaired());
 }
@@ -103,10 +103,10 @@ fn lagging_followers_count_against_the_leader_only_if_its_probes_fail() {
 #[test]
 fn an_eligible_replica_takes_over_when_all_followers_stall() {
     let mut harness = Harness::new();
-    harness.lag(&[2], STALL_MS);
+    harness.set_follower_lag(&[2], STALL_MS);
     assert_eq!(harness.run(60), (1, 3));
     harness.set_isr(&[]);
-    harness.lag(&[2, 3], STALL_MS);
+    harness.set_follower_lag(&[2, 3], STALL_MS);
     assert_eq!(harness.run(1), (2, 1));
     assert_eq!(harness.partition().eligible, [BrokerId(1), BrokerId(3)]);
 }
@@ -114,12 +114,12 @@ fn an_eligible_replica_takes_over_when_all_followers_stall() {
 #[test]
 fn a_stalled_disk_transfers_leadership() {
     let mut harness = Harness::new();
-    harness.observation.disk_probe_ms = STALL_MS;
+    harness.observation.disk_probe_age_ms = STALL_MS;
     assert_eq!(harness.run(1), (2, 2));
 }
 
 #[test]
-fn all_other_brokers_share_the_leaderships_of_a_fenced_one() {
+fn partitions_led_by_a_fenced_broker_are_spread_over_all_other_brokers() {
     let mut image = cluster(5);
     image
         .apply(&Command::CreateTopic(create("t", 1, 50)))

@@ -12,7 +12,7 @@ struct LeadershipGraph {
     leader_counts: BTreeMap<BrokerId, usize>,
     /// For each `(leader, follower)` pair of brokers, the indexes in the layout of the partitions
     /// with that preferred leader and that follower.
-    shared: BTreeMap<(BrokerId, BrokerId), BTreeSet<usize>>,
+    shared_partitions: BTreeMap<(BrokerId, BrokerId), BTreeSet<usize>>,
 }
 
 impl Layout {
@@ -23,7 +23,7 @@ impl Layout {
         let mut graph = LeadershipGraph::default();
         graph
             .leader_counts
-            .extend(self.hosts.iter().map(|host| (*host, 0)));
+            .extend(self.target_brokers.iter().map(|host| (*host, 0)));
         for index in 0..self.partitions.len() {
             self.update_graph(&mut graph, index, true);
         }
@@ -66,8 +66,14 @@ impl Layout {
             return;
         };
         *count = count.saturating_add_signed(if add { 1 } else { -1 });
-        for other in others.iter().filter(|other| self.hosts.contains(other)) {
-            let shared = graph.shared.entry((*leader, *other)).or_default();
+        for other in others
+            .iter()
+            .filter(|other| self.target_brokers.contains(other))
+        {
+            let shared = graph
+                .shared_partitions
+                .entry((*leader, *other))
+                .or_default();
             if add {
                 shared.insert(index);
             } else {
@@ -95,7 +101,7 @@ impl LeadershipGraph {
                 return Some(path);
             }
             let edges = (current, BrokerId(0))..=(current, BrokerId(u32::MAX));
-            for ((_, to), shared) in self.shared.range(edges) {
+            for ((_, to), shared) in self.shared_partitions.range(edges) {
                 if let Some(first) = shared.first()
                     && *to != from
                     && !predecessors.contains_key(to)

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_log::PartitionKey;
 
-pub use self::operation::{Operation, PlannedOperation, successor};
+pub use self::operation::{Operation, PlannedOperation, default_replacement};
 pub use self::plan::{Placement, Plan, PlannedMove};
 use crate::ids::{BrokerId, TopicId};
 use crate::metadata::{AdminState, Image, Partition, Racks, ReplicaMove};
@@ -26,12 +26,12 @@ use crate::metadata::{AdminState, Image, Partition, Racks, ReplicaMove};
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 struct Layout {
     /// Brokers that accept replicas: live and not drained.
-    hosts: BTreeSet<BrokerId>,
+    target_brokers: BTreeSet<BrokerId>,
     /// Spreading a partition over racks takes priority over balancing load.
     racks: Racks,
     /// Number of brokers that are not being decommissioned, whether or not they currently accept
     /// replicas.
-    brokers: usize,
+    broker_count: usize,
     /// Sorted by partition index, then by topic. The planner scans in this order, so its moves are
     /// spread over many topics, and no single topic's load ends up on one broker.
     partitions: Vec<PartitionLayout>,
@@ -58,7 +58,7 @@ struct TooFewBrokers {
 
 impl Layout {
     /// Returns the placement once all moves in progress are complete.
-    fn of(image: &Image) -> Layout {
+    fn from_image(image: &Image) -> Layout {
         let remaining = image
             .brokers()
             .filter(|broker| broker.admin_state != AdminState::Leaving);
@@ -72,9 +72,9 @@ impl Layout {
         partitions.sort_by_key(|entry| (entry.key.index, entry.key.topic));
         let hosts = image.brokers().filter(|broker| broker.accepts_replicas());
         Layout {
-            hosts: hosts.map(|broker| broker.id).collect(),
+            target_brokers: hosts.map(|broker| broker.id).collect(),
             racks: image.racks(),
-            brokers: remaining.count(),
+            broker_count: remaining.count(),
             partitions,
             elect_preferred: false,
         }
@@ -98,7 +98,7 @@ impl Layout {
             self.elect_preferred
                 && partition.moving_to.is_empty()
                 && partition.leader.as_ref() != preferred
-                && preferred.is_some_and(|id| self.hosts.contains(id))
+                && preferred.is_some_and(|id| self.target_brokers.contains(id))
         };
         let differs = |entry: &&PartitionLayout| {
             image.partition(entry.key).is_some_and(|partition| {
@@ -118,24 +118,28 @@ impl Layout {
 
     /// Returns the replica count of each broker that accepts replicas.
     fn replica_counts(&self) -> BTreeMap<BrokerId, usize> {
-        self.count(self.partitions.iter().flat_map(|entry| &entry.replicas))
+        self.count_per_broker(self.partitions.iter().flat_map(|entry| &entry.replicas))
     }
 
     /// Returns, for each broker that accepts replicas, the number of partitions whose preferred
     /// leader it is.
     fn leader_counts(&self) -> BTreeMap<BrokerId, usize> {
-        self.count(
+        self.count_per_broker(
             self.partitions
                 .iter()
                 .filter_map(|entry| entry.replicas.first()),
         )
     }
 
-    fn count<'a>(&self, ids: impl IntoIterator<Item = &'a BrokerId>) -> BTreeMap<BrokerId, usize> {
-        let mut counts: BTreeMap<_, _> = self.hosts.iter().map(|host| (*host, 0)).collect();
+    fn count_per_broker<'a>(
+        &self,
+        ids: impl IntoIterator<Item = &'a BrokerId>,
+    ) -> BTreeMap<BrokerId, usize> {
+        let mut counts: BTreeMap<_, _> =
+            self.target_brokers.iter().map(|host| (*host, 0)).collect();
         for id in ids {
-            if let Some(count) = counts.get_mut(id) {
-                *count += 1;
+            if let Some(count_per_broker) = counts.get_mut(id) {
+                *count_per_broker += 1;
             }
         }
         counts

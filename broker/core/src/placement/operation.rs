@@ -29,7 +29,7 @@ pub enum Operation {
     Replace {
         /// The broker whose disk is lost.
         old: BrokerId,
-        /// The replacement broker, see [`successor`]. If `None`, no replicas move yet: the old
+        /// The replacement broker, see [`default_replacement`]. If `None`, no replicas move yet: the old
         /// broker is only marked as leaving, which frees its node name for a new broker.
         new: Option<BrokerId>,
         /// Whether to accept data loss. If set, partitions whose only complete copy was on the old
@@ -85,17 +85,18 @@ impl Operation {
                 accept_loss,
             } => draft.replace(old, new, accept_loss)?,
             Operation::Rebalance => {
-                let mut layout = Layout::of(image);
+                let mut layout = Layout::from_image(image);
                 layout.balance();
                 draft.apply_layout(&layout)?;
             }
             Operation::ElectPreferredLeaders => {
-                let elections = image
-                    .displaced_leaders()
-                    .map(|(key, partition)| ReplicaMove {
-                        partition: key,
-                        replicas: partition.replicas.clone(),
-                    });
+                let elections =
+                    image
+                        .partitions_with_non_preferred_leader()
+                        .map(|(key, partition)| ReplicaMove {
+                            partition: key,
+                            replicas: partition.replicas.clone(),
+                        });
                 draft.apply_moves(elections.collect())?;
             }
             Operation::Move(replica_move) => draft.apply_moves(vec![replica_move])?,
@@ -169,12 +170,12 @@ impl Draft {
     fn decommission(&mut self, brokers: &[BrokerId]) -> Result<(), Rejected> {
         for &broker in brokers {
             self.set_admin_state(broker, AdminState::Leaving)?;
-            self.check_copies(
+            self.check_no_last_copies(
                 broker,
                 "bring the broker back, or replace it and accept the loss",
             )?;
         }
-        let mut layout = Layout::of(&self.image);
+        let mut layout = Layout::from_image(&self.image);
         for &broker in brokers {
             layout
                 .evacuate(broker)
@@ -194,7 +195,7 @@ impl Draft {
             return Err(invalid("broker_id", old, allowed));
         }
         if !accept_loss {
-            self.check_copies(old, "bring the broker back, or accept the loss")?;
+            self.check_no_last_copies(old, "bring the broker back, or accept the loss")?;
         }
         self.set_admin_state(old, AdminState::Leaving)?;
         let Some(new) = new else {
@@ -204,13 +205,13 @@ impl Draft {
             let allowed = "name a live broker that is not drained";
             return Err(invalid("replacement_id", new, allowed));
         }
-        let lost = self.last_copies_on(old);
-        let mut layout = Layout::of(&self.image);
+        let lost_partitions = self.last_copies_on(old);
+        let mut layout = Layout::from_image(&self.image);
         layout
             .replace(old, new)
             .map_err(|error| self.too_few_brokers(old, &error.topics))?;
         self.apply_layout(&layout)?;
-        for partition in lost {
+        for partition in lost_partitions {
             let replicas = self
                 .image
                 .partition(partition)
@@ -252,15 +253,18 @@ impl Draft {
             .collect()
     }
 
-    fn check_copies(&self, broker: BrokerId, remedy: &'static str) -> Result<(), Rejected> {
-        let lost = self.last_copies_on(broker);
-        let topics: BTreeSet<TopicId> = lost.iter().map(|key| TopicId(key.topic)).collect();
+    fn check_no_last_copies(&self, broker: BrokerId, remedy: &'static str) -> Result<(), Rejected> {
+        let lost_partitions = self.last_copies_on(broker);
+        let topics: BTreeSet<TopicId> = lost_partitions
+            .iter()
+            .map(|key| TopicId(key.topic))
+            .collect();
         if topics.is_empty() {
             Ok(())
         } else {
             Err(Rejected::LastCopy {
                 broker,
-                topics: self.names(&topics),
+                topics: self.format_topic_names(&topics),
                 remedy,
             })
         }
@@ -269,34 +273,36 @@ impl Draft {
     fn too_few_brokers(&self, broker: BrokerId, topics: &BTreeSet<TopicId>) -> Rejected {
         Rejected::TooFewBrokersLeft {
             broker,
-            topics: self.names(topics),
+            topics: self.format_topic_names(topics),
         }
     }
 
     /// Formats the first few topic names and the number of remaining ones.
-    fn names(&self, topics: &BTreeSet<TopicId>) -> String {
+    fn format_topic_names(&self, topics: &BTreeSet<TopicId>) -> String {
         const NAMED_MAX: usize = 5;
-        let names: Vec<&str> = topics
+        let format_topic_names: Vec<&str> = topics
             .iter()
             .filter_map(|id| self.image.topic_by_id(*id))
             .take(NAMED_MAX)
             .map(|it| it.name.as_str())
             .collect();
-        let more = topics.len() - names.len();
+        let more = topics.len() - format_topic_names.len();
         let more = (more > 0).then(|| format!(" and {more} more"));
-        names.join(", ") + &more.unwrap_or_default()
+        format_topic_names.join(", ") + &more.unwrap_or_default()
     }
 }
 
 /// Picks the default replacement for a broker with a lost disk: the live broker that now has its
 /// node name, or else the only one without replicas.
-pub fn successor(image: &Image, old: BrokerId) -> Option<BrokerId> {
+pub fn default_replacement(image: &Image, old: BrokerId) -> Option<BrokerId> {
     let name = &image.broker(old)?.node_name;
     let live = || image.brokers().filter(|broker| broker.accepts_replicas());
     let same_name = live().find(|broker| broker.node_name == *name);
-    let mut empty = live().filter(|broker| broker.replicas == 0);
-    let only = empty.next().filter(|_| empty.next().is_none());
-    same_name.or(only).map(|broker| broker.id)
+    let mut empty_brokers = live().filter(|broker| broker.replica_count == 0);
+    let only_empty_broker = empty_brokers
+        .next()
+        .filter(|_| empty_brokers.next().is_none());
+    same_name.or(only_empty_broker).map(|broker| broker.id)
 }
 
 fn invalid(field: &'static str, given: BrokerId, allowed: &str) -> Rejected {

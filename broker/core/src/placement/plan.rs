@@ -39,7 +39,10 @@ impl Plan {
             let Some(previous) = before.partition(key) else {
                 continue;
             };
-            let (before, after) = (Placement::of(previous), Placement::of(partition));
+            let (before, after) = (
+                Placement::from_partition(previous),
+                Placement::from_partition(partition),
+            );
             if before != after {
                 moves.push(PlannedMove {
                     partition: key,
@@ -53,7 +56,7 @@ impl Plan {
 }
 
 impl Placement {
-    fn of(partition: &Partition) -> Placement {
+    fn from_partition(partition: &Partition) -> Placement {
         let replicas = partition.final_replicas().to_vec();
         Placement {
             leader: if partition.moving_to.is_empty() {

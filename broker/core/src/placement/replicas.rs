@@ -15,19 +15,19 @@ impl Layout {
     /// # Errors
     /// Fails if a partition would lose a replica.
     pub(super) fn evacuate(&mut self, broker: BrokerId) -> Result<(), TooFewBrokers> {
-        self.hosts.remove(&broker);
-        let (brokers, mut load) = (self.brokers, self.replica_counts());
+        self.target_brokers.remove(&broker);
+        let (broker_count, mut load) = (self.broker_count, self.replica_counts());
         let (racks, mut leader_counts) = (&self.racks, self.leader_counts());
         let mut topics = BTreeSet::new();
         for entry in &mut self.partitions {
             let Some(position) = entry.position_of(broker) else {
                 continue;
             };
-            if entry.scales_with_brokers && entry.replicas.len() > brokers {
+            if entry.scales_with_brokers && entry.replicas.len() > broker_count {
                 entry.replicas.remove(position);
                 continue;
             }
-            let others = entry.without(position);
+            let others = entry.replicas_except(position);
             match racks.best_host(&load, &others) {
                 Some(id) => {
                     *load.entry(id).or_default() += 1;
@@ -66,13 +66,13 @@ impl Layout {
     /// Moves replicas that share a rack to racks with fewer of the partition's replicas.
     pub(super) fn spread_over_racks(&mut self) {
         let mut load = self.replica_counts();
-        let (racks, hosts) = (&self.racks, &self.hosts);
+        let (racks, hosts) = (&self.racks, &self.target_brokers);
         for entry in &mut self.partitions {
             for position in (0..entry.replicas.len()).rev() {
                 let Some(from) = entry.replicas.get(position).copied() else {
                     continue;
                 };
-                let others = entry.without(position);
+                let others = entry.replicas_except(position);
                 let replicas_in_rack = racks.replicas_in_rack(from, &others);
                 if let Some(to) = racks.best_host(&load, &others)
                     && racks.replicas_in_rack(to, &others) < replicas_in_rack
@@ -125,11 +125,11 @@ impl Layout {
             {
                 // Prefer moving followers, so that leaders stay in place.
                 for include_leaders in [false, true] {
-                    let next = cursors.entry((from, to, include_leaders)).or_default();
-                    let mut rest = self.partitions.iter().enumerate().skip(*next);
+                    let cursor = cursors.entry((from, to, include_leaders)).or_default();
+                    let mut rest = self.partitions.iter().enumerate().skip(*cursor);
                     let found =
                         rest.find(|(_, entry)| self.can_move(entry, from, to, include_leaders));
-                    *next = found.map_or(self.partitions.len(), |(index, _)| index);
+                    *cursor = found.map_or(self.partitions.len(), |(index, _)| index);
                     if let Some((index, _)) = found {
                         return Some(BalancingMove { index, from, to });
                     }
@@ -154,7 +154,7 @@ impl Layout {
         let Some(position) = position.filter(|_| entry.position_of(to).is_none()) else {
             return false;
         };
-        let others = entry.without(position);
+        let others = entry.replicas_except(position);
         self.racks.replicas_in_rack(to, &others) <= self.racks.replicas_in_rack(from, &others)
     }
 }
@@ -197,7 +197,7 @@ impl PartitionLayout {
     }
 
     /// Returns the replicas except the one at this position.
-    fn without(&self, position: usize) -> Vec<BrokerId> {
+    fn replicas_except(&self, position: usize) -> Vec<BrokerId> {
         let mut others = self.replicas.clone();
         others.remove(position);
         others

@@ -11,7 +11,7 @@ use super::*;
 
 /// Builds a layout of one topic's partitions on brokers numbered from 1. The brokers in `excluded`
 /// accept no replicas.
-fn layout(brokers: u32, closed: &[u32], partitions: Vec<Vec<u32>>) -> Layout {
+fn layout(brokers: u32, excluded: &[u32], partitions: Vec<Vec<u32>>) -> Layout {
     let entry = |(index, replicas): (u32, Vec<u32>)| PartitionLayout {
         key: PartitionKey {
             topic: Uuid::from_u128(1),
@@ -20,11 +20,11 @@ fn layout(brokers: u32, closed: &[u32], partitions: Vec<Vec<u32>>) -> Layout {
         replicas: replicas.into_iter().map(BrokerId).collect(),
         scales_with_brokers: false,
     };
-    let hosts = (1..=brokers).filter(|id| !closed.contains(id));
+    let hosts = (1..=brokers).filter(|id| !excluded.contains(id));
     Layout {
-        hosts: hosts.map(BrokerId).collect(),
+        target_brokers: hosts.map(BrokerId).collect(),
         racks: Racks::default(),
-        brokers: brokers as usize,
+        broker_count: brokers as usize,
         partitions: (0..).zip(partitions).map(entry).collect(),
         elect_preferred: false,
     }
@@ -35,7 +35,7 @@ fn replicas(layout: &Layout) -> Vec<Vec<u32>> {
     layout.partitions.iter().map(numbers).collect()
 }
 
-fn moved(before: &Layout, after: &Layout) -> usize {
+fn moved_replica_count(before: &Layout, after: &Layout) -> usize {
     let pairs = before.partitions.iter().zip(&after.partitions);
     let new = |(before, after): (&PartitionLayout, &PartitionLayout)| {
         after
@@ -48,8 +48,8 @@ fn moved(before: &Layout, after: &Layout) -> usize {
 }
 
 fn spread(counts: &BTreeMap<BrokerId, usize>) -> usize {
-    let (least, most) = (counts.values().min(), counts.values().max());
-    most.copied().unwrap_or(0) - least.copied().unwrap_or(0)
+    let (min, max) = (counts.values().min(), counts.values().max());
+    max.copied().unwrap_or(0) - min.copied().unwrap_or(0)
 }
 
 #[test]
@@ -81,13 +81,16 @@ fn leaders_are_spread_without_moving_records() {
     let before = layout.clone();
     layout.balance();
     assert_eq!(
-        (moved(&before, &layout), spread(&layout.leader_counts())),
+        (
+            moved_replica_count(&before, &layout),
+            spread(&layout.leader_counts())
+        ),
         (0, 0)
     );
 }
 
 #[test]
-fn an_evacuated_brokers_leaderships_go_to_the_least_loaded_replicas() {
+fn leadership_of_an_evacuated_broker_moves_to_the_least_loaded_replicas() {
     let mut layout = layout(4, &[], vec![vec![1, 2, 3], vec![2, 3, 1], vec![2, 3, 4]]);
     layout.evacuate(BrokerId(1)).unwrap();
     assert_eq!(replicas(&layout), [[3, 2, 4], [2, 3, 4], [2, 3, 4]]);
@@ -104,7 +107,7 @@ fn a_broker_cannot_be_evacuated_if_too_few_remain() {
 fn a_topic_that_scales_with_the_brokers_shrinks_with_them() {
     let mut layout = layout(3, &[], vec![vec![1, 2, 3]]);
     layout.partitions[0].scales_with_brokers = true;
-    layout.brokers = 2;
+    layout.broker_count = 2;
     layout.evacuate(BrokerId(2)).unwrap();
     assert_eq!(replicas(&layout), [[1, 3]]);
 }
@@ -119,13 +122,13 @@ fn a_replacement_takes_over_everything() {
 /// Puts the first half of the brokers in one rack, and the rest in another.
 fn in_two_racks(mut layout: Layout) -> Layout {
     let rack = |id: u32| {
-        if id <= layout.brokers as u32 / 2 {
+        if id <= layout.broker_count as u32 / 2 {
             "a"
         } else {
             "b"
         }
     };
-    let racks = (1..=layout.brokers as u32).map(|id| (BrokerId(id), rack(id).to_owned()));
+    let racks = (1..=layout.broker_count as u32).map(|id| (BrokerId(id), rack(id).to_owned()));
     layout.racks = Racks(racks.collect());
     layout
 }
@@ -148,11 +151,11 @@ fn replicas_that_share_a_rack_move_to_another() {
 fn layouts() -> impl Strategy<Value = Layout> {
     (3..8_u32).prop_flat_map(|brokers| {
         let ids: Vec<u32> = (1..=brokers).collect();
-        let closed = proptest::sample::subsequence(ids.clone(), 0..=2);
+        let excluded = proptest::sample::subsequence(ids.clone(), 0..=2);
         let replicas = proptest::sample::subsequence(ids, 1..=3).prop_shuffle();
         let partitions = proptest::collection::vec(replicas, 0..40);
-        (closed, partitions)
-            .prop_map(move |(closed, partitions)| layout(brokers, &closed, partitions))
+        (excluded, partitions)
+            .prop_map(move |(excluded, partitions)| layout(brokers, &excluded, partitions))
     })
 }
 
@@ -162,8 +165,9 @@ fn check_valid(before: &Layout, after: &Layout) {
     for (before, entry) in before.partitions.iter().zip(&after.partitions) {
         let distinct: BTreeSet<_> = entry.replicas.iter().collect();
         assert_eq!(distinct.len(), before.replicas.len());
-        let is_known = |id| before.replicas.contains(id) || after.hosts.contains(id);
-        assert!(entry.replicas.iter().all(is_known));
+        let is_allowed_host =
+            |id| before.replicas.contains(id) || after.target_brokers.contains(id);
+        assert!(entry.replicas.iter().all(is_allowed_host));
     }
 }
 
@@ -176,11 +180,11 @@ proptest! {
         let (had, has) = (before.replica_counts(), after.replica_counts());
         prop_assert!(spread(&has) <= 1, "{has:?}");
         let excess = had.iter().map(|(id, had)| had.saturating_sub(has[id]));
-        prop_assert_eq!(moved(&before, &after), excess.sum::<usize>());
+        prop_assert_eq!(moved_replica_count(&before, &after), excess.sum::<usize>());
         let (sum, hosts) = (had.values().sum::<usize>(), had.len().max(1));
         let above = had.values().map(|had| had.saturating_sub(sum.div_ceil(hosts)));
         let below = had.values().map(|had| (sum / hosts).saturating_sub(*had));
-        prop_assert_eq!(moved(&before, &after), above.sum::<usize>().max(below.sum()));
+        prop_assert_eq!(moved_replica_count(&before, &after), above.sum::<usize>().max(below.sum()));
         let mut again = after.clone();
         again.balance();
         prop_assert_eq!(again, after);
@@ -196,9 +200,9 @@ proptest! {
             let racks: BTreeSet<_> = ids.map(|id| after.racks.0.get(id)).collect();
             racks.len()
         };
-        let open = racks_of(&mut after.hosts.iter());
+        let open = racks_of(&mut after.target_brokers.iter());
         for entry in &after.partitions {
-            let all_open = entry.replicas.iter().all(|id| after.hosts.contains(id));
+            let all_open = entry.replicas.iter().all(|id| after.target_brokers.contains(id));
             if all_open && entry.replicas.len() > 1 {
                 prop_assert_eq!(racks_of(&mut entry.replicas.iter()), open);
             }
@@ -232,7 +236,7 @@ proptest! {
                 let entry = layout.partitions.iter();
                 entry.filter(|entry| entry.replicas.contains(&broker)).count()
             };
-            prop_assert_eq!((holds(&after), moved(&before, &after)), (0, holds(&before)));
+            prop_assert_eq!((holds(&after), moved_replica_count(&before, &after)), (0, holds(&before)));
         }
     }
 }

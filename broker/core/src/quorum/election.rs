@@ -53,7 +53,7 @@ impl Quorum {
     fn may_campaign(&self) -> bool {
         let was_voter = |voters: &Voters| voters.contains(self.id);
         self.log.voters().contains(self.id)
-            || (self.committed < self.log.voters_since()
+            || (self.commit_index < self.log.voters_since_index()
                 && self.log.previous_voters().is_some_and(was_voter))
     }
 
@@ -82,7 +82,7 @@ impl Quorum {
                     voter,
                     term,
                     Body::RequestVote {
-                        last,
+                        last_log: last,
                         is_pre_vote,
                         is_transfer,
                     },
@@ -126,18 +126,18 @@ impl Quorum {
         if !is_pre_vote && term > self.hard_state.term() {
             self.enter_term(context, term);
         }
-        let current = self.hard_state.term();
+        let current_term = self.hard_state.term();
         let is_granted = self.rejoin.is_none()
             && last >= self.log.last()
             && if is_pre_vote {
-                term > current
+                term > current_term
             } else {
-                term == current && self.hard_state.try_vote(from)
+                term == current_term && self.hard_state.try_vote(from)
             };
         if is_granted && !is_pre_vote {
             self.reset_election_timer(context);
         }
-        let term = if is_granted { term } else { current };
+        let term = if is_granted { term } else { current_term };
         let vote = Body::Vote {
             is_granted,
             is_pre_vote,
@@ -153,11 +153,14 @@ impl Quorum {
         is_granted: bool,
         was_pre_vote: bool,
     ) {
-        let current = self.hard_state.term();
+        let current_term = self.hard_state.term();
         if !is_granted {
-            if term > current {
+            if term > current_term {
                 self.enter_term(context, term);
-            } else if term == current && !was_pre_vote && matches!(self.role, Role::Candidate(_)) {
+            } else if term == current_term
+                && !was_pre_vote
+                && matches!(self.role, Role::Candidate(_))
+            {
                 // The vote may be split, so retry after a short timeout. If another candidate has
                 // won, its heartbeat arrives before then. Waiting a full election timeout would
                 // only prolong the failover.
@@ -169,7 +172,7 @@ impl Quorum {
         }
         if let Role::Candidate(Candidate { is_pre_vote, votes }) = &mut self.role
             && *is_pre_vote == was_pre_vote
-            && term == current + u64::from(was_pre_vote)
+            && term == current_term + u64::from(was_pre_vote)
         {
             votes.insert(from);
             self.count_votes(context);

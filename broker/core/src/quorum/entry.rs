@@ -5,7 +5,9 @@ use headwater_log::{crc32c, crc32c_append};
 use prost::Message as _;
 
 use super::voters::Voters;
-use crate::metadata::{Command, MetadataError, WireError, decode_command, newer, unreadable};
+use crate::metadata::{
+    Command, MetadataError, WireError, decode_command, unreadable, unsupported_version,
+};
 use crate::pb::quorum as pb;
 
 /// An entry's term and index, which identify it uniquely.
@@ -56,7 +58,7 @@ impl Entry {
     }
 
     /// Whether the entry's checksum matches this index and `previous_checksum`.
-    pub(super) fn follows(&self, index: u64, previous_checksum: u32) -> bool {
+    pub(super) fn checksum_matches(&self, index: u64, previous_checksum: u32) -> bool {
         let position = Position {
             term: self.term,
             index,
@@ -90,7 +92,11 @@ impl Entry {
 /// Converts the failure to decode an entry whose checksum is valid.
 pub(super) fn decode_error(error: WireError) -> MetadataError {
     match error {
-        WireError::Newer { what, found, known } => newer(what, found, known),
+        WireError::UnsupportedVersion {
+            what,
+            found,
+            supported_max: known,
+        } => unsupported_version(what, found, known),
         WireError::Malformed(detail) => unreadable(&detail),
     }
 }

@@ -1,7 +1,7 @@
 //! The follower role: replicates the leader's log.
 
-use super::contact::Contact;
 use super::message::{Body, Snapshot};
+use super::peer_timestamps::PeerTimestamps;
 use super::{Context, Position, Quorum, Role};
 use crate::ids::BrokerId;
 use crate::metadata::{Image, MetadataError, unreadable};
@@ -11,12 +11,12 @@ impl Quorum {
     /// Becomes a follower of `from` if its term is current, and returns whether it did. A stale
     /// leader is sent the current term.
     pub(super) fn accept_leader(&mut self, context: &Context, from: BrokerId, term: u64) -> bool {
-        let current = self.hard_state.term();
-        if term < current {
-            self.send_append_response(context, from, self.committed, true);
+        let current_term = self.hard_state.term();
+        if term < current_term {
+            self.send_append_response(context, from, self.commit_index, true);
             return false;
         }
-        if term > current {
+        if term > current_term {
             self.enter_term(context, term);
         } else if matches!(self.role, Role::Leader(_)) {
             tracing::error!(%from, term, "two quorum leaders in the same term");
@@ -38,17 +38,21 @@ impl Quorum {
     ) -> Result<(), MetadataError> {
         // Entries in the snapshot are committed, so they match the leader's.
         let start = self.log.start();
-        let in_snapshot = start.index.saturating_sub(previous.index);
-        let previous = if in_snapshot > 0 { start } else { previous };
+        let entries_in_snapshot = start.index.saturating_sub(previous.index);
+        let previous = if entries_in_snapshot > 0 {
+            start
+        } else {
+            previous
+        };
         if self.log.position(previous.index) != Some(previous) {
-            self.send_append_response(context, from, self.committed, true);
+            self.send_append_response(context, from, self.commit_index, true);
             return Ok(());
         }
-        let in_snapshot = usize::try_from(in_snapshot).unwrap_or(usize::MAX);
-        let entries: Vec<Entry> = entries.into_iter().skip(in_snapshot).collect();
+        let entries_in_snapshot = usize::try_from(entries_in_snapshot).unwrap_or(usize::MAX);
+        let entries: Vec<Entry> = entries.into_iter().skip(entries_in_snapshot).collect();
         let last = previous.index + entries.len() as u64;
         if let Some(conflict) = self.log.find_conflict(previous, &entries)
-            && conflict <= self.committed
+            && conflict <= self.commit_index
         {
             return Err(unreadable(
                 "the leader's log conflicts with a committed entry",
@@ -56,23 +60,26 @@ impl Quorum {
         }
         if !self.log.append_from_leader(previous, entries)? {
             tracing::error!(%from, "entries of the quorum's leader do not continue this broker's log");
-            self.send_append_response(context, from, self.committed, true);
+            self.send_append_response(context, from, self.commit_index, true);
             return Ok(());
         }
-        self.committed = self.committed.max(committed.min(last));
+        self.commit_index = self.commit_index.max(committed.min(last));
         // A leader's commit index is only current once it has committed an entry of its own term.
         let newest = self.log.position(committed.min(last));
         if committed <= last
             && newest.is_some_and(|position| position.term == self.hard_state.term())
         {
-            let echo_ms = self.contacts.get(&from).and_then(Contact::echo_ms);
+            let echo_ms = self
+                .peer_timestamps
+                .get(&from)
+                .and_then(PeerTimestamps::echo_ms);
             self.caught_up_ms = self.caught_up_ms.max(echo_ms);
         }
         self.send_append_response(context, from, last, false);
         Ok(())
     }
 
-    pub(super) fn is_foreign(&self, image: &Image) -> bool {
+    pub(super) fn is_from_other_cluster(&self, image: &Image) -> bool {
         let id = |image: &Image| image.cluster().map(|cluster| cluster.id);
         id(&self.image).is_some_and(|local| Some(local) != id(image))
     }
@@ -89,14 +96,14 @@ impl Quorum {
         if self.log.position(last.index) == Some(*last) {
             // The log already contains the snapshot's last entry. Keep the log: the leader may
             // already have counted its later entries towards a majority.
-            self.committed = self.committed.max(last.index);
-        } else if last.index > self.committed {
+            self.commit_index = self.commit_index.max(last.index);
+        } else if last.index > self.commit_index {
             self.log.install(snapshot)?;
             self.image = image.into();
-            self.applied = last.index;
-            self.committed = last.index;
+            self.applied_index = last.index;
+            self.commit_index = last.index;
         }
-        self.send_append_response(context, from, self.committed, false);
+        self.send_append_response(context, from, self.commit_index, false);
         Ok(())
     }
 
@@ -108,7 +115,7 @@ impl Quorum {
         is_rejected: bool,
     ) {
         let match_index = match self.rejoin {
-            Some(_) => match_index.min(self.committed),
+            Some(_) => match_index.min(self.commit_index),
             None => match_index,
         };
         let term = self.hard_state.term();

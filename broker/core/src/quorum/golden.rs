@@ -30,7 +30,7 @@ fn entries() -> [Entry; 3] {
 #[test]
 fn messages_keep_their_bytes() {
     let vote_request = |pre_vote: bool| Body::RequestVote {
-        last: POSITION,
+        last_log: POSITION,
         is_pre_vote: pre_vote,
         is_transfer: !pre_vote,
     };
@@ -44,9 +44,9 @@ fn messages_keep_their_bytes() {
         vote_response(true),
         vote_response(false),
         Body::Append {
-            previous: POSITION,
+            prev_log: POSITION,
             entries: entries().into(),
-            committed: 299,
+            commit_index: 299,
         },
         Body::InstallSnapshot(Snapshot {
             last: POSITION,

@@ -42,8 +42,8 @@ impl HardState {
     pub(super) fn open(disk: &dyn Disk) -> Result<HardState, MetadataError> {
         let (mut file, state) = MarkFile::open(disk, Path::new(FILE))?;
         match state {
-            MarkState::None => Err(damaged(FILE, 0, "neither slot of the vote can be read")),
-            MarkState::Some { mark, .. } => {
+            MarkState::Missing => Err(damaged(FILE, 0, "neither slot of the vote can be read")),
+            MarkState::Found { mark, .. } => {
                 // A crash may have left the file's two slots different. Rewrite both, because a
                 // vote may be sent only once both slots hold it.
                 file.write_both(mark.generation, mark.end)?;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::contact::Contact;
 use super::entry::Payload;
 use super::message::Body;
+use super::peer_timestamps::PeerTimestamps;
 use super::transfer::Transfer;
 use super::{Context, Quorum, Role};
 use crate::ids::BrokerId;
@@ -14,14 +14,14 @@ use crate::limits::{
 
 /// The volatile state of a leader.
 pub(super) struct LeaderState {
-    pub(super) since_ms: u64,
+    pub(super) elected_at_ms: u64,
     /// Index of this term's no-op entry. Committing it commits all earlier entries.
     pub(super) term_start_index: u64,
     pub(super) followers: BTreeMap<BrokerId, Follower>,
     /// Time of the last proposal to fence or retire each broker.
     pub(super) removal_proposed_ms: BTreeMap<BrokerId, u64>,
     /// Time of the last proposal to raise the feature level.
-    pub(super) raise_proposed_ms: Option<u64>,
+    pub(super) level_upgrade_proposed_ms: Option<u64>,
     pub(super) transfer: Option<Transfer>,
     /// The target of the last transfer that timed out, and the time of the timeout.
     pub(super) failed_transfer: Option<(BrokerId, u64)>,
@@ -34,10 +34,10 @@ pub(super) struct Follower {
     /// The next index to send.
     next_index: u64,
     /// The commit index last sent.
-    sent_commit: u64,
-    sent_ms: Option<u64>,
+    sent_commit_index: u64,
+    last_sent_ms: Option<u64>,
     /// Send time of a snapshot that is not yet acknowledged.
-    installing_since_ms: Option<u64>,
+    snapshot_sent_ms: Option<u64>,
 }
 
 /// A voter's progress as seen by the leader.
@@ -57,7 +57,7 @@ impl Quorum {
         };
         let progress = |id: BrokerId| {
             let (responded_ms, match_index) = if id == self.id {
-                (Some(context.now_ms), Some(self.committed))
+                (Some(context.now_ms), Some(self.commit_index))
             } else {
                 let match_index = leader_state
                     .followers
@@ -68,7 +68,7 @@ impl Quorum {
                     match_index.filter(|match_index| *match_index > 0),
                 )
             };
-            let lag = match_index.map(|match_index| self.committed.saturating_sub(match_index));
+            let lag = match_index.map(|match_index| self.commit_index.saturating_sub(match_index));
             (id, Progress { responded_ms, lag })
         };
         self.log.voters().all().into_iter().map(progress).collect()
@@ -78,11 +78,11 @@ impl Quorum {
         let noop = self.log.push(self.hard_state.term(), Payload::Noop);
         self.leader = Some(self.id);
         self.role = Role::Leader(LeaderState {
-            since_ms: context.now_ms,
+            elected_at_ms: context.now_ms,
             term_start_index: noop.index,
             followers: BTreeMap::new(),
             removal_proposed_ms: BTreeMap::new(),
-            raise_proposed_ms: None,
+            level_upgrade_proposed_ms: None,
             transfer: None,
             failed_transfer: None,
         });
@@ -112,8 +112,8 @@ impl Quorum {
         if !is_rejected {
             follower.match_index = follower.match_index.max(match_index);
             follower.next_index = follower.next_index.max(match_index + 1);
-            follower.installing_since_ms = None;
-        } else if follower.installing_since_ms.is_none() {
+            follower.snapshot_sent_ms = None;
+        } else if follower.snapshot_sent_ms.is_none() {
             // `match_index` may drop below a previously acknowledged index, because the follower's
             // disk may have been restored from an old copy.
             follower.match_index = follower.match_index.min(match_index);
@@ -135,7 +135,7 @@ impl Quorum {
         };
         let majority_index = self.log.voters().majority_value(match_index);
         if majority_index >= leader_state.term_start_index {
-            self.committed = self.committed.max(majority_index);
+            self.commit_index = self.commit_index.max(majority_index);
         }
     }
 
@@ -148,9 +148,9 @@ impl Quorum {
         others.extend(self.log.voters().all());
         // Include retired brokers that still run, so that they learn of their retirement.
         let is_alive = |id: &&BrokerId| {
-            self.contacts
+            self.peer_timestamps
                 .get(id)
-                .and_then(Contact::received_ms)
+                .and_then(PeerTimestamps::received_ms)
                 .is_some_and(|ms| context.now_ms.saturating_sub(ms) < QUORUM_SESSION_MS)
         };
         others.extend(leader_state.followers.keys().filter(is_alive));
@@ -172,29 +172,29 @@ impl Quorum {
             // Assume that the follower is up to date. If it is not, it rejects the append and
             // `next_index` is lowered.
             next_index: last.index + 1,
-            sent_commit: 0,
-            sent_ms: None,
-            installing_since_ms: None,
+            sent_commit_index: 0,
+            last_sent_ms: None,
+            snapshot_sent_ms: None,
         });
         let now_ms = context.now_ms;
         let has_elapsed = |since_ms: Option<u64>, after_ms: u64| {
             since_ms.is_none_or(|since_ms| now_ms.saturating_sub(since_ms) >= after_ms)
         };
-        let heartbeat_due = has_elapsed(follower.sent_ms, QUORUM_HEARTBEAT_MS);
-        let is_installing = !has_elapsed(follower.installing_since_ms, QUORUM_INSTALL_MS)
-            && follower.installing_since_ms.is_some();
+        let heartbeat_due = has_elapsed(follower.last_sent_ms, QUORUM_HEARTBEAT_MS);
+        let is_installing = !has_elapsed(follower.snapshot_sent_ms, QUORUM_INSTALL_MS)
+            && follower.snapshot_sent_ms.is_some();
         let has_updates =
-            follower.next_index <= last.index || follower.sent_commit < self.committed;
+            follower.next_index <= last.index || follower.sent_commit_index < self.commit_index;
         if !heartbeat_due && (is_installing || !has_updates) {
             return None;
         }
-        follower.sent_ms = Some(now_ms);
+        follower.last_sent_ms = Some(now_ms);
         let previous = self.log.position(follower.next_index - 1);
         let previous = if is_installing { Some(last) } else { previous };
         let Some(previous) = previous else {
-            follower.installing_since_ms = Some(now_ms);
+            follower.snapshot_sent_ms = Some(now_ms);
             return Some(Body::InstallSnapshot(
-                self.log.snapshot(self.applied, &self.image),
+                self.log.snapshot(self.applied_index, &self.image),
             ));
         };
         let entries = self
@@ -202,12 +202,12 @@ impl Quorum {
             .entries_from(previous.index + 1, QUORUM_APPEND_BYTES_MAX);
         if !is_installing {
             follower.next_index += entries.len() as u64;
-            follower.sent_commit = self.committed;
+            follower.sent_commit_index = self.commit_index;
         }
         Some(Body::Append {
-            previous,
+            prev_log: previous,
             entries,
-            committed: self.committed,
+            commit_index: self.commit_index,
         })
     }
 }

@@ -23,10 +23,10 @@ pub(super) struct Log {
     start_checksum: u32,
     entries: Vec<Entry>,
     /// Number of entries at the start of `entries` that are already persisted.
-    saved: usize,
+    saved_count: usize,
     /// Number of entries in the file. It exceeds the saved count after a truncation that is not yet
     /// persisted.
-    in_file: usize,
+    file_entry_count: usize,
     /// Voter configurations with the index at which each takes effect. Never empty: the first is
     /// the snapshot's.
     voters: Vec<(u64, Voters)>,
@@ -41,15 +41,15 @@ impl Log {
         let image = decode_image(&snapshot.image).map_err(decode_error)?;
         let mut log = Log::new(file, &snapshot);
         for (index, entry) in (snapshot.last.index + 1..).zip(entries) {
-            if !entry.follows(index, log.last_checksum()) {
+            if !entry.checksum_matches(index, log.last_checksum()) {
                 return Err(unreadable(
                     "an entry's checksum does not chain to the previous entry",
                 ));
             }
             log.push_entry(entry)?;
         }
-        log.saved = log.entries.len();
-        log.in_file = log.saved;
+        log.saved_count = log.entries.len();
+        log.file_entry_count = log.saved_count;
         Ok((log, image))
     }
 
@@ -72,8 +72,8 @@ impl Log {
             start: snapshot.last,
             start_checksum: snapshot.checksum,
             entries: Vec::new(),
-            saved: 0,
-            in_file: 0,
+            saved_count: 0,
+            file_entry_count: 0,
             voters: vec![(snapshot.last.index, snapshot.voters.clone())],
         }
     }
@@ -140,7 +140,7 @@ impl Log {
     }
 
     /// Returns the index at which the current voters took effect.
-    pub(super) fn voters_since(&self) -> u64 {
+    pub(super) fn voters_since_index(&self) -> u64 {
         self.voters.last().map_or(0, |(since, _)| *since)
     }
 
@@ -184,7 +184,7 @@ impl Log {
                 Some(_) => self.truncate_from(index),
                 None => {}
             }
-            if !entry.follows(index, self.last_checksum()) {
+            if !entry.checksum_matches(index, self.last_checksum()) {
                 return Ok(false);
             }
             self.push_entry(entry)?;
@@ -205,26 +205,27 @@ impl Log {
     fn truncate_from(&mut self, index: u64) {
         let slot = self.slot(index).expect("the entry is in the log");
         self.entries.truncate(slot);
-        self.saved = self.saved.min(slot);
+        self.saved_count = self.saved_count.min(slot);
         self.voters.retain(|(since, _)| *since < index);
     }
 
     /// Persists all in-memory changes.
     pub(super) fn save(&mut self) -> Result<(), MetadataError> {
-        if self.in_file > self.saved {
-            self.file.truncate(self.saved)?;
-            self.in_file = self.saved;
+        if self.file_entry_count > self.saved_count {
+            self.file.truncate(self.saved_count)?;
+            self.file_entry_count = self.saved_count;
         }
-        if self.saved < self.entries.len() {
-            self.file.append(&self.frames(self.saved))?;
-            self.saved = self.entries.len();
-            self.in_file = self.saved;
+        if self.saved_count < self.entries.len() {
+            self.file
+                .append(&self.encode_entries_from(self.saved_count))?;
+            self.saved_count = self.entries.len();
+            self.file_entry_count = self.saved_count;
         }
         Ok(())
     }
 
     /// Encodes the entries from slot `from` on.
-    fn frames(&self, from: usize) -> Vec<(u64, Vec<u8>)> {
+    fn encode_entries_from(&self, from: usize) -> Vec<(u64, Vec<u8>)> {
         (self.start.index + 1..)
             .zip(&self.entries)
             .skip(from)
@@ -255,7 +256,7 @@ impl Log {
     ) -> Result<(), MetadataError> {
         if !self.file.needs_compaction()
             || applied == self.start.index
-            || self.saved < self.entries.len()
+            || self.saved_count < self.entries.len()
         {
             return Ok(());
         }
@@ -264,13 +265,13 @@ impl Log {
             .slot(applied + 1)
             .expect("the applied index is after the snapshot");
         let bytes = pb::Snapshot::from(&snapshot).encode_to_vec();
-        let frames = self.frames(first_retained);
+        let frames = self.encode_entries_from(first_retained);
         if self.file.compact(applied, &bytes, &frames)? {
             self.entries.drain(..first_retained);
             self.start = snapshot.last;
             self.start_checksum = snapshot.checksum;
-            self.saved = self.entries.len();
-            self.in_file = self.saved;
+            self.saved_count = self.entries.len();
+            self.file_entry_count = self.saved_count;
             self.voters.retain(|(since, _)| *since > applied);
             self.voters.insert(0, (applied, snapshot.voters));
         }
@@ -279,7 +280,7 @@ impl Log {
 
     #[cfg(test)]
     pub(super) fn set_compaction_threshold(&mut self, bytes: u64) {
-        self.file.compact_bytes = bytes;
+        self.file.compaction_threshold_bytes = bytes;
     }
 
     /// Replaces the whole log with the leader's snapshot.
@@ -288,7 +289,7 @@ impl Log {
         self.start = snapshot.last;
         self.start_checksum = snapshot.checksum;
         self.entries.clear();
-        (self.saved, self.in_file) = (0, 0);
+        (self.saved_count, self.file_entry_count) = (0, 0);
         self.voters = vec![(snapshot.last.index, snapshot.voters.clone())];
         Ok(())
     }

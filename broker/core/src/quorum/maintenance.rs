@@ -18,7 +18,7 @@ impl Quorum {
     /// received. If this broker is the leader, a majority of the voters must have received the
     /// message. Otherwise the leader must have received it.
     pub(super) fn confirmed_ms(&self, context: &Context) -> Option<u64> {
-        let confirmed_by = |broker: BrokerId| self.contacts.get(&broker)?.confirmed_ms();
+        let confirmed_by = |broker: BrokerId| self.peer_timestamps.get(&broker)?.confirmed_ms();
         match &self.role {
             Role::Leader(_) => {
                 let confirmed = self.log.voters().majority_value(|broker| {
@@ -38,7 +38,7 @@ impl Quorum {
     /// a value confirmed under the previous leader if it is less than the maximum election timeout
     /// old, so that a change of leader does not end the session. That is safe because a new leader
     /// waits longer than this timeout before it fences a broker.
-    pub(super) fn session_ms(&self, context: &Context) -> Option<u64> {
+    pub(super) fn session_renewed_at_ms(&self, context: &Context) -> Option<u64> {
         let is_recent =
             |ms: &u64| context.now_ms.saturating_sub(*ms) < QUORUM_ELECTION_TIMEOUT_MS_MAX;
         let previous = self.last_confirmed_ms.filter(is_recent);
@@ -53,11 +53,12 @@ impl Quorum {
     pub(super) fn renew_lease(&mut self, context: &Context) {
         let is_valid = |ms: u64| !lease::is_expired(ms, context.now_ms);
         let is_current = match &self.role {
-            Role::Leader(leader_state) => self.committed >= leader_state.term_start_index,
+            Role::Leader(leader_state) => self.commit_index >= leader_state.term_start_index,
             Role::Follower | Role::Candidate(_) => self.caught_up_ms.is_some_and(is_valid),
         };
-        let may_renew = self.lease_ms.is_some_and(is_valid) || (is_current && self.is_unfenced());
-        self.lease_ms = self.session_ms(context).filter(|_| may_renew);
+        let may_renew =
+            self.lease_renewed_at_ms.is_some_and(is_valid) || (is_current && self.is_unfenced());
+        self.lease_renewed_at_ms = self.session_renewed_at_ms(context).filter(|_| may_renew);
     }
 
     /// Whether this broker is unfenced in the image, and no entry that is still uncommitted would
@@ -65,7 +66,7 @@ impl Quorum {
     ///
     /// A fenced broker requests unfencing only after it has stopped leading its partitions.
     fn is_unfenced(&self) -> bool {
-        let mut pending = (self.applied + 1..).map_while(|index| self.log.entry(index));
+        let mut pending = (self.applied_index + 1..).map_while(|index| self.log.entry(index));
         self.image.broker(self.id).is_some_and(|broker| !broker.fenced)
             && !pending.any(|entry| {
                 matches!(entry.command(), Ok(Some(Command::FenceBroker(it))) if it.broker == self.id)
@@ -79,7 +80,7 @@ impl Quorum {
     /// the time at which it had caught up.
     pub(super) fn fresh_as_of_ms(&self, context: &Context) -> Option<u64> {
         match &self.role {
-            Role::Leader(leader_state) if self.committed < leader_state.term_start_index => None,
+            Role::Leader(leader_state) if self.commit_index < leader_state.term_start_index => None,
             Role::Leader(_) => self.confirmed_ms(context),
             Role::Follower | Role::Candidate(_) => self
                 .caught_up_ms?
@@ -93,9 +94,12 @@ impl Quorum {
         };
         let confirmed_ms = self.confirmed_ms(context).unwrap_or(0);
         let voters = self.log.voters();
-        let is_settled =
-            self.committed >= self.log.voters_since().max(leader_state.term_start_index);
-        let is_removed = is_settled && !voters.contains(self.id);
+        let is_term_and_config_committed = self.commit_index
+            >= self
+                .log
+                .voters_since_index()
+                .max(leader_state.term_start_index);
+        let is_removed = is_term_and_config_committed && !voters.contains(self.id);
         let is_transferring = (is_removed || self.is_resigning) && self.drive_transfer(context);
         let has_lost_majority =
             context.now_ms.saturating_sub(confirmed_ms) > QUORUM_ELECTION_TIMEOUT_MS_MAX;
@@ -103,7 +107,7 @@ impl Quorum {
             self.become_follower(None);
             return self.reset_election_timer(context);
         }
-        if !is_settled || is_transferring {
+        if !is_term_and_config_committed || is_transferring {
             return;
         }
         if let Some(voters) = self.next_voters(context) {
@@ -124,11 +128,13 @@ impl Quorum {
         let (image, level) = (&self.image, SAFETY_LEVEL);
         let has_expired = |ms: u64| context.now_ms.saturating_sub(ms) >= QUORUM_SESSION_MS;
         let is_due = image.feature_level() < level
-            && leader_state.raise_proposed_ms.is_none_or(has_expired)
+            && leader_state
+                .level_upgrade_proposed_ms
+                .is_none_or(has_expired)
             && image.brokers().count() > 1
             && image.brokers().all(|it| it.feature_level_max >= level);
         if is_due {
-            leader_state.raise_proposed_ms = Some(context.now_ms);
+            leader_state.level_upgrade_proposed_ms = Some(context.now_ms);
             let command = Command::RaiseFeatureLevel { level };
             let command = EncodedCommand::encode(&command, image)
                 .expect("the command is small and supported");
@@ -147,7 +153,7 @@ impl Quorum {
                 return Some((broker.id, Command::FenceBroker(broker.peer())));
             }
             let has_left = broker.admin_state == AdminState::Leaving
-                && broker.replicas == 0
+                && broker.replica_count == 0
                 && !voters.contains(broker.id);
             let retire = Command::RetireBroker { broker: broker.id };
             has_left.then_some((broker.id, retire))
@@ -177,12 +183,12 @@ impl Quorum {
         // Brokers only talk to the leader, so a new leader does not know when they were last alive
         // and starts a full session for each. The previous leader's session starts earlier, because
         // it had already been silent for an election timeout.
-        let since_ms = if self.former_leader == Some(broker.id) {
+        let since_ms = if self.last_known_leader == Some(broker.id) {
             leader_state
-                .since_ms
+                .elected_at_ms
                 .saturating_sub(QUORUM_ELECTION_TIMEOUT_MS_MIN)
         } else {
-            leader_state.since_ms
+            leader_state.elected_at_ms
         };
         let responded_ms = self.responded_ms(broker.id).unwrap_or(0).max(since_ms);
         context.now_ms.saturating_sub(responded_ms) >= QUORUM_SESSION_MS
@@ -197,7 +203,7 @@ impl Quorum {
         let responded_ms = self
             .responded_ms(broker)
             .unwrap_or(0)
-            .max(leader_state.since_ms);
+            .max(leader_state.elected_at_ms);
         broker != self.id && context.now_ms.saturating_sub(responded_ms) >= QUORUM_VOTER_REPLACE_MS
     }
 
@@ -221,9 +227,9 @@ impl Quorum {
                 && (current.contains(&broker.id) || is_available(broker.id))
         };
         let candidates = self.image.brokers().filter(is_candidate);
-        let mut next: Vec<BrokerId> = candidates.map(|broker| broker.id).collect();
+        let mut new_voters: Vec<BrokerId> = candidates.map(|broker| broker.id).collect();
         // Prefer current voters, the leader first.
-        next.sort_by_key(|id| {
+        new_voters.sort_by_key(|id| {
             (
                 self.is_dead(context, *id),
                 !current.contains(id),
@@ -234,26 +240,28 @@ impl Quorum {
         // Alternate between racks, so that no rack holds a majority of the voters. Do this only if
         // all candidates are available; otherwise an unavailable broker could be chosen just for
         // its rack.
-        if next.iter().all(|id| is_available(*id)) {
-            next = self.image.racks().interleave(&next);
+        if new_voters.iter().all(|id| is_available(*id)) {
+            new_voters = self.image.racks().interleave(&new_voters);
         }
-        next.truncate(match next.len() {
+        new_voters.truncate(match new_voters.len() {
             0..3 => 1,
             3..5 => 3,
             _ => 5,
         });
-        let next: BTreeSet<BrokerId> = next.into_iter().collect();
+        let new_voters: BTreeSet<BrokerId> = new_voters.into_iter().collect();
         let is_draining_voter = |broker: &Broker| {
             broker.admin_state == AdminState::Leaving
-                && broker.replicas > 0
+                && broker.replica_count > 0
                 && current.contains(&broker.id)
         };
-        let must_wait = next.len() < current.len() && self.image.brokers().any(is_draining_voter);
+        let must_wait =
+            new_voters.len() < current.len() && self.image.brokers().any(is_draining_voter);
         // A new configuration takes effect as soon as it is appended. Unless a majority of the new
         // voters is available, nothing could ever commit again.
-        let has_majority = 2 * next.iter().filter(|id| is_available(**id)).count() > next.len();
-        (has_majority && next != *current && !must_wait).then(|| Voters {
-            current: next,
+        let has_majority =
+            2 * new_voters.iter().filter(|id| is_available(**id)).count() > new_voters.len();
+        (has_majority && new_voters != *current && !must_wait).then(|| Voters {
+            current: new_voters,
             outgoing: current.clone(),
         })
     }
@@ -265,12 +273,12 @@ impl Quorum {
         let is_caught_up = leader_state
             .followers
             .get(&broker)
-            .is_some_and(|follower| follower.match_index >= self.committed);
+            .is_some_and(|follower| follower.match_index >= self.commit_index);
         is_caught_up && self.is_responsive(context, broker)
     }
 
     pub(super) fn responded_ms(&self, broker: BrokerId) -> Option<u64> {
-        self.contacts.get(&broker)?.responded_ms()
+        self.peer_timestamps.get(&broker)?.responded_ms()
     }
 
     /// Whether a broker has responded within the shortest election timeout.

@@ -26,7 +26,7 @@ pub struct Message {
 pub(super) enum Body {
     /// Requests a vote. A pre-vote only checks whether the sender would win.
     RequestVote {
-        last: Position,
+        last_log: Position,
         is_pre_vote: bool,
         /// The current leader requested this election as part of a leadership transfer, so voters
         /// grant the vote even if they have a live leader.
@@ -34,11 +34,11 @@ pub(super) enum Body {
     },
     /// The response to a vote request.
     Vote { is_granted: bool, is_pre_vote: bool },
-    /// AppendEntries: the entries after `previous`, or none for a heartbeat.
+    /// AppendEntries: the entries after `prev_log`, or none for a heartbeat.
     Append {
-        previous: Position,
+        prev_log: Position,
         entries: Vec<Entry>,
-        committed: u64,
+        commit_index: u64,
     },
     /// InstallSnapshot: replaces entries that the leader has compacted.
     InstallSnapshot(Snapshot),
@@ -64,7 +64,7 @@ impl Message {
     pub fn encode(&self) -> Vec<u8> {
         let kind = match &self.body {
             Body::RequestVote {
-                last,
+                last_log: last,
                 is_pre_vote,
                 is_transfer,
             } => Kind::VoteRequest(pb::VoteRequest {
@@ -81,9 +81,9 @@ impl Message {
                 pre_vote: *is_pre_vote,
             }),
             Body::Append {
-                previous,
+                prev_log: previous,
                 entries,
-                committed,
+                commit_index: committed,
             } => Kind::AppendRequest(pb::AppendRequest {
                 prev_log_term: previous.term,
                 prev_log_index: previous.index,
@@ -117,7 +117,7 @@ impl Message {
         })?;
         let body = match kind {
             Kind::VoteRequest(request) => Body::RequestVote {
-                last: Position {
+                last_log: Position {
                     term: request.last_log_term,
                     index: request.last_log_index,
                 },
@@ -129,12 +129,12 @@ impl Message {
                 is_pre_vote: vote.pre_vote,
             },
             Kind::AppendRequest(append) => Body::Append {
-                previous: Position {
+                prev_log: Position {
                     term: append.prev_log_term,
                     index: append.prev_log_index,
                 },
                 entries: append.entries.into_iter().map(Entry::from).collect(),
-                committed: append.commit_index,
+                commit_index: append.commit_index,
             },
             Kind::TimeoutNow(pb::TimeoutNow {}) => Body::TimeoutNow,
             Kind::InstallSnapshot(snapshot) => Body::InstallSnapshot(snapshot.into()),

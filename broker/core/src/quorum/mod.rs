@@ -26,7 +26,6 @@
 //! `docs/format/metadata.md` describes the files. `tests/` runs a cluster on faulty disks and
 //! networks.
 
-mod contact;
 mod election;
 mod entry;
 mod follower;
@@ -37,6 +36,7 @@ mod leader;
 mod log;
 mod maintenance;
 mod message;
+mod peer_timestamps;
 mod rejoin;
 mod survivor;
 #[cfg(test)]
@@ -49,7 +49,6 @@ use std::sync::Arc;
 
 use headwater_log::Disk;
 
-use self::contact::Contact;
 use self::election::Candidate;
 pub use self::entry::Position;
 use self::entry::{Payload, decode_error};
@@ -59,6 +58,7 @@ pub use self::leader::Progress;
 use self::log::Log;
 use self::message::Body;
 pub use self::message::Message;
+use self::peer_timestamps::PeerTimestamps;
 use self::rejoin::Rejoin;
 pub use self::survivor::Survivor;
 pub use self::voters::Voters;
@@ -122,12 +122,12 @@ pub struct Status {
     pub leader: Option<BrokerId>,
     pub voters: Voters,
     /// Index of the last entry applied to the image.
-    pub applied: u64,
+    pub applied_index: u64,
     /// Monotonic send time of this broker's latest message that the quorum has certainly received.
     pub confirmed_ms: Option<u64>,
     /// Start of the lease that lets this broker act as a partition leader: equal to `confirmed_ms`
     /// while it holds the lease, and otherwise `None`. See [`lease`](crate::lease).
-    pub lease_ms: Option<u64>,
+    pub lease_renewed_at_ms: Option<u64>,
     /// A monotonic time T such that every entry committed before T is applied to the image.
     pub fresh_as_of_ms: Option<u64>,
     /// Progress of every current or former voter. Empty unless this broker is the leader.
@@ -141,17 +141,17 @@ pub struct Quorum {
     hard_state: HardState,
     image: Arc<Image>,
     /// Index of the last entry applied to the image.
-    applied: u64,
-    committed: u64,
+    applied_index: u64,
+    commit_index: u64,
     role: Role,
     leader: Option<BrokerId>,
     /// The most recent known leader. Unlike `leader`, it is not cleared when an election starts.
-    former_leader: Option<BrokerId>,
+    last_known_leader: Option<BrokerId>,
     /// Start of the election timer: the last message from the leader, or the last vote granted.
     election_timer_start_ms: u64,
     /// The current randomized election timeout.
     election_timeout_ms: u64,
-    contacts: BTreeMap<BrokerId, Contact>,
+    peer_timestamps: BTreeMap<BrokerId, PeerTimestamps>,
     /// The leader's echo in the latest append that brought this broker up to the leader's commit
     /// index. An echo is the local send time of one of this broker's own messages, so the broker
     /// was caught up at or after this time.
@@ -162,8 +162,8 @@ pub struct Quorum {
     /// The highest value of [`Quorum::confirmed_ms`] under any leader. It keeps the session alive
     /// during an election.
     last_confirmed_ms: Option<u64>,
-    /// See [`Status::lease_ms`].
-    lease_ms: Option<u64>,
+    /// See [`Status::lease_renewed_at_ms`].
+    lease_renewed_at_ms: Option<u64>,
     /// Set by [`Quorum::resign`].
     is_resigning: bool,
     outputs: Vec<Output>,
@@ -213,18 +213,18 @@ impl Quorum {
             id,
             hard_state,
             image: Arc::new(image),
-            applied: start,
-            committed: start,
+            applied_index: start,
+            commit_index: start,
             role: Role::Follower,
             leader: None,
-            former_leader: None,
+            last_known_leader: None,
             election_timer_start_ms: 0,
             election_timeout_ms: 0,
-            contacts: BTreeMap::new(),
+            peer_timestamps: BTreeMap::new(),
             caught_up_ms: None,
             rejoin: None,
             last_confirmed_ms: None,
-            lease_ms: None,
+            lease_renewed_at_ms: None,
             is_resigning: false,
             outputs: Vec::new(),
             log,
@@ -246,7 +246,7 @@ impl Quorum {
         for broker in self.image.brokers() {
             addresses.insert(broker.storage, broker.addresses.get(listener).cloned());
         }
-        for entry in (self.applied + 1..).map_while(|index| self.log.entry(index)) {
+        for entry in (self.applied_index + 1..).map_while(|index| self.log.entry(index)) {
             if let Ok(Some(Command::RegisterBroker(mut broker))) = entry.command() {
                 addresses.insert(broker.storage, broker.addresses.remove(listener));
             }
@@ -259,9 +259,9 @@ impl Quorum {
             term: self.hard_state.term(),
             leader: self.leader,
             voters: self.log.voters().clone(),
-            applied: self.applied,
-            confirmed_ms: self.session_ms(context),
-            lease_ms: self.lease_ms,
+            applied_index: self.applied_index,
+            confirmed_ms: self.session_renewed_at_ms(context),
+            lease_renewed_at_ms: self.lease_renewed_at_ms,
             fresh_as_of_ms: self.fresh_as_of_ms(context),
             progress: self.progress(context),
         }
@@ -293,7 +293,7 @@ impl Quorum {
         self.hard_state.save()?;
         self.log.save()?;
         self.advance_commit_index();
-        self.apply()?;
+        self.apply_committed()?;
         self.finish_rejoin()?;
         self.replicate(context);
         self.send_timeout_now(context);
@@ -337,15 +337,14 @@ impl Quorum {
         if self.image.is_retired(from) && !self.log.voters().contains(from) && !is_acknowledgement {
             return Ok(());
         }
-        self.contacts.entry(from).or_default().record_message(
-            context.now_ms,
-            self.hard_state.term(),
-            &message,
-        );
+        self.peer_timestamps
+            .entry(from)
+            .or_default()
+            .record_message(context.now_ms, self.hard_state.term(), &message);
         let Message { term, body, .. } = message;
         match body {
             Body::RequestVote {
-                last,
+                last_log: last,
                 is_pre_vote,
                 is_transfer,
             } => {
@@ -359,9 +358,9 @@ impl Quorum {
                 is_pre_vote,
             } => self.handle_vote_response(context, from, term, is_granted, is_pre_vote),
             Body::Append {
-                previous,
+                prev_log: previous,
                 entries,
-                committed,
+                commit_index: committed,
             } => {
                 if self.accept_leader(context, from, term) {
                     self.handle_append(context, from, previous, entries, committed)?;
@@ -369,7 +368,7 @@ impl Quorum {
             }
             Body::InstallSnapshot(snapshot) => {
                 let image = decode_image(&snapshot.image).map_err(decode_error)?;
-                if self.is_foreign(&image) {
+                if self.is_from_other_cluster(&image) {
                     tracing::error!(%from, "rejected a snapshot from another cluster");
                 } else if self.accept_leader(context, from, term) {
                     self.handle_install_snapshot(context, from, &snapshot, image)?;
@@ -384,9 +383,9 @@ impl Quorum {
     }
 
     /// Applies all committed entries to the image.
-    fn apply(&mut self) -> Result<(), MetadataError> {
-        while self.applied < self.committed {
-            let index = self.applied + 1;
+    fn apply_committed(&mut self) -> Result<(), MetadataError> {
+        while self.applied_index < self.commit_index {
+            let index = self.applied_index + 1;
             let entry = self
                 .log
                 .entry(index)
@@ -400,9 +399,9 @@ impl Quorum {
                 None => None,
             };
             self.outputs.push(Output::Committed { position, result });
-            self.applied = index;
+            self.applied_index = index;
         }
-        self.log.compact_if_needed(self.applied, &self.image)
+        self.log.compact_if_needed(self.applied_index, &self.image)
     }
 
     /// Advances to a later term, with no vote cast yet.
@@ -415,11 +414,11 @@ impl Quorum {
     fn become_follower(&mut self, leader: Option<BrokerId>) {
         self.role = Role::Follower;
         self.leader = leader;
-        self.former_leader = leader.or(self.former_leader);
+        self.last_known_leader = leader.or(self.last_known_leader);
     }
 
     fn send(&mut self, context: &Context, to: BrokerId, term: u64, body: Body) {
-        let contact = self.contacts.entry(to).or_default();
+        let contact = self.peer_timestamps.entry(to).or_default();
         let message = Message {
             term,
             sent_ms: context.now_ms,

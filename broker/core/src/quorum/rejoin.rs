@@ -21,7 +21,7 @@ use crate::metadata::{Image, MetadataError};
 
 /// Marker file that exists while the broker is rejoining. It is written before a damaged file is
 /// replaced, and removed once the broker has caught up.
-const MARKER: &str = "metadata/rejoining";
+const REJOIN_MARKER: &str = "metadata/rejoining";
 const DIR: &str = "metadata";
 const LOG: &str = "metadata/log";
 
@@ -33,7 +33,7 @@ pub(super) struct Rejoin {
 impl Quorum {
     /// Whether a data directory has files that only a member of a quorum writes.
     pub fn has_files(disk: &dyn Disk) -> Result<bool, MetadataError> {
-        Ok(exists(disk, hard_state::FILE)? || exists(disk, MARKER)?)
+        Ok(exists(disk, hard_state::FILE)? || exists(disk, REJOIN_MARKER)?)
     }
 
     /// Like [`Quorum::open`], but if the log or the vote file is damaged, renames it to `*.damaged`
@@ -48,7 +48,7 @@ impl Quorum {
         let (log, image) = match Log::open(disk.clone()) {
             Ok(opened) => opened,
             Err(error) => {
-                damage.push(describe(error)?);
+                damage.push(describe_damage(error)?);
                 write_marker(&*disk)?;
                 quarantine(&*disk, LOG)?;
                 let image = Image::default();
@@ -58,7 +58,7 @@ impl Quorum {
         let mut hard_state = match HardState::open(&*disk) {
             Ok(hard_state) => hard_state,
             Err(error) => {
-                damage.push(describe(error)?);
+                damage.push(describe_damage(error)?);
                 // A sole voter does not rejoin. No other candidate can have received its forgotten
                 // vote, and no other broker could commit its registration, so rejoining would never
                 // end.
@@ -75,7 +75,7 @@ impl Quorum {
             hard_state.enter_term(log.last().term);
         }
         let mut quorum = Quorum::new(id, log, hard_state, image);
-        quorum.rejoin = exists(&*disk, MARKER)?.then_some(Rejoin { disk, incarnation });
+        quorum.rejoin = exists(&*disk, REJOIN_MARKER)?.then_some(Rejoin { disk, incarnation });
         Ok((quorum, damage))
     }
 
@@ -95,7 +95,7 @@ impl Quorum {
 }
 
 /// Returns a description if `error` reports a damaged file. Any other error is propagated.
-fn describe(error: MetadataError) -> Result<String, MetadataError> {
+fn describe_damage(error: MetadataError) -> Result<String, MetadataError> {
     match error {
         MetadataError::Damaged {
             path,
@@ -121,19 +121,19 @@ fn sync_dir(disk: &dyn Disk) -> Result<(), MetadataError> {
 }
 
 fn write_marker(disk: &dyn Disk) -> Result<(), MetadataError> {
-    let path = Path::new(MARKER);
+    let path = Path::new(REJOIN_MARKER);
     let created = disk.open(path, true).and_then(|file| file.sync());
     created.map_err(MetadataError::io("create", path))?;
     sync_dir(disk)
 }
 
 pub(super) fn is_rejoining(disk: &dyn Disk) -> Result<bool, MetadataError> {
-    exists(disk, MARKER)
+    exists(disk, REJOIN_MARKER)
 }
 
 pub(super) fn remove_marker(disk: &dyn Disk) -> Result<(), MetadataError> {
     if is_rejoining(disk)? {
-        let path = Path::new(MARKER);
+        let path = Path::new(REJOIN_MARKER);
         disk.remove_file(path)
             .map_err(MetadataError::io("remove", path))?;
     }

@@ -33,7 +33,7 @@ fn committed_entries_survive_all_faults() {
         cluster.run(40_000, Faults::ALL);
         cluster.run(20_000, Faults::NONE);
         cluster.check_recovered();
-        leaders += cluster.leaders();
+        leaders += cluster.elected_leader_count();
         committed += cluster.committed_count();
     }
     let seeds = seeds().end as usize;
@@ -179,7 +179,7 @@ fn a_split_vote_does_not_cost_a_second_timeout() {
         cluster.run(2_000, Faults::NONE);
         cluster.isolate(1, true);
         cluster.run(QUORUM_ELECTION_TIMEOUT_MS_MAX + 700, Faults::NONE);
-        assert_eq!(cluster.leaders(), 2, "seed {seed}");
+        assert_eq!(cluster.elected_leader_count(), 2, "seed {seed}");
     }
 }
 
@@ -187,7 +187,7 @@ fn a_split_vote_does_not_cost_a_second_timeout() {
 fn the_image_of_another_cluster_is_not_installed() {
     let mut local = bootstrapped(&SimDisk::new(1), 1);
     let other = bootstrapped(&SimDisk::new(2), 2);
-    let mut snapshot = other.log.snapshot(other.applied, other.image());
+    let mut snapshot = other.log.snapshot(other.applied_index, other.image());
     snapshot.last = Position { term: 9, index: 99 };
     let message = Message {
         term: 9,

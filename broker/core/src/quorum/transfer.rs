@@ -10,9 +10,9 @@ use crate::metadata::SAFETY_LEVEL;
 
 /// A transfer in progress.
 pub(super) struct Transfer {
-    to: BrokerId,
-    since_ms: u64,
-    is_sent: bool,
+    target: BrokerId,
+    started_at_ms: u64,
+    timeout_now_sent: bool,
 }
 
 impl Quorum {
@@ -36,7 +36,7 @@ impl Quorum {
                 && *id != self.id
                 && self.is_responsive(context, *id)
         };
-        let failed = leader_state.failed_transfer.map(|(to, _)| to);
+        let failed_target = leader_state.failed_transfer.map(|(to, _)| to);
         let match_index = |id| {
             leader_state
                 .followers
@@ -49,7 +49,7 @@ impl Quorum {
             .iter()
             .copied()
             .filter(is_eligible)
-            .max_by_key(|id| (Some(*id) != failed, match_index(*id)))
+            .max_by_key(|id| (Some(*id) != failed_target, match_index(*id)))
     }
 
     /// Starts a transfer or times it out, and returns whether one is in progress. After a transfer
@@ -61,17 +61,20 @@ impl Quorum {
         };
         let now_ms = context.now_ms;
         let has_elapsed = |since_ms: u64| now_ms.saturating_sub(since_ms) >= QUORUM_TRANSFER_MS;
-        if let Some(transfer) = leader_state.transfer.take_if(|it| has_elapsed(it.since_ms)) {
-            leader_state.failed_transfer = Some((transfer.to, now_ms));
+        if let Some(transfer) = leader_state
+            .transfer
+            .take_if(|it| has_elapsed(it.started_at_ms))
+        {
+            leader_state.failed_transfer = Some((transfer.target, now_ms));
         }
         let is_due = leader_state
             .failed_transfer
             .is_none_or(|(_, ms)| has_elapsed(ms));
         if leader_state.transfer.is_none() && is_due {
             leader_state.transfer = successor.map(|to| Transfer {
-                to,
-                since_ms: now_ms,
-                is_sent: false,
+                target: to,
+                started_at_ms: now_ms,
+                timeout_now_sent: false,
             });
         }
         leader_state.transfer.is_some()
@@ -81,16 +84,20 @@ impl Quorum {
         let Role::Leader(leader_state) = &mut self.role else {
             return;
         };
-        let Some(transfer) = leader_state.transfer.as_mut().filter(|it| !it.is_sent) else {
+        let Some(transfer) = leader_state
+            .transfer
+            .as_mut()
+            .filter(|it| !it.timeout_now_sent)
+        else {
             return;
         };
-        let (to, last) = (transfer.to, self.log.last().index);
+        let (to, last) = (transfer.target, self.log.last().index);
         if leader_state
             .followers
             .get(&to)
             .is_some_and(|it| it.match_index == last)
         {
-            transfer.is_sent = true;
+            transfer.timeout_now_sent = true;
             self.send(context, to, self.hard_state.term(), Body::TimeoutNow);
         }
     }

@@ -13,7 +13,7 @@ use crate::limits::COMMIT_MARK_INTERVAL_MS;
 pub(super) struct CommitTracker {
     mark: CommitMark,
     persisted: CommitMark,
-    persisted_ms: Option<u64>,
+    last_persisted_at_ms: Option<u64>,
     /// The offset that the mark had before a recorded data loss reset it. Cleared when the mark is
     /// next raised.
     reset_from: Option<Offset>,
@@ -33,7 +33,7 @@ impl CommitTracker {
         CommitTracker {
             mark,
             persisted: mark,
-            persisted_ms: None,
+            last_persisted_at_ms: None,
             reset_from: None,
         }
     }
@@ -77,10 +77,10 @@ impl CommitTracker {
 
     pub(super) fn persist_if_due(&mut self, log: &Log, now_ms: u64) -> Result<(), LogError> {
         let is_due = |last_ms: u64| now_ms.saturating_sub(last_ms) >= COMMIT_MARK_INTERVAL_MS;
-        if !self.is_dirty() || !self.persisted_ms.is_none_or(is_due) {
+        if !self.is_dirty() || !self.last_persisted_at_ms.is_none_or(is_due) {
             return Ok(());
         }
-        self.persisted_ms = Some(now_ms);
+        self.last_persisted_at_ms = Some(now_ms);
         self.persist(log)
     }
 

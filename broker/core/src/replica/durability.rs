@@ -40,11 +40,11 @@ impl DurabilityClass {
 
     /// Applies a pending change if the synced end now allows it.
     pub(super) fn on_synced(&mut self, end: Offset, synced_end: Offset) {
-        if let Some((next, written)) = self.pending
+        if let Some((new_class, sync_target)) = self.pending
             // Records truncated since the request need no sync.
-            && synced_end >= written.min(end)
+            && synced_end >= sync_target.min(end)
         {
-            self.current = next;
+            self.current = new_class;
             self.pending = None;
         }
     }

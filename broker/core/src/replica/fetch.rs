@@ -17,7 +17,7 @@ pub struct Fetch {
     /// The leader epoch that the follower is in.
     pub leader_epoch: LeaderEpoch,
     /// The follower's log end.
-    pub from: Offset,
+    pub fetch_offset: Offset,
     /// The last epoch in the follower's log, or `None` if nothing was ever written.
     pub last_epoch: Option<LeaderEpoch>,
     /// The follower has stored everything below this offset as the durability class requires.
@@ -59,7 +59,7 @@ impl Fetch {
         log_end: Offset,
     ) -> Option<Diverged> {
         let (epoch, end) = match (epoch_end, self.last_epoch) {
-            _ if self.from < copy_start => (None, copy_start),
+            _ if self.fetch_offset < copy_start => (None, copy_start),
             (Some((epoch, end)), _) => (Some(epoch), end),
             // The follower's log is empty, so nothing can differ.
             (None, None) => (None, log_end),
@@ -70,16 +70,19 @@ impl Fetch {
         // versions, which send no `log_start`, are exempt if the leader has only later epochs: they
         // cannot reset their log at its end offset, and would repeat the same fetch forever.
         let same_epoch = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
-        let is_prefix = same_epoch && (copy_start..=end).contains(&self.from);
-        planted::substitute(Bug::DivergenceIgnored, !is_prefix, self.from < copy_start).then_some(
-            Diverged {
-                fetch: *self,
-                epoch,
-                end,
-                log_start: log_start.min(copy_start),
-                producers: Bytes::new(),
-            },
+        let is_prefix = same_epoch && (copy_start..=end).contains(&self.fetch_offset);
+        planted::substitute(
+            Bug::DivergenceIgnored,
+            !is_prefix,
+            self.fetch_offset < copy_start,
         )
+        .then_some(Diverged {
+            fetch: *self,
+            epoch,
+            end,
+            log_start: log_start.min(copy_start),
+            producers: Bytes::new(),
+        })
     }
 
     /// Whether the two fetches are equivalent, so that a response to one is also a valid response
@@ -90,13 +93,13 @@ impl Fetch {
 
     /// Returns the fields that determine the response.
     pub(super) fn position(&self) -> (LeaderEpoch, Offset, Option<LeaderEpoch>) {
-        (self.leader_epoch, self.from, self.last_epoch)
+        (self.leader_epoch, self.fetch_offset, self.last_epoch)
     }
 }
 
 /// The response to a follower whose log is a prefix of the leader's.
 #[derive(Clone, Debug)]
-pub struct Records {
+pub struct FetchedRecords {
     /// The responding leader's epoch.
     pub leader_epoch: LeaderEpoch,
     /// Verified batches, exactly as in the leader's log, from the fetch offset on. Empty at the log

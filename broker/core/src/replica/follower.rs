@@ -11,7 +11,7 @@ use headwater_log::{LogError, Now};
 use headwater_record::{LeaderEpoch, Offset};
 
 pub use self::truncation::LogMatch;
-use super::fetch::{Diverged, Fetch, Records};
+use super::fetch::{Diverged, Fetch, FetchedRecords};
 use super::local::LocalLog;
 use super::messages::{Output, StepContext};
 
@@ -23,9 +23,9 @@ pub(super) struct Follower {
     pub(super) log_match: LogMatch,
     /// A pending truncation: the leader's divergence response, and the offset to truncate to. The
     /// follower neither fetches nor appends until it is done.
-    truncation: Option<(Diverged, Offset)>,
+    pending_truncation: Option<(Diverged, Offset)>,
     /// Records that wait until their epoch is durable in the epochs file.
-    epoch_pending: Option<Records>,
+    records_awaiting_epoch: Option<FetchedRecords>,
 }
 
 impl Follower {
@@ -34,8 +34,8 @@ impl Follower {
             epoch,
             is_leaving,
             log_match: LogMatch::Unknown,
-            truncation: None,
-            epoch_pending: None,
+            pending_truncation: None,
+            records_awaiting_epoch: None,
         }
     }
 
@@ -49,10 +49,10 @@ impl Follower {
 
     /// Returns the fetch to send to the leader now, if any.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
-        let is_ready = self.truncation.is_none() && !local.failed;
+        let is_ready = self.pending_truncation.is_none() && !local.failed;
         is_ready.then(|| Fetch {
             leader_epoch: self.epoch,
-            from: local.log.end(),
+            fetch_offset: local.log.end(),
             last_epoch: local.log.last_epoch(),
             // A leaving replica's files are about to be deleted, so it reports nothing as stored.
             // The leader must not count its copy towards a commit.
@@ -61,9 +61,9 @@ impl Follower {
             } else {
                 local.stored_end()
             },
-            log_start: Some(local.stored_start),
+            log_start: Some(local.durable_log_start),
             rejected_truncation: match self.log_match {
-                LogMatch::LeaderLacks { from, .. } => Some(from),
+                LogMatch::LeaderMissingRecords { from, .. } => Some(from),
                 _ => None,
             },
             is_leaving: self.is_leaving,
@@ -75,10 +75,10 @@ impl Follower {
         &mut self,
         local: &mut LocalLog,
         context: &StepContext,
-        records: Records,
+        records: FetchedRecords,
         outputs: &mut Vec<Output>,
     ) {
-        let is_busy = self.truncation.is_some() || self.epoch_pending.is_some();
+        let is_busy = self.pending_truncation.is_some() || self.records_awaiting_epoch.is_some();
         if records.leader_epoch != self.epoch || is_busy || local.failed {
             return;
         }
@@ -96,7 +96,7 @@ impl Follower {
         context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
-        if let Some(records) = self.epoch_pending.take() {
+        if let Some(records) = self.records_awaiting_epoch.take() {
             self.write(local, context, records, outputs);
         }
     }
@@ -105,7 +105,7 @@ impl Follower {
         &mut self,
         local: &mut LocalLog,
         context: &StepContext,
-        mut records: Records,
+        mut records: FetchedRecords,
         outputs: &mut Vec<Output>,
     ) {
         let awaits_epoch = self.append(local, context, &mut records, outputs);
@@ -123,7 +123,7 @@ impl Follower {
         if start > local.log.log_start() {
             local.move_start(start, outputs);
         }
-        self.epoch_pending = awaits_epoch.then_some(records);
+        self.records_awaiting_epoch = awaits_epoch.then_some(records);
     }
 
     /// Appends as many batches as possible and removes them from `records`. Returns `true` if the
@@ -132,7 +132,7 @@ impl Follower {
         &self,
         local: &mut LocalLog,
         context: &StepContext,
-        records: &mut Records,
+        records: &mut FetchedRecords,
         outputs: &mut Vec<Output>,
     ) -> bool {
         // Use the leader's clock, so that time-based retention agrees on all replicas.
@@ -189,8 +189,8 @@ impl Follower {
             }
             Ok(end) => {
                 self.log_match = LogMatch::Unknown;
-                self.truncation = Some((diverged, end));
-                self.epoch_pending = None;
+                self.pending_truncation = Some((diverged, end));
+                self.records_awaiting_epoch = None;
                 outputs.push(Output::NeedTruncate);
             }
         }
@@ -198,7 +198,7 @@ impl Follower {
 
     /// Performs the pending truncation or reset. Blocking.
     pub(super) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
-        let Some((diverged, end)) = self.truncation.take().filter(|_| !local.failed) else {
+        let Some((diverged, end)) = self.pending_truncation.take().filter(|_| !local.failed) else {
             return Ok(());
         };
         match truncation::apply(local, &diverged, end) {
@@ -214,7 +214,7 @@ impl Follower {
 
     /// Ends a step by requesting a sync, since the leader waits for the written records to be
     /// stored.
-    pub(super) fn finish(&self, local: &LocalLog, outputs: &mut Vec<Output>) {
+    pub(super) fn finish_step(&self, local: &LocalLog, outputs: &mut Vec<Output>) {
         local.request_sync(outputs);
     }
 }

@@ -28,9 +28,7 @@ pub use self::resignation::UnverifiedLeader;
 use self::waiting::WaitingAppends;
 use super::fetch::Fetch;
 use super::local::LocalLog;
-use super::messages::{
-    Append, OrderStream, Output, ProposedInSync, Rejection, StepContext, Ticket,
-};
+use super::messages::{Append, IsrProposal, OrderStream, Output, Rejection, StepContext, Ticket};
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
@@ -48,7 +46,7 @@ pub(super) struct Leader {
     /// no records in the meantime.
     resign_in_favor_of: Option<Peer>,
     /// Appends that wait until the current epoch is durable in the epochs file.
-    epoch_pending: Option<VecDeque<Append>>,
+    appends_awaiting_epoch: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
     /// The log end at the last time that an append, accepted while the leader had no lease, was not
     /// confirmed by the followers.
@@ -65,7 +63,7 @@ impl Leader {
             initial_end,
             successors: None,
             resign_in_favor_of: None,
-            epoch_pending: None,
+            appends_awaiting_epoch: None,
             waiting: WaitingAppends::default(),
             stalled_end: Offset::ZERO,
             windows: OrderWindows::default(),
@@ -129,7 +127,7 @@ impl Leader {
         self.resign_in_favor_of.is_some()
     }
 
-    pub(super) fn unverified(&self, local: &LocalLog) -> Option<UnverifiedLeader> {
+    pub(super) fn unverified_leader(&self, local: &LocalLog) -> Option<UnverifiedLeader> {
         let successors = self.successors.as_ref().filter(|_| !local.is_verified)?;
         Some(UnverifiedLeader {
             end: self.initial_end,
@@ -140,7 +138,7 @@ impl Leader {
     /// Advances the high watermark to the ISR's minimum stored end, if the ISR is large enough.
     fn advance_high_watermark(&self, local: &mut LocalLog) {
         let is_trusted = !self.is_resigning() && !local.conflicts_with_tier;
-        if self.in_sync.count() >= local.config.min_in_sync && is_trusted {
+        if self.in_sync.isr_size() >= local.config.min_in_sync && is_trusted {
             let leader_end = local.stored_end();
             let stored_end = self.in_sync.min_stored_end(leader_end);
             let stored_end = planted::substitute(Bug::HighWatermarkAhead, stored_end, leader_end);
@@ -150,7 +148,7 @@ impl Leader {
 
     /// Acknowledges the requests that have become durable, and requests a sync if others still
     /// wait.
-    pub(super) fn complete(
+    pub(super) fn complete_requests(
         &mut self,
         local: &mut LocalLog,
         context: &StepContext,
@@ -162,7 +160,7 @@ impl Leader {
         self.fail_overdue(local, context, outputs);
         let (followers, now_ms) = (self.in_sync.effective_isr(), context.now.monotonic_ms);
         self.deletions
-            .complete(local.stored_start, followers, now_ms, outputs);
+            .complete(local.durable_log_start, followers, now_ms, outputs);
         let (stored_end, high_watermark) = (local.stored_end(), local.high_watermark);
         let waiting = &mut self.waiting;
         let has_waiting = waiting.complete_up_to(stored_end, high_watermark, outputs);
@@ -186,9 +184,10 @@ impl Leader {
             return;
         }
         if fetch.divergence(&local.log).is_some() {
-            let (unverified, committed) = (self.unverified(local), local.committed.end());
+            let (unverified, committed) = (self.unverified_leader(local), local.committed.end());
             let may_resign = self.successors.is_some() && !self.is_resigning();
-            if may_resign && resignation::is_due(unverified.as_ref(), committed, (follower, fetch))
+            if may_resign
+                && resignation::must_resign(unverified.as_ref(), committed, (follower, fetch))
             {
                 self.resign_in_favor_of = Some(follower);
                 self.propose_isr(local, context, outputs);
@@ -201,15 +200,15 @@ impl Leader {
             .flatten()
             .any(|id| *id == follower.broker);
         let log_start = fetch.log_start.unwrap_or(Offset::MAX);
-        self.deletions.report(follower, log_start);
+        self.deletions.record_log_start(follower, log_start);
         // A follower that has not yet stored the new log start must not join the ISR. If it were
         // elected leader, deleted records would reappear.
-        if log_start < local.stored_start
+        if log_start < local.durable_log_start
             && self.in_sync.effective_isr().all(|peer| peer != follower)
         {
             return;
         }
-        let stored_end = fetch.stored_end.min(fetch.from);
+        let stored_end = fetch.stored_end.min(fetch.fetch_offset);
         let (end, now_ms) = (local.log.end(), context.now.monotonic_ms);
         let may_join = self
             .in_sync
@@ -229,7 +228,7 @@ impl Leader {
     ) {
         self.in_sync.tick(local.log.end(), context.now.monotonic_ms);
         self.propose_isr(local, context, outputs);
-        self.retain(local, context, outputs);
+        self.apply_retention(local, context, outputs);
     }
 
     /// Whether followers are behind, or an ISR proposal or deletion is pending.
@@ -256,7 +255,7 @@ impl Leader {
             None => self.in_sync.propose(committed, context.now.monotonic_ms),
         };
         if let Some(in_sync) = proposal {
-            outputs.push(Output::ChangeInSync(ProposedInSync {
+            outputs.push(Output::AlterIsr(IsrProposal {
                 leader_epoch: self.epoch,
                 partition_epoch: self.in_sync.partition_epoch(),
                 in_sync,
@@ -301,7 +300,12 @@ impl Leader {
     }
 
     /// Applies retention, unless the tier's planner is responsible for it.
-    fn retain(&self, local: &mut LocalLog, context: &StepContext, outputs: &mut Vec<Output>) {
+    fn apply_retention(
+        &self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        outputs: &mut Vec<Output>,
+    ) {
         if local.failed || local.is_tiered() || context.wall_clock_suspect {
             return;
         }
@@ -315,7 +319,7 @@ impl Leader {
     /// were never written get `rejection`.
     pub(super) fn fail_pending(&mut self, rejection: &Rejection, outputs: &mut Vec<Output>) {
         self.waiting.fail_all(outputs);
-        let never_written = self.epoch_pending.take().unwrap_or_default();
+        let never_written = self.appends_awaiting_epoch.take().unwrap_or_default();
         outputs.extend(
             never_written
                 .into_iter()

@@ -23,16 +23,16 @@ pub(super) struct LocalLog {
     /// records itself.
     pub(super) is_verified: bool,
     /// The durable log start.
-    pub(super) stored_start: Offset,
+    pub(super) durable_log_start: Offset,
     /// Number of pending jobs for the epochs file.
-    epoch_jobs: usize,
+    pending_epoch_job_count: usize,
     /// The requested log start. It is applied once the log is synced up to that offset.
     pending_start: Offset,
     sync_running: bool,
     /// Monotonic time at which the oldest unsynced byte was written.
     unsynced_since_ms: Option<u64>,
     /// The offsets that the tier holds, possibly empty.
-    pub(super) in_tier: Range<Offset>,
+    pub(super) tier_range: Range<Offset>,
     /// Whether this leader's uncommitted records are at offsets that the tier also holds. They are
     /// about to be discarded in favour of the tier's records.
     pub(super) conflicts_with_tier: bool,
@@ -52,14 +52,14 @@ impl LocalLog {
             high_watermark: log.local_start(),
             committed: CommitTracker::from_log(&log),
             is_verified: false,
-            stored_start: log.log_start(),
+            durable_log_start: log.log_start(),
             pending_start: log.log_start(),
             log,
             config,
-            epoch_jobs: 0,
+            pending_epoch_job_count: 0,
             sync_running: false,
             unsynced_since_ms: None,
-            in_tier: Offset::ZERO..Offset::ZERO,
+            tier_range: Offset::ZERO..Offset::ZERO,
             conflicts_with_tier: false,
             eager_local_deletion: false,
             failed: false,
@@ -115,15 +115,15 @@ impl LocalLog {
 
     /// Requests a write of the epochs file, which must precede an epoch's first append.
     pub(super) fn start_epoch(&mut self, epoch: LeaderEpoch, outputs: &mut Vec<Output>) {
-        self.epoch_jobs += 1;
+        self.pending_epoch_job_count += 1;
         outputs.push(Output::StartEpoch(self.log.begin_epoch(epoch)));
     }
 
     /// Handles a finished job for the epochs file. Returns whether waiting appends may resume,
     /// which requires that no other such job is pending.
     pub(super) fn on_epoch_started(&mut self, epoch: LeaderEpoch) -> bool {
-        self.epoch_jobs -= 1;
-        if self.failed || self.epoch_jobs > 0 {
+        self.pending_epoch_job_count -= 1;
+        if self.failed || self.pending_epoch_job_count > 0 {
             return false;
         }
         // The log may have been truncated since, removing the epoch.
@@ -215,7 +215,7 @@ impl LocalLog {
         // Everything below `local_start` is committed, because a leader removes only committed
         // records from the start of its log.
         self.commit(local_start);
-        self.stored_start = self.log.log_start();
+        self.durable_log_start = self.log.log_start();
         Ok(())
     }
 
@@ -249,7 +249,7 @@ impl LocalLog {
     /// Handles a durable log start. Segments below it may be deleted.
     pub(super) fn on_start_moved(&mut self, start: Offset, outputs: &mut Vec<Output>) {
         if !self.failed {
-            self.stored_start = self.stored_start.max(start);
+            self.durable_log_start = self.durable_log_start.max(start);
             outputs.push(Output::NeedReclaim);
         }
     }

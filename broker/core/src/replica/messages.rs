@@ -3,7 +3,7 @@
 use headwater_log::{AppendedBatch, EpochJob, LogError, Now, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
-use super::fetch::{Diverged, Fetch, Records};
+use super::fetch::{Diverged, Fetch, FetchedRecords};
 use super::tier::UncleanElection;
 use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
@@ -120,7 +120,7 @@ pub enum Input {
         fetch: Fetch,
     },
     /// The leader responded to [`Output::Fetch`] with records.
-    Replicate(Records),
+    Replicate(FetchedRecords),
     /// The leader responded that this follower's log diverges from its own.
     Diverged(Diverged),
     /// The topic's settings have changed.
@@ -171,12 +171,12 @@ pub struct StepContext {
     pub lease_expired: bool,
     /// Whether the broker's last confirmed exchange with the quorum is recent enough to keep
     /// acknowledging `acks=all` appends although the lease has expired.
-    pub within_grace: bool,
+    pub within_lease_grace_period: bool,
 }
 
 /// An ISR that a leader proposes to the metadata.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ProposedInSync {
+pub struct IsrProposal {
     /// The proposing leader's epoch.
     pub leader_epoch: LeaderEpoch,
     /// The partition epoch that the proposal is based on. The proposal is rejected if the partition
@@ -184,7 +184,7 @@ pub struct ProposedInSync {
     pub partition_epoch: u32,
     /// The ISR members other than the leader.
     pub in_sync: Vec<Peer>,
-    /// See [`crate::metadata::InSyncChange::resign_in_favor_of`].
+    /// See [`crate::metadata::IsrChange::resign_in_favor_of`].
     pub resign_in_favor_of: Option<Peer>,
 }
 
@@ -208,7 +208,7 @@ pub enum Output {
     /// The log must be truncated, see `Replica::truncate`.
     NeedTruncate,
     /// Propose this ISR to the metadata. Repeated until a new [`Input::Lead`] arrives.
-    ChangeInSync(ProposedInSync),
+    AlterIsr(IsrProposal),
     /// A write failed for a reason other than a full disk.
     StorageFailed(LogError),
 }

@@ -35,11 +35,11 @@ mod tier;
 
 pub use config::ReplicaConfig;
 pub use disposal::Disposal;
-pub use fetch::{Diverged, Fetch, Records};
+pub use fetch::{Diverged, Fetch, FetchedRecords};
 use headwater_log::{Log, LogError, LogView, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 pub use messages::{
-    Acks, Append, DuplicateMatch, Input, Order, OrderStream, Outcome, Output, ProposedInSync,
+    Acks, Append, DuplicateMatch, Input, IsrProposal, Order, OrderStream, Outcome, Output,
     Rejection, StepContext, Ticket,
 };
 
@@ -119,9 +119,11 @@ impl Replica {
         }
         let mut fetch = None;
         match &mut self.role {
-            Role::Leader(leader) => leader.complete(&mut self.local, context, &mut outputs),
+            Role::Leader(leader) => {
+                leader.complete_requests(&mut self.local, context, &mut outputs)
+            }
             Role::Follower(follower) => {
-                follower.finish(&self.local, &mut outputs);
+                follower.finish_step(&self.local, &mut outputs);
                 fetch = follower.fetch(&self.local);
             }
             Role::Idle => {}
@@ -345,9 +347,9 @@ impl Replica {
 
     /// Returns `Some` while this replica is the leader but its log could be an old copy, because no
     /// other replica with all committed records has confirmed it yet.
-    pub fn unverified(&self) -> Option<UnverifiedLeader> {
+    pub fn unverified_leader(&self) -> Option<UnverifiedLeader> {
         match &self.role {
-            Role::Leader(leader) => leader.unverified(&self.local),
+            Role::Leader(leader) => leader.unverified_leader(&self.local),
             Role::Idle | Role::Follower(_) => None,
         }
     }

@@ -29,7 +29,7 @@ pub struct Pipeline {
     in_flight: usize,
     /// The sequence range of the latest run of consecutive batches that failed with retryable
     /// errors: the first sequence, and the sequence after the last.
-    rejected: Option<(i32, i32)>,
+    rejected_sequences: Option<(i32, i32)>,
 }
 
 impl Pipeline {
@@ -39,7 +39,7 @@ impl Pipeline {
         if self.in_flight > 1 || self.follows_rejection(base_sequence) {
             return PipelinePosition::Behind;
         }
-        match self.rejected {
+        match self.rejected_sequences {
             Some((first, _)) if first == base_sequence => PipelinePosition::Resent,
             _ => PipelinePosition::First,
         }
@@ -47,27 +47,28 @@ impl Pipeline {
 
     /// Whether a batch directly follows one that its client will resend.
     pub fn follows_rejection(&self, base_sequence: i32) -> bool {
-        self.rejected.is_some_and(|(_, next)| next == base_sequence)
+        self.rejected_sequences
+            .is_some_and(|(_, next)| next == base_sequence)
     }
 
     /// Registers the response to the oldest batch in flight.
     pub fn complete(&mut self, base_sequence: i32, next_sequence: i32, is_retryable: bool) {
         self.in_flight -= 1;
-        let first = match self.rejected {
+        let first = match self.rejected_sequences {
             Some((first, next)) if next == base_sequence => first,
             _ => base_sequence,
         };
-        self.rejected = is_retryable.then_some((first, next_sequence));
+        self.rejected_sequences = is_retryable.then_some((first, next_sequence));
     }
 
     /// Whether the last response was a retryable error.
     pub fn is_rejected(&self) -> bool {
-        self.rejected.is_some()
+        self.rejected_sequences.is_some()
     }
 
     /// Whether the pipeline has no state, so that it can be dropped.
     pub fn is_idle(&self) -> bool {
-        self.in_flight == 0 && self.rejected.is_none()
+        self.in_flight == 0 && self.rejected_sequences.is_none()
     }
 }
 

@@ -33,10 +33,10 @@ struct Harness {
     storage_full: bool,
     wall_clock_suspect: bool,
     lease_expired: bool,
-    within_grace: bool,
+    within_lease_grace_period: bool,
     partition_epoch: u32,
     /// The ISR that the replica last proposed.
-    proposed: Option<ProposedInSync>,
+    proposed: Option<IsrProposal>,
     next_ticket: u64,
 }
 
@@ -97,7 +97,7 @@ impl Harness {
             storage_full: false,
             wall_clock_suspect: false,
             lease_expired: false,
-            within_grace: false,
+            within_lease_grace_period: false,
             partition_epoch: 0,
             proposed: None,
             next_ticket: 0,
@@ -110,7 +110,7 @@ impl Harness {
             storage_full: self.storage_full,
             wall_clock_suspect: self.wall_clock_suspect,
             lease_expired: self.lease_expired,
-            within_grace: self.within_grace,
+            within_lease_grace_period: self.within_lease_grace_period,
         };
         let outputs = self.replica.step(&context, inputs);
         let publishes = |output: &Output| matches!(output, Output::Publish);
@@ -195,7 +195,7 @@ fn batch_of(count: usize, producer: Option<ProducerIdentity>) -> Batch {
     builder.build().unwrap()
 }
 
-fn stored(result: &Result<Outcome, Rejection>) -> (u64, u64, bool) {
+fn appended_range(result: &Result<Outcome, Rejection>) -> (u64, u64, bool) {
     match result {
         Ok(Outcome::Appended {
             appended,
@@ -217,7 +217,7 @@ fn with_fsync_nothing_is_acknowledged_or_visible_before_the_sync() {
     assert_eq!(harness.replica.high_watermark(), Offset::ZERO);
     let responses = harness.sync();
     assert_eq!(responses.len(), 1);
-    assert_eq!(stored(&responses[0].1), (0, 2, false));
+    assert_eq!(appended_range(&responses[0].1), (0, 2, false));
     assert_eq!(harness.replica.high_watermark(), Offset::new(3));
 }
 
@@ -249,7 +249,7 @@ fn a_sync_acknowledges_only_what_it_covered() {
 fn with_replicated_durability_the_write_suffices_and_a_sync_follows() {
     let mut harness = Harness::new(Durability::Replicated);
     let request = harness.request(batch_of(2, None));
-    assert_eq!(stored(&harness.append(request)[0].1), (0, 1, false));
+    assert_eq!(appended_range(&harness.append(request)[0].1), (0, 1, false));
     let wants_sync = |outputs: Vec<Output>| {
         outputs
             .iter()
@@ -274,7 +274,10 @@ fn a_retry_of_an_unsynced_batch_also_waits_for_the_sync() {
         assert!(harness.append(request).is_empty());
     }
     let responses = harness.sync();
-    let outcomes: Vec<_> = responses.iter().map(|(_, result)| stored(result)).collect();
+    let outcomes: Vec<_> = responses
+        .iter()
+        .map(|(_, result)| appended_range(result))
+        .collect();
     assert_eq!(outcomes, [(0, 1, false), (0, 1, true)]);
     assert_eq!(harness.replica.log().end(), Offset::new(2), "stored once");
 }
@@ -328,8 +331,14 @@ fn a_conditional_append_needs_the_offset_unless_it_is_a_retry() {
         actual: Offset::ZERO,
     };
     assert_eq!(send(batch_of(1, None), 1), Err(mismatch));
-    assert_eq!(stored(&send(batch_of(1, producer), 0)), (0, 0, false));
-    assert_eq!(stored(&send(batch_of(1, producer), 0)), (0, 0, true));
+    assert_eq!(
+        appended_range(&send(batch_of(1, producer), 0)),
+        (0, 0, false)
+    );
+    assert_eq!(
+        appended_range(&send(batch_of(1, producer), 0)),
+        (0, 0, true)
+    );
     let mismatch = Rejection::OffsetMismatch {
         expected: Offset::ZERO,
         actual: Offset::new(1),
@@ -354,14 +363,14 @@ fn a_rejection_fails_the_rest_of_the_window_and_responses_stay_in_order() {
         });
         harness.append(request)
     };
-    let unknown = Some(ProducerIdentity {
+    let unknown_producer = Some(ProducerIdentity {
         id: 9,
         epoch: 0,
         base_sequence: 5,
     });
     assert!(send(&mut harness, 0, 0, batch_of(1, None)).is_empty());
     assert!(
-        send(&mut harness, 0, 1, batch_of(1, unknown)).is_empty(),
+        send(&mut harness, 0, 1, batch_of(1, unknown_producer)).is_empty(),
         "the rejection waits in the queue"
     );
     assert!(send(&mut harness, 0, 2, batch_of(1, None)).is_empty());

@@ -28,14 +28,14 @@ pub struct TierView {
     /// First offset on the local disk. At least the log start.
     pub local_start: Offset,
     /// Upload limit: everything below is committed and synced.
-    pub limit: Offset,
+    pub upload_limit: Offset,
     /// The log end offset.
     pub end: Offset,
     /// The leader epoch, or `None` if this broker is not the leader.
     pub leader_epoch: Option<LeaderEpoch>,
     /// For reading the segments.
     pub view: LogView,
-    /// Sealed segments on the local disk that end at or below `limit`, oldest first.
+    /// Sealed segments on the local disk that end at or below `upload_limit`, oldest first.
     pub sealed: Vec<SealedSegment>,
     /// Total size of the segments after `sealed`.
     pub remaining_bytes: u64,
@@ -63,7 +63,7 @@ impl LocalLog {
                 self.log.log_start(),
             ),
             local_start: self.log.local_start(),
-            limit,
+            upload_limit: limit,
             end: self.log.end(),
             leader_epoch,
             view: self.log.view(),
@@ -86,7 +86,7 @@ impl LocalLog {
         eager: bool,
         outputs: &mut Vec<Output>,
     ) {
-        self.in_tier = in_tier;
+        self.tier_range = in_tier;
         self.eager_local_deletion = eager;
         if (eager || context.storage_full) && !self.failed {
             self.drop_tiered(context, outputs);
@@ -95,14 +95,14 @@ impl LocalLog {
 
     /// Local copies below this offset may be deleted, because the tier has the same records.
     fn tiered_end(&self) -> Offset {
-        self.in_tier.end.min(self.uploadable_end())
+        self.tier_range.end.min(self.uploadable_end())
     }
 
     /// Whether the tier has records that the log lacks. This can happen when all replicas lose
     /// their unsynced records in a power failure. A leader must then reset its log to the tier's
     /// end, or it would assign those offsets again.
     pub(super) fn is_behind_tier(&self) -> bool {
-        self.log.end() < self.in_tier.end || self.conflicts_with_tier
+        self.log.end() < self.tier_range.end || self.conflicts_with_tier
     }
 
     /// Checks, after an unclean election, whether this log's uncommitted tail conflicts with the
@@ -114,7 +114,7 @@ impl LocalLog {
     pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
         let committed = self.committed.before_loss(election.loss_epoch);
         self.conflicts_with_tier = self.log.last_epoch() < Some(election.tier_epoch)
-            && committed.is_some_and(|committed| committed < self.in_tier.end);
+            && committed.is_some_and(|committed| committed < self.tier_range.end);
     }
 
     /// Resets the log to the end of the tier. Blocking.
@@ -122,7 +122,7 @@ impl LocalLog {
         if !self.is_behind_tier() || self.failed {
             return Ok(());
         }
-        self.reset(self.in_tier.start, self.in_tier.end, &[])?;
+        self.reset(self.tier_range.start, self.tier_range.end, &[])?;
         self.conflicts_with_tier = false;
         Ok(())
     }
@@ -166,7 +166,8 @@ impl LocalLog {
             }
         };
         let uploadable_end = self.uploadable_end();
-        let tiered_end = planted::substitute(Bug::DropBeforeHead, self.tiered_end(), uploadable_end);
+        let tiered_end =
+            planted::substitute(Bug::DropBeforeHead, self.tiered_end(), uploadable_end);
         let Some(to) = self
             .log
             .plan_local_retention(context.now, tiered_end, retention)

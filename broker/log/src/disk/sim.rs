@@ -40,7 +40,7 @@ struct State {
     rng: Rng,
     capacity_bytes: u64,
     faults: Faults,
-    ops: u64,
+    call_count: u64,
     snapshots: Option<Vec<SimDisk>>,
 }
 
@@ -57,7 +57,7 @@ impl SimDisk {
             rng,
             capacity_bytes,
             faults,
-            ops: 0,
+            call_count: 0,
             snapshots: None,
         };
         SimDisk {
@@ -115,8 +115,8 @@ impl SimDisk {
     }
 
     /// Returns the number of calls so far, including failed ones.
-    pub fn ops(&self) -> u64 {
-        self.lock().ops
+    pub fn call_count(&self) -> u64 {
+        self.lock().call_count
     }
 
     /// All files with their contents, sorted by path.
@@ -139,13 +139,13 @@ impl SimDisk {
 
     /// Flips a bit of a file, in the cache and on the device. Panics if the byte does not exist.
     pub fn corrupt(&self, path: &Path, byte: u64, bit: u8) {
-        self.lock().existing(path).flip(byte, bit);
+        self.lock().existing_content(path).flip(byte, bit);
     }
 
     /// Truncates or extends a file, in the cache and on the device. Panics if the file does not
     /// exist.
     pub fn truncate(&self, path: &Path, len: u64) {
-        self.lock().existing(path).truncate_durably(len);
+        self.lock().existing_content(path).truncate_durably(len);
     }
 
     /// Creates or replaces a file, and makes it and its directories durable.
@@ -191,7 +191,7 @@ impl SimDisk {
     ) -> io::Result<T> {
         check_path(path)?;
         let mut state = self.lock();
-        state.ops += 1;
+        state.call_count += 1;
         let result = match state.faults.check(op, path) {
             Ok(()) => operation(&mut state),
             Err(error) => {
@@ -221,7 +221,7 @@ impl State {
             .push(snapshot);
     }
 
-    fn existing(&mut self, path: &Path) -> &mut Content {
+    fn existing_content(&mut self, path: &Path) -> &mut Content {
         let file = self
             .tree
             .file(path)

@@ -39,7 +39,7 @@ pub fn run<D: Disk>(make: impl Fn() -> D) {
     );
 }
 
-fn kind<T>(result: io::Result<T>) -> Option<io::ErrorKind> {
+fn error_kind<T>(result: io::Result<T>) -> Option<io::ErrorKind> {
     result.err().map(|error| error.kind())
 }
 
@@ -57,19 +57,31 @@ fn read(file: &dyn DiskFile) -> Vec<u8> {
 
 fn an_absent_file_is_not_found(disk: &dyn Disk) {
     let path = Path::new("absent");
-    assert_eq!(kind(disk.open(path, false)), Some(io::ErrorKind::NotFound));
     assert_eq!(
-        kind(disk.open(Path::new("no/parent"), true)),
+        error_kind(disk.open(path, false)),
         Some(io::ErrorKind::NotFound)
     );
-    assert_eq!(kind(disk.remove_file(path)), Some(io::ErrorKind::NotFound));
-    assert_eq!(kind(disk.remove_dir(path)), Some(io::ErrorKind::NotFound));
     assert_eq!(
-        kind(disk.rename(path, Path::new("b"))),
+        error_kind(disk.open(Path::new("no/parent"), true)),
         Some(io::ErrorKind::NotFound)
     );
-    assert_eq!(kind(disk.list(path)), Some(io::ErrorKind::NotFound));
-    assert_eq!(kind(disk.sync_dir(path)), Some(io::ErrorKind::NotFound));
+    assert_eq!(
+        error_kind(disk.remove_file(path)),
+        Some(io::ErrorKind::NotFound)
+    );
+    assert_eq!(
+        error_kind(disk.remove_dir(path)),
+        Some(io::ErrorKind::NotFound)
+    );
+    assert_eq!(
+        error_kind(disk.rename(path, Path::new("b"))),
+        Some(io::ErrorKind::NotFound)
+    );
+    assert_eq!(error_kind(disk.list(path)), Some(io::ErrorKind::NotFound));
+    assert_eq!(
+        error_kind(disk.sync_dir(path)),
+        Some(io::ErrorKind::NotFound)
+    );
     assert!(!disk.exists(path).expect("an existence check"));
     assert!(
         !disk
@@ -204,7 +216,7 @@ fn a_rename_replaces_a_file(disk: &dyn Disk) {
         .expect("the renamed file stays usable through its open handle");
     assert_eq!(read(&*create(disk, "old")), b"NEW");
     let missing_parent = disk.rename(Path::new("old"), Path::new("no/parent"));
-    assert_eq!(kind(missing_parent), Some(io::ErrorKind::NotFound));
+    assert_eq!(error_kind(missing_parent), Some(io::ErrorKind::NotFound));
     assert!(disk.exists(Path::new("old")).expect("an existence check"));
 }
 
@@ -223,7 +235,7 @@ fn a_rename_moves_a_directory_with_its_contents(disk: &dyn Disk) {
     assert_eq!(disk.list(Path::new("a")).expect("a list"), []);
     disk.create_dir_all(Path::new("e")).expect("a directory");
     let full = disk.rename(Path::new("e"), Path::new("c"));
-    assert_eq!(kind(full), Some(io::ErrorKind::DirectoryNotEmpty));
+    assert_eq!(error_kind(full), Some(io::ErrorKind::DirectoryNotEmpty));
 }
 
 fn a_link_is_a_second_name_of_the_same_file(disk: &dyn Disk) {
@@ -247,7 +259,7 @@ fn a_link_never_replaces_an_existing_name(disk: &dyn Disk) {
         create(disk, path).write_at(&[text], 0).expect("a write");
     }
     disk.create_dir_all(Path::new("d")).expect("a directory");
-    let link = |from, to| kind(disk.link(Path::new(from), Path::new(to)));
+    let link = |from, to| error_kind(disk.link(Path::new(from), Path::new(to)));
     for taken in ["f", "g", "d"] {
         assert_eq!(link("f", taken), Some(io::ErrorKind::AlreadyExists));
     }
@@ -298,7 +310,7 @@ fn only_an_empty_directory_is_removed(disk: &dyn Disk) {
     disk.create_dir_all(Path::new("d")).expect("a directory");
     create(disk, "d/f");
     let rejected = disk.remove_dir(Path::new("d"));
-    assert_eq!(kind(rejected), Some(io::ErrorKind::DirectoryNotEmpty));
+    assert_eq!(error_kind(rejected), Some(io::ErrorKind::DirectoryNotEmpty));
     disk.remove_file(Path::new("d/f")).expect("a removal");
     disk.remove_dir(Path::new("d")).expect("a removal");
     assert!(!disk.exists(Path::new("d")).expect("an existence check"));
@@ -309,40 +321,43 @@ fn directories_and_files_are_not_mistaken_for_each_other(disk: &dyn Disk) {
     disk.create_dir_all(dir).expect("a directory");
     create(disk, "f");
     assert_eq!(
-        kind(disk.open(dir, false)),
+        error_kind(disk.open(dir, false)),
         Some(io::ErrorKind::IsADirectory)
     );
     assert_eq!(
-        kind(disk.open(dir, true)),
+        error_kind(disk.open(dir, true)),
         Some(io::ErrorKind::IsADirectory)
     );
     assert_eq!(
-        kind(disk.remove_file(dir)),
+        error_kind(disk.remove_file(dir)),
         Some(io::ErrorKind::IsADirectory)
     );
     assert_eq!(
-        kind(disk.remove_dir(file)),
-        Some(io::ErrorKind::NotADirectory)
-    );
-    assert_eq!(kind(disk.list(file)), Some(io::ErrorKind::NotADirectory));
-    assert_eq!(
-        kind(disk.sync_dir(file)),
+        error_kind(disk.remove_dir(file)),
         Some(io::ErrorKind::NotADirectory)
     );
     assert_eq!(
-        kind(disk.rename(file, dir)),
-        Some(io::ErrorKind::IsADirectory)
-    );
-    assert_eq!(
-        kind(disk.rename(dir, file)),
+        error_kind(disk.list(file)),
         Some(io::ErrorKind::NotADirectory)
     );
     assert_eq!(
-        kind(disk.create_dir_all(file)),
+        error_kind(disk.sync_dir(file)),
+        Some(io::ErrorKind::NotADirectory)
+    );
+    assert_eq!(
+        error_kind(disk.rename(file, dir)),
+        Some(io::ErrorKind::IsADirectory)
+    );
+    assert_eq!(
+        error_kind(disk.rename(dir, file)),
+        Some(io::ErrorKind::NotADirectory)
+    );
+    assert_eq!(
+        error_kind(disk.create_dir_all(file)),
         Some(io::ErrorKind::AlreadyExists)
     );
     assert_eq!(
-        kind(disk.open(Path::new("f/g"), true)),
+        error_kind(disk.open(Path::new("f/g"), true)),
         Some(io::ErrorKind::NotADirectory)
     );
 }
@@ -351,20 +366,23 @@ fn a_path_never_leaves_the_data_directory(disk: &dyn Disk) {
     for path in ["/tmp/x", "../x", "a/../../x", "./x"] {
         let path = Path::new(path);
         assert_eq!(
-            kind(disk.open(path, true)),
+            error_kind(disk.open(path, true)),
             Some(io::ErrorKind::InvalidInput)
         );
         assert_eq!(
-            kind(disk.create_dir_all(path)),
-            Some(io::ErrorKind::InvalidInput)
-        );
-        assert_eq!(kind(disk.list(path)), Some(io::ErrorKind::InvalidInput));
-        assert_eq!(
-            kind(disk.rename(path, Path::new("y"))),
+            error_kind(disk.create_dir_all(path)),
             Some(io::ErrorKind::InvalidInput)
         );
         assert_eq!(
-            kind(disk.rename(Path::new("y"), path)),
+            error_kind(disk.list(path)),
+            Some(io::ErrorKind::InvalidInput)
+        );
+        assert_eq!(
+            error_kind(disk.rename(path, Path::new("y"))),
+            Some(io::ErrorKind::InvalidInput)
+        );
+        assert_eq!(
+            error_kind(disk.rename(Path::new("y"), path)),
             Some(io::ErrorKind::InvalidInput)
         );
     }

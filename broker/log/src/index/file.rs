@@ -27,7 +27,7 @@ pub(crate) struct IndexHeader {
     pub(crate) end_offset: Offset,
     pub(crate) segment_bytes: u64,
     pub(crate) max_timestamp_ms: i64,
-    pub(crate) entries: u32,
+    pub(crate) entry_count: u32,
 }
 
 impl IndexHeader {
@@ -37,7 +37,7 @@ impl IndexHeader {
         payload.extend_from_slice(&self.end_offset.get().to_le_bytes());
         payload.extend_from_slice(&self.segment_bytes.to_le_bytes());
         payload.extend_from_slice(&self.max_timestamp_ms.to_le_bytes());
-        payload.extend_from_slice(&self.entries.to_le_bytes());
+        payload.extend_from_slice(&self.entry_count.to_le_bytes());
         frame(magic, &payload)
     }
 
@@ -48,7 +48,7 @@ impl IndexHeader {
             end_offset: fields.offset()?,
             segment_bytes: fields.u64()?,
             max_timestamp_ms: fields.i64()?,
-            entries: fields.u32()?,
+            entry_count: fields.u32()?,
         })
     }
 }
@@ -68,7 +68,7 @@ pub(crate) fn write(
         end_offset,
         segment_bytes,
         max_timestamp_ms: index.max_timestamp_ms,
-        entries: index.entries.len() as u32,
+        entry_count: index.entries.len() as u32,
     };
     let mut offsets = header.encode(OFFSET_MAGIC);
     let mut times = header.encode(if index.has_legacy_times {
@@ -85,7 +85,7 @@ pub(crate) fn write(
         .encode(&mut offsets);
         TimeEntry {
             relative_offset,
-            max_before_ms: entry.max_before_ms,
+            max_timestamp_before_ms: entry.max_timestamp_before_ms,
         }
         .encode(&mut times);
     }
@@ -248,7 +248,7 @@ pub(crate) fn load(
     let mut index = SegmentIndex::new(interval_bytes);
     index.has_legacy_times = has_legacy_times;
     index.max_timestamp_ms = offsets.header.max_timestamp_ms;
-    for at in 0..offsets.header.entries {
+    for at in 0..offsets.header.entry_count {
         let (Some(offset), Some(time)) = (offsets.offset_entry(at)?, times.time_entry(at)?) else {
             return Ok(None);
         };
@@ -258,7 +258,7 @@ pub(crate) fn load(
         index.push(Entry {
             relative_offset: offset.relative_offset,
             position: offset.position,
-            max_before_ms: time.max_before_ms,
+            max_timestamp_before_ms: time.max_timestamp_before_ms,
         });
     }
     Ok(Some(index))

@@ -16,7 +16,7 @@ pub(crate) struct Entry {
     pub(crate) relative_offset: u32,
     pub(crate) position: u32,
     /// Largest timestamp of the segment's records before this entry.
-    pub(crate) max_before_ms: i64,
+    pub(crate) max_timestamp_before_ms: i64,
 }
 
 impl Entry {
@@ -24,7 +24,7 @@ impl Entry {
     pub(crate) const FIRST: Entry = Entry {
         relative_offset: 0,
         position: 0,
-        max_before_ms: i64::MIN,
+        max_timestamp_before_ms: i64::MIN,
     };
 }
 
@@ -61,7 +61,7 @@ impl SegmentIndex {
                 relative_offset: u32::try_from(relative_offset)
                     .expect("the segment rolls before this overflows"),
                 position: u32::try_from(position).expect("the segment rolls before this overflows"),
-                max_before_ms: self.max_timestamp_ms,
+                max_timestamp_before_ms: self.max_timestamp_ms,
             });
         }
         self.max_timestamp_ms = self.max_timestamp_ms.max(max_timestamp_ms);
@@ -76,8 +76,10 @@ impl SegmentIndex {
                 .entries
                 .partition_point(|scanned| scanned.position < entry.position);
             let next = scanned.entries.get(at);
-            let bound_ms = next.map_or(scanned.max_timestamp_ms, |next| next.max_before_ms);
-            entry.max_before_ms = entry.max_before_ms.max(bound_ms);
+            let bound_ms = next.map_or(scanned.max_timestamp_ms, |next| {
+                next.max_timestamp_before_ms
+            });
+            entry.max_timestamp_before_ms = entry.max_timestamp_before_ms.max(bound_ms);
         }
         self.max_timestamp_ms = self.max_timestamp_ms.max(scanned.max_timestamp_ms);
         self.has_legacy_times = false;
@@ -106,7 +108,8 @@ impl SegmentIndex {
 
     /// Returns the last entry before which every timestamp is less than `timestamp_ms`.
     pub(crate) fn at_time(&self, timestamp_ms: i64) -> Entry {
-        self.search(|entry| entry.max_before_ms < timestamp_ms).0
+        self.search(|entry| entry.max_timestamp_before_ms < timestamp_ms)
+            .0
     }
 
     fn search(&self, before: impl Fn(&Entry) -> bool) -> (Entry, Option<u64>) {

@@ -73,7 +73,7 @@ fn zeros_and_flipped_bits_do_not_decode() {
     };
     let time = TimeEntry {
         relative_offset: 7,
-        max_before_ms: -5,
+        max_timestamp_before_ms: -5,
     };
     let mut bytes = Vec::new();
     offset.encode(&mut bytes);

@@ -9,7 +9,7 @@ use crate::files::FieldReader;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TimeEntry {
     pub(crate) relative_offset: u32,
-    pub(crate) max_before_ms: i64,
+    pub(crate) max_timestamp_before_ms: i64,
 }
 
 impl TimeEntry {
@@ -19,7 +19,7 @@ impl TimeEntry {
         let mut fields = [0; 12];
         let (offset, max_before_ms) = fields.split_at_mut(4);
         offset.copy_from_slice(&self.relative_offset.to_le_bytes());
-        max_before_ms.copy_from_slice(&self.max_before_ms.to_le_bytes());
+        max_before_ms.copy_from_slice(&self.max_timestamp_before_ms.to_le_bytes());
         into.extend_from_slice(&fields);
         into.extend_from_slice(&crc32c(&fields).to_le_bytes());
     }
@@ -34,7 +34,7 @@ impl TimeEntry {
         let mut fields = FieldReader(fields);
         Some(TimeEntry {
             relative_offset: fields.u32()?,
-            max_before_ms: fields.i64()?,
+            max_timestamp_before_ms: fields.i64()?,
         })
     }
 }

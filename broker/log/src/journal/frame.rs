@@ -25,14 +25,14 @@ const KIND_FORGET: u32 = 2;
 pub(super) struct FrameBuilder {
     /// Starts with space for the header.
     bytes: Vec<u8>,
-    items: u32,
+    item_count: u32,
 }
 
 impl Default for FrameBuilder {
     fn default() -> FrameBuilder {
         FrameBuilder {
             bytes: vec![0; HEADER_BYTES],
-            items: 0,
+            item_count: 0,
         }
     }
 }
@@ -66,11 +66,11 @@ impl FrameBuilder {
         for number in numbers {
             bytes.extend_from_slice(&number.to_le_bytes());
         }
-        self.items += 1;
+        self.item_count += 1;
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.items == 0
+        self.item_count == 0
     }
 
     /// Returns the size of the frame, including padding.
@@ -80,8 +80,12 @@ impl FrameBuilder {
 
     /// Returns the encoded frame.
     pub(super) fn finish(self, salt: u64, number: u64, live_from: u64) -> Vec<u8> {
-        let FrameBuilder { mut bytes, items } = self;
-        let payload = u32::try_from(bytes.len() - HEADER_BYTES).expect("a frame is smaller than 4 GiB");
+        let FrameBuilder {
+            mut bytes,
+            item_count: items,
+        } = self;
+        let payload =
+            u32::try_from(bytes.len() - HEADER_BYTES).expect("a frame is smaller than 4 GiB");
         let mut header = Vec::with_capacity(HEADER_BYTES);
         header.extend_from_slice(&MAGIC);
         header.push(VERSION);

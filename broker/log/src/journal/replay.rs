@@ -16,9 +16,9 @@ const DONE_DIR: &str = "journal.done";
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct JournalReport {
     /// Number of frames replayed.
-    pub frames: u64,
+    pub frames_replayed: u64,
     /// Bytes written to segments.
-    pub bytes: u64,
+    pub bytes_replayed: u64,
     /// Number of frames that were needed for replay but are unreadable. Records stored only in
     /// those frames are lost. If they are below the partition's sync mark, the partition reports
     /// data loss; otherwise its log is truncated before them.
@@ -40,7 +40,7 @@ struct FrameRef {
     header: FrameHeader,
     block: usize,
     position: u64,
-    forgotten: Vec<PartitionKey>,
+    forgotten_partitions: Vec<PartitionKey>,
 }
 
 /// Replays all journals in `dir` into the segments and sync marks, then removes them.
@@ -145,30 +145,30 @@ impl Replay<'_> {
         let mut forgotten: HashMap<PartitionKey, u64> = HashMap::new();
         for frame in &frames {
             let number = frame.header.number;
-            forgotten.extend(frame.forgotten.iter().map(|key| (*key, number)));
+            forgotten.extend(frame.forgotten_partitions.iter().map(|key| (*key, number)));
         }
         for frame in &frames {
-            self.report.frames += 1;
+            self.report.frames_replayed += 1;
             let (path, file) = blocks
                 .get(frame.block)
                 .expect("the frame was read from one of these blocks");
             let bytes = read_frame(path, &**file, frame)?;
-            for item in items(path, frame.position, &bytes)? {
+            for item in parse_frame_items(path, frame.position, &bytes)? {
                 let Item::Run(run) = item else { continue };
                 let last = forgotten.get(&run.key);
                 if last.is_none_or(|last| *last < frame.header.number) {
-                    self.replay_item(&run, &bytes)?;
+                    self.run(&run, &bytes)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn replay_item(&mut self, replay_item: &Run, frame: &[u8]) -> Result<(), LogError> {
+    fn run(&mut self, run: &Run, frame: &[u8]) -> Result<(), LogError> {
         let bytes = frame
-            .get(replay_item.bytes.clone())
+            .get(run.bytes.clone())
             .expect("an item lies within its frame");
-        let path = files::offset_path(replay_item.key, replay_item.base, LOG);
+        let path = files::offset_path(run.key, run.base, LOG);
         let segment = match self.segments.get(&path) {
             Some(segment) => segment,
             None => {
@@ -188,11 +188,11 @@ impl Replay<'_> {
             return Ok(());
         };
         segment
-            .write_at(&[bytes], replay_item.position)
+            .write_at(&[bytes], run.position)
             .map_err(LogError::io("write", &path))?;
-        self.report.bytes += bytes.len() as u64;
-        let last = self.ends.entry(replay_item.key).or_insert(replay_item.end);
-        *last = replay_item.end.max(*last);
+        self.report.bytes_replayed += bytes.len() as u64;
+        let last = self.ends.entry(run.key).or_insert(run.end);
+        *last = run.end.max(*last);
         Ok(())
     }
 
@@ -279,7 +279,7 @@ fn scan_frames(
             return Err(LogError::Damaged { path, detail });
         }
         let position = at as u64;
-        let items = items(path, position, rest.get(..header.len).unwrap_or_default())?;
+        let items = parse_frame_items(path, position, rest.get(..header.len).unwrap_or_default())?;
         let forgotten = items.iter().filter_map(|item| match item {
             Item::Forget { key } => Some(*key),
             Item::Run(_) => None,
@@ -288,7 +288,7 @@ fn scan_frames(
             header,
             block,
             position,
-            forgotten: forgotten.collect(),
+            forgotten_partitions: forgotten.collect(),
         });
         at += header.len.next_multiple_of(ALIGN_BYTES);
     }
@@ -304,7 +304,7 @@ fn read_frame(path: &Path, file: &dyn DiskFile, frame: &FrameRef) -> Result<Vec<
     Ok(bytes)
 }
 
-fn items(path: &Path, position: u64, frame: &[u8]) -> Result<Vec<Item>, LogError> {
+fn parse_frame_items(path: &Path, position: u64, frame: &[u8]) -> Result<Vec<Item>, LogError> {
     frame::parse_items(frame).ok_or_else(|| LogError::Damaged {
         path: path.to_owned(),
         detail: format!("byte {position}: a frame with a valid checksum has unknown contents"),

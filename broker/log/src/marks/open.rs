@@ -25,12 +25,12 @@ struct StoredMark {
 struct MarkFile {
     path: PathBuf,
     file: Arc<dyn DiskFile>,
-    pairs: u64,
+    pair_count: u64,
     is_truncated: bool,
     /// The newer mark of each pair that has one.
     marks: Vec<StoredMark>,
-    free: Vec<u64>,
-    unreadable: Vec<u64>,
+    free_pairs: Vec<u64>,
+    unreadable_pairs: Vec<u64>,
 }
 
 impl MarkStore {
@@ -57,9 +57,9 @@ impl MarkStore {
             }
         }
 
-        let newest = newest_of_each(in_use.iter().chain(&retired));
+        let newest = newest_mark_per_partition(in_use.iter().chain(&retired));
         let store = build(disk, &in_use, &retired, &newest)?;
-        store.lock_unreadable().is_missing = is_missing;
+        store.lock_damage().is_missing = is_missing;
         migrate_marks(&store, &in_use, &newest)?;
         drop_stale(&store, &in_use, &retired, &newest)?;
         Ok(store)
@@ -72,8 +72,8 @@ impl MarkStore {
         // Sync the rewritten marks before clearing the damage. Otherwise a crash could leave a
         // partition with neither a mark nor any sign that its mark was lost.
         (0..self.shards.len()).try_for_each(|shard| self.sync(shard))?;
-        let mut unreadable = self.lock_unreadable();
-        for (shard, pair) in unreadable.pairs.drain(..) {
+        let mut unreadable = self.lock_damage();
+        for (shard, pair) in unreadable.unreadable_pairs.drain(..) {
             self.lock(shard)
                 .clear(pair)
                 .map_err(shard_error("write", shard))?;
@@ -141,11 +141,11 @@ fn read(disk: &dyn Disk, path: PathBuf) -> Result<MarkFile, LogError> {
     let mut mark_file = MarkFile {
         path,
         file,
-        pairs: pages * PAIRS_PER_PAGE,
+        pair_count: pages * PAIRS_PER_PAGE,
         is_truncated: len % PAGE_PAIR_BYTES != 0,
         marks: Vec::new(),
-        free: Vec::new(),
-        unreadable: Vec::new(),
+        free_pairs: Vec::new(),
+        unreadable_pairs: Vec::new(),
     };
     // Bytes past the end of a truncated file read as zero.
     let mut page = vec![0; PAGE_PAIR_BYTES as usize];
@@ -199,24 +199,26 @@ impl MarkFile {
         }
         match newest {
             Some(stored) => self.marks.push(stored),
-            None if is_unreadable => self.unreadable.push(pair),
-            None => self.free.push(pair),
+            None if is_unreadable => self.unreadable_pairs.push(pair),
+            None => self.free_pairs.push(pair),
         }
         Ok(())
     }
 
-    fn stale<'a>(
+    fn stale_marks<'a>(
         &'a self,
         newest: &'a BTreeMap<PartitionKey, Mark>,
-        is_home: impl Fn(PartitionKey) -> bool + 'a,
+        belongs_in_file: impl Fn(PartitionKey) -> bool + 'a,
     ) -> impl Iterator<Item = &'a StoredMark> {
         self.marks.iter().filter(move |stored| {
-            newest[&stored.mark.key] != stored.mark || !is_home(stored.mark.key)
+            newest[&stored.mark.key] != stored.mark || !belongs_in_file(stored.mark.key)
         })
     }
 }
 
-fn newest_of_each<'a>(files: impl Iterator<Item = &'a MarkFile>) -> BTreeMap<PartitionKey, Mark> {
+fn newest_mark_per_partition<'a>(
+    files: impl Iterator<Item = &'a MarkFile>,
+) -> BTreeMap<PartitionKey, Mark> {
     let mut newest: BTreeMap<PartitionKey, Mark> = BTreeMap::new();
     for stored in files.flat_map(|file| &file.marks) {
         let mark = newest.entry(stored.mark.key).or_insert(stored.mark);
@@ -236,21 +238,24 @@ fn build(
     let mut unreadable = MarkDamage::default();
     let mut shards = Vec::with_capacity(in_use.len());
     for (number, mark_file) in in_use.iter().enumerate() {
-        let mut shard = Shard::new(Arc::clone(&mark_file.file), mark_file.pairs);
+        let mut shard = Shard::new(Arc::clone(&mark_file.file), mark_file.pair_count);
         mark_file
-            .free
+            .free_pairs
             .iter()
             .rev()
             .for_each(|pair| shard.adopt_free(*pair));
         for stored in &mark_file.marks {
-            let is_home = shard_of(stored.mark.key, in_use.len()) == number;
-            if is_home && newest[&stored.mark.key] == stored.mark {
+            let belongs_in_file = shard_of(stored.mark.key, in_use.len()) == number;
+            if belongs_in_file && newest[&stored.mark.key] == stored.mark {
                 shard.adopt(&stored.mark, stored.pair, stored.side);
             }
         }
-        unreadable
-            .pairs
-            .extend(mark_file.unreadable.iter().map(|pair| (number, *pair)));
+        unreadable.unreadable_pairs.extend(
+            mark_file
+                .unreadable_pairs
+                .iter()
+                .map(|pair| (number, *pair)),
+        );
         unreadable
             .truncated_shards
             .extend(mark_file.is_truncated.then_some(number));
@@ -258,7 +263,7 @@ fn build(
     }
     for mark_file in retired
         .iter()
-        .filter(|mark_file| mark_file.is_truncated || !mark_file.unreadable.is_empty())
+        .filter(|mark_file| mark_file.is_truncated || !mark_file.unreadable_pairs.is_empty())
     {
         unreadable.retired_files.push(mark_file.path.clone());
     }
@@ -272,7 +277,7 @@ fn build(
                 .max()
                 .unwrap_or(0),
         ),
-        unreadable: Mutex::new(unreadable),
+        damage: Mutex::new(unreadable),
         failed: AtomicBool::new(false),
     })
 }
@@ -301,8 +306,8 @@ fn drop_stale(
     newest: &BTreeMap<PartitionKey, Mark>,
 ) -> Result<(), LogError> {
     for (number, mark_file) in in_use.iter().enumerate() {
-        let is_home = |key| store.shard_of(key) == number;
-        for stored in mark_file.stale(newest, is_home) {
+        let belongs_in_file = |key| store.shard_of(key) == number;
+        for stored in mark_file.stale_marks(newest, belongs_in_file) {
             store
                 .lock(number)
                 .clear(stored.pair)
@@ -310,7 +315,7 @@ fn drop_stale(
         }
         store.sync(number)?;
     }
-    let kept = store.lock_unreadable().retired_files.clone();
+    let kept = store.lock_damage().retired_files.clone();
     let obsolete: Vec<PathBuf> = retired
         .iter()
         .map(|mark_file| mark_file.path.clone())

@@ -29,12 +29,12 @@ pub(super) struct Shard {
     pub(super) file: Arc<dyn DiskFile>,
     entries: BTreeMap<PartitionKey, Entry>,
     /// Pairs whose slots are durably zero.
-    free: Vec<u64>,
+    free_pairs: Vec<u64>,
     /// Capacity of the file, in pairs.
-    pairs: u64,
+    pair_count: u64,
     /// Number of writes so far. Each write is identified by the value of this counter after it;
-    /// `Entry::unsynced` and `cleared` store such write numbers.
-    writes: u64,
+    /// `Entry::unsynced_write` and `cleared` store such write numbers.
+    write_count: u64,
     /// Partitions with an unsynced mark. May contain duplicates and removed partitions.
     dirty: Vec<PartitionKey>,
     /// Pairs that were zeroed, each with the number of the write that did so. A pair becomes free
@@ -51,7 +51,7 @@ struct Entry {
     committed: CommitMark,
     durable_side: Option<u8>,
     /// Number of the last write that no sync has covered yet.
-    unsynced: Option<u64>,
+    unsynced_write: Option<u64>,
 }
 
 impl Entry {
@@ -67,9 +67,9 @@ impl Shard {
         Shard {
             file,
             entries: BTreeMap::new(),
-            free: Vec::new(),
-            pairs,
-            writes: 0,
+            free_pairs: Vec::new(),
+            pair_count: pairs,
+            write_count: 0,
             dirty: Vec::new(),
             cleared: Vec::new(),
             deferred: BTreeMap::new(),
@@ -83,14 +83,14 @@ impl Shard {
             synced_end: mark.synced_end,
             committed: mark.committed,
             durable_side: Some(side),
-            unsynced: None,
+            unsynced_write: None,
         };
         let previous = self.entries.insert(mark.key, entry);
         assert!(previous.is_none(), "a partition has one pair of slots");
     }
 
     pub(super) fn adopt_free(&mut self, pair: u64) {
-        self.free.push(pair);
+        self.free_pairs.push(pair);
     }
 
     pub(super) fn get(&self, key: PartitionKey) -> Option<Offset> {
@@ -128,22 +128,22 @@ impl Shard {
             if !self.entries.contains_key(&mark.key) {
                 // Any partial write is harmless: the next partition to use the pair overwrites that
                 // slot first.
-                self.free.push(pair);
+                self.free_pairs.push(pair);
             }
             return Err(error);
         }
-        self.writes += 1;
+        self.write_count += 1;
         self.deferred.remove(&mark.key);
         let entry = self.entries.entry(mark.key).or_insert(Entry {
             pair,
             synced_end: mark.synced_end,
             committed: mark.committed,
             durable_side: None,
-            unsynced: None,
+            unsynced_write: None,
         });
         entry.synced_end = mark.synced_end;
         entry.committed = mark.committed;
-        if entry.unsynced.replace(self.writes).is_none() {
+        if entry.unsynced_write.replace(self.write_count).is_none() {
             self.dirty.push(mark.key);
         }
         Ok(())
@@ -167,14 +167,14 @@ impl Shard {
             self.file
                 .write_at(&[&[0; SLOT_BYTES]], slot_position(pair, side))?;
         }
-        self.writes += 1;
-        self.cleared.push((pair, self.writes));
+        self.write_count += 1;
+        self.cleared.push((pair, self.write_count));
         Ok(())
     }
 
     /// Returns the number of the last write, which a sync started now would cover.
-    pub(super) fn writes(&self) -> u64 {
-        self.writes
+    pub(super) fn write_count(&self) -> u64 {
+        self.write_count
     }
 
     /// Records the success of a sync that covers all writes up to number `writes`.
@@ -184,17 +184,17 @@ impl Shard {
             let Some(entry) = entries.get_mut(key) else {
                 return false;
             };
-            match entry.unsynced {
+            match entry.unsynced_write {
                 Some(number) if number > writes => true,
                 Some(_) => {
                     entry.durable_side = Some(entry.writable_side());
-                    entry.unsynced = None;
+                    entry.unsynced_write = None;
                     false
                 }
                 None => false,
             }
         });
-        let free = &mut self.free;
+        let free = &mut self.free_pairs;
         self.cleared.retain(|(pair, number)| {
             let covered = *number <= writes;
             if covered {
@@ -206,7 +206,7 @@ impl Shard {
 
     /// Extends the file to hold all its pairs.
     pub(super) fn set_len(&self) -> io::Result<()> {
-        let len = self.pairs / PAIRS_PER_PAGE * PAGE_PAIR_BYTES;
+        let len = self.pair_count / PAIRS_PER_PAGE * PAGE_PAIR_BYTES;
         // Preallocate the space, so that a full disk can prevent adding a partition, but not
         // updating the mark of an existing one.
         self.file.allocate(len)?;
@@ -214,18 +214,21 @@ impl Shard {
     }
 
     fn allocate_pair(&mut self) -> io::Result<u64> {
-        if let Some(pair) = self.free.pop() {
+        if let Some(pair) = self.free_pairs.pop() {
             return Ok(pair);
         }
-        self.pairs += PAIRS_PER_PAGE;
+        self.pair_count += PAIRS_PER_PAGE;
         if let Err(error) = self.set_len() {
-            self.pairs -= PAIRS_PER_PAGE;
+            self.pair_count -= PAIRS_PER_PAGE;
             return Err(error);
         }
         // Push in reverse, so that the lowest pair is allocated first and a file with few
         // partitions touches few pages.
-        self.free
-            .extend((self.pairs - PAIRS_PER_PAGE..self.pairs).rev());
-        Ok(self.free.pop().expect("a page of pairs was just added"))
+        self.free_pairs
+            .extend((self.pair_count - PAIRS_PER_PAGE..self.pair_count).rev());
+        Ok(self
+            .free_pairs
+            .pop()
+            .expect("a page of pairs was just added"))
     }
 }

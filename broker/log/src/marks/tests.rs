@@ -71,7 +71,7 @@ fn a_shard_is_dirty_from_a_write_to_the_next_sync() {
 struct Model {
     synced: BTreeMap<u32, Option<u64>>,
     /// Marks written since the last sync. `None` is a removal.
-    since: BTreeMap<u32, Vec<Option<u64>>>,
+    unsynced: BTreeMap<u32, Vec<Option<u64>>>,
     /// Marks that were synced earlier. A removal clears the newer slot first, so after a crash the
     /// older slot may still hold one of these.
     older: BTreeMap<u32, Vec<u64>>,
@@ -79,11 +79,11 @@ struct Model {
 
 impl Model {
     fn write(&mut self, number: u32, end: Option<u64>) {
-        self.since.entry(number).or_default().push(end);
+        self.unsynced.entry(number).or_default().push(end);
     }
 
     fn sync(&mut self) {
-        for (number, ends) in std::mem::take(&mut self.since) {
+        for (number, ends) in std::mem::take(&mut self.unsynced) {
             let last = *ends.last().expect("at least one");
             let before = self.synced.insert(number, last).flatten();
             self.older.entry(number).or_default().extend(before);
@@ -92,9 +92,9 @@ impl Model {
 
     fn check(&self, crashed: &SimDisk, shards: usize, context: &str) {
         let store = open(crashed, shards);
-        for number in self.synced.keys().chain(self.since.keys()) {
+        for number in self.synced.keys().chain(self.unsynced.keys()) {
             let synced = self.synced.get(number).copied().flatten();
-            let since = self.since.get(number).cloned().unwrap_or_default();
+            let since = self.unsynced.get(number).cloned().unwrap_or_default();
             match store.get(key(*number)) {
                 MarkState::Valid { synced_end } => {
                     let found = Some(synced_end.get());
@@ -145,8 +145,8 @@ fn power_loss_at_any_moment_leaves_the_synced_mark_or_a_later_one() {
             }
         }
         let mut during = before;
-        for (number, ends) in &model.since {
-            during.since.insert(*number, ends.clone());
+        for (number, ends) in &model.unsynced {
+            during.unsynced.insert(*number, ends.clone());
         }
         for (image_index, image) in disk.take_snapshots().iter().enumerate() {
             for seed in 0..8 {
@@ -186,7 +186,7 @@ fn a_mark_written_during_a_sync_does_not_count_as_synced() {
         shard.file.sync().unwrap();
         shard.synced(1);
         shard.write(&mark(2, 2)).unwrap();
-        let writes_at_start = shard.writes();
+        let writes_at_start = shard.write_count();
         shard.write(&mark(3, 3)).unwrap();
         shard.synced(writes_at_start);
         assert!(shard.is_dirty());
@@ -210,7 +210,7 @@ fn slots_cleared_during_a_sync_are_not_free_after_it() {
     store.sync(0).unwrap();
     write(&store, 1, 1).unwrap();
     let mut shard = store.lock(0);
-    let writes_at_start = shard.writes();
+    let writes_at_start = shard.write_count();
     shard.remove(key(0)).unwrap();
     shard.synced(writes_at_start);
     assert!(shard.is_dirty());

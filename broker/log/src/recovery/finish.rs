@@ -26,25 +26,25 @@ impl Recovery<'_> {
         Ok(())
     }
 
-    pub(super) fn finish(mut self, is_new: bool) -> Result<Option<Log>, LogError> {
+    pub(super) fn finish(mut self, has_new_segment: bool) -> Result<Option<Log>, LogError> {
         let (key, env) = (self.opener.key, Arc::clone(&self.opener.env));
         let (_, sealed) = self.segments.split_last().expect("a log has a segment");
         for segment in sealed {
             segment.seal_index(&env);
         }
-        let grown = self.end > self.mark || self.report.mark_lost;
-        self.changed |= grown && self.end > Offset::ZERO;
-        if self.changed {
+        let has_unmarked_data = self.end > self.sync_mark || self.report.mark_lost;
+        self.needs_sync |= has_unmarked_data && self.end > Offset::ZERO;
+        if self.needs_sync {
             self.sync()?;
         }
-        if let Some(above) = self.above_mark
-            && self.mark < Offset::MAX
+        if let Some(above) = self.first_unsynced_batch
+            && self.sync_mark < Offset::MAX
             && !self.verify_on_device(above)?
         {
             return Ok(None);
         }
         let epochs = self.finalize_epochs()?;
-        for &offset in &self.opener.files.producers {
+        for &offset in &self.opener.files.producer_snapshots {
             if offset > self.end {
                 files::remove(&*env.disk, &files::offset_path(key, offset, PRODUCERS))?;
             }
@@ -62,7 +62,8 @@ impl Recovery<'_> {
         }
         self.report.damaged = self.damaged.clone();
         let active_base = self.segments.last().map(|segment| segment.base_offset());
-        let entry_is_durable = self.changed || (!is_new && Some(self.mark) > active_base);
+        let entry_is_durable =
+            self.needs_sync || (!has_new_segment && Some(self.sync_mark) > active_base);
         let log = self.opener.build_log(LogParts {
             segments: self.segments,
             starts: self.starts,
@@ -88,7 +89,7 @@ impl Recovery<'_> {
         for segment in self
             .segments
             .iter()
-            .filter(|s| s.end_offset() >= self.mark || self.report.mark_lost)
+            .filter(|s| s.end_offset() >= self.sync_mark || self.report.mark_lost)
         {
             let file = segment.open(env)?;
             file.sync()

@@ -117,7 +117,7 @@ impl LogOpener {
     /// Returns the contents of the `state` file, if its end offset equals the sync mark and it
     /// lists exactly the segments in the directory.
     fn closed_state(&self) -> Result<Option<ClosedState>, LogError> {
-        if !self.files.state {
+        if !self.files.has_state {
             return Ok(None);
         }
         let path = files::named_path(self.key, STATE);
@@ -137,7 +137,7 @@ impl LogOpener {
     /// Reads the epochs file. Returns `None` if it is damaged, or absent although the log has a
     /// sync mark.
     pub(super) fn read_epochs(&self) -> Result<Option<Epochs>, LogError> {
-        if !self.files.epochs {
+        if !self.files.has_epochs {
             return Ok((self.mark == MarkState::Absent).then(Epochs::default));
         }
         let path = files::named_path(self.key, EPOCHS);
@@ -152,7 +152,7 @@ impl LogOpener {
     }
 
     pub(super) fn read_append_times(&self) -> Result<AppendTimes, LogError> {
-        if !self.files.append_times {
+        if !self.files.has_append_times {
             return Ok(AppendTimes::default());
         }
         let path = files::named_path(self.key, APPEND_TIMES);
@@ -161,7 +161,7 @@ impl LogOpener {
     }
 
     pub(super) fn read_start(&self) -> Result<StartFile, LogError> {
-        if !self.files.start {
+        if !self.files.has_start {
             return Ok(StartFile::Absent);
         }
         let bytes = files::read_small(&*self.env.disk, &files::named_path(self.key, START))?;
@@ -196,15 +196,15 @@ impl LogOpener {
             log_start: starts.log,
             local_start: starts.local,
             synced_end: end,
-            synced_at,
+            synced_position: synced_at,
             end,
             epochs: Arc::new(parts.epochs),
             epochs_version: 0,
             writable_epoch: None,
             producers: parts.producers,
             append_times,
-            unsynced: Vec::new(),
-            unsynced_entry: parts.unsynced_entry,
+            unsynced_segments: Vec::new(),
+            unsynced_dir_entry: parts.unsynced_entry,
             sync_jobs: VecDeque::new(),
             active_since_ms,
             state_file_is_current: parts.state_file_is_current,

@@ -65,7 +65,7 @@ pub(super) struct Recovery<'a> {
     pub(super) report: &'a mut RecoveryReport,
     pub(super) segment_files: Vec<SegmentFile>,
     /// All records below this offset were durable. `Offset::MAX` if the mark is lost.
-    pub(super) mark: Offset,
+    pub(super) sync_mark: Offset,
     pub(super) starts: StartOffsets,
     /// The contents of the `start` file.
     pub(super) durable_starts: StartOffsets,
@@ -80,21 +80,21 @@ pub(super) struct Recovery<'a> {
     pub(super) end: Offset,
     /// Location of the first batch at or above the sync mark: segment index, byte position and
     /// offset.
-    pub(super) above_mark: Option<(usize, u64, Offset)>,
+    pub(super) first_unsynced_batch: Option<(usize, u64, Offset)>,
     /// Whether recovery has changed a file that cannot be rebuilt (unlike an index), so that a sync
     /// is needed.
-    pub(super) changed: bool,
+    pub(super) needs_sync: bool,
 }
 
 /// The reason why the scan of a segment stopped.
 enum ScanOutcome {
     /// The scan reached the segment's end, or damage that extends to the next segment. Continue
     /// with the next segment.
-    Next,
+    NextSegment,
     /// Nothing valid follows: the log ends in this segment.
-    End,
+    EndOfLog,
     /// Damage extends to the mark. The damaged bytes stay, and a new segment starts at the mark.
-    Hole,
+    DamagedUpToMark,
 }
 
 impl<'a> Recovery<'a> {
@@ -162,7 +162,7 @@ impl<'a> Recovery<'a> {
         Ok(Recovery {
             opener,
             report,
-            mark,
+            sync_mark: mark,
             starts,
             durable_starts: durable,
             epochs,
@@ -172,8 +172,8 @@ impl<'a> Recovery<'a> {
             producers: Producers::default(),
             damaged: Vec::new(),
             end: starts.local,
-            above_mark: None,
-            changed: false,
+            first_unsynced_batch: None,
+            needs_sync: false,
             segment_files,
         })
     }
@@ -181,24 +181,24 @@ impl<'a> Recovery<'a> {
     /// Returns the log, or `None` if recovery must run again because the data on the device
     /// differed from the page cache and the log was truncated there.
     fn run(mut self) -> Result<Option<Log>, LogError> {
-        let scan_from = self.scan_from();
+        let scan_from = self.first_segment_to_scan();
         for at in 0..scan_from {
             self.load_sealed_segment(at)?;
         }
         self.restore_producers(scan_from)?;
-        let mut hole = false;
+        let mut ends_in_damage = false;
         for at in scan_from..self.segment_files.len() {
             if !self.enter_segment(at)? {
                 break;
             }
             match self.scan(at)? {
-                ScanOutcome::Next => {}
-                ScanOutcome::End => {
+                ScanOutcome::NextSegment => {}
+                ScanOutcome::EndOfLog => {
                     self.remove_segments_from(at + 1)?;
                     break;
                 }
-                ScanOutcome::Hole => {
-                    hole = true;
+                ScanOutcome::DamagedUpToMark => {
+                    ends_in_damage = true;
                     self.remove_segments_from(at + 1)?;
                     break;
                 }
@@ -213,30 +213,30 @@ impl<'a> Recovery<'a> {
             self.producers = producers;
         }
         // Even if the mark is lost, the log is known to have reached the local start.
-        let reached = match self.mark {
+        let known_end = match self.sync_mark {
             Offset::MAX => self.starts.local,
             mark => mark,
         };
-        if self.end < reached {
-            self.record_damage(self.end..reached);
-            self.end = reached;
-            hole = true;
+        if self.end < known_end {
+            self.record_damage(self.end..known_end);
+            self.end = known_end;
+            ends_in_damage = true;
         }
-        let is_new = hole || self.segments.is_empty();
-        if is_new {
+        let needs_new_segment = ends_in_damage || self.segments.is_empty();
+        if needs_new_segment {
             self.start_segment()?;
         }
-        self.finish(is_new)
+        self.finish(needs_new_segment)
     }
 
     /// Returns the index of the first segment to scan: the last one that starts at or below the
     /// mark, or 0 if the epochs or the mark must be rebuilt.
-    fn scan_from(&self) -> usize {
-        if self.epochs.is_none() || self.mark == Offset::MAX {
+    fn first_segment_to_scan(&self) -> usize {
+        if self.epochs.is_none() || self.sync_mark == Offset::MAX {
             return 0;
         }
         self.segment_files
-            .partition_point(|file| file.base <= self.mark)
+            .partition_point(|file| file.base <= self.sync_mark)
             .saturating_sub(1)
     }
 
@@ -251,7 +251,7 @@ impl<'a> Recovery<'a> {
             return Ok(());
         };
         // There is always a next segment here, because this one precedes the first segment to scan.
-        let next = self.next_base(at).unwrap_or(self.mark);
+        let next = self.next_base(at).unwrap_or(self.sync_mark);
         let header = read_header(&*env.disk, key, base)?;
         // Trust the index only if it ends where the next segment starts. Otherwise it may be a
         // stale index from before a truncation, which a crash brought back and whose length matches
@@ -286,7 +286,7 @@ impl<'a> Recovery<'a> {
         let Some(&SegmentFile { base, .. }) = self.segment_files.get(at) else {
             return Ok(false);
         };
-        if base > self.end && base > self.mark {
+        if base > self.end && base > self.sync_mark {
             self.remove_segments_from(at)?;
             return Ok(false);
         }
@@ -308,7 +308,7 @@ impl<'a> Recovery<'a> {
     /// Scans a segment batch by batch.
     fn scan(&mut self, at: usize) -> Result<ScanOutcome, LogError> {
         let Some(&SegmentFile { base, len }) = self.segment_files.get(at) else {
-            return Ok(ScanOutcome::End);
+            return Ok(ScanOutcome::EndOfLog);
         };
         let opener = self.opener;
         let next_base = self.next_base(at);
@@ -331,8 +331,8 @@ impl<'a> Recovery<'a> {
             match scanner.step()? {
                 Step::Batch(_, batch) => {
                     let header = batch.header();
-                    if offset >= self.mark && self.above_mark.is_none() {
-                        self.above_mark = Some((at, position, offset));
+                    if offset >= self.sync_mark && self.first_unsynced_batch.is_none() {
+                        self.first_unsynced_batch = Some((at, position, offset));
                     }
                     self.report.scanned_bytes += header.size_bytes as u64;
                     index.add_batch(offset.since(base), position, batch.max_timestamp_ms());
@@ -342,35 +342,35 @@ impl<'a> Recovery<'a> {
                     self.producers.apply(header, producers_max, append_time_ms);
                     continue;
                 }
-                Step::End => break (ScanOutcome::Next, len),
-                Step::Invalid if offset >= self.mark => {
+                Step::End => break (ScanOutcome::NextSegment, len),
+                Step::Invalid if offset >= self.sync_mark => {
                     self.truncate_segment(&*file, base, position, len, offset)?;
-                    break (ScanOutcome::End, position);
+                    break (ScanOutcome::EndOfLog, position);
                 }
                 Step::Invalid => {}
             }
             // Damage below the mark.
             let before = (scanner.position, scanner.offset);
             match scanner.resync()? {
-                Some(offsets) if offsets.end <= self.mark => self.record_damage(offsets),
+                Some(offsets) if offsets.end <= self.sync_mark => self.record_damage(offsets),
                 _ => {
                     (scanner.position, scanner.offset) = before;
                     let end = match next_base {
-                        Some(next) if next <= self.mark => next,
-                        _ if self.mark == Offset::MAX => {
+                        Some(next) if next <= self.sync_mark => next,
+                        _ if self.sync_mark == Offset::MAX => {
                             // The sync mark is lost, so the log's true end is unknown. Treat the
                             // invalid data as a torn tail.
                             self.truncate_segment(&*file, base, position, len, offset)?;
-                            break (ScanOutcome::End, position);
+                            break (ScanOutcome::EndOfLog, position);
                         }
-                        _ => self.mark,
+                        _ => self.sync_mark,
                     };
                     self.record_damage(offset..end);
                     scanner.offset = end;
                     let outcome = if Some(end) == next_base {
-                        ScanOutcome::Next
+                        ScanOutcome::NextSegment
                     } else {
-                        ScanOutcome::Hole
+                        ScanOutcome::DamagedUpToMark
                     };
                     break (outcome, len);
                 }
@@ -403,7 +403,7 @@ impl<'a> Recovery<'a> {
         self.report_truncation(file, &path, position..len, offset)?;
         file.truncate(position)
             .map_err(LogError::io("truncate", &path))?;
-        self.changed = true;
+        self.needs_sync = true;
         Ok(())
     }
 
@@ -442,7 +442,7 @@ impl<'a> Recovery<'a> {
     /// Removes the segments from index `at` on. They are above the mark and do not continue the
     /// valid log.
     pub(super) fn remove_segments_from(&mut self, at: usize) -> Result<(), LogError> {
-        let offset = self.end.max(self.mark);
+        let offset = self.end.max(self.sync_mark);
         let env = &self.opener.env;
         let dropped: Vec<SegmentFile> = self.segment_files.drain(at..).collect();
         // Remove the last first, so that a crash leaves no gap.
@@ -459,7 +459,7 @@ impl<'a> Recovery<'a> {
                 self.report_truncation(&*file, &segment.log_path(), 0..segment_file.len, offset)?;
             }
             segment.remove_files(env)?;
-            self.changed = true;
+            self.needs_sync = true;
         }
         Ok(())
     }
@@ -478,7 +478,7 @@ impl<'a> Recovery<'a> {
             epochs: self.epochs.as_ref(),
             append_times: &self.append_times,
         };
-        let (producers, from) = replay.producers(&opener.files.producers, base)?;
+        let (producers, from) = replay.producers(&opener.files.producer_snapshots, base)?;
         // Scanning an earlier segment to rebuild its index may have built up some producer state.
         // Replace it: the replay covers those segments too.
         self.producers = producers;

@@ -29,7 +29,7 @@ struct History {
     guarantees: Guarantees,
     /// A snapshot of the disk after each disk call, with the guarantees that hold throughout that
     /// call.
-    images: Vec<(SimDisk, Guarantees)>,
+    disk_snapshots: Vec<(SimDisk, Guarantees)>,
     now: Now,
     next_value: u64,
 }
@@ -45,11 +45,11 @@ impl History {
             fixture,
             log: Some(log),
             guarantees: Guarantees::default(),
-            images: Vec::new(),
+            disk_snapshots: Vec::new(),
             now: NOW,
             next_value: 0,
         };
-        history.collect_images();
+        history.collect_snapshots();
         history
     }
 
@@ -58,18 +58,18 @@ impl History {
     }
 
     /// Collects the disk snapshots of the last operation, with the guarantees that held during it.
-    fn collect_images(&mut self) {
+    fn collect_snapshots(&mut self) {
         let images = self.fixture.disk.take_snapshots();
         let with_guarantees = images
             .into_iter()
             .map(|disk| (disk, self.guarantees.clone()));
-        self.images.extend(with_guarantees);
+        self.disk_snapshots.extend(with_guarantees);
     }
 
-    fn epoch(&mut self, epoch: u32) {
+    fn start_epoch(&mut self, start_epoch: u32) {
         let log = self.log.as_mut().unwrap();
-        self.fixture.start_epoch(log, epoch);
-        self.collect_images();
+        self.fixture.start_epoch(log, start_epoch);
+        self.collect_snapshots();
     }
 
     fn append(&mut self, batches: usize) {
@@ -87,7 +87,7 @@ impl History {
             self.log()
                 .append(&batch_of_values(&values), epoch, now)
                 .unwrap();
-            self.collect_images();
+            self.collect_snapshots();
         }
     }
 
@@ -95,28 +95,28 @@ impl History {
         let log = self.log.as_mut().unwrap();
         self.fixture.sync(log);
         let end = log.end().get();
-        self.collect_images();
+        self.collect_snapshots();
         self.guarantees.synced = end;
     }
 
     fn truncate(&mut self, end: u64) {
         self.guarantees.synced = self.guarantees.synced.min(end);
         self.log().truncate(Offset::new(end)).unwrap();
-        self.collect_images();
+        self.collect_snapshots();
         self.guarantees.values.truncate(end as usize);
         self.guarantees.end_max = end;
     }
 
-    fn delete(&mut self, start: u64) {
+    fn delete_before(&mut self, start: u64) {
         self.guarantees.start_max = start;
         self.guarantees.local_max = self.guarantees.local_max.max(start);
         let job = self.log().advance_start(Offset::new(start)).unwrap();
         job.run().unwrap();
-        self.collect_images();
+        self.collect_snapshots();
         self.guarantees.start_min = start;
         self.guarantees.local_min = self.guarantees.local_min.max(start);
         while self.log().reclaim(1).unwrap() {}
-        self.collect_images();
+        self.collect_snapshots();
     }
 
     /// Drops the local copies of all sealed segments below `to`, as if they were tiered.
@@ -125,71 +125,71 @@ impl History {
         self.guarantees.local_max = job.local_start.get();
         // Nothing may be reclaimed before the job has run.
         self.log().reclaim(usize::MAX).unwrap();
-        self.collect_images();
+        self.collect_snapshots();
         job.run().unwrap();
-        self.collect_images();
+        self.collect_snapshots();
         self.guarantees.local_min = job.local_start.get();
         while self.log().reclaim(1).unwrap() {}
-        self.collect_images();
+        self.collect_snapshots();
     }
 
-    fn stop(&mut self) {
+    fn close_and_reopen(&mut self) {
         let end = self.log().end().get();
         self.log.take().unwrap().close().unwrap();
-        self.collect_images();
+        self.collect_snapshots();
         self.guarantees.synced = end;
         let (log, report) = Log::open(&self.fixture.env, KEY, config(), self.now, true).unwrap();
         assert_eq!(report.scanned_bytes, 0);
         self.log = Some(log);
-        self.collect_images();
+        self.collect_snapshots();
     }
 
     /// Runs every log operation, and returns the disk snapshot after each disk call.
     fn run_all_operations() -> Vec<(SimDisk, Guarantees)> {
         let mut history = History::new();
-        history.epoch(1);
+        history.start_epoch(1);
         history.append(20);
         history.sync();
         history.append(45);
-        history.epoch(3);
+        history.start_epoch(3);
         history.append(8);
         history.sync();
         history.append(5);
         let end = history.log().end().get();
         history.truncate(end - 12);
-        history.epoch(4);
+        history.start_epoch(4);
         history.append(3);
         history.truncate(90);
-        history.epoch(6);
+        history.start_epoch(6);
         history.append(30);
         history.sync();
-        history.delete(100);
+        history.delete_before(100);
         history.append(3);
-        history.stop();
-        history.epoch(7);
+        history.close_and_reopen();
+        history.start_epoch(7);
         history.append(50);
         history.sync();
-        history.delete(210);
+        history.delete_before(210);
         history.append(1);
-        history.stop();
-        history.epoch(8);
+        history.close_and_reopen();
+        history.start_epoch(8);
         history.append(60);
         history.sync();
         history.drop_local(330);
         history.append(4);
-        history.delete(300);
-        history.stop();
-        history.epoch(9);
+        history.delete_before(300);
+        history.close_and_reopen();
+        history.start_epoch(9);
         history.append(60);
         history.sync();
         history.drop_local(u64::MAX);
         let end = history.log().end().get();
         history.truncate(end - 6);
-        history.epoch(10);
+        history.start_epoch(10);
         history.append(2);
-        history.delete(end - 10);
-        history.stop();
-        history.images
+        history.delete_before(end - 10);
+        history.close_and_reopen();
+        history.disk_snapshots
     }
 }
 

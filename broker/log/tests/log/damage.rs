@@ -40,7 +40,7 @@ struct Scenario {
     /// Indexed by offset.
     values: Vec<u64>,
     log_start: u64,
-    mark: u64,
+    sync_mark: u64,
     end: u64,
 }
 
@@ -61,7 +61,7 @@ impl Scenario {
     /// Builds four segments, the last larger than 64 KiB, with three epochs, two producers and a
     /// log start inside a batch. If `has_unsynced_tail` is set, the last ten batches are not
     /// synced.
-    fn new(tail: bool, closed: bool) -> Scenario {
+    fn new(has_unsynced_tail: bool, closed: bool) -> Scenario {
         let fixture = Fixture::new();
         let mut settings = config();
         settings.segment_bytes = 6_000;
@@ -108,7 +108,7 @@ impl Scenario {
             .unwrap()
             .run()
             .unwrap();
-        if !tail {
+        if !has_unsynced_tail {
             fixture.sync(&mut log);
             mark = log.end().get();
         }
@@ -123,7 +123,7 @@ impl Scenario {
             config: settings,
             values: all,
             log_start,
-            mark,
+            sync_mark: mark,
             end,
         }
     }
@@ -295,7 +295,7 @@ fn damage_above_the_mark_ends_the_log_with_a_report() {
     let mark = scenario
         .batches
         .iter()
-        .find(|batch| batch.offsets.start == scenario.mark)
+        .find(|batch| batch.offsets.start == scenario.sync_mark)
         .unwrap();
     let above = mark.bytes.start;
     let stride = if is_exhaustive() { 1 } else { 7 };
@@ -343,7 +343,7 @@ fn recovered_records_count_as_synced() {
         .sync(fixture.env.marks.shard_of(KEY))
         .unwrap();
     let hit = &scenario.batches[815];
-    assert!(hit.offsets.start > scenario.mark);
+    assert!(hit.offsets.start > scenario.sync_mark);
     fixture.disk.corrupt(&hit.file, hit.bytes.start + 40, 1);
     let (log, report) = scenario.open(&fixture.disk, false);
     assert_eq!(report.truncation, None);

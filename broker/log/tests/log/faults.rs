@@ -31,10 +31,10 @@ fn after_a_failed_write_nothing_more_is_appended() {
 fn an_append_to_a_full_disk_leaves_nothing_behind_and_can_be_retried() {
     let fixture = Fixture::new();
     let mut log = fixture.open(config());
-    let mut rejected = 0;
-    let mut free = 0;
-    while rejected < 200 {
-        fixture.disk.set_capacity(free);
+    let mut rejected_count = 0;
+    let mut capacity_bytes = 0;
+    while rejected_count < 200 {
+        fixture.disk.set_capacity(capacity_bytes);
         let end = log.end();
         match log.append(&batch(3, 0), EPOCH, NOW) {
             Ok(appended) => assert_eq!(appended.base_offset, end),
@@ -46,8 +46,8 @@ fn an_append_to_a_full_disk_leaves_nothing_behind_and_can_be_retried() {
                     log.size_bytes(),
                     "nothing is left behind"
                 );
-                rejected += 1;
-                free += 977;
+                rejected_count += 1;
+                capacity_bytes += 977;
             }
         }
     }
@@ -69,7 +69,7 @@ fn a_partial_write_on_a_full_disk_is_truncated() {
     let fixture = Fixture::new();
     let mut log = fixture.open(config());
     fixture.append(&mut log, &batch(3, 0));
-    let fault = Fault::once(SimOp::Write).on_path(".log").full();
+    let fault = Fault::once(SimOp::Write).on_path(".log").disk_full();
     let fault = fixture.disk.inject(fault);
     let error = log.append(&batch(30, 1), EPOCH, NOW).unwrap_err();
     assert!(error.is_full(), "{error}");
@@ -124,7 +124,7 @@ fn synced_records_survive_a_failure_of_any_disk_call() {
             let mut log = fixture.open(config());
             let fault = fixture.disk.inject(Fault::once(op).after(calls));
             let (mut synced, mut end_max) = (0, 0);
-            let result = run(&fixture, &mut log, &mut synced, &mut end_max);
+            let result = run_workload(&fixture, &mut log, &mut synced, &mut end_max);
             let fault_hits = fixture.disk.trigger_count(fault);
             drop(log);
             for survival in [
@@ -152,7 +152,7 @@ fn synced_records_survive_a_failure_of_any_disk_call() {
 }
 
 /// Runs a mix of all operations, and stops at the first error, as the broker does.
-fn run(
+fn run_workload(
     fixture: &Fixture,
     log: &mut Log,
     synced: &mut u64,

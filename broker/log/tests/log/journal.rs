@@ -34,10 +34,10 @@ struct History {
     fixture: Fixture,
     logs: Vec<Log>,
     expected: Expected,
-    images: Vec<(SimDisk, Expected)>,
+    crash_points: Vec<(SimDisk, Expected)>,
     next_value: u64,
-    journaled: usize,
-    checkpoints: usize,
+    journaled_count: usize,
+    checkpoint_count: usize,
 }
 
 impl History {
@@ -52,10 +52,10 @@ impl History {
                 confirmed: vec![0; PARTITIONS],
                 truncating_to: None,
             },
-            images: Vec::new(),
+            crash_points: Vec::new(),
             next_value: 0,
-            journaled: 0,
-            checkpoints: 0,
+            journaled_count: 0,
+            checkpoint_count: 0,
         };
         for index in 0..PARTITIONS {
             let (mut log, _) =
@@ -63,13 +63,13 @@ impl History {
             history.fixture.start_epoch(&mut log, 5);
             history.logs.push(log);
         }
-        history.collect_images();
+        history.collect_crash_points();
         history
     }
 
-    fn collect_images(&mut self) {
+    fn collect_crash_points(&mut self) {
         let images = self.fixture.disk.take_snapshots();
-        self.images
+        self.crash_points
             .extend(images.into_iter().map(|disk| (disk, self.expected.clone())));
     }
 
@@ -80,38 +80,38 @@ impl History {
             self.expected.values[index].extend(&values);
             self.fixture
                 .append(&mut self.logs[index], &batch_of_values(&values));
-            self.collect_images();
+            self.collect_crash_points();
         }
     }
 
     /// Syncs all unsynced appends, as the broker's syncer does.
-    fn round(&mut self) {
+    fn sync_round(&mut self) {
         let jobs: Vec<SyncJob> = self.logs.iter_mut().filter_map(Log::sync_job).collect();
         let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
             jobs.iter().partition(|job| job.journal_bytes().is_some());
         large.iter().for_each(|job| job.run().unwrap());
         let env = self.fixture.env.clone();
         if env.journal.write(0, &small).unwrap() {
-            self.journaled += small.len();
+            self.journaled_count += small.len();
         } else {
             small.iter().for_each(|job| job.run().unwrap());
         }
-        self.collect_images();
+        self.collect_crash_points();
         for job in &jobs {
             let index = job.key.index as usize;
             self.logs[index].synced(job.end);
             self.expected.confirmed[index] = job.end.get() as usize;
             env.marks.write(0, &[(job.key, job.end)]).unwrap();
         }
-        self.collect_images();
+        self.collect_crash_points();
         self.checkpoint(false);
     }
 
     /// Runs `count` rounds, each after appending one batch to every partition.
-    fn rounds(&mut self, count: usize) {
+    fn append_and_sync_rounds(&mut self, count: usize) {
         for _ in 0..count {
             (0..PARTITIONS).for_each(|index| self.append(index, 1));
-            self.round();
+            self.sync_round();
         }
     }
 
@@ -121,8 +121,8 @@ impl History {
             checkpoint.sync(0, 2).unwrap();
             checkpoint.sync(1, 2).unwrap();
             checkpoint.finish(&env.marks).unwrap();
-            self.checkpoints += 1;
-            self.collect_images();
+            self.checkpoint_count += 1;
+            self.collect_crash_points();
         }
     }
 
@@ -131,12 +131,12 @@ impl History {
         *confirmed = end.min(*confirmed);
         self.expected.truncating_to = Some((index, end));
         self.logs[index].truncate(Offset::new(end as u64)).unwrap();
-        self.collect_images();
+        self.collect_crash_points();
         self.expected.truncating_to = None;
         self.expected.values[index].truncate(end);
         let epoch = self.logs[index].last_epoch().map_or(5, |epoch| epoch.0) + 1;
         self.fixture.start_epoch(&mut self.logs[index], epoch);
-        self.collect_images();
+        self.collect_crash_points();
     }
 
     fn delete(&mut self, index: usize, start: u64) {
@@ -144,7 +144,7 @@ impl History {
         let job = self.logs[index].advance_start(Offset::new(start)).unwrap();
         job.run().unwrap();
         while self.logs[index].reclaim(1).unwrap() {}
-        self.collect_images();
+        self.collect_crash_points();
     }
 
     fn stop(&mut self) {
@@ -154,7 +154,7 @@ impl History {
         let env = &self.fixture.env;
         env.journal.close(0, &env.marks).unwrap();
         env.marks.sync(0).unwrap();
-        self.collect_images();
+        self.collect_crash_points();
         for (confirmed, values) in self
             .expected
             .confirmed
@@ -166,7 +166,7 @@ impl History {
     }
 }
 
-fn history() -> History {
+fn mixed_history() -> History {
     let mut history = History::new();
     for round in 0..30 {
         for index in 0..PARTITIONS {
@@ -182,7 +182,7 @@ fn history() -> History {
                 history.append(index, batches);
             }
         }
-        history.round();
+        history.sync_round();
         if round == 4 {
             let end = history.expected.values[2].len() - 6;
             history.truncate(2, end);
@@ -239,21 +239,21 @@ fn recover(disk: SimDisk, state: &Expected, context: &str) -> Vec<Vec<(u64, u64)
 
 #[test]
 fn no_crash_loses_confirmed_records_or_revives_truncated_ones() {
-    let mut history = history();
+    let mut history = mixed_history();
     history.stop();
     assert!(
-        history.journaled > 20,
+        history.journaled_count > 20,
         "{} runs went through the journal",
-        history.journaled
+        history.journaled_count
     );
     assert!(
-        history.checkpoints > 3,
+        history.checkpoint_count > 3,
         "{} checkpoints",
-        history.checkpoints
+        history.checkpoint_count
     );
     let step = if is_exhaustive() { 1 } else { 7 };
     let mut replayed = 0;
-    for (at, (disk, state)) in history.images.iter().enumerate().step_by(step) {
+    for (at, (disk, state)) in history.crash_points.iter().enumerate().step_by(step) {
         let survivals = [
             Survival::Nothing,
             Survival::Everything,
@@ -263,7 +263,7 @@ fn no_crash_loses_confirmed_records_or_revives_truncated_ones() {
             let context = format!("image {at}, {survival:?}");
             let crashed = disk.crash(survival);
             let first = recover(crashed.snapshot(), state, &context);
-            replayed += Fixture::on(crashed.snapshot()).replayed.frames;
+            replayed += Fixture::on(crashed.snapshot()).replayed.frames_replayed;
             // Crash again during the replay. A second replay gives the same result.
             let second = crashed.snapshot();
             second.record_snapshots();
@@ -284,7 +284,7 @@ fn no_crash_loses_confirmed_records_or_revives_truncated_ones() {
 
 #[test]
 fn a_clean_shutdown_leaves_nothing_to_replay() {
-    let mut history = history();
+    let mut history = mixed_history();
     history.stop();
     let disk = history.fixture.disk.crash(Survival::Nothing);
     assert_eq!(Fixture::on(disk).replayed, Default::default());
@@ -293,7 +293,7 @@ fn a_clean_shutdown_leaves_nothing_to_replay() {
 #[test]
 fn a_damaged_frame_is_reported_and_loses_only_its_own_records() {
     let mut history = History::new();
-    history.rounds(6);
+    history.append_and_sync_rounds(6);
     let path = Path::new("journal/shard-0-0");
     // The first round synced the segment files directly, because their directory entries were not
     // yet durable. Corrupt the second frame.
@@ -309,7 +309,10 @@ fn a_damaged_frame_is_reported_and_loses_only_its_own_records() {
     assert!(Journal::has_lost_frames(&disk).unwrap());
     let fixture = Fixture::on(disk);
     assert_eq!(
-        (fixture.replayed.frames, fixture.replayed.frames_lost),
+        (
+            fixture.replayed.frames_replayed,
+            fixture.replayed.frames_lost
+        ),
         (4, 1)
     );
     for index in 0..PARTITIONS {
@@ -322,7 +325,7 @@ fn a_damaged_frame_is_reported_and_loses_only_its_own_records() {
 #[test]
 fn a_block_with_a_damaged_first_header_is_read_using_the_second() {
     let mut history = History::new();
-    history.rounds(3);
+    history.append_and_sync_rounds(3);
     let disk = history.fixture.disk.crash(Survival::Nothing);
     disk.corrupt(Path::new("journal/shard-0-0"), 9, 1);
     disk.corrupt(Path::new("journal/shard-0-1"), 9, 1);
@@ -333,7 +336,7 @@ fn a_block_with_a_damaged_first_header_is_read_using_the_second() {
 #[test]
 fn records_that_look_like_journal_frames_are_not_replayed() {
     let mut history = History::new();
-    history.rounds(2);
+    history.append_and_sync_rounds(2);
     let disk = history.fixture.disk.crash(Survival::Nothing);
     let path = Path::new("journal/shard-0-0");
     let mut bytes = disk.read(path).unwrap();
@@ -353,7 +356,7 @@ fn records_that_look_like_journal_frames_are_not_replayed() {
 #[test]
 fn a_journal_accepts_no_more_work_after_a_failed_sync() {
     let mut history = History::new();
-    history.rounds(2);
+    history.append_and_sync_rounds(2);
     let fault = history
         .fixture
         .disk
@@ -382,7 +385,7 @@ fn a_journal_accepts_no_more_work_after_a_failed_sync() {
 fn a_block_is_not_reused_before_its_checkpoint_is_done() {
     let mut history = History::new();
     let env = history.fixture.env.clone();
-    history.rounds(1);
+    history.append_and_sync_rounds(1);
     let mut checkpoint = None;
     let mut written = 0;
     loop {
@@ -402,7 +405,7 @@ fn a_block_is_not_reused_before_its_checkpoint_is_done() {
     }
     assert!(written > 20, "both blocks are full, after {written}");
     let disk = history.fixture.disk.crash(Survival::Nothing);
-    assert_eq!(Fixture::on(disk).replayed.frames, written - 1);
+    assert_eq!(Fixture::on(disk).replayed.frames_replayed, written - 1);
 
     let checkpoint = checkpoint.unwrap();
     checkpoint.sync(0, 1).unwrap();
@@ -416,7 +419,7 @@ fn a_block_is_not_reused_before_its_checkpoint_is_done() {
     );
     let disk = history.fixture.disk.crash(Survival::Nothing);
     let fixture = Fixture::on(disk);
-    assert!(fixture.replayed.frames < written && fixture.replayed.frames_lost == 0);
+    assert!(fixture.replayed.frames_replayed < written && fixture.replayed.frames_lost == 0);
     assert!(marked.replayed.frames_lost == 0);
 }
 
@@ -425,21 +428,21 @@ fn a_checkpoint_syncs_the_marks_of_what_it_frees() {
     let mut history = History::new();
     for _ in 0..3 {
         history.append(0, 1);
-        history.round();
+        history.sync_round();
     }
     history.checkpoint(true);
     // The next frame marks the earlier ones as obsolete.
     history.append(1, 1);
-    history.round();
+    history.sync_round();
     history.append(1, 1);
-    history.round();
+    history.sync_round();
     let fixture = Fixture::on(history.fixture.disk.crash(Survival::Nothing));
     let synced_end = Offset::new(9);
     assert_eq!(
         fixture.env.marks.get(key(0)),
         MarkState::Valid { synced_end }
     );
-    assert_eq!(fixture.replayed.frames, 1);
+    assert_eq!(fixture.replayed.frames_replayed, 1);
 }
 
 #[test]
@@ -447,7 +450,7 @@ fn an_abandoned_checkpoint_fails_the_journal() {
     let mut history = History::new();
     for _ in 0..2 {
         history.append(0, 1);
-        history.round();
+        history.sync_round();
     }
     let env = &history.fixture.env;
     drop(env.journal.begin_checkpoint(0, true).unwrap());
@@ -461,7 +464,7 @@ fn an_abandoned_checkpoint_fails_the_journal() {
 #[test]
 fn without_space_for_the_journal_the_files_are_synced() {
     let mut history = History::new();
-    history.rounds(1);
+    history.append_and_sync_rounds(1);
     history.fixture.disk.set_capacity(8 * 4096);
     history.append(0, 1);
     let job = history.logs[0].sync_job().unwrap();
@@ -522,7 +525,7 @@ fn checkpointed_frames_do_not_revive_records_that_are_truncated_later() {
     let mut history = History::new();
     for _ in 0..3 {
         history.append(0, 1);
-        history.round();
+        history.sync_round();
     }
     // No frame on the disk marks the earlier frames as obsolete yet.
     history.checkpoint(true);

@@ -39,14 +39,14 @@ fn drop_local(log: &mut Log, to: Offset) {
     while log.reclaim(1).unwrap() {}
 }
 
-fn ends(log: &Log) -> Vec<Offset> {
+fn sealed_ends(log: &Log) -> Vec<Offset> {
     log.sealed(Offset::MAX)
         .into_iter()
         .map(|segment| segment.end_offset)
         .collect()
 }
 
-fn not_local(result: Result<impl Sized, LogError>) -> (u64, u64) {
+fn expect_not_local(result: Result<impl Sized, LogError>) -> (u64, u64) {
     match result.err() {
         Some(LogError::NotLocal {
             requested,
@@ -61,7 +61,7 @@ fn dropped_records_are_not_local_and_not_a_loss() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
     let (size, end) = (log.size_bytes(), log.end());
-    let local_start = ends(&log)[1];
+    let local_start = sealed_ends(&log)[1];
     drop_local(&mut log, local_start);
     assert_eq!(
         (log.log_start(), log.local_start(), log.end()),
@@ -74,7 +74,7 @@ fn dropped_records_are_not_local_and_not_a_loss() {
     let requested = Offset::new(local_start.get() - 1);
     for requested in [Offset::ZERO, requested] {
         let read = view.read(requested, Offset::MAX, 100);
-        assert_eq!(not_local(read), (requested.get(), local_start.get()));
+        assert_eq!(expect_not_local(read), (requested.get(), local_start.get()));
     }
     let expected: Vec<u64> = (local_start.get()..end.get()).collect();
     assert_eq!(offsets(&view), expected);
@@ -130,7 +130,7 @@ fn nothing_is_unlinked_after_a_failed_start_job() {
 fn the_local_start_never_moves_back_or_into_the_active_segment() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
-    let (first, last) = (ends(&log)[0], *ends(&log).last().unwrap());
+    let (first, last) = (sealed_ends(&log)[0], *sealed_ends(&log).last().unwrap());
     let job = log.drop_local(log.end()).unwrap();
     assert_eq!(
         (job.log_start, job.local_start),
@@ -150,7 +150,7 @@ fn the_local_start_never_moves_back_or_into_the_active_segment() {
 fn the_highest_starts_win_in_whatever_order_the_jobs_run() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
-    let (first, last) = (ends(&log)[0], *ends(&log).last().unwrap());
+    let (first, last) = (sealed_ends(&log)[0], *sealed_ends(&log).last().unwrap());
     let jobs = [
         log.drop_local(first).unwrap(),
         log.advance_start(Offset::new(20)).unwrap(),
@@ -189,7 +189,7 @@ fn a_view_held_across_a_drop_reads_remaining_records_and_reports_the_rest_as_not
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
     let (view, end) = (log.view(), log.end());
-    let local_start = *ends(&log).last().unwrap();
+    let local_start = *sealed_ends(&log).last().unwrap();
     let job = log.drop_local(local_start).unwrap();
     assert_eq!(offsets(&view), (0..end.get()).collect::<Vec<_>>());
     job.run().unwrap();
@@ -197,12 +197,12 @@ fn a_view_held_across_a_drop_reads_remaining_records_and_reports_the_rest_as_not
     while log.reclaim(1).unwrap() {}
     for requested in [0, 7, local_start.get() - 1] {
         let read = view.read(Offset::new(requested), Offset::MAX, 100);
-        assert_eq!(not_local(read), (requested, local_start.get()));
+        assert_eq!(expect_not_local(read), (requested, local_start.get()));
     }
     let slice = view.read(local_start, Offset::MAX, 1).unwrap();
     assert_eq!(values(&slice.bytes)[0].0, local_start.get());
     let found = view.find_time(0, Offset::MAX, 1 << 20);
-    assert_eq!(not_local(found).1, local_start.get());
+    assert_eq!(expect_not_local(found).1, local_start.get());
     assert_eq!(log.damaged(), [], "dropped records are not damage");
     // Records that are also deleted are out of range.
     log.advance_start(Offset::new(9)).unwrap().run().unwrap();
@@ -212,14 +212,14 @@ fn a_view_held_across_a_drop_reads_remaining_records_and_reports_the_rest_as_not
         "{error}"
     );
     let read = view.read(Offset::new(9), Offset::MAX, 100);
-    assert_eq!(not_local(read), (9, local_start.get()));
+    assert_eq!(expect_not_local(read), (9, local_start.get()));
 }
 
 #[test]
 fn a_timestamp_lookup_covers_only_the_local_part() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
-    let within = ends(&log)[0].plus(4);
+    let within = sealed_ends(&log)[0].plus(4);
     drop_local(&mut log, within);
     let found = log.view().find_time(3, Offset::MAX, 1 << 20).unwrap();
     assert_eq!(found, Some((within, within.get() as i64)));
@@ -233,7 +233,7 @@ fn a_timestamp_lookup_covers_only_the_local_part() {
 fn a_missing_segment_at_the_local_start_is_data_loss_rather_than_not_local() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
-    let (base, end) = (ends(&log)[0], ends(&log)[1]);
+    let (base, end) = (sealed_ends(&log)[0], sealed_ends(&log)[1]);
     let local_start = base.plus(4);
     drop_local(&mut log, local_start);
     let path = Log::dir(KEY).join(format!("{:020}.log", base.get()));
@@ -256,7 +256,7 @@ fn a_missing_segment_at_the_local_start_is_data_loss_rather_than_not_local() {
 fn a_truncation_below_the_local_start_is_out_of_range() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
-    let local_start = *ends(&log).last().unwrap();
+    let local_start = *sealed_ends(&log).last().unwrap();
     drop_local(&mut log, local_start);
     let error = log
         .truncate(Offset::new(local_start.get() - 1))
@@ -325,7 +325,7 @@ fn the_epochs_of_tiered_records_are_kept() {
         fixture.start_epoch(&mut log, epoch);
         append(&fixture, &mut log, 60);
     }
-    let last = *ends(&log).last().unwrap();
+    let last = *sealed_ends(&log).last().unwrap();
     drop_local(&mut log, last);
     fixture.start_epoch(&mut log, 9);
     drop(log);
@@ -347,7 +347,7 @@ fn a_lost_log_start_is_restored_from_the_tier() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
     log.advance_start(Offset::new(30)).unwrap().run().unwrap();
-    let local_start = *ends(&log).last().unwrap();
+    let local_start = *sealed_ends(&log).last().unwrap();
     drop_local(&mut log, local_start);
     drop(log);
     let path = Log::dir(KEY).join("start");
@@ -365,7 +365,7 @@ fn a_lost_log_start_is_restored_from_the_tier() {
             let job = log.restore_start(Offset::new(30)).unwrap();
             assert_eq!(log.log_start(), Offset::new(30));
             let read = log.view().read(Offset::new(30), Offset::MAX, 100);
-            assert_eq!(not_local(read), (30, local_start.get()));
+            assert_eq!(expect_not_local(read), (30, local_start.get()));
             job.run().unwrap();
         }
     }
@@ -389,7 +389,7 @@ fn retention_counts_only_local_segments() {
     let plan = log.retention_plan(NOW, log.end()).unwrap();
     let _not_reclaimed = log.drop_local(plan).unwrap();
     assert_eq!(log.retention_plan(NOW, log.end()), None);
-    let job = log.drop_local(*ends(&log).last().unwrap()).unwrap();
+    let job = log.drop_local(*sealed_ends(&log).last().unwrap()).unwrap();
     job.run().unwrap();
     assert_eq!(log.retention_plan(NOW, log.end()), None);
 }
@@ -398,7 +398,7 @@ fn retention_counts_only_local_segments() {
 fn local_retention_drops_tiered_segments_by_age_or_size() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
-    let (ends, end) = (ends(&log), log.end());
+    let (ends, end) = (sealed_ends(&log), log.end());
     let first_two: u64 = log.sealed(Offset::MAX)[..2]
         .iter()
         .map(|segment| segment.size_bytes)

@@ -25,7 +25,7 @@ fn survivals() -> impl Iterator<Item = Survival> {
 }
 
 /// Returns the base offsets of a log's sealed and active segments.
-fn bases(log: &Log) -> Vec<Offset> {
+fn segment_bases(log: &Log) -> Vec<Offset> {
     let sealed = log.sealed(Offset::MAX);
     let mut bases: Vec<Offset> = sealed.iter().map(|segment| segment.base_offset).collect();
     bases.push(sealed.last().unwrap().end_offset);
@@ -38,7 +38,7 @@ fn file(base: Offset, extension: &str) -> PathBuf {
 
 /// Opens a crashed disk, and checks that all records from the local start on exist and no damage is
 /// reported.
-fn check(disk: SimDisk, context: &str) -> Log {
+fn check_recovery(disk: SimDisk, context: &str) -> Log {
     let fixture = Fixture::on(disk);
     let (mut log, report) = fixture.reopen(config(), false);
     assert_eq!(report.damaged, [], "{context}");
@@ -68,7 +68,7 @@ fn check(disk: SimDisk, context: &str) -> Log {
 fn a_crash_at_any_step_of_a_drop_keeps_everything_from_the_local_start() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
-    let to = bases(&log)[3];
+    let to = segment_bases(&log)[3];
     fixture.disk.record_snapshots();
     let job = log.drop_local(to).unwrap();
     while log.reclaim(1).unwrap() {}
@@ -89,7 +89,7 @@ fn a_crash_at_any_step_of_a_drop_keeps_everything_from_the_local_start() {
             } else {
                 assert!([Offset::ZERO, to].contains(&log.local_start()), "{context}");
             }
-            check(crashed, &context);
+            check_recovery(crashed, &context);
         }
     }
 }
@@ -98,7 +98,7 @@ fn a_crash_at_any_step_of_a_drop_keeps_everything_from_the_local_start() {
 fn a_start_left_unsynced_by_a_killed_process_is_synced_before_anything_is_unlinked() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
-    let to = bases(&log)[3];
+    let to = segment_bases(&log)[3];
     fixture.disk.record_snapshots();
     log.drop_local(to).unwrap().run().unwrap();
     for (at, image) in fixture.disk.take_snapshots().into_iter().enumerate() {
@@ -110,7 +110,7 @@ fn a_start_left_unsynced_by_a_killed_process_is_synced_before_anything_is_unlink
         drop(log);
         for survival in survivals() {
             let context = format!("image {at}, {survival:?}");
-            check(fixture.disk.crash(survival), &context);
+            check_recovery(fixture.disk.crash(survival), &context);
         }
     }
 }
@@ -119,7 +119,7 @@ fn a_start_left_unsynced_by_a_killed_process_is_synced_before_anything_is_unlink
 fn leftovers_of_dropped_segments_are_not_damage() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
-    let bases = bases(&log);
+    let bases = segment_bases(&log);
     log.drop_local(bases[3]).unwrap().run().unwrap();
     drop(log);
     // Unlinks are not synced, so any of the three segments' nine files may be missing.
@@ -130,7 +130,7 @@ fn leftovers_of_dropped_segments_are_not_damage() {
             let extension = ["log", "index", "timeindex"][number % 3];
             let _absent = env.disk.remove_file(&file(bases[number / 3], extension));
         }
-        let log = check(disk, &format!("left {remaining:b}"));
+        let log = check_recovery(disk, &format!("left {remaining:b}"));
         assert_eq!(log.local_start(), *bases.last().unwrap());
     }
 }
@@ -139,7 +139,7 @@ fn leftovers_of_dropped_segments_are_not_damage() {
 fn only_corruption_above_the_local_start_is_damage() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
-    let bases = bases(&log);
+    let bases = segment_bases(&log);
     let within = bases[2].plus(5);
     log.drop_local(within).unwrap().run().unwrap();
     log.reclaim(1).unwrap();
@@ -192,7 +192,7 @@ fn batch_bytes(disk: &SimDisk, base: Offset) -> u64 {
 fn a_log_whose_local_part_is_lost_ends_at_the_local_start_or_the_mark() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
-    let bases = bases(&log);
+    let bases = segment_bases(&log);
     let last = *bases.last().unwrap();
     log.drop_local(last).unwrap().run().unwrap();
     while log.reclaim(1).unwrap() {}
@@ -219,7 +219,7 @@ fn a_log_whose_local_part_is_lost_ends_at_the_local_start_or_the_mark() {
 fn with_the_mark_lost_a_log_still_reaches_its_local_start() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
-    let bases = bases(&log);
+    let bases = segment_bases(&log);
     log.drop_local(bases[3]).unwrap().run().unwrap();
     drop(log);
     let mut files = fixture.disk.files().into_iter();

@@ -32,11 +32,11 @@ struct Model {
     /// Values by offset. Those below `log_start` are deleted, and those below `local_start` are
     /// only in the tier.
     values: Vec<u64>,
-    start: u64,
-    local: u64,
+    log_start: u64,
+    local_start: u64,
     /// The local start that is guaranteed to survive a crash.
-    durable_local: u64,
-    synced: u64,
+    durable_local_start: u64,
+    synced_end: u64,
     epoch: u32,
     next_value: u64,
     now: Now,
@@ -44,15 +44,15 @@ struct Model {
 
 impl Model {
     /// Adopts the log's local start, which may have moved back if it was not durable.
-    fn adopt_local(&mut self, log: &Log) {
+    fn adopt_local_start(&mut self, log: &Log) {
         let local = log.local_start().get();
         assert!(
-            self.durable_local.max(self.start) <= local && local <= self.local,
+            self.durable_local_start.max(self.log_start) <= local && local <= self.local_start,
             "local start {local}, had {} and {} durable",
-            self.local,
-            self.durable_local
+            self.local_start,
+            self.durable_local_start
         );
-        self.local = local;
+        self.local_start = local;
     }
 }
 
@@ -74,10 +74,10 @@ impl History {
         let log = fixture.open(config.clone());
         let model = Model {
             values: Vec::new(),
-            start: 0,
-            local: 0,
-            durable_local: 0,
-            synced: 0,
+            log_start: 0,
+            local_start: 0,
+            durable_local_start: 0,
+            synced_end: 0,
             epoch: 5,
             next_value: 1,
             now: NOW,
@@ -142,11 +142,11 @@ impl History {
         if sync_marks {
             marks.sync(marks.shard_of(KEY)).unwrap();
         }
-        self.model.synced = job.end.get();
+        self.model.synced_end = job.end.get();
     }
 
     fn read(&mut self) {
-        let (start, end) = (self.model.local, self.model.values.len() as u64);
+        let (start, end) = (self.model.local_start, self.model.values.len() as u64);
         let from = self.rng.below(start..end + 1);
         let limit = self.rng.below(from..end + 2);
         let bytes_max = self.rng.below(1..2000) as usize;
@@ -179,7 +179,7 @@ impl History {
     }
 
     fn truncate(&mut self) {
-        let (start, end) = (self.model.local, self.model.values.len() as u64);
+        let (start, end) = (self.model.local_start, self.model.values.len() as u64);
         let to = self.rng.below(start.max(end.saturating_sub(20))..end + 1);
         let log = self.log.as_mut().unwrap();
         if let Err(error) = log.truncate(Offset::new(to)) {
@@ -194,26 +194,26 @@ impl History {
             "truncated to {truncated_to}, asked for {to}"
         );
         self.model.values.truncate(truncated_to as usize);
-        self.model.synced = self.model.synced.min(truncated_to);
+        self.model.synced_end = self.model.synced_end.min(truncated_to);
         self.begin_epoch();
     }
 
     fn delete(&mut self) {
-        let (start, end) = (self.model.start, self.model.values.len() as u64);
+        let (start, end) = (self.model.log_start, self.model.values.len() as u64);
         let to = self.rng.below(start..end + 1);
         // The broker only deletes committed records, which are synced, so sync first.
         self.sync();
         let job = self.log().advance_start(Offset::new(to)).unwrap();
-        self.model.start = to;
-        self.model.local = self.model.local.max(to);
+        self.model.log_start = to;
+        self.model.local_start = self.model.local_start.max(to);
         if self.rng.below(0..4) > 0 {
             job.run().unwrap();
-            self.model.durable_local = self.model.local;
+            self.model.durable_local_start = self.model.local_start;
             self.log().reclaim(2).unwrap();
         } else {
             self.crash_expecting(|model, log| {
-                assert!(log.log_start().get() <= model.start);
-                model.start = log.log_start().get();
+                assert!(log.log_start().get() <= model.log_start);
+                model.log_start = log.log_start().get();
             });
         }
     }
@@ -222,16 +222,16 @@ impl History {
     fn drop_local(&mut self) {
         self.sync();
         let end = self.model.values.len() as u64;
-        let requested = self.rng.below(self.model.start..end + 1);
+        let requested = self.rng.below(self.model.log_start..end + 1);
         let log = self.log.as_mut().unwrap();
         let view = log.view();
         let job = log.drop_local(Offset::new(requested)).unwrap();
         let local = log.local_start().get();
-        assert!(local <= requested.max(self.model.local));
-        self.model.local = local;
+        assert!(local <= requested.max(self.model.local_start));
+        self.model.local_start = local;
         if self.rng.below(0..3) > 0 {
             job.run().unwrap();
-            self.model.durable_local = local;
+            self.model.durable_local_start = local;
             let more = self.rng.below(0..5) as usize;
             self.log().reclaim(more).unwrap();
             self.read_from_old_view(&view);
@@ -255,8 +255,8 @@ impl History {
                     local_start,
                 }) => {
                     assert_eq!(requested.get(), from);
-                    assert_eq!(local_start.get(), self.model.local);
-                    assert!(from < self.model.local);
+                    assert_eq!(local_start.get(), self.model.local_start);
+                    assert!(from < self.model.local_start);
                 }
                 Err(error) => panic!("offset {from}: {error}"),
             }
@@ -273,14 +273,14 @@ impl History {
         // Unlink dropped segments first, so that the final size check is about retention.
         log.drop_local(Offset::ZERO).unwrap().run().unwrap();
         while log.reclaim(1).unwrap() {}
-        self.model.durable_local = self.model.local;
+        self.model.durable_local_start = self.model.local_start;
         if let Some(start) = log.retention_plan(now, Offset::new(end)) {
             assert!(start > log.local_start() && start <= log.end());
             log.advance_start(start).unwrap().run().unwrap();
             while log.reclaim(1).unwrap() {}
-            self.model.start = start.get();
-            self.model.local = start.get();
-            self.model.durable_local = start.get();
+            self.model.log_start = start.get();
+            self.model.local_start = start.get();
+            self.model.durable_local_start = start.get();
         }
         assert!(log.size_bytes() < 6000 + 2 * self.config.segment_bytes + 1000);
     }
@@ -293,7 +293,7 @@ impl History {
 
     fn stop(&mut self) {
         self.log.take().unwrap().close().unwrap();
-        self.model.synced = self.model.values.len() as u64;
+        self.model.synced_end = self.model.values.len() as u64;
         let clean = self.rng.below(0..3) > 0;
         if self.rng.below(0..2) == 0 {
             let disk = self.fixture.disk.crash(Survival::Seeded(self.rng.next()));
@@ -311,8 +311,8 @@ impl History {
         .unwrap();
         assert_eq!(report.damaged, []);
         assert_eq!(report.truncation, None);
-        assert_eq!(log.end().get(), self.model.synced);
-        self.model.adopt_local(&log);
+        assert_eq!(log.end().get(), self.model.synced_end);
+        self.model.adopt_local_start(&log);
         self.log = Some(log);
         self.begin_epoch();
     }
@@ -346,16 +346,16 @@ impl History {
         );
         let end = log.end().get();
         assert!(
-            end >= self.model.synced && end <= self.model.values.len() as u64,
+            end >= self.model.synced_end && end <= self.model.values.len() as u64,
             "recovered to {end} of {}..{}: {report:?}",
-            self.model.synced,
+            self.model.synced_end,
             self.model.values.len()
         );
         assert_eq!(log.synced_end(), log.end());
         self.model.values.truncate(end as usize);
-        self.model.synced = end;
+        self.model.synced_end = end;
         adjust(&mut self.model, &log);
-        self.model.adopt_local(&log);
+        self.model.adopt_local_start(&log);
         self.log = Some(log);
         self.check();
         self.begin_epoch();
@@ -364,12 +364,12 @@ impl History {
     fn check(&mut self) {
         let log = self.log.as_ref().unwrap();
         assert_eq!(log.end().get(), self.model.values.len() as u64);
-        assert_eq!(log.log_start().get(), self.model.start);
-        assert_eq!(log.local_start().get(), self.model.local);
-        assert_eq!(log.synced_end().get(), self.model.synced);
+        assert_eq!(log.log_start().get(), self.model.log_start);
+        assert_eq!(log.local_start().get(), self.model.local_start);
+        assert_eq!(log.synced_end().get(), self.model.synced_end);
         let view = log.view();
-        if let Some(below) = self.model.local.checked_sub(1)
-            && below >= self.model.start
+        if let Some(below) = self.model.local_start.checked_sub(1)
+            && below >= self.model.log_start
         {
             let error = view.read(Offset::new(below), Offset::MAX, 1).unwrap_err();
             assert!(matches!(error, LogError::NotLocal { .. }), "{error}");

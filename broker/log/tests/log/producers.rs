@@ -144,7 +144,7 @@ fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
     let mut kept = Vec::new();
     for n in 0..200 {
         if n == 150 {
-            kept = checks(&log);
+            kept = producer_checks(&log);
         }
         append(
             &mut log,
@@ -152,13 +152,16 @@ fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
             NOW,
         );
     }
-    let complete = checks(&log);
+    let complete = producer_checks(&log);
     assert_ne!(complete, kept);
     fixture.sync(&mut log);
-    assert_eq!(checks(&fixture.reopen(config(), false).0), complete);
+    assert_eq!(
+        producer_checks(&fixture.reopen(config(), false).0),
+        complete
+    );
     log.close().unwrap();
     let (mut log, _) = fixture.reopen(config(), true);
-    assert_eq!(checks(&log), complete);
+    assert_eq!(producer_checks(&log), complete);
     log.truncate(Offset::new(150)).unwrap();
     let files = fixture.disk.files().into_iter().map(|(path, _)| path);
     let mut snapshots =
@@ -169,11 +172,11 @@ fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
         None,
         "no snapshot covers truncated records"
     );
-    assert_eq!(checks(&log), kept);
-    assert_eq!(checks(&fixture.reopen(config(), false).0), kept);
+    assert_eq!(producer_checks(&log), kept);
+    assert_eq!(producer_checks(&fixture.reopen(config(), false).0), kept);
 }
 
-fn checks(log: &Log) -> Vec<ProducerCheck> {
+fn producer_checks(log: &Log) -> Vec<ProducerCheck> {
     (0..7)
         .flat_map(|id| (0..30).map(move |sequence| producer_batch(id, 0, sequence, 1)))
         .map(|batch| log.check_producer(&batch, NOW))

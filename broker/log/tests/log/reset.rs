@@ -100,11 +100,11 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
     fixture.disk.record_snapshots();
     log.reset_to(LOG_START, LOCAL_START, &[]).unwrap();
     let images = fixture.disk.take_snapshots();
-    let (mut old, mut new) = (0, 0);
+    let (mut old_log_count, mut new_log_count) = (0, 0);
     for (at, image) in images.iter().enumerate() {
         for seed in 0..10 {
             let crashed = image.crash(Survival::Seeded(seed));
-            let (mut log, report) = reopened(&crashed);
+            let (mut log, report) = reopen_copy(&crashed);
             let context = format!("image {at}, seed {seed}: {:?}", positions(&log));
             assert_eq!(report.damaged, [], "{context}");
             let is_new = log.local_start() == LOCAL_START;
@@ -114,12 +114,12 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
                     (None, LOCAL_START),
                     "{context}"
                 );
-                new += 1;
+                new_log_count += 1;
             } else {
                 assert_eq!(log.last_epoch(), epoch, "{context}");
                 assert!(log.end() >= synced_end, "{context}");
                 assert_eq!(offsets(&log.view()).len() as u64, log.end().get());
-                old += 1;
+                old_log_count += 1;
             }
             // After the crash, a follower that still has the old log would fetch again, and the
             // leader would make it repeat the reset.
@@ -132,9 +132,12 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
             }
         }
     }
-    assert!(old > 10 && new > 10, "{old} {new}");
+    assert!(
+        old_log_count > 10 && new_log_count > 10,
+        "{old_log_count} {new_log_count}"
+    );
 }
 
-fn reopened(disk: &SimDisk) -> (Log, RecoveryReport) {
+fn reopen_copy(disk: &SimDisk) -> (Log, RecoveryReport) {
     Fixture::on(disk.snapshot()).reopen(config(), false)
 }

@@ -25,7 +25,7 @@ fn filled_log(fixture: &Fixture, minutes: i64) -> Log {
     log
 }
 
-fn retain(log: &mut Log, start: Offset) {
+fn delete_below(log: &mut Log, start: Offset) {
     log.advance_start(start).unwrap().run().unwrap();
     while log.reclaim(1).unwrap() {}
 }
@@ -48,7 +48,7 @@ fn segments_are_deleted_when_their_last_record_expires() {
         log.retention_plan(later(2 * HOUR_MS), Offset::new(20)),
         None
     );
-    retain(&mut log, start);
+    delete_below(&mut log, start);
     assert_eq!(log.log_start(), start);
     assert_eq!(offsets(&log.view())[0], start.get());
 }
@@ -66,7 +66,7 @@ fn a_continuously_written_log_keeps_nothing_longer_than_twice_its_retention() {
         log.append(&batch(3, minute), EPOCH, now).unwrap();
         fixture.sync(&mut log);
         if let Some(start) = log.retention_plan(now, log.end()) {
-            retain(&mut log, start);
+            delete_below(&mut log, start);
         }
     }
     let oldest_minute = log.log_start().get() as i64 / 3;
@@ -91,7 +91,7 @@ fn a_fully_expired_active_segment_is_deleted_too() {
     let start = log.retention_plan(later(30_000), log.end());
     assert_eq!(start, Some(log.end()));
     let end = log.end();
-    retain(&mut log, end);
+    delete_below(&mut log, end);
     assert_eq!((log.size_bytes(), log.segment_count()), (0, 1));
     assert_eq!(
         fixture.append(&mut log, &batch(1, 0)).base_offset,
@@ -107,7 +107,7 @@ fn segments_are_deleted_while_the_rest_covers_the_size_limit() {
     config.retention_bytes = Some(9_000);
     log.set_config(config);
     let start = log.retention_plan(NOW, log.end()).unwrap();
-    retain(&mut log, start);
+    delete_below(&mut log, start);
     assert!(log.size_bytes() >= 9_000 && log.size_bytes() < 9_000 + 4_096);
     assert_eq!(log.retention_plan(NOW, log.end()), None);
 }
@@ -151,7 +151,7 @@ fn nothing_is_unlinked_before_the_start_is_durable() {
 fn deleting_everything_leaves_no_bytes_and_keeps_the_offsets() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 50);
-    retain(&mut log, Offset::new(150));
+    delete_below(&mut log, Offset::new(150));
     assert_eq!((log.size_bytes(), log.segment_count()), (0, 1));
     let error = log.advance_start(Offset::new(151)).err().unwrap();
     assert!(matches!(error, LogError::OutOfRange { .. }), "{error}");

@@ -35,7 +35,7 @@ fn seed() -> LogSeed {
 }
 
 /// Opens a log that was seeded with `seed()`, verifies it and appends to it.
-fn check(disk: SimDisk, context: &str) {
+fn assert_seeded_log_is_usable(disk: SimDisk, context: &str) {
     let fixture = Fixture::on(disk);
     let (mut log, report) = fixture.reopen(config(), true);
     assert_eq!(report, RecoveryReport::default(), "{context}");
@@ -55,10 +55,10 @@ fn check(disk: SimDisk, context: &str) {
     assert!(matches!(error, Err(LogError::NotLocal { .. })));
     let error = log.view().read(Offset::new(99), Offset::MAX, 1);
     assert!(matches!(error, Err(LogError::OutOfRange { .. })));
-    let ProducerCheck::Duplicate(known) = log.check_producer(&retried_batch(), NOW) else {
+    let ProducerCheck::Duplicate(duplicate) = log.check_producer(&retried_batch(), NOW) else {
         panic!("{context}: a retry must be detected as a duplicate");
     };
-    assert_eq!(known.base_offset, Offset::new(897));
+    assert_eq!(duplicate.base_offset, Offset::new(897));
     fixture.start_epoch(&mut log, 5);
     let appended = fixture.append(&mut log, &batch(3, 1));
     assert_eq!(appended.base_offset, Offset::new(900));
@@ -88,7 +88,7 @@ fn a_seeded_log_continues_at_the_end_of_the_tier() {
     let synced_end = Offset::new(900);
     assert_eq!(fixture.env.marks.get(KEY), MarkState::Valid { synced_end });
     for survival in [Survival::Nothing, Survival::Everything] {
-        check(fixture.disk.crash(survival), &format!("{survival:?}"));
+        assert_seeded_log_is_usable(fixture.disk.crash(survival), &format!("{survival:?}"));
     }
 }
 
@@ -100,7 +100,7 @@ fn seeding_is_atomic_across_a_crash_at_any_step() {
     let images = fixture.disk.take_snapshots();
     assert!(images.len() > 20, "{} images", images.len());
     let last = images.len() - 1;
-    let (mut none, mut complete) = (0, 0);
+    let (mut unseeded_count, mut seeded_count) = (0, 0);
     for (index, image) in images.iter().enumerate() {
         for crash_seed in 0..20 {
             let crashed = image.crash(Survival::Seeded(crash_seed));
@@ -108,21 +108,24 @@ fn seeding_is_atomic_across_a_crash_at_any_step() {
             let (log, report) = Fixture::on(crashed.snapshot()).reopen(config(), false);
             assert_eq!(report.damaged, [], "image {index}, seed {crash_seed}");
             assert!([0, 900].contains(&log.end().get()));
-            let again = Fixture::on(crashed.clone());
+            let retry_fixture = Fixture::on(crashed.clone());
             let context = format!("image {index}, seed {crash_seed}");
-            match Log::seed(&again.env, KEY, &seed()) {
-                Ok(()) => none += 1,
+            match Log::seed(&retry_fixture.env, KEY, &seed()) {
+                Ok(()) => unseeded_count += 1,
                 Err(LogError::Io { source, .. }) => {
                     assert_eq!(source.kind(), io::ErrorKind::AlreadyExists, "{context}");
-                    complete += 1;
+                    seeded_count += 1;
                 }
                 Err(error) => panic!("{context}: {error}"),
             }
-            assert!(index < last || none == 0 || complete > 0);
-            check(crashed, &context);
+            assert!(index < last || unseeded_count == 0 || seeded_count > 0);
+            assert_seeded_log_is_usable(crashed, &context);
         }
     }
-    assert!(none > 20 && complete > 20, "{none} {complete}");
+    assert!(
+        unseeded_count > 20 && seeded_count > 20,
+        "{unseeded_count} {seeded_count}"
+    );
 }
 
 #[test]
@@ -143,7 +146,7 @@ fn a_stale_sync_mark_of_a_deleted_directory_is_ignored() {
     let fixture = Fixture::new();
     fixture.env.marks.lower(KEY, Offset::new(5_000)).unwrap();
     Log::seed(&fixture.env, KEY, &seed()).unwrap();
-    check(fixture.disk.crash(Survival::Nothing), "with an old mark");
+    assert_seeded_log_is_usable(fixture.disk.crash(Survival::Nothing), "with an old mark");
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn assert_timestamp_lookups(log: &Log) {
 fn old_index_files_hide_no_record() {
     // Three cases: no further append, a few appends that load the old index into memory, and enough
     // appends to roll the segment and rewrite that index.
-    for appended in [0, 2, 60] {
+    for append_count in [0, 2, 60] {
         let fixture = Fixture::new();
         let mut log = fixture.open(config());
         for salt in 0..100 {
@@ -67,7 +67,7 @@ fn old_index_files_hide_no_record() {
         downgrade(&fixture);
         let (mut log, _) = fixture.reopen(config(), true);
         fixture.start_epoch(&mut log, 5);
-        for salt in 100..100 + appended {
+        for salt in 100..100 + append_count {
             fixture.append(&mut log, &batch(3, salt));
         }
         assert_timestamp_lookups(&log);

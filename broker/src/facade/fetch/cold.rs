@@ -6,7 +6,7 @@ use futures::{FutureExt as _, StreamExt as _, stream};
 use headwater_log::LogError;
 
 use super::super::Broker;
-use super::{FetchedPartition, PartitionRead, Traffic};
+use super::{FetchedPartition, PartitionRead, ReadTotals};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{FETCH_STARVED_BYTES, TIER_READS_MAX};
 use crate::runtime::memory::ResponseMemory;
@@ -38,7 +38,7 @@ impl RemainingCapacity {
 impl PartitionRead {
     fn error(&self) -> Option<&LogError> {
         match &self.fetched.result {
-            Err(BrokerError::Read { source, .. }) => Some(source),
+            Err(BrokerError::LogRead { source, .. }) => Some(source),
             _ => None,
         }
     }
@@ -55,7 +55,7 @@ impl Broker {
     pub(super) async fn read_cold(
         &self,
         reads: &mut [PartitionRead],
-        traffic: &mut Traffic,
+        traffic: &mut ReadTotals,
         bytes_max: usize,
         memory: &mut ResponseMemory,
     ) {
@@ -79,11 +79,11 @@ impl Broker {
             .into_iter()
             .map(|read| self.read_cold_one(read, share, &remaining).boxed())
             .collect();
-        let results: Vec<Traffic> = stream::iter(work)
+        let results: Vec<ReadTotals> = stream::iter(work)
             .buffer_unordered(concurrency)
             .collect()
             .await;
-        *traffic = results.into_iter().fold(*traffic, Traffic::plus);
+        *traffic = results.into_iter().fold(*traffic, ReadTotals::plus);
     }
 
     /// Whether the local copy is damaged and the tier also has the records.
@@ -100,13 +100,13 @@ impl Broker {
         read: &mut PartitionRead,
         bytes_max: usize,
         budget: &RemainingCapacity,
-    ) -> Traffic {
+    ) -> ReadTotals {
         let Some((entry, from)) = &read.entry else {
-            return Traffic::default();
+            return ReadTotals::default();
         };
         if !budget.has_capacity() {
             read.fetched = FetchedPartition::empty(*from, entry.partition.bounds().ok());
-            return Traffic::default();
+            return ReadTotals::default();
         }
         let bytes_max = bytes_max.min(entry.bytes_max);
         let slice = self.read_tier(&entry.partition, *from, bytes_max).await;
@@ -114,9 +114,9 @@ impl Broker {
             let bounds = entry.partition.bounds()?;
             if !budget.try_reserve(slice.bytes.len()) {
                 let empty = FetchedPartition::empty(*from, Some(bounds));
-                return Ok((empty, Traffic::default()));
+                return Ok((empty, ReadTotals::default()));
             }
-            let traffic = Traffic::from_batches(&slice.bytes);
+            let traffic = ReadTotals::from_batches(&slice.bytes);
             Ok((FetchedPartition::from_slice(slice, bounds), traffic))
         });
         match response {
@@ -131,7 +131,7 @@ impl Broker {
                 if read.is_cold() {
                     read.fetched.result = Err(error);
                 }
-                Traffic::default()
+                ReadTotals::default()
             }
         }
     }

@@ -106,7 +106,7 @@ impl PartitionRead {
 /// Decodes the fetched batches in partition order. Returns the decoded size, or `None` if not even
 /// one batch fits.
 fn decode_all(reads: &mut [PartitionRead], mut budget: DecodeBudget) -> Option<usize> {
-    let bytes_max = budget.bytes;
+    let bytes_max = budget.memory_bytes;
     for read in reads {
         let (Some((entry, from)), Ok(Payload::Batches(batches))) =
             (&read.entry, &read.fetched.result)
@@ -120,7 +120,7 @@ fn decode_all(reads: &mut [PartitionRead], mut budget: DecodeBudget) -> Option<u
             }
             Err(decode_error) if budget.is_too_small(&decode_error.error) => return None,
             Err(UndecodableBatch { range, error }) => {
-                read.fetched.result = Err(BrokerError::Unreadable {
+                read.fetched.result = Err(BrokerError::UndecodableBatch {
                     topic: entry.partition.topic.to_string(),
                     partition: entry.partition.partition,
                     range,
@@ -129,16 +129,16 @@ fn decode_all(reads: &mut [PartitionRead], mut budget: DecodeBudget) -> Option<u
             }
         }
     }
-    Some(bytes_max - budget.bytes)
+    Some(bytes_max - budget.memory_bytes)
 }
 
 /// The remaining capacity of a response. An empty response accepts one record of any size.
 struct DecodeBudget {
     /// Remaining memory for decompressed data.
-    bytes: usize,
+    memory_bytes: usize,
     /// Remaining response size. A batch that decodes to more is returned over several responses.
     response_bytes: usize,
-    records: usize,
+    remaining_records: usize,
     is_empty: bool,
 }
 
@@ -152,9 +152,9 @@ struct DecodedRecords {
 impl DecodeBudget {
     fn new(bytes: usize, response_bytes: usize) -> DecodeBudget {
         DecodeBudget {
-            bytes,
+            memory_bytes: bytes,
             response_bytes,
-            records: PLAIN_RECORDS_MAX,
+            remaining_records: PLAIN_RECORDS_MAX,
             is_empty: true,
         }
     }
@@ -163,7 +163,7 @@ impl DecodeBudget {
     /// retry with more memory could succeed.
     fn is_too_small(&self, error: &RecordError) -> bool {
         self.is_empty
-            && self.bytes < DECODED_BYTES_MAX
+            && self.memory_bytes < DECODED_BYTES_MAX
             && matches!(error, RecordError::DecodedTooLarge { .. })
     }
 
@@ -172,7 +172,7 @@ impl DecodeBudget {
     fn bytes_for(&self, compression: Compression) -> usize {
         match compression {
             Compression::None => DECODED_BYTES_MAX,
-            _ => self.bytes,
+            _ => self.memory_bytes,
         }
     }
 
@@ -181,9 +181,10 @@ impl DecodeBudget {
     fn try_reserve(&mut self, record: &Record) -> bool {
         let size = 1 + record.headers.len();
         let bytes = wire_bytes(record);
-        let fits = self.is_empty || (size <= self.records && bytes <= self.response_bytes);
+        let fits =
+            self.is_empty || (size <= self.remaining_records && bytes <= self.response_bytes);
         if fits {
-            self.records = self.records.saturating_sub(size);
+            self.remaining_records = self.remaining_records.saturating_sub(size);
             self.response_bytes = self.response_bytes.saturating_sub(bytes);
             self.is_empty = false;
         }
@@ -247,7 +248,7 @@ fn decode(
             Err(_) if !records.is_empty() => return up_to(records, batch_start),
             Err(error) => return Err(decode_error(error)),
         };
-        budget.bytes = budget.bytes.saturating_sub(decoded.decoded_bytes());
+        budget.memory_bytes = budget.memory_bytes.saturating_sub(decoded.decoded_bytes());
         for stored in decoded {
             let stored = match stored {
                 Ok(stored) if stored.offset < from => continue,

@@ -1,6 +1,6 @@
 //! Reads from the local disk.
 
-use super::{FetchedPartition, PartitionRead, Traffic};
+use super::{FetchedPartition, PartitionRead, ReadTotals};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::READ_NOW_PARTITIONS_MAX;
 use crate::storage::partition::tail::TailCache;
@@ -10,8 +10,8 @@ use crate::storage::partition::tail::TailCache;
 pub(super) fn read_all(
     mut reads: Vec<PartitionRead>,
     bytes_max: usize,
-) -> (Vec<PartitionRead>, Traffic) {
-    let mut total = Traffic::default();
+) -> (Vec<PartitionRead>, ReadTotals) {
+    let mut total = ReadTotals::default();
     for read in &mut reads {
         let remaining = bytes_max.saturating_sub(total.bytes);
         if total.bytes > 0 && remaining == 0 {
@@ -33,7 +33,7 @@ fn read_one(
     read: &PartitionRead,
     remaining: usize,
     may_be_empty: bool,
-) -> Option<Result<(FetchedPartition, Traffic), BrokerError>> {
+) -> Option<Result<(FetchedPartition, ReadTotals), BrokerError>> {
     let (entry, from) = read.entry.as_ref()?;
     let bytes_max = remaining.min(entry.bytes_max);
     Some(
@@ -44,9 +44,9 @@ fn read_one(
                 if may_be_empty && slice.bytes.len() > bytes_max {
                     // The batch does not fit in the remaining space.
                     let empty = FetchedPartition::empty(*from, Some(bounds));
-                    return (empty, Traffic::default());
+                    return (empty, ReadTotals::default());
                 }
-                let traffic = Traffic::from_batches(&slice.bytes);
+                let traffic = ReadTotals::from_batches(&slice.bytes);
                 (FetchedPartition::from_slice(slice, bounds), traffic)
             }),
     )
@@ -59,7 +59,7 @@ pub(super) fn read_now(
     reads: &mut [PartitionRead],
     bytes_max: usize,
     tails: &TailCache,
-) -> Option<Traffic> {
+) -> Option<ReadTotals> {
     let mut slices = Vec::with_capacity(reads.len());
     let (mut bytes_read, mut partitions_read) = (0, 0);
     for read in &*reads {
@@ -73,7 +73,7 @@ pub(super) fn read_now(
             return None;
         }
         let share = entry.bytes_max.min(bytes_max.saturating_sub(bytes_read));
-        let (slice, bounds) = entry.partition.read_now(*from, share, tails)?;
+        let (slice, bounds) = entry.partition.try_read(*from, share, tails)?;
         bytes_read += slice.bytes.len();
         // Records may have been appended since the high watermark was checked above, and they may
         // exceed the response size limit.
@@ -82,10 +82,10 @@ pub(super) fn read_now(
         }
         slices.push(Some((slice, bounds)));
     }
-    let mut total = Traffic::default();
+    let mut total = ReadTotals::default();
     for (read, slice) in reads.iter_mut().zip(slices) {
         if let Some((slice, bounds)) = slice {
-            total = total.plus(Traffic::from_batches(&slice.bytes));
+            total = total.plus(ReadTotals::from_batches(&slice.bytes));
             read.fetched = FetchedPartition::from_slice(slice, bounds);
         }
     }

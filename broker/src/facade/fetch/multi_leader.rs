@@ -31,7 +31,7 @@ impl Broker {
         let deadline = Instant::now() + request.wait.min(self.settings.limits.fetch_wait_max);
         let mut draining = self.draining();
         let mut responses: Vec<_> = request.entries.iter().map(|_| None).collect();
-        let mut parts: BTreeMap<BrokerId, LeaderEntries> = BTreeMap::new();
+        let mut entries_by_leader: BTreeMap<BrokerId, LeaderEntries> = BTreeMap::new();
         for (index, entry) in request.entries.into_iter().enumerate() {
             match entry {
                 Ok(entry) => {
@@ -39,12 +39,15 @@ impl Broker {
                         Route::Local(_) => self.identity.broker_id,
                         Route::Remote(remote) => remote.leader,
                     };
-                    parts.entry(leader).or_default().push((index, entry));
+                    entries_by_leader
+                        .entry(leader)
+                        .or_default()
+                        .push((index, entry));
                 }
                 Err(error) => responses[index] = Some(FetchedPartition::failed(error)),
             }
         }
-        let bytes_max = request.bytes_max / parts.len();
+        let bytes_max = request.bytes_max / entries_by_leader.len();
         let params = |wait| FetchParams {
             bytes_min: if wait == Duration::ZERO {
                 0
@@ -53,20 +56,20 @@ impl Broker {
             },
             bytes_max,
             wait,
-            records: request.decode_records,
+            decode_records: request.decode_records,
         };
         let reader = &request.reader;
         let mut has_waited = false;
         loop {
             let remaining = deadline.saturating_duration_since(Instant::now());
             let is_draining = *draining.borrow_and_update();
-            let leader_waits = parts.len() == 1 && !is_draining;
+            let leader_waits = entries_by_leader.len() == 1 && !is_draining;
             let read_params = params(if leader_waits {
                 remaining
             } else {
                 Duration::ZERO
             });
-            let reads = parts
+            let reads = entries_by_leader
                 .iter()
                 .map(|(leader, part)| self.fetch_from_leader(*leader, part, &read_params, reader));
             let read = tokio::select! {
@@ -80,20 +83,20 @@ impl Broker {
             let mut progress = FetchProgress::new(request.bytes_min, request.bytes_max);
             // Leaders that could return more data after a wait. The other leaders are not polled,
             // because they would respond immediately and end the wait.
-            let mut growing = Vec::new();
-            for ((leader, part), read) in parts.iter().zip(&read) {
+            let mut incomplete_leaders = Vec::new();
+            for ((leader, part), read) in entries_by_leader.iter().zip(&read) {
                 let mut leader_progress = FetchProgress::new(request.bytes_min, bytes_max);
                 for ((_, entry), fetched) in part.iter().zip(read) {
                     progress.add(fetched, entry.bytes_max);
                     leader_progress.add(fetched, entry.bytes_max);
                 }
                 if !leader_progress.is_complete() {
-                    growing.push(*leader);
+                    incomplete_leaders.push(*leader);
                 }
             }
-            let is_complete = progress.is_complete() || growing.is_empty() || has_waited;
+            let is_complete = progress.is_complete() || incomplete_leaders.is_empty() || has_waited;
             if is_complete || remaining.is_zero() || is_draining || leader_waits || failed {
-                for (part, read) in parts.values().zip(read) {
+                for (part, read) in entries_by_leader.values().zip(read) {
                     for ((index, _), fetched) in part.iter().zip(read) {
                         responses[*index] = Some(fetched);
                     }
@@ -101,7 +104,7 @@ impl Broker {
                 memory.shrink_to(bytes);
                 return (responses.into_iter().flatten().collect(), memory);
             }
-            for (part, read) in parts.values_mut().zip(read) {
+            for (part, read) in entries_by_leader.values_mut().zip(read) {
                 for ((_, entry), fetched) in part.iter_mut().zip(read) {
                     // Pin a resolved position so that it is not looked up again. Partitions that
                     // returned data are read again from the same position, with any new records.
@@ -111,9 +114,12 @@ impl Broker {
                 }
             }
             let wait_params = params(remaining);
-            let wait =
-                |leader| self.fetch_from_leader(leader, &parts[&leader], &wait_params, reader);
-            let waits = growing.into_iter().map(|leader| wait(leader).boxed());
+            let wait = |leader| {
+                self.fetch_from_leader(leader, &entries_by_leader[&leader], &wait_params, reader)
+            };
+            let waits = incomplete_leaders
+                .into_iter()
+                .map(|leader| wait(leader).boxed());
             tokio::select! {
                 _ = select_all(waits) => has_waited = true,
                 Ok(()) = draining.changed() => {}
@@ -138,7 +144,7 @@ impl Broker {
             bytes_min: params.bytes_min,
             bytes_max: params.bytes_max,
             wait: params.wait,
-            decode_records: params.records,
+            decode_records: params.decode_records,
             reader: reader.clone(),
         };
         // The caller has already reserved memory for the whole response.

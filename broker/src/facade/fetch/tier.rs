@@ -10,12 +10,15 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::runtime::limits::{DECODED_BYTES_MAX, TIER_READ_TIMEOUT};
 use crate::storage::partition::read::PartitionRef;
-use crate::tier::head;
+use crate::tier::head_from_metadata;
 
 impl Broker {
     pub(in crate::facade) fn tier_head(&self, partition: &PartitionRef) -> Option<Head> {
         let image = self.image();
-        image.partition(partition.handle.key)?.tier.map(head)
+        image
+            .partition(partition.handle.key)?
+            .tier
+            .map(head_from_metadata)
     }
 
     /// Reads records that are only in the tier. Returns at least one batch if any is available.
@@ -36,7 +39,7 @@ impl Broker {
         let bounds = partition.bounds()?;
         let mut used_head = None;
         let read = async {
-            let _permit = tier.reads.acquire().await;
+            let _permit = tier.read_permits.acquire().await;
             // Load the head only after acquiring the permit. Once a head is replaced, its objects
             // are kept only for the grace period, which is longer than any read but may be shorter
             // than the wait for a permit.
@@ -82,7 +85,7 @@ impl Broker {
         let tier = self.tier()?;
         let key = partition.handle.key;
         let find = async {
-            let _permit = tier.reads.acquire().await;
+            let _permit = tier.read_permits.acquire().await;
             let Some(head) = self.tier_head(partition) else {
                 return Ok(None);
             };
@@ -137,7 +140,7 @@ impl Broker {
                 end: bounds.high_watermark,
             };
         }
-        BrokerError::Tier {
+        BrokerError::TierRead {
             topic,
             partition: number,
             source,

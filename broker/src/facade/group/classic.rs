@@ -5,8 +5,8 @@
 //! reason covers several codes.
 
 use headwater_core::group::classic::{
-    Caller, Join, Joined, LeavingMember, Request as ClassicRequest, Response as ClassicResponse,
-    Sync, Synced,
+    Caller, JoinRequest, JoinResponse, LeavingMember, Request as ClassicRequest,
+    Response as ClassicResponse, SyncRequest, SyncResponse,
 };
 use headwater_core::group::limits::MEMBER_ID_BYTES_MAX;
 use headwater_core::group::{CommittedOffset, GroupKey, MemberId, Rejection, Request, Response};
@@ -23,7 +23,7 @@ pub enum ClassicJoin {
     /// The member was assigned an id and must rejoin with it. Returned only if it set
     /// [`Join::require_known_member_id`].
     MemberIdRequired(MemberId),
-    Joined(Box<Joined>),
+    Joined(Box<JoinResponse>),
 }
 
 impl Broker {
@@ -34,7 +34,7 @@ impl Broker {
         &self,
         principal: &Principal,
         group: &GroupKey,
-        join: Join,
+        join: JoinRequest,
     ) -> Result<ClassicJoin, BrokerError> {
         let new_id = new_member_id(&join);
         let join = Box::new(join);
@@ -52,8 +52,8 @@ impl Broker {
         &self,
         principal: &Principal,
         group: &GroupKey,
-        sync: Sync,
-    ) -> Result<Synced, BrokerError> {
+        sync: SyncRequest,
+    ) -> Result<SyncResponse, BrokerError> {
         let request = ClassicRequest::Sync(Box::new(sync));
         match self.wait_for_classic(principal, group, request).await? {
             ClassicResponse::Synced(synced) => Ok(synced),
@@ -135,7 +135,7 @@ impl Broker {
 
 /// Generates a unique member id, prefixed with the instance id or else the client id. Some clients
 /// rely on this prefix to recognise the group leader.
-fn new_member_id(join: &Join) -> MemberId {
+fn new_member_id(join: &JoinRequest) -> MemberId {
     let name = match &join.instance {
         Some(instance) => instance.as_str(),
         None => &join.client.id,

@@ -91,9 +91,9 @@ impl Broker {
                 let message = "the group has no offset in this partition; specify a position";
                 Err(BrokerError::invalid("shift", message))
             }
-            (ResetTo::Shift(by), Some(from)) => {
+            (ResetTo::Shift(delta), Some(from)) => {
                 let bounds = self.resolve_at(partition, Position::Latest).await?.bounds;
-                let shifted = Offset::new(from.get().saturating_add_signed(by));
+                let shifted = Offset::new(from.get().saturating_add_signed(delta));
                 Ok(shifted.clamp(bounds.log_start, bounds.high_watermark))
             }
         }
@@ -105,9 +105,9 @@ impl Broker {
         group: &GroupKey,
         resets: &mut [OffsetReset],
     ) -> Result<(), BrokerError> {
-        let mut moved: Vec<&mut OffsetReset> =
+        let mut valid_resets: Vec<&mut OffsetReset> =
             resets.iter_mut().filter(|reset| reset.to.is_ok()).collect();
-        let offsets: Vec<_> = moved
+        let offsets: Vec<_> = valid_resets
             .iter()
             .filter_map(|reset| {
                 let committed = CommittedOffset::at(*reset.to.as_ref().ok()?);
@@ -118,7 +118,7 @@ impl Broker {
             return Ok(());
         }
         let results = self.set_group_offsets(principal, group, offsets).await?;
-        for (reset, result) in moved.iter_mut().zip(results) {
+        for (reset, result) in valid_resets.iter_mut().zip(results) {
             if let Err(rejection) = result {
                 reset.to = Err(rejection.into());
             }

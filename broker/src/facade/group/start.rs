@@ -15,7 +15,7 @@ use crate::storage::partition::read::{Position, ResolvedPosition};
 #[derive(Default)]
 pub struct StartPositions {
     /// Partitions that this broker reads for the member, with their start offsets.
-    pub read: Vec<(Route, Result<Offset, BrokerError>)>,
+    pub proxied: Vec<(Route, Result<Offset, BrokerError>)>,
     /// Partitions that the member reads directly from their leaders.
     pub remote: Vec<RemoteRead>,
 }
@@ -94,7 +94,7 @@ impl Broker {
                     offset
                 }
             };
-            positions.read.push((partition, offset));
+            positions.proxied.push((partition, offset));
         }
         if !initial_offsets.is_empty() {
             let commit = |(key, offset)| (key, CommittedOffset::at(offset));

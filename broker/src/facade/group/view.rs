@@ -37,12 +37,12 @@ pub struct Lag {
     /// Number of unconsumed records, if the group has an offset.
     pub records: Option<u64>,
     /// Age of the oldest unconsumed record, if known.
-    pub ms: Option<u64>,
+    pub age_ms: Option<u64>,
 }
 
 impl Broker {
     /// Describes a group, with its assignment and lag in each partition.
-    pub async fn group(
+    pub async fn group_view(
         &self,
         principal: &Principal,
         key: &GroupKey,
@@ -92,17 +92,21 @@ impl Broker {
             return Ok(Lag {
                 bounds,
                 records: None,
-                ms: None,
+                age_ms: None,
             });
         };
-        let next = offset.max(bounds.log_start);
-        let records = bounds.high_watermark.get().saturating_sub(next.get());
+        let next_offset = offset.max(bounds.log_start);
+        let records = bounds
+            .high_watermark
+            .get()
+            .saturating_sub(next_offset.get());
         let now_ms = self.clock.now().wall_ms;
         let ms = match (records, partition) {
             (0, _) => Some(0),
             (_, Route::Local(partition)) => {
                 let published = partition.published()?;
-                let appended_ms = blocking(move || published.view.batch_timestamp(next)).await;
+                let appended_ms =
+                    blocking(move || published.view.batch_timestamp(next_offset)).await;
                 appended_ms.map(|appended_ms| now_ms.saturating_sub(appended_ms).max(0) as u64)
             }
             // Only the leader knows the append times.
@@ -111,7 +115,7 @@ impl Broker {
         Ok(Lag {
             bounds,
             records: Some(records),
-            ms,
+            age_ms: ms,
         })
     }
 }

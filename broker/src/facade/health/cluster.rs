@@ -17,7 +17,7 @@ impl Broker {
     pub(super) fn cluster_findings(&self) -> Vec<Finding> {
         let image = self.image();
         if image.brokers().count() < 2 {
-            return too_few_in_sync(&image).into_iter().collect();
+            return under_min_isr_finding(&image).into_iter().collect();
         }
         let mut findings = Vec::new();
         if !self.in_quorum() {
@@ -29,26 +29,26 @@ impl Broker {
             );
             findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
         }
-        findings.extend(image.brokers().filter(|it| it.fenced).map(fenced));
-        findings.extend(image.brokers().filter_map(impaired));
-        findings.extend(image.brokers().filter_map(|it| drained(&image, it)));
-        findings.extend(self.unverified_leaders(&image));
-        findings.extend(too_few_in_sync(&image));
+        findings.extend(image.brokers().filter(|it| it.fenced).map(fenced_finding));
+        findings.extend(image.brokers().filter_map(impaired_finding));
+        findings.extend(image.brokers().filter_map(|it| drained_finding(&image, it)));
+        findings.extend(self.unverified_leader_finding(&image));
+        findings.extend(under_min_isr_finding(&image));
         findings.extend(replication_findings(&image));
         findings
     }
 
-    fn unverified_leaders(&self, image: &Image) -> Option<Finding> {
+    fn unverified_leader_finding(&self, image: &Image) -> Option<Finding> {
         let own_id = self.identity.broker_id;
         let affected = AffectedPartitions::find(image, |topic, index, partition| {
             partition.isr == [own_id]
                 && !partition.eligible.is_empty()
                 && partition.eligible.iter().all(|id| is_down(image, *id))
-                && (self.published(topic, index)).is_some_and(|it| it.unverified.is_some())
+                && (self.published_state(topic, index)).is_some_and(|it| it.unverified.is_some())
         })?;
         let fault = format!(
             "that broker {own_id} cannot serve until {} can confirm its log",
-            brokers(&affected.eligible)
+            format_brokers(&affected.eligible)
         );
         Some(affected.finding(Reason::LeaderUnverified, &fault))
     }
@@ -58,7 +58,7 @@ fn is_down(image: &Image, id: BrokerId) -> bool {
     image.broker(id).is_none_or(|broker| broker.fenced)
 }
 
-fn fenced(broker: &BrokerRecord) -> Finding {
+fn fenced_finding(broker: &BrokerRecord) -> Finding {
     let message = format!(
         "broker {} is down, unreachable or still starting, and leads no partitions",
         broker.id
@@ -66,7 +66,7 @@ fn fenced(broker: &BrokerRecord) -> Finding {
     Finding::new(Reason::BrokerFenced, &broker.node_name, message)
 }
 
-fn impaired(broker: &BrokerRecord) -> Option<Finding> {
+fn impaired_finding(broker: &BrokerRecord) -> Option<Finding> {
     let cause = broker
         .impairment
         .filter(|it| it.is_active() && !broker.fenced)?;
@@ -78,8 +78,12 @@ fn impaired(broker: &BrokerRecord) -> Option<Finding> {
     ))
 }
 
-fn drained(image: &Image, broker: &BrokerRecord) -> Option<Finding> {
-    let BrokerRecord { id, replicas, .. } = broker;
+fn drained_finding(image: &Image, broker: &BrokerRecord) -> Option<Finding> {
+    let BrokerRecord {
+        id,
+        replica_count: replicas,
+        ..
+    } = broker;
     let finding = |message| Finding::new(Reason::BrokerDrained, &broker.node_name, message);
     match broker.admin_state {
         AdminState::Active => None,
@@ -110,7 +114,7 @@ fn is_under_min_isr(topic: &Topic, partition: &Partition) -> bool {
     partition.leader.is_some() && partition.isr.len() < topic.min_in_sync() as usize
 }
 
-fn too_few_in_sync(image: &Image) -> Option<Finding> {
+fn under_min_isr_finding(image: &Image) -> Option<Finding> {
     let affected = AffectedPartitions::find(image, |topic, _, partition| {
         is_under_min_isr(topic, partition)
     })?;
@@ -161,9 +165,9 @@ fn replication_findings(image: &Image) -> impl Iterator<Item = Finding> {
 /// The partitions affected by one fault.
 #[derive(Default)]
 struct AffectedPartitions<'a> {
-    partitions: usize,
-    topics: usize,
-    names: Vec<&'a str>,
+    partition_count: usize,
+    topic_count: usize,
+    topic_names: Vec<&'a str>,
     leaders: BTreeSet<BrokerId>,
     out_of_sync: BTreeSet<BrokerId>,
     eligible: BTreeSet<BrokerId>,
@@ -176,37 +180,37 @@ impl<'a> AffectedPartitions<'a> {
     ) -> Option<Self> {
         let mut affected = AffectedPartitions::default();
         for topic in image.all_topics() {
-            let before = affected.partitions;
+            let before = affected.partition_count;
             let partitions = topic.partitions.iter().enumerate();
             for (_, partition) in partitions.filter(|(index, it)| has_fault(topic, *index, it)) {
                 affected.eligible.extend(&partition.eligible);
-                affected.partitions += 1;
+                affected.partition_count += 1;
                 affected.leaders.extend(partition.leader);
                 let replicas = partition.final_replicas().iter();
                 let out_of_sync = replicas.filter(|id| !partition.isr.contains(id));
                 affected.out_of_sync.extend(out_of_sync);
             }
-            if affected.partitions > before {
-                affected.topics += 1;
-                if affected.names.len() < TOPICS_NAMED_MAX {
-                    affected.names.push(topic.name.as_str());
+            if affected.partition_count > before {
+                affected.topic_count += 1;
+                if affected.topic_names.len() < TOPICS_NAMED_MAX {
+                    affected.topic_names.push(topic.name.as_str());
                 }
             }
         }
-        (affected.partitions > 0).then_some(affected)
+        (affected.partition_count > 0).then_some(affected)
     }
 
     fn finding(&self, reason: Reason, fault: &str) -> Finding {
-        let (count, topics) = (self.partitions, self.topics);
+        let (count, topics) = (self.partition_count, self.topic_count);
         let message = format!("partitions {fault}: {count}; topics that have them: {topics}");
-        Finding::new(reason, self.names.join(", "), message)
+        Finding::new(reason, self.topic_names.join(", "), message)
     }
 
     fn remedy(&self, image: &Image) -> String {
         let (down, live): (BTreeSet<BrokerId>, _) =
             self.out_of_sync.iter().partition(|id| is_down(image, **id));
         if !down.is_empty() {
-            return format!("bring back {}; see BROKER_FENCED", brokers(&down));
+            return format!("bring back {}; see BROKER_FENCED", format_brokers(&down));
         }
         if live.is_empty() {
             return "raise the topic's replication factor, or lower its min_in_sync_replicas"
@@ -215,13 +219,13 @@ impl<'a> AffectedPartitions<'a> {
         format!(
             "wait for {} to catch up; otherwise check the disks, and the network to the leaders ({}). If a leader is at \
              fault, `headwater broker drain` moves its partitions",
-            brokers(&live),
-            brokers(&self.leaders)
+            format_brokers(&live),
+            format_brokers(&self.leaders)
         )
     }
 }
 
-fn brokers(ids: &BTreeSet<BrokerId>) -> String {
+fn format_brokers(ids: &BTreeSet<BrokerId>) -> String {
     let plural = if ids.len() == 1 { "" } else { "s" };
     let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
     format!("broker{plural} {}", ids.join(", "))

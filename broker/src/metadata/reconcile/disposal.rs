@@ -18,22 +18,22 @@ impl Reconciler {
                 .is_some_and(|it| !it.replicas.contains(&self.own_id))
         });
         self.open(&removed, clean);
-        self.removed.extend(removed);
+        self.removed_replicas.extend(removed);
         Ok(())
     }
 
     /// Makes the removed replicas follow their current leaders. A removed replica that is assigned
     /// to this broker again keeps its log.
     pub(super) fn update_removed(&mut self, newly_removed: &[PartitionKey]) {
-        self.removed.extend(newly_removed);
-        for key in self.removed.clone() {
+        self.removed_replicas.extend(newly_removed);
+        for key in self.removed_replicas.clone() {
             let Some(partition) = self.image.partition(key) else {
                 self.delete_removed(key);
                 continue;
             };
             if partition.replicas.contains(&self.own_id) {
-                self.removed.remove(&key);
-                self.send_tiered(key);
+                self.removed_replicas.remove(&key);
+                self.send_tiered_range(key);
             }
             self.send_role(key);
         }
@@ -49,7 +49,7 @@ impl Reconciler {
             let Some((published, partition)) = published.zip(self.image.partition(key)) else {
                 continue;
             };
-            conflicts.extend(self.conflict(key, published.log_match));
+            conflicts.extend(self.conflict_finding(key, published.log_match));
             if published.role_epoch != partition.leader_epoch {
                 continue;
             }
@@ -76,12 +76,12 @@ impl Reconciler {
         has_trash
     }
 
-    fn conflict(&self, key: PartitionKey, agreement: LogMatch) -> Option<Finding> {
-        let LogMatch::LeaderLacks { from, committed } = agreement else {
+    fn conflict_finding(&self, key: PartitionKey, log_match: LogMatch) -> Option<Finding> {
+        let LogMatch::LeaderMissingRecords { from, committed } = log_match else {
             return None;
         };
         let topic = self.image.topic_by_id(TopicId(key.topic))?;
-        let reason = if self.removed.contains(&key) {
+        let reason = if self.removed_replicas.contains(&key) {
             FindingReason::RemovedReplicaKept
         } else {
             FindingReason::TruncationRefused
@@ -100,7 +100,7 @@ impl Reconciler {
     }
 
     fn delete_removed(&mut self, key: PartitionKey) {
-        self.removed.remove(&key);
+        self.removed_replicas.remove(&key);
         self.close([key].into_iter());
         if let Err(error) = self.trash.delete_replica(key) {
             tracing::error!(?key, %error, "cannot delete the files of a removed replica");

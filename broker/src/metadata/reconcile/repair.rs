@@ -1,8 +1,8 @@
-//! Repairs this broker's replicas. `Image::repair` decides each step.
+//! Repairs this broker's replicas. `Image::next_repair_step` decides each step.
 
 use headwater_core::ids::TopicId;
 use headwater_core::limits::REPLICA_REPORTS_PER_COMMAND_MAX;
-use headwater_core::metadata::{Command, Condition, Repair, ReportReplicas};
+use headwater_core::metadata::{Command, RepairAction, ReplicaHealth, ReportReplicas};
 use headwater_log::PartitionKey;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
@@ -15,31 +15,38 @@ type PendingReport = oneshot::Receiver<Decision>;
 
 impl Reconciler {
     /// Takes the next step for every faulty or offline replica. Returns whether that left files to unlink.
-    pub(super) fn repair(&mut self, link: &Link, reported: &mut Option<PendingReport>) -> bool {
+    pub(super) fn repair(
+        &mut self,
+        link: &Link,
+        pending_report: &mut Option<PendingReport>,
+    ) -> bool {
         if self.image.brokers().count() < 2 {
             return false;
         }
         let handles = self.registry.handles().into_iter();
         let open = handles.filter_map(|handle| {
             if handle.published()?.view.is_damaged() {
-                Some((handle.key, Condition::Damaged))
+                Some((handle.key, ReplicaHealth::Damaged))
             } else {
-                Some((handle.key, Condition::Healthy))
+                Some((handle.key, ReplicaHealth::Healthy))
             }
         });
-        let unopened = self.unopened.iter().map(|key| (*key, Condition::Unopened));
+        let unopened = self
+            .unopened_replicas
+            .iter()
+            .map(|key| (*key, ReplicaHealth::OpenFailed));
         let (mut conditions, mut discarded) = (Vec::new(), Vec::new());
         for (key, condition) in open.chain(unopened) {
-            match self.image.repair(key, self.own_id, condition) {
-                Some(Repair::Discard) => discarded.push(key),
+            match self.image.next_repair_step(key, self.own_id, condition) {
+                Some(RepairAction::Discard) => discarded.push(key),
                 Some(_) => conditions.push((key, condition)),
                 None => {}
             }
         }
         let is_pending =
             |response: &mut PendingReport| matches!(response.try_recv(), Err(TryRecvError::Empty));
-        if !conditions.is_empty() && !reported.as_mut().is_some_and(is_pending) {
-            *reported = self.send_report(link, conditions);
+        if !conditions.is_empty() && !pending_report.as_mut().is_some_and(is_pending) {
+            *pending_report = self.send_report(link, conditions);
         }
         discarded.iter().for_each(|key| self.discard(*key));
         !discarded.is_empty()
@@ -51,7 +58,7 @@ impl Reconciler {
     fn send_report(
         &self,
         link: &Link,
-        mut conditions: Vec<(PartitionKey, Condition)>,
+        mut conditions: Vec<(PartitionKey, ReplicaHealth)>,
     ) -> Option<PendingReport> {
         let broker = self.image.broker(self.own_id)?.peer();
         conditions.truncate(REPLICA_REPORTS_PER_COMMAND_MAX);

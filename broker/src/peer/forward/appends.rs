@@ -15,7 +15,7 @@ use tonic::Status;
 
 use super::Forwarding;
 use super::wire::{self, APPEND, AppendOptions, Encoding};
-use crate::peer::Traffic;
+use crate::peer::TrafficClass;
 use crate::runtime::limits::FORWARD_RESPONSE_BYTES_MAX;
 use crate::storage::partition::reply::ReplyTo;
 
@@ -58,7 +58,7 @@ impl Forwarding {
             batch: append.batch,
             reply,
         }));
-        let mut appends = self.appends.lock();
+        let mut appends = self.append_queues.lock();
         let queue = appends.entry(leader).or_insert_with(|| {
             let (queue, outbound) = mpsc::unbounded_channel();
             // The task ends when `Forwarding`, which owns the sender, is dropped.
@@ -70,7 +70,7 @@ impl Forwarding {
 
     /// Notifies other brokers that a client's stream has ended, so they drop its ordering state.
     pub fn end_stream(&self, stream: OrderStream) {
-        for queue in self.appends.lock().values() {
+        for queue in self.append_queues.lock().values() {
             drop(queue.send(Outbound::StreamEnded(stream)));
         }
     }
@@ -87,11 +87,11 @@ async fn run(
         let Some(forwarding) = forwarding.upgrade() else {
             return;
         };
-        let stream = open(&forwarding, leader).await;
+        let stream = open_stream(&forwarding, leader).await;
         drop(forwarding);
         let error = match stream {
             Ok((requests, responses)) => {
-                send(leader, first, &mut outbound, requests, responses).await
+                run_stream(leader, first, &mut outbound, requests, responses).await
             }
             Err(error) => {
                 fail_unsent(first);
@@ -114,11 +114,11 @@ fn fail_unsent(outbound: Outbound) {
 
 type Requests = mpsc::Sender<v1::AppendRequest>;
 
-async fn open(
+async fn open_stream(
     forwarding: &Forwarding,
     leader: BrokerId,
 ) -> Result<(Requests, Receiving<v1::AppendResponse>), Status> {
-    let channel = forwarding.channel_for(leader, Traffic::Appends)?;
+    let channel = forwarding.channel_for(leader, TrafficClass::Appends)?;
     let (requests, body) = mpsc::channel(1);
     let body = ReceiverStream::new(body);
     let responses = call(channel, APPEND, body, FORWARD_RESPONSE_BYTES_MAX);
@@ -127,7 +127,7 @@ async fn open(
 
 /// Sends batches and receives their outcomes until the stream ends. Pending replies are then
 /// dropped, which reports an unknown outcome.
-async fn send(
+async fn run_stream(
     leader: BrokerId,
     first: Outbound,
     outbound: &mut mpsc::UnboundedReceiver<Outbound>,
@@ -135,15 +135,15 @@ async fn send(
     mut responses: Receiving<v1::AppendResponse>,
 ) -> Status {
     let mut pending: HashMap<u64, ReplyTo> = HashMap::new();
-    let mut next = Some(first);
-    let mut number = 0;
+    let mut next_entry = Some(first);
+    let mut request_number = 0;
     loop {
         tokio::select! {
-            permit = requests.reserve(), if next.is_some() => {
-                let (Ok(permit), Some(outbound)) = (permit, next.take()) else {
+            permit = requests.reserve(), if next_entry.is_some() => {
+                let (Ok(permit), Some(outbound)) = (permit, next_entry.take()) else {
                     return Status::unavailable("the connection is closed");
                 };
-                number += 1;
+                request_number += 1;
                 permit.send(match outbound {
                     Outbound::StreamEnded(stream) => v1::AppendRequest {
                         ended_stream: Some(stream.0),
@@ -151,13 +151,13 @@ async fn send(
                     },
                     Outbound::Batch(outbound) => {
                         let OutboundBatch { key, options, encoding, batch, reply } = *outbound;
-                        let (options, terms) = encoding.encode(options);
-                        pending.insert(number, reply);
+                        let (options, legacy_json) = encoding.encode(options);
+                        pending.insert(request_number, reply);
                         v1::AppendRequest {
-                            number,
+                            number: request_number,
                             topic_id: key.topic.into_bytes().to_vec().into(),
                             partition: key.index as i32,
-                            terms,
+                            terms: legacy_json,
                             options,
                             ended_stream: None,
                             batch: batch.bytes().clone(),
@@ -165,16 +165,16 @@ async fn send(
                     }
                 });
             }
-            outbound = outbound.recv(), if next.is_none() => match outbound {
+            outbound = outbound.recv(), if next_entry.is_none() => match outbound {
                 None => return Status::unavailable("this broker is stopping"),
-                outbound => next = outbound,
+                outbound => next_entry = outbound,
             },
             response = responses.message() => match response {
                 Err(error) => return error,
                 Ok(None) => return Status::unavailable("the leader closed the stream"),
                 Ok(Some(response)) => {
-                    for v1::AppendOutcome { number, outcome, result } in response.outcomes {
-                        if let Some(reply) = pending.remove(&number) {
+                    for v1::AppendOutcome { number: request_number, outcome, result } in response.outcomes {
+                        if let Some(reply) = pending.remove(&request_number) {
                             reply.send(match wire::decode(result, &outcome) {
                                 Ok((result, _)) => result,
                                 Err(error) => {

@@ -24,14 +24,14 @@ pub use self::groups::{ASSIGNMENT_POLL_INTERVAL, CoordinatorRequest};
 pub(crate) use self::service::{ForwardHandler, ForwardServer};
 pub(crate) use self::wire::AppendOptions;
 use self::wire::Encoding;
-use crate::peer::{ImageSource, PeerChannel, Peers, Traffic};
+use crate::peer::{ImageSource, PeerChannel, Peers, TrafficClass};
 
 /// The client for forwarded requests.
 pub struct Forwarding {
     peers: Arc<Peers>,
     image: ImageSource,
     /// One queue per leader, created on first use and never removed.
-    appends: Mutex<HashMap<BrokerId, mpsc::UnboundedSender<Outbound>>>,
+    append_queues: Mutex<HashMap<BrokerId, mpsc::UnboundedSender<Outbound>>>,
 }
 
 impl Forwarding {
@@ -39,21 +39,21 @@ impl Forwarding {
         Forwarding {
             peers,
             image,
-            appends: Mutex::default(),
+            append_queues: Mutex::default(),
         }
     }
 
     pub(crate) fn channel(&self, broker: BrokerId) -> Result<PeerChannel, Status> {
-        self.channel_for(broker, Traffic::Calls)
+        self.channel_for(broker, TrafficClass::Calls)
     }
 
     fn encoding(&self) -> Encoding {
         Encoding::for_level((self.image)().feature_level())
     }
 
-    fn channel_for(&self, broker: BrokerId, traffic: Traffic) -> Result<PeerChannel, Status> {
+    fn channel_for(&self, broker: BrokerId, traffic: TrafficClass) -> Result<PeerChannel, Status> {
         self.peers
-            .for_traffic(&(self.image)(), broker, traffic)
+            .channel_for(&(self.image)(), broker, traffic)
             .ok_or_else(|| Status::unavailable("the address of the other broker is unknown"))
     }
 }

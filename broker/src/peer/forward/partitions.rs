@@ -35,7 +35,7 @@ impl Forwarding {
             max_bytes: saturate(entry.bytes_max),
             leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
         });
-        let encoding = if params.records {
+        let encoding = if params.decode_records {
             v1::Encoding::Records
         } else {
             v1::Encoding::Batches
@@ -237,7 +237,7 @@ fn remote_error(error: v1::Error, requested: Position) -> BrokerError {
         };
     }
     BrokerError::Remote {
-        lost: offset("from_offset")
+        lost_range: offset("from_offset")
             .zip(offset("to_offset"))
             .map(|(start, end)| start..end),
         reason,

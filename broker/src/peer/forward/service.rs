@@ -20,7 +20,7 @@ use uuid::Uuid;
 
 use super::CoordinatorRequest;
 use super::wire::{self, APPEND, AppendOptions, Encoding};
-use crate::peer::rpc::{RawService, into_http_response, rejected};
+use crate::peer::rpc::{RawService, into_http_response, status_with_reason};
 use crate::runtime::limits::{
     FORWARD_GROUP_REQUEST_BYTES_MAX, MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX,
     STREAM_ACKS_PER_MESSAGE_MAX,
@@ -96,7 +96,7 @@ impl ForwardServer {
         let (replies, outcomes) = mpsc::unbounded_channel();
         let reader = tokio::spawn(async move {
             let requests = Receiving::new(body, REQUEST_BYTES_MAX);
-            let mut streams = Streams::default();
+            let mut streams = StreamMap::default();
             if let Err(status) = self.read(requests, &mut streams, replies).await {
                 tracing::info!(%status, "a broker's forwarding stream has ended");
             }
@@ -121,7 +121,7 @@ impl ForwardServer {
     async fn read(
         &self,
         mut requests: Receiving<v1::AppendRequest>,
-        streams: &mut Streams,
+        streams: &mut StreamMap,
         replies: mpsc::UnboundedSender<StreamReply>,
     ) -> Result<(), Status> {
         let mut stop_serving = self.stop_serving.clone();
@@ -146,7 +146,7 @@ impl ForwardServer {
             // other to free memory.
             let memory = self.broker.reserve(request.batch.len()).await;
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize)
-                .map_err(|error| rejected(Reason::InvalidBatch, error.to_string()))?;
+                .map_err(|error| status_with_reason(Reason::InvalidBatch, error.to_string()))?;
             let Some(partition) = self.broker.partition_by_key(key) else {
                 let result = Err(Rejection::NotLeader);
                 drop(replies.send(StreamReply { slot, result }));
@@ -220,15 +220,15 @@ fn encode_reply(reply: StreamReply) -> v1::AppendOutcome {
 fn malformed(error: impl std::fmt::Display) -> Status {
     tracing::error!(%error, "cannot decode a forwarded request");
     let message = format!("malformed message from a broker: {error}");
-    rejected(Reason::InvalidRequest, message)
+    status_with_reason(Reason::InvalidRequest, message)
 }
 
 /// Maps the stream ids of the other broker's clients to local stream ids and the partitions they
 /// have written to.
 #[derive(Default)]
-struct Streams(HashMap<OrderStream, (OrderStream, HashSet<PartitionKey>)>);
+struct StreamMap(HashMap<OrderStream, (OrderStream, HashSet<PartitionKey>)>);
 
-impl Streams {
+impl StreamMap {
     fn local_stream(
         &mut self,
         broker: &dyn ForwardHandler,

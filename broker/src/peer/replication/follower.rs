@@ -24,7 +24,7 @@ use crate::runtime::limits::{
 use crate::runtime::memory::FollowerMemory;
 use crate::storage::partition::message::Message;
 use crate::storage::partition::registry::Registry;
-use crate::storage::replication::fetches::{FetchQueue, Fetches};
+use crate::storage::replication::fetches::{FetchQueue, FetchQueues};
 
 /// Returns a connection to another broker's internal listener, or `None` if the image has no
 /// address for it.
@@ -37,7 +37,7 @@ pub struct Followers {
     pub own_id: BrokerId,
     /// Returns the newest metadata.
     pub image: ImageSource,
-    pub fetches: Arc<Fetches>,
+    pub fetches: Arc<FetchQueues>,
     pub registry: Arc<Registry>,
     pub connect: Connect,
     /// Limits the total memory held by responses from all leaders.
@@ -167,7 +167,7 @@ async fn send_fetches(
             .reserve()
             .await
             .map_err(|_| Status::unavailable("the connection is closed"))?;
-        let updates = queue.updates(REPLICATION_FETCHES_PER_MESSAGE).await;
+        let updates = queue.next_updates(REPLICATION_FETCHES_PER_MESSAGE).await;
         permit.send(v1::ReplicateRequest {
             follower: None,
             fetches: updates.iter().map(wire::encode_fetch).collect(),

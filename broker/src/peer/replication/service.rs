@@ -16,7 +16,7 @@ use tonic::{Response, Status};
 use super::leaders::Leaders;
 use super::session::Session;
 use super::wire;
-use crate::peer::rpc::{RawService, into_http_response, rejected};
+use crate::peer::rpc::{RawService, into_http_response, status_with_reason};
 use crate::runtime::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
 use crate::storage::partition::message::Message;
 use crate::storage::replication::fetches::FetchUpdate;
@@ -48,14 +48,16 @@ impl Leaders {
         let mut requests: Receiving<v1::ReplicateRequest> =
             Receiving::new(body, REPLICATION_REQUEST_BYTES_MAX);
         let first = requests.message().await?.unwrap_or_default();
-        let follower = self.check(first.follower.as_ref())?;
+        let follower = self.validate_follower(first.follower.as_ref())?;
         tracing::debug!(follower = %follower.broker, "a follower has opened a replication stream");
         let (fetch_sender, fetch_receiver) = mpsc::channel(REPLICATION_REQUESTS_WAITING_MAX);
         let leaders = self.clone();
         // Read requests on a separate task. Otherwise a follower that is slow to read responses
         // would also delay the processing of its own progress reports.
         let reading = tokio::spawn(async move {
-            let ended = leaders.read(follower, first, requests, &fetch_sender).await;
+            let ended = leaders
+                .read_requests(follower, first, requests, &fetch_sender)
+                .await;
             if let Err(status) = ended {
                 drop(fetch_sender.send(Err(status)).await);
             }
@@ -75,23 +77,23 @@ impl Leaders {
 
     /// Validates the follower's identity: it must be a broker of this cluster, with the epoch of
     /// its current registration.
-    fn check(&self, follower: Option<&v1::ReplicateFollower>) -> Result<Peer, Status> {
+    fn validate_follower(&self, follower: Option<&v1::ReplicateFollower>) -> Result<Peer, Status> {
         let Some(follower) = follower else {
             let message = "the first message does not identify the follower";
-            return Err(rejected(Reason::InvalidRequest, message));
+            return Err(status_with_reason(Reason::InvalidRequest, message));
         };
         if follower.cluster_id != self.cluster.to_string() {
             let message = format!(
                 "cluster_id: this broker belongs to cluster {}",
                 self.cluster
             );
-            return Err(rejected(Reason::WrongCluster, message));
+            return Err(status_with_reason(Reason::WrongCluster, message));
         }
         let broker = BrokerId(follower.broker_id as u32);
         let image = (self.image)();
         let Some(registration) = image.broker(broker) else {
             let message = format!("broker_id: broker {broker} is not known here");
-            return Err(rejected(Reason::BrokerNotFound, message));
+            return Err(status_with_reason(Reason::BrokerNotFound, message));
         };
         let epoch = BrokerEpoch(follower.broker_epoch as u64);
         if registration.epoch != epoch {
@@ -99,14 +101,14 @@ impl Leaders {
                 "broker_epoch: the current registration of broker {broker} is {}, not {}",
                 registration.epoch.0, epoch.0
             );
-            return Err(rejected(Reason::BrokerEpochStale, message));
+            return Err(status_with_reason(Reason::BrokerEpochStale, message));
         }
         Ok(Peer { broker, epoch })
     }
 
     /// Delivers each fetch to the shard that owns the partition. Fetches that request records are
     /// also passed to the session, which responds to them.
-    async fn read(
+    async fn read_requests(
         &self,
         follower: Peer,
         mut request: v1::ReplicateRequest,
@@ -119,7 +121,7 @@ impl Leaders {
                 .iter()
                 .map(wire::decode_fetch)
                 .collect::<Result<Vec<FetchUpdate>, _>>()
-                .map_err(|error| rejected(Reason::InvalidRequest, error.to_string()))?;
+                .map_err(|error| status_with_reason(Reason::InvalidRequest, error.to_string()))?;
             for FetchUpdate { key, fetch, .. } in &updates {
                 self.registry.shard_of(*key).send(Message::FollowerFetch {
                     key: *key,

@@ -43,12 +43,12 @@ pub(super) struct Session {
     ready: VecDeque<usize>,
     /// Fetches for partitions that this broker has no replica of. They are retried whenever a
     /// replica is added.
-    absent: Vec<FetchUpdate>,
-    added: watch::Receiver<()>,
+    unmatched_fetches: Vec<FetchUpdate>,
+    replica_added: watch::Receiver<()>,
     /// Tokens of partitions whose update is delayed, either until it can be sent with new records
-    /// or until `due`.
+    /// or until `deferred_until`.
     deferred: BTreeSet<usize>,
-    due: Option<Instant>,
+    deferred_until: Option<Instant>,
     /// Deferred partitions whose delay has expired.
     overdue: BTreeSet<usize>,
     /// Memory reserved for the message that is being sent.
@@ -93,7 +93,7 @@ impl Session {
         reading: AbortOnDropHandle<()>,
     ) -> Session {
         Session {
-            added: leaders.registry.watch_added(),
+            replica_added: leaders.registry.watch_added(),
             stopped_serving: leaders.stopped_serving.clone(),
             leaders,
             follower,
@@ -104,9 +104,9 @@ impl Session {
             next_token: 0,
             waiter: Arc::default(),
             ready: VecDeque::new(),
-            absent: Vec::new(),
+            unmatched_fetches: Vec::new(),
             deferred: BTreeSet::new(),
-            due: None,
+            deferred_until: None,
             overdue: BTreeSet::new(),
             memory: None,
             has_ended: false,
@@ -131,7 +131,7 @@ impl Session {
 
     /// Waits until there is a partition to check.
     async fn wait(&mut self) -> Result<(), Status> {
-        let due = self.due;
+        let due = self.deferred_until;
         let is_due = async {
             match due {
                 Some(due) => tokio::time::sleep_until(due).await,
@@ -159,13 +159,13 @@ impl Session {
                     }
                 }
             }
-            _ = self.added.changed(), if !self.absent.is_empty() => {
-                let absent = std::mem::take(&mut self.absent);
+            _ = self.replica_added.changed(), if !self.unmatched_fetches.is_empty() => {
+                let absent = std::mem::take(&mut self.unmatched_fetches);
                 absent.into_iter().for_each(|update| self.add_fetch(update));
             }
             () = is_stopped => self.has_ended = true,
             () = is_due => {
-                self.due = None;
+                self.deferred_until = None;
                 self.ready.extend(&self.deferred);
                 self.overdue.append(&mut self.deferred);
             }
@@ -185,11 +185,11 @@ impl Session {
                 return self.ready.push_back(token);
             }
             // The replica may have been closed and reopened under another handle.
-            self.forget(token);
+            self.remove_partition(token);
         }
         let Some(handle) = self.leaders.registry.get(key) else {
-            self.absent.retain(|absent| absent.key != key);
-            return self.absent.push(update);
+            self.unmatched_fetches.retain(|absent| absent.key != key);
+            return self.unmatched_fetches.push(update);
         };
         let token = self.next_token;
         self.next_token += 1;
@@ -215,7 +215,7 @@ impl Session {
         let (mut capacity, memory) = if self.ready.is_empty() {
             return responses;
         } else {
-            match self.leaders.memory.for_follower(REPLICATION_BYTES) {
+            match self.leaders.memory.reserve_for_follower(REPLICATION_BYTES) {
                 Some((capacity, memory)) => (capacity, Some(memory)),
                 None => (FETCH_STARVED_BYTES, None),
             }
@@ -244,7 +244,7 @@ impl Session {
     ) -> Option<v1::ReplicateAnswer> {
         let partition = self.partitions.get_mut(&token)?;
         let fetch = partition.fetch?;
-        let (update, published) = partition.update(&fetch, &self.waiter, token);
+        let (update, published) = partition.poll_update(&fetch, &self.waiter, token);
         let is_overdue = self.overdue.remove(&token);
         let mut divergence = None;
         let mut batches = bytes::Bytes::new();
@@ -252,7 +252,7 @@ impl Session {
         let outcome = match update {
             Update::None => return None,
             Update::Closed => {
-                self.forget(token);
+                self.remove_partition(token);
                 return None;
             }
             Update::Bounds if is_overdue => Ok(()),
@@ -274,18 +274,20 @@ impl Session {
                     MoveThrottle::applies(&(leaders.image)(), partition.key, self.follower);
                 partition.backlog_end =
                     is_move.then(|| partition.backlog_end.unwrap_or(view.end()));
-                let is_backlog = partition.backlog_end.is_some_and(|end| fetch.from < end);
-                let throttled_ms = is_backlog.then(|| leaders.clock.now().monotonic_ms);
-                if throttled_ms.is_some_and(|now_ms| !leaders.throttle.has_budget(now_ms)) {
+                let is_backlog = partition
+                    .backlog_end
+                    .is_some_and(|end| fetch.fetch_offset < end);
+                let throttle_now_ms = is_backlog.then(|| leaders.clock.now().monotonic_ms);
+                if throttle_now_ms.is_some_and(|now_ms| !leaders.throttle.has_budget(now_ms)) {
                     self.defer(token);
                     return None;
                 }
-                read(view.clone(), fetch.from, bytes_max)
+                read(view.clone(), fetch.fetch_offset, bytes_max)
                     .await
                     .map(|slice| {
                         append_time_ms = view.latest_append_ms(slice.next_offset);
                         batches = slice.bytes;
-                        if let Some(now_ms) = throttled_ms {
+                        if let Some(now_ms) = throttle_now_ms {
                             leaders.throttle.charge(batches.len(), now_ms);
                         }
                     })
@@ -321,11 +323,11 @@ impl Session {
 
     fn defer(&mut self, token: usize) {
         self.deferred.insert(token);
-        self.due
+        self.deferred_until
             .get_or_insert_with(|| Instant::now() + REPLICATION_HIGH_WATERMARK_DELAY);
     }
 
-    fn forget(&mut self, token: usize) {
+    fn remove_partition(&mut self, token: usize) {
         if let Some(partition) = self.partitions.remove(&token) {
             self.tokens.remove(&partition.key);
         }
@@ -335,7 +337,7 @@ impl Session {
 impl FollowedPartition {
     /// Returns the update for the follower. If there is nothing to send immediately, registers the
     /// session to be woken when the partition next publishes its state.
-    fn update(
+    fn poll_update(
         &mut self,
         fetch: &Fetch,
         waiter: &Arc<Waiter>,
@@ -371,11 +373,11 @@ impl FollowedPartition {
         }
         if let Some(diverged) = fetch.divergence_in(view) {
             return match &published.unverified {
-                Some(leader) if leader.is_behind(fetch) => Update::None,
+                Some(leader) if leader.is_behind_follower(fetch) => Update::None,
                 _ => Update::Divergence(diverged),
             };
         }
-        if fetch.from < view.end() && !fetch.is_leaving {
+        if fetch.fetch_offset < view.end() && !fetch.is_leaving {
             return Update::Records;
         }
         if self.sent_bounds == Some((published.high_watermark, view.log_start())) {

@@ -11,7 +11,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use uuid::Uuid;
 
-use self::node::{Nodes, TOPIC, cluster, peer};
+use self::node::{Nodes, TOPIC, cluster_image, peer};
 use crate::runtime::limits::MESSAGE_BYTES_MAX;
 use crate::storage::partition::published::PublishedState;
 
@@ -21,7 +21,7 @@ fn key(index: u32) -> PartitionKey {
 
 #[test]
 fn a_follower_copies_its_leaders_log_byte_for_byte() {
-    let image = cluster(2, 2, 1);
+    let image = cluster_image(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     // Small batches, and one that needs its own frame.
@@ -29,9 +29,9 @@ fn a_follower_copies_its_leaders_log_byte_for_byte() {
         nodes.run(leader.append(key(0), Acks::All, bytes)).unwrap();
     }
     let end = Offset::new(4);
-    nodes.run(follower.until(key(0), |published| published.view.end() == end));
-    assert_eq!(follower.bytes(key(0)), leader.bytes(key(0)));
-    nodes.run(follower.until(key(0), |published| published.high_watermark == end));
+    nodes.run(follower.wait_until(key(0), |published| published.view.end() == end));
+    assert_eq!(follower.log_bytes(key(0)), leader.log_bytes(key(0)));
+    nodes.run(follower.wait_until(key(0), |published| published.high_watermark == end));
     let appended_ms = |published: &PublishedState| published.view.latest_append_ms(end);
     assert_eq!(
         appended_ms(&follower.published(key(0))),
@@ -42,12 +42,12 @@ fn a_follower_copies_its_leaders_log_byte_for_byte() {
 }
 
 #[test]
-fn the_largest_batches_of_several_leaders_pass_through_a_small_share() {
-    let mut image = cluster(3, 3, 3);
+fn the_largest_batches_of_several_leaders_are_replicated_with_little_follower_memory() {
+    let mut image = cluster_image(3, 3, 3);
     let update = UpdateTopic {
         id: TOPIC,
         expected_revision: image.topic_by_id(TOPIC).unwrap().revision,
-        partitions: None,
+        partition_count: None,
         replication_factor: None,
         assignments: Vec::new(),
         config: TopicConfig {
@@ -66,7 +66,7 @@ fn the_largest_batches_of_several_leaders_pass_through_a_small_share() {
 
 #[test]
 fn acks_all_waits_for_the_follower_and_a_broken_connection_is_reopened() {
-    let image = cluster(2, 2, 1);
+    let image = cluster_image(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     nodes.run(leader.append(key(0), Acks::All, 10)).unwrap();
@@ -85,12 +85,12 @@ fn acks_all_waits_for_the_follower_and_a_broken_connection_is_reopened() {
         leader.relay.unblock();
         acks_all.await.unwrap();
     });
-    assert_eq!(follower.bytes(key(0)), leader.bytes(key(0)));
+    assert_eq!(follower.log_bytes(key(0)), leader.log_bytes(key(0)));
 }
 
 #[test]
 fn a_deposed_leaders_divergent_records_are_truncated() {
-    let mut image = cluster(2, 2, 1);
+    let mut image = cluster_image(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (deposed, leader) = nodes.leader_and_follower(key(0));
     for _ in 0..3 {
@@ -113,12 +113,12 @@ fn a_deposed_leaders_divergent_records_are_truncated() {
     nodes.bring_in_sync(&mut image, key(0));
     nodes.run(leader.append(key(0), Acks::All, 40)).unwrap();
     assert_eq!(leader.published(key(0)).view.end(), Offset::new(6));
-    assert_eq!(deposed.bytes(key(0)), leader.bytes(key(0)));
+    assert_eq!(deposed.log_bytes(key(0)), leader.log_bytes(key(0)));
 }
 
 #[test]
 fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_start() {
-    let mut image = cluster(2, 2, 2);
+    let mut image = cluster_image(2, 2, 2);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     for _ in 0..3 {
@@ -126,15 +126,21 @@ fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_s
     }
     set_replication_factor(&mut image, 1);
     nodes.reconcile(&image);
-    assert!(follower.has_files(key(0)), "the files are kept until the leader has confirmed the records");
+    assert!(
+        follower.has_files(key(0)),
+        "the files are kept until the leader has confirmed the records"
+    );
     while follower.handle(key(0)).is_some() {
-        nodes.run(follower.until(key(0), |published| {
+        nodes.run(follower.wait_until(key(0), |published| {
             published.log_match == LogMatch::Confirmed
         }));
         follower.dispose();
     }
     assert!(!follower.has_files(key(0)));
-    assert!(follower.handle(key(1)).is_some(), "the broker leads partition 1 and keeps it");
+    assert!(
+        follower.handle(key(1)).is_some(),
+        "the broker leads partition 1 and keeps it"
+    );
 
     nodes.run(leader.append(key(0), Acks::All, 20)).unwrap();
     let handle = leader.handle(key(0)).unwrap();
@@ -143,17 +149,17 @@ fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_s
     set_replication_factor(&mut image, 2);
     nodes.reconcile(&image);
     nodes.bring_in_sync(&mut image, key(0));
-    assert_eq!(follower.bytes(key(0)), leader.bytes(key(0)));
+    assert_eq!(follower.log_bytes(key(0)), leader.log_bytes(key(0)));
     assert_eq!(follower.published(key(0)).view.log_start(), Offset::new(4));
 }
 
 /// Sets the topic's replication factor.
-fn set_replication_factor(image: &mut Image, replicas: u32) {
+fn set_replication_factor(image: &mut Image, replication_factor: u32) {
     let update = UpdateTopic {
         id: TOPIC,
         expected_revision: image.topic_by_id(TOPIC).unwrap().revision,
-        partitions: None,
-        replication_factor: Some(replicas),
+        partition_count: None,
+        replication_factor: Some(replication_factor),
         assignments: Vec::new(),
         config: TopicConfig::default(),
     };
@@ -162,24 +168,24 @@ fn set_replication_factor(image: &mut Image, replicas: u32) {
 
 #[test]
 fn a_thousand_idle_partitions_cost_no_messages() {
-    let image = cluster(2, 2, 1_000);
+    let image = cluster_image(2, 2, 1_000);
     let nodes = Nodes::start(&image, 2);
     let (leader, _) = nodes.leader_and_follower(key(0));
     // Repeat until the initial fetches of all partitions have been sent and the traffic drops. The
     // loop would never end if every message included every partition.
-    let mut transferred = u64::MAX;
-    while 10_000 < transferred {
-        let before = leader.relay.bytes();
+    let mut transferred_bytes = u64::MAX;
+    while 10_000 < transferred_bytes {
+        let before = leader.relay.forwarded_bytes();
         for _ in 0..10 {
             nodes.run(leader.append(key(0), Acks::All, 1)).unwrap();
         }
-        transferred = leader.relay.bytes() - before;
+        transferred_bytes = leader.relay.forwarded_bytes() - before;
     }
 }
 
 #[test]
 fn brokers_of_other_clusters_and_of_earlier_registrations_are_rejected() {
-    let image = cluster(2, 2, 1);
+    let image = cluster_image(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     let current = follower.peer;

@@ -17,7 +17,7 @@ pub struct MoveThrottle {
     bytes_per_second: u64,
     /// Monotonic time, in microseconds, at which sending all bytes so far would have finished at
     /// the configured rate. Nothing more may be sent before it.
-    paid_until_us: Mutex<u64>,
+    next_send_at_us: Mutex<u64>,
 }
 
 impl MoveThrottle {
@@ -25,7 +25,7 @@ impl MoveThrottle {
     pub fn new(bytes_per_second: u64) -> MoveThrottle {
         MoveThrottle {
             bytes_per_second: bytes_per_second.max(1),
-            paid_until_us: Mutex::new(0),
+            next_send_at_us: Mutex::new(0),
         }
     }
 
@@ -44,11 +44,11 @@ impl MoveThrottle {
     }
 
     pub(super) fn has_budget(&self, now_ms: u64) -> bool {
-        *self.paid_until_us.lock() <= now_ms * 1_000
+        *self.next_send_at_us.lock() <= now_ms * 1_000
     }
 
     pub(super) fn charge(&self, bytes: usize, now_ms: u64) {
-        let mut paid_until_us = self.paid_until_us.lock();
+        let mut paid_until_us = self.next_send_at_us.lock();
         let from_us = (*paid_until_us).max(now_ms.saturating_sub(BURST_MS) * 1_000);
         *paid_until_us = from_us + bytes as u64 * 1_000_000 / self.bytes_per_second;
     }

@@ -1,6 +1,6 @@
 //! Converts replication messages between wire and domain types.
 
-use headwater_core::replica::{Diverged, Fetch, Input, Records};
+use headwater_core::replica::{Diverged, Fetch, FetchedRecords, Input};
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
 use headwater_record::{LeaderEpoch, Offset, RecordError, batches};
@@ -33,7 +33,7 @@ pub(super) fn encode_fetch(update: &FetchUpdate) -> v1::ReplicateFetch {
         topic_id: key.topic.into_bytes().to_vec().into(),
         partition: key.index as i32,
         leader_epoch: fetch.leader_epoch.0 as i32,
-        from: fetch.from.to_i64(),
+        from: fetch.fetch_offset.to_i64(),
         last_epoch: fetch.last_epoch.map(|epoch| epoch.0 as i32),
         stored_end: fetch.stored_end.to_i64(),
         asks: wants_records,
@@ -49,7 +49,7 @@ pub(super) fn decode_fetch(fetch: &v1::ReplicateFetch) -> Result<FetchUpdate, Wi
         key: key(&fetch.topic_id, fetch.partition)?,
         fetch: Fetch {
             leader_epoch: epoch(fetch.leader_epoch)?,
-            from: offset(fetch.from)?,
+            fetch_offset: offset(fetch.from)?,
             last_epoch: fetch.last_epoch.map(epoch).transpose()?,
             stored_end: offset(fetch.stored_end)?,
             log_start: fetch.log_start.map(offset).transpose()?,
@@ -62,11 +62,11 @@ pub(super) fn decode_fetch(fetch: &v1::ReplicateFetch) -> Result<FetchUpdate, Wi
 
 /// Encodes the point where the logs diverge.
 pub(super) fn encode_divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
-    let number = |epoch: LeaderEpoch| epoch.0 as i32;
+    let to_i32 = |epoch: LeaderEpoch| epoch.0 as i32;
     v1::ReplicateDivergence {
-        from: diverged.fetch.from.to_i64(),
-        last_epoch: diverged.fetch.last_epoch.map(number),
-        epoch: diverged.epoch.map(number),
+        from: diverged.fetch.fetch_offset.to_i64(),
+        last_epoch: diverged.fetch.last_epoch.map(to_i32),
+        epoch: diverged.epoch.map(to_i32),
         end: diverged.end.to_i64(),
         log_start: diverged.log_start.to_i64(),
         producers: diverged.producers.clone(),
@@ -89,7 +89,7 @@ pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<DecodedRe
         let from = offset(divergence.from)?;
         let fetch = Fetch {
             leader_epoch,
-            from,
+            fetch_offset: from,
             last_epoch: divergence.last_epoch.map(epoch).transpose()?,
             // The divergence does not depend on the remaining fields, so they are not sent and get
             // placeholder values.
@@ -112,7 +112,7 @@ pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<DecodedRe
     }
     let has_batches = !response.batches.is_empty();
     let batches = batches(response.batches).collect::<Result<_, _>>();
-    let records = Records {
+    let records = FetchedRecords {
         leader_epoch,
         batches: batches.map_err(|source| WireError::Records { key, source })?,
         append_time_ms: response.append_time_ms,

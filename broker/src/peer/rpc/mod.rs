@@ -4,5 +4,5 @@ pub(crate) mod convert;
 pub(crate) mod status;
 mod zero_copy;
 
-pub(crate) use status::rejected;
+pub(crate) use status::status_with_reason;
 pub(crate) use zero_copy::{RawService, ZeroCopyService, into_http_response};

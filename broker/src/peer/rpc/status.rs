@@ -61,7 +61,7 @@ pub(crate) fn status(error: &BrokerError) -> Status {
 }
 
 /// Builds a status that has a reason and no further details.
-pub(crate) fn rejected(reason: Reason, message: impl Into<String>) -> Status {
+pub(crate) fn status_with_reason(reason: Reason, message: impl Into<String>) -> Status {
     let details = ErrorDetails::with_error_info(reason.name(), DOMAIN, HashMap::new());
     Status::with_error_details(code(reason), message, details)
 }
@@ -77,14 +77,14 @@ pub(crate) fn from_decode_error(status: Status) -> Status {
         return status;
     }
     let (message, remedy) = (status.message(), reason.remedy());
-    rejected(
+    status_with_reason(
         reason,
         format!("{message}: {remedy}").trim_end_matches(": "),
     )
 }
 
 /// Converts the error of one entry in a multi-entry request.
-pub(crate) fn entry(error: &BrokerError) -> v1::Error {
+pub(crate) fn entry_error(error: &BrokerError) -> v1::Error {
     let reason = error.reason();
     let mut metadata = error_metadata(error);
     if let Some(field) = error.field() {

@@ -18,9 +18,9 @@ pub(super) struct RestoredGroups {
     /// No offset is past the end of its partition.
     pub(super) offsets: Vec<GroupOffsets>,
     /// The offsets that were past the end and were lowered.
-    pub(super) lowered: Vec<LoweredOffset>,
+    pub(super) lowered_offsets: Vec<LoweredOffset>,
     /// Unreadable objects for which an older version was used.
-    pub(super) unreadable: Vec<UnreadableObject>,
+    pub(super) unreadable_objects: Vec<UnreadableObject>,
 }
 
 impl RestoredGroups {
@@ -37,9 +37,9 @@ impl RestoredGroups {
                 why: reason,
             };
             groups
-                .unreadable
+                .unreadable_objects
                 .extend(newest.skipped.into_iter().map(object));
-            if let Some(snapshot) = newest.found {
+            if let Some(snapshot) = newest.value {
                 let offsets = GroupOffsets::decode(&snapshot.image);
                 groups
                     .offsets
@@ -59,7 +59,7 @@ impl RestoredGroups {
                     continue;
                 }
                 let topic = image.topic_by_id(TopicId(partition.topic));
-                groups.lowered.push(LoweredOffset {
+                groups.lowered_offsets.push(LoweredOffset {
                     group: key.to_string(),
                     topic: topic.map_or_else(String::new, |topic| topic.name.to_string()),
                     partition: partition.index,

@@ -10,7 +10,7 @@ use headwater_log::{LogSeed, PartitionKey, producers_after};
 use headwater_record::Offset;
 use headwater_tier::bucket::{self, Newest};
 use headwater_tier::{
-    Depth, Entry, Manifest, Problem, ProblemKind, StoreErrorKind, Tier, TierError, keys,
+    Entry, Manifest, ObjectProblem, ProblemKind, StoreErrorKind, Tier, TierError, VerifyDepth, keys,
 };
 use uuid::Uuid;
 
@@ -32,7 +32,7 @@ const READ_BYTES: usize = 4 << 20;
 /// Progress of the bucket scan.
 pub(super) struct ScanProgress {
     counts: Mutex<(usize, u64, u64)>,
-    total: usize,
+    partitions_total: usize,
     on_progress: OnProgress,
 }
 
@@ -40,7 +40,7 @@ impl ScanProgress {
     pub(super) fn new(total: usize, on_progress: OnProgress) -> ScanProgress {
         ScanProgress {
             counts: Mutex::default(),
-            total,
+            partitions_total: total,
             on_progress,
         }
     }
@@ -52,7 +52,7 @@ impl ScanProgress {
         counts.2 += bytes;
         (self.on_progress)(Progress::Checked {
             partitions: counts.0,
-            partitions_total: self.total,
+            partitions_total: self.partitions_total,
             objects: counts.1,
             bytes: counts.2,
         });
@@ -70,7 +70,7 @@ pub(super) struct PartitionScan {
     pub(super) origins: BTreeSet<Uuid>,
     /// The key of the first missing or damaged manifest or page. If there is one, not all live
     /// objects are known.
-    pub(super) unreadable: Option<String>,
+    pub(super) unreadable_object: Option<String>,
     pub(super) report: PartitionReport,
 }
 
@@ -80,11 +80,13 @@ pub(super) async fn scan(
     old: &Tier,
     key: PartitionKey,
     committed: CommittedHead,
-    depth: Option<Depth>,
+    depth: Option<VerifyDepth>,
     counters: &ScanProgress,
 ) -> Result<PartitionScan, TierError> {
-    let Newest { found, skipped } =
-        bucket::newest_manifest(old.store(), old.cluster(), key).await?;
+    let Newest {
+        value: found,
+        skipped,
+    } = bucket::newest_manifest(old.store(), old.cluster(), key).await?;
     let mut problems = Problems::default();
     for (object, reason) in skipped {
         problems.add_manifest_problem(
@@ -127,7 +129,7 @@ pub(super) async fn scan(
             manifest: None,
             origins: BTreeSet::new(),
             report: problems.report(key, &seed, &[], false),
-            unreadable: problems.unreadable,
+            unreadable_object: problems.unreadable_object,
             seed,
         });
     };
@@ -159,11 +161,11 @@ pub(super) async fn scan(
     Ok(PartitionScan {
         key,
         report: problems.report(key, &seed, &entries, is_newer),
-        unreadable: problems.unreadable,
+        unreadable_object: problems.unreadable_object,
         origins: entries
             .iter()
-            .map(|entry| entry.origin)
-            .chain(manifest.pages.iter().map(|page| page.origin))
+            .map(|entry| entry.origin_cluster)
+            .chain(manifest.pages.iter().map(|page| page.origin_cluster))
             .collect(),
         manifest: Some(manifest),
         seed,
@@ -182,12 +184,12 @@ async fn read_entries(
             Ok(page) => entries.extend(page.iter().filter(|entry| entry.end > manifest.start)),
             Err(error) if is_store_failure(&error) => return Err(error),
             Err(error) => {
-                let Problem {
+                let ObjectProblem {
                     object,
                     range,
                     kind,
                     detail,
-                } = Problem::from_error(&error, page.start..page.end);
+                } = ObjectProblem::from_error(&error, page.start..page.end);
                 problems.add_manifest_problem(object, kind, &detail, range);
             }
         }
@@ -249,7 +251,7 @@ fn is_store_failure(error: &TierError) -> bool {
 struct Problems {
     listed: Vec<ProblemReport>,
     count: u64,
-    unreadable: Option<String>,
+    unreadable_object: Option<String>,
 }
 
 impl Problems {
@@ -260,8 +262,8 @@ impl Problems {
         detail: &str,
         range: std::ops::Range<Offset>,
     ) {
-        self.unreadable.get_or_insert_with(|| object.clone());
-        self.add_object_problem(Problem {
+        self.unreadable_object.get_or_insert_with(|| object.clone());
+        self.add_object_problem(ObjectProblem {
             object,
             range,
             kind,
@@ -269,7 +271,7 @@ impl Problems {
         });
     }
 
-    fn add_object_problem(&mut self, problem: Problem) {
+    fn add_object_problem(&mut self, problem: ObjectProblem) {
         self.count += 1;
         if self.listed.len() < PROBLEMS_MAX {
             self.listed.push(problem.into());

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use headwater_tier::limits::ADOPT_WAIT_MS;
-use headwater_tier::{Depth, TierError};
+use headwater_tier::{TierError, VerifyDepth};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -28,20 +28,20 @@ pub(super) struct ProtectedScan {
     pub(super) directory: Directory,
     pub(super) scan: BucketScan,
     /// Clusters that delete nothing while the new cluster's hold exists.
-    pub(super) holds: Vec<Uuid>,
+    pub(super) held_clusters: Vec<Uuid>,
 }
 
 impl Restore {
     /// Writes the fence, waits until the old cluster must have seen it or stopped, and scans the
     /// bucket.
-    pub(super) async fn fence_and_scan(&self, depth: Depth) -> anyhow::Result<ProtectedScan> {
+    pub(super) async fn fence_and_scan(&self, depth: VerifyDepth) -> anyhow::Result<ProtectedScan> {
         let scan = self.scan_bucket(None).await?;
         self.check_may_adopt(&scan).await?;
-        let directory = directory::begin(&self.options.data_dir, &self.unfinished())?;
+        let directory = directory::begin(&self.options.data_dir, &self.marker_contents())?;
         self.stop_if_requested(Step::Fence)?;
-        let cluster = self.old.cluster();
-        match self.new.put_fence(cluster).await {
-            Err(TierError::Fenced { by }) => {
+        let cluster = self.old_tier.cluster();
+        match self.new_tier.put_fence(cluster).await {
+            Err(TierError::Fenced { adopter: by }) => {
                 bail!("cluster {cluster} was adopted by cluster {by}: restore that one")
             }
             put => put.with_context(|| format!("fencing cluster {cluster}"))?,
@@ -55,19 +55,19 @@ impl Restore {
         Ok(ProtectedScan {
             directory,
             scan,
-            holds: holds.into_iter().collect(),
+            held_clusters: holds.into_iter().collect(),
         })
     }
 
     /// Places a hold on the old cluster's objects and scans the bucket.
-    pub(super) async fn hold_and_scan(&self, depth: Depth) -> anyhow::Result<ProtectedScan> {
-        let directory = directory::begin(&self.options.data_dir, &self.unfinished())?;
+    pub(super) async fn hold_and_scan(&self, depth: VerifyDepth) -> anyhow::Result<ProtectedScan> {
+        let directory = directory::begin(&self.options.data_dir, &self.marker_contents())?;
         self.stop_if_requested(Step::Hold)?;
-        let cluster = self.old.cluster();
-        self.hold(cluster).await?;
-        if let Some(by) = self.old.fenced_by(cluster).await? {
-            self.new
-                .release_hold(cluster, self.new.cluster())
+        let cluster = self.old_tier.cluster();
+        self.place_hold(cluster).await?;
+        if let Some(by) = self.old_tier.fenced_by(cluster).await? {
+            self.new_tier
+                .release_hold(cluster, self.new_tier.cluster())
                 .await
                 .with_context(|| format!("releasing the hold on cluster {cluster}"))?;
             bail!("cluster {cluster} was adopted by cluster {by}: restore that one");
@@ -84,7 +84,7 @@ impl Restore {
                 return Ok(ProtectedScan {
                     directory,
                     scan,
-                    holds: holds.into_iter().collect(),
+                    held_clusters: holds.into_iter().collect(),
                 });
             }
         }
@@ -97,7 +97,7 @@ impl Restore {
                 "cluster {} cannot be adopted: {object} is missing or damaged, and the objects \
                  that it references would be deleted; recover it from the bucket's versions, or \
                  restore without --adopt, which deletes none of that cluster's objects",
-                self.old.cluster()
+                self.old_tier.cluster()
             );
         }
         self.check_no_other_holds().await
@@ -106,8 +106,8 @@ impl Restore {
     /// Fails if another cluster holds the objects: the adopter would delete objects that the holder
     /// references.
     async fn check_no_other_holds(&self) -> anyhow::Result<()> {
-        let (old, new_cluster_id) = (self.old.cluster(), self.new.cluster().to_string());
-        let holds = self.old.holds(old).await;
+        let (old, new_cluster_id) = (self.old_tier.cluster(), self.new_tier.cluster().to_string());
+        let holds = self.old_tier.holds(old).await;
         let holds = holds.with_context(|| format!("listing the holds on cluster {old}"))?;
         let others: Vec<String> = holds
             .into_iter()
@@ -119,7 +119,7 @@ impl Restore {
             "cluster {old} cannot be adopted: it is held by {}, which was restored from it and would lose records; if \
              that cluster is not needed any more: {}; or restore without --adopt",
             others.join(", "),
-            release::command(
+            release::release_command(
                 &self.options,
                 old,
                 others.first().map_or("", String::as_str)
@@ -134,10 +134,10 @@ impl Restore {
         let mut held = BTreeSet::new();
         for origin in scan.origins() {
             if let Some(cluster) = self.current_owner(origin).await?
-                && cluster != self.new.cluster()
+                && cluster != self.new_tier.cluster()
                 && held.insert(cluster)
             {
-                self.hold(cluster).await?;
+                self.place_hold(cluster).await?;
             }
         }
         Ok(held)
@@ -148,7 +148,7 @@ impl Restore {
     async fn current_owner(&self, origin: Uuid) -> anyhow::Result<Option<Uuid>> {
         let mut cluster = origin;
         for _ in 0..ADOPTIONS_FOLLOWED_MAX {
-            let fenced_by = self.old.fenced_by(cluster).await;
+            let fenced_by = self.old_tier.fenced_by(cluster).await;
             match fenced_by.with_context(|| format!("checking for a fence on cluster {cluster}"))? {
                 None => return Ok(Some(cluster)),
                 Some(by) => match by.parse() {
@@ -162,12 +162,15 @@ impl Restore {
 
     /// Writes a hold and waits until it appears in a listing, which is how the old cluster finds
     /// it.
-    async fn hold(&self, cluster: Uuid) -> anyhow::Result<()> {
+    async fn place_hold(&self, cluster: Uuid) -> anyhow::Result<()> {
         let context = || format!("placing a hold on the objects of cluster {cluster}");
-        self.new.put_hold(cluster).await.with_context(context)?;
+        self.new_tier
+            .put_hold(cluster)
+            .await
+            .with_context(context)?;
         let deadline = Instant::now() + HOLD_LISTING_TIMEOUT;
         while !self
-            .new
+            .new_tier
             .is_hold_listed(cluster)
             .await
             .with_context(context)?

@@ -8,7 +8,7 @@ use anyhow::{Context as _, bail};
 use headwater_tier::Tier;
 use uuid::Uuid;
 
-use super::{CACHE, RestoreOptions, open, shell_quote};
+use super::{CACHE, RestoreOptions, open_store, shell_quote};
 
 /// Identifies the hold to release.
 pub struct ReleaseOptions {
@@ -26,14 +26,14 @@ pub struct ReleaseOptions {
 ///
 /// # Errors
 /// If a store request fails, or there is no such hold. The message then lists the existing holds.
-pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
+pub async fn release_hold(options: ReleaseOptions) -> anyhow::Result<()> {
     let ReleaseOptions {
         from,
         credentials_dir,
         cluster,
         holder,
     } = options;
-    let store = open(&from, credentials_dir.as_deref(), Path::new("")).await?;
+    let store = open_store(&from, credentials_dir.as_deref(), Path::new("")).await?;
     let tier = Tier::new(store, cluster, CACHE);
     let released = tier
         .release_hold(cluster, holder)
@@ -56,7 +56,7 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
 }
 
 /// Returns the command that releases a hold.
-pub(super) fn command(options: &RestoreOptions, cluster: Uuid, holder: &str) -> String {
+pub(super) fn release_command(options: &RestoreOptions, cluster: Uuid, holder: &str) -> String {
     let mut command = format!(
         "headwater tier release --from {}",
         shell_quote(&options.from)

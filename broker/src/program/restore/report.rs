@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_tier::{Problem, ProblemKind};
+use headwater_tier::{ObjectProblem, ProblemKind};
 use serde::Serialize;
 use uuid::Uuid;
 
@@ -134,8 +134,8 @@ pub struct UnreadableObject {
     pub why: String,
 }
 
-impl From<Problem> for ProblemReport {
-    fn from(problem: Problem) -> ProblemReport {
+impl From<ObjectProblem> for ProblemReport {
+    fn from(problem: ObjectProblem) -> ProblemReport {
         ProblemReport {
             object_key: problem.object,
             base_offset: problem.range.start.get(),
@@ -173,7 +173,7 @@ impl RestoreReport {
         let topics = source.image.topics().map(|topic| TopicReport {
             topic: topic.name.to_string(),
             topic_id: topic.id.0,
-            newer_than_snapshot: source.newer.contains_key(&topic.id),
+            newer_than_snapshot: source.newer_topics.contains_key(&topic.id),
             partitions: partitions.remove(&topic.id.0).unwrap_or_default(),
         });
         let problems = partition_scans
@@ -188,10 +188,10 @@ impl RestoreReport {
             snapshot_revision: source.snapshot.map(|(revision, _)| revision),
             snapshot_time: source.snapshot.and_then(|(_, ms)| ms).map(format_timestamp),
             topics: topics.collect(),
-            vanished_topics: source.vanished.clone(),
-            unread_objects: [&source.unreadable[..], &groups.unreadable].concat(),
+            vanished_topics: source.vanished_topics.clone(),
+            unread_objects: [&source.unreadable_objects[..], &groups.unreadable_objects].concat(),
             groups: groups.offsets.len(),
-            lowered_offsets: groups.lowered.clone(),
+            lowered_offsets: groups.lowered_offsets.clone(),
             problems_total: problems.sum(),
             holds,
             start_command,

@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::{CACHE, CommittedHead, UnreadableObject, VanishedTopic};
 
 /// A cluster's metadata as stored in its bucket.
-pub(super) struct Source {
+pub(super) struct SourceMetadata {
     /// The old cluster's image, including the tier head of each partition. It is the newest
     /// snapshot merged with the newer topic objects.
     pub(super) image: Image,
@@ -24,11 +24,11 @@ pub(super) struct Source {
     /// epoch.
     pub(super) snapshot: Option<(u64, Option<i64>)>,
     /// Names of the topics that were created or changed after the snapshot.
-    pub(super) newer: BTreeMap<TopicId, String>,
+    pub(super) newer_topics: BTreeMap<TopicId, String>,
     /// Topics in the snapshot that have since been deleted.
-    pub(super) vanished: Vec<VanishedTopic>,
+    pub(super) vanished_topics: Vec<VanishedTopic>,
     /// Unreadable objects for which an older version was used.
-    pub(super) unreadable: Vec<UnreadableObject>,
+    pub(super) unreadable_objects: Vec<UnreadableObject>,
 }
 
 /// Selects the cluster to restore. `requested_cluster` is the user's choice.
@@ -36,7 +36,7 @@ pub(super) struct Source {
 /// A cluster that another one has adopted is fenced and cannot be restored. The exception is a
 /// fence written by `resumed_cluster`, the new cluster of the unfinished restore that is being
 /// resumed.
-pub(super) async fn choose(
+pub(super) async fn select_cluster(
     store: &Arc<dyn Store>,
     url: &str,
     requested_cluster: Option<Uuid>,
@@ -61,13 +61,13 @@ pub(super) async fn choose(
                 "there is no cluster {requested_cluster} in {url}; omit --cluster to list the clusters"
             );
         };
-        if let Some(by) = candidate.fenced_by.as_ref().filter(|by| {
-            Some(*by)
+        if let Some(adopter) = candidate.fenced_by.as_ref().filter(|adopter| {
+            Some(*adopter)
                 != resumed_cluster
                     .map(|resumed_cluster| resumed_cluster.to_string())
                     .as_ref()
         }) {
-            bail!("cluster {requested_cluster} was adopted by cluster {by}: restore that one");
+            bail!("cluster {requested_cluster} was adopted by cluster {adopter}: restore that one");
         }
         ensure!(
             candidate.is_restorable(),
@@ -75,18 +75,18 @@ pub(super) async fn choose(
         );
         return Ok(requested_cluster);
     }
-    let mut candidates = clusters_in_bucket.iter().filter(|candidate| {
-        candidate.is_restorable() && candidate.fenced_by.is_none()
-    });
+    let mut candidates = clusters_in_bucket
+        .iter()
+        .filter(|candidate| candidate.is_restorable() && candidate.fenced_by.is_none());
     match (candidates.next(), candidates.next()) {
         (Some(one), None) => Ok(one.cluster),
         (None, _) => bail!(
             "nothing in {url} can be restored:\n{}",
-            list(&clusters_in_bucket)
+            format_candidates(&clusters_in_bucket)
         ),
         (Some(_), Some(_)) => bail!(
             "there are several clusters in {url}; choose one with --cluster:\n{}",
-            list(&clusters_in_bucket)
+            format_candidates(&clusters_in_bucket)
         ),
     }
 }
@@ -95,7 +95,7 @@ pub(super) async fn choose(
 struct Candidate {
     cluster: Uuid,
     fenced_by: Option<String>,
-    source: Option<Source>,
+    source: Option<SourceMetadata>,
 }
 
 impl Candidate {
@@ -106,7 +106,7 @@ impl Candidate {
             cluster,
             fenced_by: fenced_by
                 .with_context(|| format!("checking for a fence on cluster {cluster}"))?,
-            source: Source::find(&**store, cluster).await?,
+            source: SourceMetadata::find(&**store, cluster).await?,
         })
     }
 
@@ -116,7 +116,7 @@ impl Candidate {
 }
 
 /// Formats one line per cluster.
-fn list(candidates: &[Candidate]) -> String {
+fn format_candidates(candidates: &[Candidate]) -> String {
     let line = |candidate: &Candidate| {
         let Candidate {
             cluster,
@@ -147,16 +147,18 @@ fn list(candidates: &[Candidate]) -> String {
     candidates.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
-impl Source {
+impl SourceMetadata {
     /// Reads a cluster's metadata, and fails if there is none.
-    pub(super) async fn read(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Source> {
-        Source::find(store, cluster).await?.with_context(|| {
-            format!("cluster {cluster} no longer has a metadata snapshot or a topic")
-        })
+    pub(super) async fn read(store: &dyn Store, cluster: Uuid) -> anyhow::Result<SourceMetadata> {
+        SourceMetadata::find(store, cluster)
+            .await?
+            .with_context(|| {
+                format!("cluster {cluster} no longer has a metadata snapshot or a topic")
+            })
     }
 
     /// Returns `None` if there is neither a readable snapshot nor a readable topic object.
-    async fn find(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Option<Source>> {
+    async fn find(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Option<SourceMetadata>> {
         let context = || format!("reading the metadata of cluster {cluster}");
         let mut unread = Vec::new();
         let mut record_unreadable = |skipped: Vec<(String, String)>| {
@@ -166,7 +168,10 @@ impl Source {
             };
             unread.extend(skipped.into_iter().map(object));
         };
-        let Newest { found, skipped } = bucket::newest_snapshot(store, cluster)
+        let Newest {
+            value: found,
+            skipped,
+        } = bucket::newest_snapshot(store, cluster)
             .await
             .with_context(context)?;
         record_unreadable(skipped);
@@ -174,7 +179,7 @@ impl Source {
         for (topic, newest) in bucket::topics(store, cluster).await.with_context(context)? {
             record_unreadable(newest.skipped);
             let image = newest
-                .found
+                .value
                 .map(|snapshot| decode(&snapshot, cluster))
                 .transpose()?;
             topic_images.push((topic, image));
@@ -198,12 +203,12 @@ impl Source {
                 (newest.clone(), None)
             }
         };
-        let mut source = Source {
+        let mut source = SourceMetadata {
             image,
             snapshot,
-            newer: BTreeMap::new(),
-            vanished: Vec::new(),
-            unreadable: unread,
+            newer_topics: BTreeMap::new(),
+            vanished_topics: Vec::new(),
+            unreadable_objects: unread,
         };
         source.merge_newer_topics(&topic_images);
         Ok(Some(source))
@@ -219,9 +224,9 @@ impl Source {
                 .and_then(|image| image.topic_by_id(TopicId(*id)));
             // Skip topic objects that are not newer than the snapshot. The snapshot either contains
             // such a topic already, or was taken after the topic was deleted.
-            newer.extend(topic.filter(|topic| {
-                revision.is_none_or(|revision| topic.revision.0 > revision)
-            }));
+            newer.extend(
+                topic.filter(|topic| revision.is_none_or(|revision| topic.revision.0 > revision)),
+            );
         }
         // If two topics had the same name, the later one wins.
         newer.sort_by_key(|topic| topic.revision);
@@ -240,14 +245,14 @@ impl Source {
                 }
             }
             if let Some(replaced_id) = self.image.import_topic(&topic) {
-                self.newer.remove(&replaced_id);
-                self.vanished.push(VanishedTopic {
+                self.newer_topics.remove(&replaced_id);
+                self.vanished_topics.push(VanishedTopic {
                     topic: topic.name.to_string(),
                     topic_id: replaced_id.0,
                     why: "another topic of this name is newer",
                 });
             }
-            self.newer.insert(topic.id, topic.name.to_string());
+            self.newer_topics.insert(topic.id, topic.name.to_string());
         }
         // A topic's object is written before any snapshot that contains the topic, and is the last
         // to be deleted. A missing object thus means a deleted topic.
@@ -259,7 +264,7 @@ impl Source {
             .collect();
         for (id, name) in deleted {
             self.image.remove_topic(id);
-            self.vanished.push(VanishedTopic {
+            self.vanished_topics.push(VanishedTopic {
                 topic: name,
                 topic_id: id.0,
                 why: "it was deleted after the snapshot",

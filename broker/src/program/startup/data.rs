@@ -18,7 +18,7 @@ use headwater_log::{
 use rustix::process::{Resource, getrlimit, setrlimit};
 use uuid::Uuid;
 
-use super::directory::Directory;
+use super::directory::LockedDirectory;
 use super::form::{Metadata, Network};
 use super::registration::ClusterMembership;
 use super::{defaults, findings, form};
@@ -36,7 +36,7 @@ use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
 use crate::storage::partition::shard;
 use crate::storage::partition::syncer::ShardEnv;
-use crate::storage::replication::{Fetches, InSyncProposals};
+use crate::storage::replication::{FetchQueues, InSyncProposals};
 use crate::storage::session::Session;
 
 /// The components of an opened data directory.
@@ -48,13 +48,13 @@ pub(super) struct OpenData {
     pub(super) storage: Arc<Storage>,
     pub(super) registry: Arc<Registry>,
     pub(super) metadata: MetadataHandle,
-    pub(super) replication: Replication,
+    pub(super) replication: ReplicationQueues,
     pub(super) findings: Findings,
     pub(super) disk: Arc<dyn Disk>,
 }
 
 impl OpenData {
-    pub(super) fn images(&self) -> ImageSource {
+    pub(super) fn image_source(&self) -> ImageSource {
         let metadata = self.metadata.clone();
         Arc::new(move || metadata.image())
     }
@@ -63,8 +63,8 @@ impl OpenData {
 /// Queues for the requests that local replicas make: fetches from their leaders, and ISR changes
 /// for the quorum.
 #[derive(Default)]
-pub(super) struct Replication {
-    pub(super) fetches: Arc<Fetches>,
+pub(super) struct ReplicationQueues {
+    pub(super) fetches: Arc<FetchQueues>,
     pub(super) in_sync: Arc<InSyncProposals>,
 }
 
@@ -93,7 +93,7 @@ fn open_journal(
     findings: &Findings,
     (image, own_id): (&Image, BrokerId),
 ) -> anyhow::Result<Arc<Journal>> {
-    let shards = settings.storage.shards;
+    let shards = settings.storage.shard_count;
     let share = disk.space()?.total_bytes / JOURNAL_DISK_DIVISOR / shards as u64;
     let block_bytes = share.clamp(
         JOURNAL_BLOCK_BYTES_MIN,
@@ -114,8 +114,8 @@ fn open_journal(
         opened => opened?,
     };
     let JournalReport {
-        frames,
-        bytes,
+        frames_replayed: frames,
+        bytes_replayed: bytes,
         frames_lost,
     } = report;
     if 0 < frames {
@@ -131,7 +131,7 @@ fn open_journal(
                  offsets are reused",
                 frames + frames_lost
             ),
-        ).in_cluster(image, own_id, "frames of the journal cannot be read"));
+        ).for_cluster(image, own_id, "frames of the journal cannot be read"));
     }
     Ok(Arc::new(journal))
 }
@@ -140,10 +140,10 @@ fn open_journal(
 pub(super) fn open(
     settings: &Arc<Settings>,
     metrics: &Metrics,
-    directory: Directory,
+    directory: LockedDirectory,
     cluster_membership: ClusterMembership,
     network: Network,
-    tier: Option<bool>,
+    tier_shares_disk: Option<bool>,
 ) -> anyhow::Result<OpenData> {
     open_all(
         settings,
@@ -151,7 +151,7 @@ pub(super) fn open(
         directory,
         cluster_membership,
         network,
-        tier,
+        tier_shares_disk,
     )
     .map_err(|error| {
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
@@ -170,14 +170,14 @@ pub(super) fn open(
 fn open_all(
     settings: &Arc<Settings>,
     metrics: &Metrics,
-    directory: Directory,
+    directory: LockedDirectory,
     cluster_membership: ClusterMembership,
     network: Network,
-    tier: Option<bool>,
+    tier_shares_disk: Option<bool>,
 ) -> anyhow::Result<OpenData> {
     let findings = Findings::default();
     let data_dir = settings.data_dir.display();
-    let Directory {
+    let LockedDirectory {
         disk, mut identity, ..
     } = directory;
     let space = disk
@@ -210,7 +210,7 @@ fn open_all(
         registration.clone(),
         &findings,
     )?;
-    if tier.is_some() {
+    if tier_shares_disk.is_some() {
         // The tier needs a higher feature level than clusters of the first release have.
         let level = TIER_LEVEL;
         metadata.propose(Command::RaiseFeatureLevel { level })?;
@@ -225,7 +225,7 @@ fn open_all(
     );
     findings::add_loss_finding(&findings, &last_run, &image, settings);
 
-    let marks = Arc::new(MarkStore::open(disk.clone(), settings.storage.shards)?);
+    let marks = Arc::new(MarkStore::open(disk.clone(), settings.storage.shard_count)?);
     if marks.is_missing() {
         findings.add(Finding::new(
             FindingReason::SyncMarksMissing,
@@ -259,7 +259,7 @@ fn open_all(
     let (mut trash, _) = Trash::open(log.clone(), disposition)?;
     let unconfirmed = image
         .deleted_topics()
-        .filter(|(_, marker)| marker.brokers.contains(&broker_id));
+        .filter(|(_, marker)| marker.pending_brokers.contains(&broker_id));
     trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
     for name in quarantined(&*disk)? {
         let remedy =
@@ -268,7 +268,7 @@ fn open_all(
         let quarantined = Finding::new(FindingReason::Quarantined, name, message);
         findings.add(quarantined.with_remedy(remedy));
     }
-    let replication = Replication::default();
+    let replication = ReplicationQueues::default();
     let env = Arc::new(ShardEnv {
         log,
         storage: storage.clone(),
@@ -279,7 +279,7 @@ fn open_all(
         in_sync: replication.in_sync.clone(),
         session: session.clone(),
     });
-    let shards = (0..settings.storage.shards)
+    let shards = (0..settings.storage.shard_count)
         .map(|index| shard::start(index, env.clone()))
         .collect::<io::Result<Vec<_>>>()?;
     for mailbox in &shards {
@@ -288,7 +288,7 @@ fn open_all(
     let registry = Arc::new(Registry::new(shards, marks.clone()));
     let mut reconciler = Reconciler {
         own_id: broker_id,
-        tier,
+        tier_shares_disk,
         defaults: settings.topics.effective(),
         background_sync_ms: settings.storage.background_sync_interval.as_millis() as u64,
         registry: registry.clone(),
@@ -296,29 +296,29 @@ fn open_all(
         findings: findings.clone(),
         metrics: metrics.clone(),
         image: Arc::default(),
-        unopened: HashSet::new(),
-        removed: HashSet::new(),
+        unopened_replicas: HashSet::new(),
+        removed_replicas: HashSet::new(),
     };
     let started = Instant::now();
-    reconciler.reconcile(image, last_run.clean);
-    reconciler.open_removed(last_run.clean)?;
+    reconciler.reconcile(image, last_run.clean_shutdown);
+    reconciler.open_removed(last_run.clean_shutdown)?;
     // Clear the unreadable sync mark slots only if every partition was opened. A partition that is
     // opened later must still be able to detect that its sync mark may have been lost.
-    if reconciler.unopened.is_empty() {
+    if reconciler.unopened_replicas.is_empty() {
         marks.clear_unreadable()?;
     }
     // Confirming the incarnation clears the recorded state of the previous run, so it must come
     // after the recovery that depends on that state.
-    identity.confirm(incarnation, broker_id)?;
+    identity.confirm_registration(incarnation, broker_id)?;
     let (partitions, elapsed_ms) = (registry.count(), started.elapsed().as_millis() as u64);
     tracing::info!(
         partitions,
         elapsed_ms,
-        clean = last_run.clean,
+        clean = last_run.clean_shutdown,
         "the log is open"
     );
-    let (metadata, starter) = match metadata {
-        Metadata::Quorum(metadata, starter, _) => (metadata, starter),
+    let (metadata, reconciler_starter) = match metadata {
+        Metadata::Quorum(metadata, reconciler_starter, _) => (metadata, reconciler_starter),
         Metadata::Local(local_backend) => {
             let membership = network.membership(&registration, &disk);
             let initial = InitialBackend::Local(local_backend);
@@ -331,7 +331,7 @@ fn open_all(
             )?
         }
     };
-    starter.start(reconciler, storage.clone())?;
+    reconciler_starter.start(reconciler, storage.clone())?;
     network.metadata.send_replace(Some(metadata.clone()));
     let ids = BrokerIdentity {
         cluster_id,

@@ -52,7 +52,7 @@ pub(super) async fn set_if_unanimous(
     metadata: &MetadataHandle,
     peers: &Peers,
 ) {
-    let own = settings.topics.for_cluster();
+    let local_defaults = settings.topics.for_cluster();
     let image = metadata.image();
     // Skip brokers that are being replaced, because they will never respond again.
     let others: Vec<BrokerId> = image
@@ -65,11 +65,11 @@ pub(super) async fn set_if_unanimous(
         return;
     }
     drop(image);
-    while metadata.image().topic_defaults() != Some(&own) {
-        match is_unanimous(cluster, metadata, peers, &others, &own).await {
+    while metadata.image().topic_defaults() != Some(&local_defaults) {
+        match is_unanimous(cluster, metadata, peers, &others, &local_defaults).await {
             Some(false) => return,
             Some(true) => {
-                let command = Command::SetTopicDefaults(own.clone());
+                let command = Command::SetTopicDefaults(local_defaults.clone());
                 match metadata.propose(command).await {
                     Ok(_) => return tracing::info!("the cluster's topic defaults have changed"),
                     Err(BrokerError::Metadata(error)) => {

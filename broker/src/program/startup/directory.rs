@@ -13,19 +13,19 @@ use crate::config::Settings;
 use crate::runtime::clock::boot_id;
 
 /// The locked data directory and its identity.
-pub(super) struct Directory {
+pub(super) struct LockedDirectory {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) identity: Identity,
     /// Whether the directory contains nothing but its own storage id.
-    pub(super) empty: bool,
+    pub(super) is_empty: bool,
 }
 
-impl Directory {
+impl LockedDirectory {
     /// Changes the identity on a blocking thread.
-    pub(super) async fn change(
+    pub(super) async fn update_identity(
         mut self,
         change: impl FnOnce(&mut Identity) -> Result<(), MetadataError> + Send + 'static,
-    ) -> anyhow::Result<Directory> {
+    ) -> anyhow::Result<LockedDirectory> {
         let changed =
             tokio::task::spawn_blocking(move || change(&mut self.identity).map(|()| self));
         Ok(changed.await.context("writing the identity")??)
@@ -46,7 +46,7 @@ impl Directory {
 }
 
 /// Locks the data directory and reads its identity. An empty directory gets a new one.
-pub(super) fn identify(settings: &Settings) -> anyhow::Result<Directory> {
+pub(super) fn lock_and_read_identity(settings: &Settings) -> anyhow::Result<LockedDirectory> {
     let data_dir = settings.data_dir.display();
     let disk = OsDisk::open(&settings.data_dir)
         .with_context(|| format!("cannot open the data directory {data_dir}"))?;
@@ -57,10 +57,10 @@ pub(super) fn identify(settings: &Settings) -> anyhow::Result<Directory> {
     let empty = identity
         .is_blank()
         .with_context(|| format!("in the data directory {data_dir}"))?;
-    Ok(Directory {
+    Ok(LockedDirectory {
         disk,
         identity,
-        empty,
+        is_empty: empty,
     })
 }
 

@@ -11,7 +11,7 @@ pub(super) fn add_findings(
     report: &MetadataReport,
     node_name: &str,
 ) {
-    if let Some(reason) = &last_run.poisoned {
+    if let Some(reason) = &last_run.poison_reason {
         findings.add(Finding::new(
             FindingReason::WasPoisoned,
             node_name,
@@ -48,7 +48,7 @@ pub(super) fn add_loss_finding(
     image: &Image,
     settings: &Settings,
 ) {
-    if last_run.clean || last_run.created || !last_run.rebooted {
+    if last_run.clean_shutdown || last_run.newly_created || !last_run.host_rebooted {
         return;
     }
     let defaults = settings.topics.effective();
@@ -57,7 +57,7 @@ pub(super) fn add_loss_finding(
     };
     let names: Vec<&str> = image
         .topics()
-        .filter(|topic| topic.replicas() < 2)
+        .filter(|topic| topic.final_replica_count() < 2)
         .filter(replicated)
         .map(|topic| topic.name.as_str())
         .take(16)

@@ -14,9 +14,9 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 
 use super::join::discover_peers;
-use super::registration::{ClusterMembership, Retired, registration};
+use super::registration::{ClusterMembership, RetiredError, registration};
 use crate::config::Settings;
-use crate::metadata::{InitialBackend, Membership, MetadataHandle, ReconcilerStarter};
+use crate::metadata::{InitialBackend, Membership, MetadataHandle, PendingReconciler};
 use crate::peer::{Peers, quorum_transport};
 use crate::runtime::clock::{Clock, wall_ms};
 use crate::runtime::error::BrokerError;
@@ -43,7 +43,7 @@ impl Network {
     ) -> Option<Membership> {
         Some(Membership {
             registration: registration.clone(),
-            start_transport: quorum_transport::starter(
+            start_transport: quorum_transport::transport_factory(
                 self.peers.clone()?,
                 self.listeners.get(INTERNAL_LISTENER)?.clone(),
             ),
@@ -58,7 +58,11 @@ pub(super) enum Metadata {
     Local(LocalBackend),
     /// An already running quorum member. The last field is set if the other brokers report that
     /// this one is retired.
-    Quorum(MetadataHandle, ReconcilerStarter, Arc<OnceLock<Retired>>),
+    Quorum(
+        MetadataHandle,
+        PendingReconciler,
+        Arc<OnceLock<RetiredError>>,
+    ),
 }
 
 impl Metadata {
@@ -99,7 +103,7 @@ impl Metadata {
                 // voter starts an election after a restart, which is how the leader finds it and
                 // can reject its registration.
                 Err(BrokerError::Metadata(rejected @ Rejected::BrokerRetired { .. })) => {
-                    return Err(Retired(rejected.to_string()).into());
+                    return Err(RetiredError(rejected.to_string()).into());
                 }
                 decided => return Ok(decided?),
             }
@@ -127,7 +131,7 @@ pub(super) fn open(
     let own_id = cluster_membership.joined.or(identity.broker());
     let Some(own_id) = own_id.filter(|_| is_member) else {
         let mut local_backend = LocalBackend::open(disk.clone())?;
-        join(
+        ensure_cluster_formed(
             settings,
             identity,
             &mut local_backend,
@@ -152,8 +156,8 @@ pub(super) fn open(
     if cluster_membership.joined.is_some() {
         identity.record_broker_id(own_id)?;
     }
-    if let Some(broker) = quorum.image().retired(identity.storage()) {
-        return Err(Retired(Rejected::BrokerRetired { broker }.to_string()).into());
+    if let Some(broker) = quorum.image().retired_broker_id(identity.storage()) {
+        return Err(RetiredError(Rejected::BrokerRetired { broker }.to_string()).into());
     }
     identity.begin_incarnation(incarnation, wall_ms())?;
     let registration = registration(settings, identity, &network.listeners);
@@ -161,7 +165,7 @@ pub(super) fn open(
     let (membership, peers) = membership.zip(network.peers.clone()).context(
         "the data directory belongs to a cluster of several brokers: set internal.secret_file",
     )?;
-    let (metadata, starter) = MetadataHandle::start(
+    let (metadata, reconciler_starter) = MetadataHandle::start(
         InitialBackend::Quorum(Box::new(quorum)),
         Some(membership),
         own_id,
@@ -177,19 +181,22 @@ pub(super) fn open(
         registration.clone(),
         Arc::clone(&retired),
     ));
-    Ok((Metadata::Quorum(metadata, starter, retired), registration))
+    Ok((
+        Metadata::Quorum(metadata, reconciler_starter, retired),
+        registration,
+    ))
 }
 
 /// Ensures that the identity file and the local metadata name the same cluster, forming it in the
 /// metadata if necessary. Both writes are durable and idempotent, so after a crash between them the
 /// next start completes the second.
-pub(super) fn join(
+pub(super) fn ensure_cluster_formed(
     settings: &Settings,
     identity: &Identity,
     backend: &mut LocalBackend,
     cluster: ClusterId,
 ) -> anyhow::Result<()> {
-    if identity.broker().is_some() && backend.report().created {
+    if identity.broker().is_some() && backend.report().newly_created {
         bail!(
             "the metadata of the data directory {} is missing; restore its `metadata` directory",
             settings.data_dir.display()
@@ -229,7 +236,7 @@ pub(super) fn register(
             settings.data_dir.display().to_string(),
             "the data directory is an old copy of itself; records acknowledged after the copy was \
              made are missing",
-        ).in_cluster(&metadata.image(), registered.broker, "the data directory is an old copy of itself"));
+        ).for_cluster(&metadata.image(), registered.broker, "the data directory is an old copy of itself"));
     }
     identity.prune_incarnations(incarnation)?;
     Ok(registered.broker)

@@ -14,8 +14,8 @@ use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 use uuid::Uuid;
 
-use super::directory::Directory;
-use super::registration::{ClusterMembership, Retired, registration};
+use super::directory::LockedDirectory;
+use super::registration::{ClusterMembership, RetiredError, registration};
 use crate::config::Settings;
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
@@ -29,11 +29,11 @@ pub(super) async fn join(
     listeners: &Listeners,
     peers: &Peers,
     members: &[String],
-    directory: Directory,
-) -> anyhow::Result<(Directory, ClusterMembership)> {
+    directory: LockedDirectory,
+) -> anyhow::Result<(LockedDirectory, ClusterMembership)> {
     let incarnation = IncarnationId(Uuid::new_v4());
     let directory = directory
-        .change(move |identity| identity.begin_incarnation(incarnation, wall_ms()))
+        .update_identity(move |identity| identity.begin_incarnation(incarnation, wall_ms()))
         .await?;
     let registration = registration(settings, &directory.identity, listeners);
     let command = EncodedCommand::encode(&registration.into(), &Image::default())?;
@@ -57,19 +57,24 @@ pub(super) async fn discover_peers(
     peers: Arc<Peers>,
     metadata: MetadataHandle,
     registration: RegisterBroker,
-    retired: Arc<OnceLock<Retired>>,
+    retired: Arc<OnceLock<RetiredError>>,
 ) {
     let own_address = registration.addresses.get(INTERNAL_LISTENER).cloned();
     let Ok(command) = EncodedCommand::encode(&registration.into(), &metadata.image()) else {
         return;
     };
-    let logged = metadata.logged_addresses();
-    let addresses: BTreeSet<&String> = settings.join.iter().chain(logged).collect();
+    let logged_addresses = metadata.logged_addresses();
+    let addresses: BTreeSet<&String> = settings.join.iter().chain(logged_addresses).collect();
     while metadata.quorum().leader.is_none() {
-        let identities = join_all(addresses.iter().map(|address| peers.identify(address))).await;
+        let identities = join_all(
+            addresses
+                .iter()
+                .map(|address| peers.query_identity(address)),
+        )
+        .await;
         for (address, identity) in addresses.iter().zip(identities) {
             if let Some((cluster, Some(id))) = identity
-                && peers.cluster() == Some(cluster)
+                && peers.cluster_id() == Some(cluster)
             {
                 peers.record_address(&metadata.image(), id, address);
             }
@@ -89,7 +94,7 @@ pub(super) async fn discover_peers(
                     error = format!("{error:#}"),
                     "this broker cannot rejoin the cluster"
                 );
-                if let Ok(reason) = error.downcast::<Retired>() {
+                if let Ok(reason) = error.downcast::<RetiredError>() {
                     drop(retired.set(reason));
                     return;
                 }
@@ -125,7 +130,7 @@ async fn request_join(
                 );
             }
             Err(status) if reason_of(&status) == Reason::BrokerRetired.name() => {
-                return Err(Retired(status.message().to_owned()).into());
+                return Err(RetiredError(status.message().to_owned()).into());
             }
             Err(status) if reason_of(&status) == Reason::WrongCluster.name() => {
                 let reason = status.message();

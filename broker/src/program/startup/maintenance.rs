@@ -76,8 +76,10 @@ impl Maintenance {
         });
         let confirmed = match self.metadata.propose(command).await {
             Ok(_) => {
-                self.with_identity(move |identity, _| identity.confirm(incarnation, broker))
-                    .await
+                self.with_identity(move |identity, _| {
+                    identity.confirm_registration(incarnation, broker)
+                })
+                .await
             }
             Err(error) => Err(error.into()),
         };
@@ -120,7 +122,7 @@ mod tests {
     #[test]
     fn a_failed_identity_sync_fails_the_data_directory() {
         for (fault, is_fatal) in [
-            (Fault::once(SimOp::Write).full(), false),
+            (Fault::once(SimOp::Write).disk_full(), false),
             (Fault::once(SimOp::Sync), true),
         ] {
             let disk = SimDisk::new(1);
@@ -130,7 +132,10 @@ mod tests {
             let mut confirm = |number| {
                 let incarnation = IncarnationId(Uuid::from_u128(number));
                 fail_if_fatal(&storage, identity.begin_incarnation(incarnation, 0))?;
-                fail_if_fatal(&storage, identity.confirm(incarnation, BrokerId(1)))
+                fail_if_fatal(
+                    &storage,
+                    identity.confirm_registration(incarnation, BrokerId(1)),
+                )
             };
             confirm(1).unwrap();
             disk.inject(fault);

@@ -77,7 +77,7 @@ pub(super) async fn run(parts: MonitorParts) {
             disk_probe = Some((Instant::now(), task));
         }
         let started = disk_probe.as_ref().map(|(started, _)| started);
-        observation.disk_probe_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
+        observation.disk_probe_age_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
         observation.now_ms = clock.now().monotonic_ms;
         observation.session_expired = session.is_expired(observation.now_ms);
         observation.disk_full = storage.is_full();

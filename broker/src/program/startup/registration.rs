@@ -17,7 +17,7 @@ pub(super) struct ClusterMembership {
 /// The cluster has permanently removed this broker.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{0}")]
-pub(super) struct Retired(pub(super) String);
+pub(super) struct RetiredError(pub(super) String);
 
 /// Builds the registration for this start. Its incarnation must already be recorded.
 pub(super) fn registration(

@@ -7,7 +7,7 @@ use super::monitor::{self, MonitorParts};
 use crate::config::Settings;
 use crate::metadata::{in_sync, log_ends};
 use crate::peer::replication::Followers;
-use crate::peer::{Peers, Traffic};
+use crate::peer::{Peers, TrafficClass};
 use crate::runtime::memory::FollowerMemory;
 
 /// Runs until `stopped` completes.
@@ -31,12 +31,12 @@ pub(super) fn run<F: Future<Output = ()>>(
     let followers = Followers {
         cluster: data.ids.cluster_id,
         own_id: data.ids.broker_id,
-        image: data.images(),
+        image: data.image_source(),
         fetches: data.replication.fetches.clone(),
         registry: data.registry.clone(),
         memory,
         connect: Arc::new(move |image, broker| {
-            peers.for_traffic(image, broker, Traffic::Replication)
+            peers.channel_for(image, broker, TrafficClass::Replication)
         }),
     };
     let (metadata, registry) = (data.metadata.clone(), data.registry.clone());

@@ -11,7 +11,7 @@ use crate::group::{Groups, RESTORED_OFFSETS_FILE};
 use crate::runtime::auth::Principal;
 
 /// Commits the offsets left by a restore, before any client connects.
-pub(super) async fn take_restored(
+pub(super) async fn commit_restored_offsets(
     broker: &Broker,
     coordinators: &Groups,
     data_dir: &Path,

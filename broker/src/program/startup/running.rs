@@ -99,7 +99,7 @@ fn wait_until_true(flag: &watch::Sender<bool>) -> impl Future<Output = ()> + Sen
 }
 
 /// A broker running in this process.
-pub struct Running {
+pub struct RunningBroker {
     pub(super) broker: Arc<Broker>,
     pub(super) settings: Arc<Settings>,
     pub(super) metadata: MetadataHandle,
@@ -113,7 +113,7 @@ pub struct Running {
     pub(super) disk: Arc<dyn Disk>,
 }
 
-impl Running {
+impl RunningBroker {
     /// Returns the address for gRPC clients.
     pub fn client_address(&self) -> SocketAddr {
         self.process.addresses.client
@@ -160,11 +160,11 @@ impl Running {
         self.storage.failure()
     }
 
-    /// Stops as [`Running::stop_for_exit`] does, and unlocks the data directory for the next start. A clone of
-    /// [`Running::facade`] or an unresponsive connection keeps it locked, and delays the return by up to [`RELEASE_WAIT`].
+    /// Stops as [`RunningBroker::stop_for_exit`] does, and unlocks the data directory for the next start. A clone of
+    /// [`RunningBroker::facade`] or an unresponsive connection keeps it locked, and delays the return by up to [`RELEASE_WAIT`].
     ///
     /// # Errors
-    /// As [`Running::stop_for_exit`].
+    /// As [`RunningBroker::stop_for_exit`].
     pub async fn stop(self) -> anyhow::Result<()> {
         // Hold a reference so that the last one is dropped here. If another thread dropped the last
         // one, the count could reach zero before that thread has released the lock.
@@ -188,7 +188,7 @@ impl Running {
     /// When the data directory has failed, earlier or during the shutdown. The next start recovers.
     pub async fn stop_for_exit(self) -> anyhow::Result<()> {
         let started = Instant::now();
-        let Running {
+        let RunningBroker {
             settings,
             metadata,
             registry,

@@ -8,16 +8,16 @@ use tokio::sync::watch;
 
 use super::data::OpenData;
 use super::maintenance::Maintenance;
-use super::restored_groups::take_restored;
-use super::running::{Addresses, Running};
+use super::restored_groups::commit_restored_offsets;
+use super::running::{Addresses, RunningBroker};
 use super::stages::StartupContext;
 use super::{defaults, replicas, retirement, unfence};
 use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
-use crate::peer::contact::{self, Contact};
+use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
 use crate::peer::replication::{Leaders, MoveThrottle};
-use crate::protocol::grpc::internal::Serving;
+use crate::protocol::grpc::internal::ServingHandles;
 use crate::runtime::auth::Authorizer;
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
@@ -31,7 +31,7 @@ pub(super) struct LogsOpen {
     pub(super) base: StartupContext,
     pub(super) data: OpenData,
     pub(super) tier: Option<Arc<BrokerTier>>,
-    pub(super) serving: watch::Sender<Option<Serving>>,
+    pub(super) serving: watch::Sender<Option<ServingHandles>>,
 }
 
 impl LogsOpen {
@@ -39,7 +39,7 @@ impl LogsOpen {
     pub(super) async fn serve(
         mut self,
         authorizer: Box<dyn Authorizer>,
-    ) -> anyhow::Result<Running> {
+    ) -> anyhow::Result<RunningBroker> {
         let memory = Memory::new(&self.base.settings.memory, self.tier.is_some());
         let groups = Arc::<Groups>::default();
         let contact = watch::Sender::default();
@@ -47,7 +47,7 @@ impl LogsOpen {
             .base
             .peers
             .clone()
-            .map(|peers| Arc::new(Forwarding::new(peers, self.data.images())));
+            .map(|peers| Arc::new(Forwarding::new(peers, self.data.image_source())));
         self.start_peer_tasks(&memory);
         self.start_coordinators(&groups, &memory);
         let leaders = Arc::new(self.leaders(&memory));
@@ -55,8 +55,8 @@ impl LogsOpen {
         let broker = Arc::new(Broker::new(BrokerParts {
             settings: base.settings.clone(),
             identity: data.ids,
-            advertised: base
-                .listeners
+            advertised_address: base
+                .advertised_addresses
                 .get(CLIENT_LISTENER)
                 .cloned()
                 .unwrap_or_default(),
@@ -73,10 +73,10 @@ impl LogsOpen {
             authorizer,
             memory,
             draining: base.process.draining.subscribe(),
-            contact: contact.clone(),
+            quorum_contact: contact.clone(),
         }));
-        take_restored(&broker, &groups, &base.settings.data_dir).await?;
-        self.serving.send_replace(Some(Serving {
+        commit_restored_offsets(&broker, &groups, &base.settings.data_dir).await?;
+        self.serving.send_replace(Some(ServingHandles {
             broker: broker.clone(),
             leaders,
             findings: data.findings.clone(),
@@ -143,7 +143,7 @@ impl LogsOpen {
         let LogsOpen { base, data, .. } = self;
         Leaders {
             cluster: data.ids.cluster_id,
-            image: data.images(),
+            image: data.image_source(),
             registry: data.registry.clone(),
             memory: memory.peers.clone(),
             clock: data.clock.clone(),
@@ -158,7 +158,7 @@ impl LogsOpen {
         &mut self,
         groups: Arc<Groups>,
         forwarding: Option<Arc<Forwarding>>,
-        contact: watch::Sender<Contact>,
+        contact: watch::Sender<QuorumConnectivity>,
     ) {
         let LogsOpen {
             base, data, tier, ..
@@ -188,7 +188,7 @@ impl LogsOpen {
             forwarding,
             metrics: base.metrics.groups.clone(),
         };
-        let lag = group::watch(groups, Arc::new(parts), process.stopping());
+        let lag = group::run_monitor(groups, Arc::new(parts), process.stopping());
         process.tasks.push(tokio::spawn(lag));
     }
 
@@ -211,14 +211,15 @@ impl LogsOpen {
             clock: data.clock.clone(),
             metrics: base.metrics.clone(),
             defaults: base.settings.topics.effective(),
-            retain_interval_ms: base.settings.storage.retention_check_interval.as_millis() as u64,
+            retention_check_interval_ms: base.settings.storage.retention_check_interval.as_millis()
+                as u64,
         });
         let stop = base.process.stopped.subscribe();
         base.process.tasks.push(tokio::spawn(driver.run(stop)));
     }
 
     /// Accepts clients, starts the periodic maintenance, and reports the broker as ready.
-    fn start_listeners(self, broker: Arc<Broker>) -> Running {
+    fn start_listeners(self, broker: Arc<Broker>) -> RunningBroker {
         let LogsOpen { base, data, .. } = self;
         let StartupContext {
             mut process,
@@ -231,7 +232,7 @@ impl LogsOpen {
             metrics.connections.clone(),
             metrics.connections_rejected.clone(),
         );
-        if let Some(listener) = base.kafka {
+        if let Some(listener) = base.kafka_listener {
             let incoming = Incoming::new(listener, connection_limit.clone());
             let served = kafka::serve(broker.clone(), settings.clone(), incoming);
             process.servers.push(tokio::spawn(served));
@@ -240,7 +241,7 @@ impl LogsOpen {
             broker.clone(),
             settings.clone(),
             metrics.clone(),
-            Incoming::new(base.listener, connection_limit),
+            Incoming::new(base.client_listener, connection_limit),
             process.stopping(),
         )));
         let identity = Arc::new(Mutex::new(data.identity));
@@ -269,7 +270,7 @@ impl LogsOpen {
         let kafka = kafka.map(tracing::field::display);
         let (broker_id, cluster_id) = (ids.broker_id, ids.cluster_id);
         tracing::info!(%client, kafka, %http, %broker_id, %cluster_id, "serving");
-        Running {
+        RunningBroker {
             broker,
             settings,
             metadata: data.metadata,

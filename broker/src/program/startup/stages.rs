@@ -12,11 +12,11 @@ use tokio::sync::{mpsc, watch};
 use uuid::Uuid;
 
 use super::data;
-use super::directory::{self, Directory};
+use super::directory::{self, LockedDirectory};
 use super::form::Network;
 use super::join;
 use super::listen::{listen, listen_for_kafka, listeners};
-use super::registration::{ClusterMembership, Retired};
+use super::registration::{ClusterMembership, RetiredError};
 use super::running::{Addresses, Process};
 use super::serve::LogsOpen;
 use crate::config::Settings;
@@ -24,8 +24,8 @@ use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
 use crate::protocol::admin_http::{self, HttpState};
 use crate::protocol::grpc;
-use crate::protocol::grpc::internal::Serving;
-use crate::runtime::lifecycle::{Admission, BrokerStatus, LifecycleHandle, Phase};
+use crate::protocol::grpc::internal::ServingHandles;
+use crate::runtime::lifecycle::{BootstrapRequest, BrokerStatus, LifecycleHandle, Phase};
 use crate::runtime::limits::{DIRECTORY_POLL_INTERVAL, DIRECTORY_WAIT, HTTP_CONNECTION_TIMEOUT};
 use crate::runtime::metrics::Metrics;
 use crate::runtime::net::Listeners;
@@ -38,11 +38,11 @@ pub(super) struct StartupContext {
     pub(super) process: Process,
     pub(super) settings: Arc<Settings>,
     /// The client listener, which is served last.
-    pub(super) listener: TcpListener,
+    pub(super) client_listener: TcpListener,
     /// The Kafka listener, if enabled.
-    pub(super) kafka: Option<TcpListener>,
+    pub(super) kafka_listener: Option<TcpListener>,
     /// The advertised addresses.
-    pub(super) listeners: Listeners,
+    pub(super) advertised_addresses: Listeners,
     /// Connections to other brokers; `None` without an internal listener.
     pub(super) peers: Option<Arc<Peers>>,
     pub(super) metrics: Metrics,
@@ -52,19 +52,19 @@ pub(super) struct StartupContext {
 impl StartupContext {
     fn set_cluster(&self, cluster: Option<ClusterId>) {
         if let (Some(peers), Some(cluster)) = (&self.peers, cluster) {
-            peers.set_cluster(cluster);
+            peers.set_cluster_id(cluster);
         }
     }
 }
 
 /// The startup stage in which all listeners are bound, and metrics and health are served.
-pub(super) struct Listening {
+pub(super) struct ListenersBound {
     base: StartupContext,
     internal: Option<(TcpListener, Arc<Secret>)>,
 }
 
-impl Listening {
-    pub(super) fn bind(settings: Settings) -> anyhow::Result<Listening> {
+impl ListenersBound {
+    pub(super) fn bind(settings: Settings) -> anyhow::Result<ListenersBound> {
         let (listener, client) = listen("client", settings.listen.client)?;
         let (http_listener, http) = listen("HTTP", settings.listen.http)?;
         let kafka = listen_for_kafka(settings.listen.kafka)?;
@@ -99,7 +99,7 @@ impl Listening {
         );
         process.tasks.push(tokio::spawn(http_server));
         let base = StartupContext {
-            listeners: listeners(&settings, &process.addresses),
+            advertised_addresses: listeners(&settings, &process.addresses),
             peers: internal.as_ref().map(|(_, secret)| {
                 Arc::new(Peers::new(
                     secret.clone(),
@@ -108,20 +108,20 @@ impl Listening {
             }),
             process,
             settings: Arc::new(settings),
-            listener,
-            kafka: kafka.map(|(listener, _)| listener),
+            client_listener: listener,
+            kafka_listener: kafka.map(|(listener, _)| listener),
             metrics,
             store_metrics,
         };
         let internal = internal.map(|((listener, _), secret)| (listener, secret));
-        Ok(Listening { base, internal })
+        Ok(ListenersBound { base, internal })
     }
 
     /// Locks the data directory. An operator-managed broker waits if another process holds it:
     /// Kubernetes may start a pod while the process of its force-deleted predecessor is still
     /// exiting.
-    pub(super) async fn identify(self) -> anyhow::Result<Identified> {
-        let Listening { mut base, internal } = self;
+    pub(super) async fn lock_directory(self) -> anyhow::Result<DirectoryLocked> {
+        let ListenersBound { mut base, internal } = self;
         let lock_timeout = match internal {
             Some(_) => DIRECTORY_WAIT,
             None => Duration::ZERO,
@@ -129,7 +129,8 @@ impl Listening {
         let deadline = Instant::now() + lock_timeout;
         let directory = loop {
             let settings = base.settings.clone();
-            let identified = tokio::task::spawn_blocking(move || directory::identify(&settings));
+            let identified =
+                tokio::task::spawn_blocking(move || directory::lock_and_read_identity(&settings));
             match identified.await.context("opening the data directory")? {
                 Err(error) if directory::is_in_use(&error) && Instant::now() < deadline => {
                     tracing::info!(%error, "waiting for the other broker to exit");
@@ -148,9 +149,9 @@ impl Listening {
         let (admissions, admission_receiver) = mpsc::channel(1);
         let lifecycle = LifecycleHandle {
             storage: directory.identity.storage(),
-            disk_empty: directory.empty,
+            disk_empty: directory.is_empty,
             status: base.process.status.subscribe(),
-            admissions,
+            bootstrap_requests: admissions,
         };
         let (serving, serving_receiver) = watch::channel(None);
         let (metadata, metadata_receiver) = watch::channel(None);
@@ -169,7 +170,7 @@ impl Listening {
                 base.process.serving_stopped(),
             )));
         }
-        Ok(Identified {
+        Ok(DirectoryLocked {
             base,
             directory,
             admissions: admission_receiver,
@@ -181,20 +182,20 @@ impl Listening {
 
 /// The startup stage in which the data directory is locked, its identity is read, and the internal
 /// listener is serving.
-pub(super) struct Identified {
+pub(super) struct DirectoryLocked {
     base: StartupContext,
-    directory: Directory,
+    directory: LockedDirectory,
     /// Receives requests to form or join a cluster.
-    admissions: mpsc::Receiver<Admission>,
-    serving: watch::Sender<Option<Serving>>,
+    admissions: mpsc::Receiver<BootstrapRequest>,
+    serving: watch::Sender<Option<ServingHandles>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
-impl Identified {
+impl DirectoryLocked {
     /// Forms or joins a cluster if the directory belongs to none.
-    pub(super) async fn form(mut self) -> anyhow::Result<Formed> {
+    pub(super) async fn form_or_join(mut self) -> anyhow::Result<ClusterFormed> {
         let admission = self.admission().await?;
-        let Identified {
+        let DirectoryLocked {
             base,
             directory,
             serving,
@@ -204,31 +205,38 @@ impl Identified {
         let status = &base.process.status;
         status.send_modify(|status| status.phase = Phase::Opening);
         let (directory, cluster_membership) = match admission {
-            Admission::Form(cluster) => (
+            BootstrapRequest::Form(cluster) => (
                 directory,
                 ClusterMembership {
                     cluster,
                     joined: None,
                 },
             ),
-            Admission::Join(members) => {
+            BootstrapRequest::Join(members) => {
                 let peers = base
                     .peers
                     .clone()
                     .context("to join a cluster, set internal.secret_file")?;
                 base.process
                     .set_not_ready("waiting for one of the brokers in the join setting");
-                join::join(&base.settings, &base.listeners, &peers, &members, directory).await?
+                join::join(
+                    &base.settings,
+                    &base.advertised_addresses,
+                    &peers,
+                    &members,
+                    directory,
+                )
+                .await?
             }
         };
         let cluster = cluster_membership.cluster;
         let directory = directory
-            .change(move |identity| identity.bind_cluster(cluster))
+            .update_identity(move |identity| identity.bind_cluster(cluster))
             .await?;
         status.send_modify(|status| status.cluster = Some(cluster));
         base.set_cluster(Some(cluster));
         base.process.set_not_ready("opening the log");
-        Ok(Formed {
+        Ok(ClusterFormed {
             base,
             directory,
             cluster_membership,
@@ -239,20 +247,22 @@ impl Identified {
 
     /// Decides which cluster to form or join, from the disk, the settings or else the operator's
     /// request.
-    async fn admission(&mut self) -> anyhow::Result<Admission> {
+    async fn admission(&mut self) -> anyhow::Result<BootstrapRequest> {
         let StartupContext {
             settings, process, ..
         } = &self.base;
         let identity = &self.directory.identity;
         if !settings.join.is_empty() && identity.broker().is_none() {
-            return Ok(Admission::Join(settings.join.clone()));
+            return Ok(BootstrapRequest::Join(settings.join.clone()));
         }
         // After an unfinished join, the directory already has the existing cluster's UUID. Forming
         // would create a second cluster with that UUID, so the broker must join again.
         let must_join = self.directory.has_unfinished_join();
         match identity.cluster() {
-            Some(cluster) if !must_join => return Ok(Admission::Form(cluster)),
-            None if settings.form => return Ok(Admission::Form(ClusterId(Uuid::new_v4()))),
+            Some(cluster) if !must_join => return Ok(BootstrapRequest::Form(cluster)),
+            None if settings.form_cluster => {
+                return Ok(BootstrapRequest::Form(ClusterId(Uuid::new_v4())));
+            }
             _ => {}
         }
         if process.addresses.internal.is_none() {
@@ -277,7 +287,7 @@ impl Identified {
                 .await
                 .context("the internal listener stopped before the cluster was formed")?
             {
-                Admission::Form(_) if must_join => {}
+                BootstrapRequest::Form(_) if must_join => {}
                 admission => return Ok(admission),
             }
         }
@@ -285,18 +295,18 @@ impl Identified {
 }
 
 /// The startup stage in which the data directory belongs to a cluster.
-pub(super) struct Formed {
+pub(super) struct ClusterFormed {
     base: StartupContext,
-    directory: Directory,
+    directory: LockedDirectory,
     cluster_membership: ClusterMembership,
-    serving: watch::Sender<Option<Serving>>,
+    serving: watch::Sender<Option<ServingHandles>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
-impl Formed {
+impl ClusterFormed {
     /// Opens the tier and every log.
-    pub(super) async fn open(self) -> anyhow::Result<LogsOpen> {
-        let Formed {
+    pub(super) async fn open_logs(self) -> anyhow::Result<LogsOpen> {
+        let ClusterFormed {
             base,
             directory,
             cluster_membership,
@@ -313,9 +323,9 @@ impl Formed {
                 Some(opened.context("opening the tier")?)
             }
         };
-        let eager = tier.as_ref().map(|tier| tier.shares_disk);
+        let tier_shares_disk = tier.as_ref().map(|tier| tier.shares_disk);
         let network = Network {
-            listeners: base.listeners.clone(),
+            listeners: base.advertised_addresses.clone(),
             peers: base.peers.clone(),
             metadata,
         };
@@ -326,12 +336,12 @@ impl Formed {
                 directory,
                 cluster_membership,
                 network,
-                eager,
+                tier_shares_disk,
             )
         };
         let data = tokio::task::spawn_blocking(opening).await;
         let data = match data.context("opening the data directory")? {
-            Err(error) if error.is::<Retired>() => {
+            Err(error) if error.is::<RetiredError>() => {
                 // Do not exit: a supervisor would only restart the broker.
                 tracing::warn!(
                     reason = format!("{error:#}"),

@@ -26,7 +26,7 @@ pub(super) async fn run(
             () = async { drop(stop.wait_for(|stop| *stop).await) } => return,
             _ = poll.tick() => {}
         }
-        if let Some(retired) = metadata.retired() {
+        if let Some(retired) = metadata.decommission_message() {
             tracing::warn!(reason = retired, "this broker is no longer needed; stop it");
             readiness.send_replace(Readiness::NotReady(retired));
             return;
@@ -43,7 +43,7 @@ pub(super) async fn run(
             continue;
         }
         // Only a broker whose partitions are open can lead or rejoin the ISR.
-        metadata.reconciled().await;
+        metadata.wait_reconciled().await;
         let unfence = Command::UnfenceBroker(registration.peer());
         match metadata.propose(unfence).await {
             Ok(_) => tracing::info!("this broker is unfenced"),

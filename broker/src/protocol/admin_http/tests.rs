@@ -96,8 +96,8 @@ async fn metrics_and_version_are_served_and_other_paths_are_not() {
 #[tokio::test]
 async fn a_stalled_client_does_not_delay_shutdown() {
     let server = start().await;
-    let mut silent = TcpStream::connect(server.address).await.unwrap();
-    silent.write_all(b"GET /metr").await.unwrap();
+    let mut stalled = TcpStream::connect(server.address).await.unwrap();
+    stalled.write_all(b"GET /metr").await.unwrap();
     // Connections are accepted in order, so a response on a later one proves that the stalled one
     // was accepted.
     get(&server, "/livez").await;

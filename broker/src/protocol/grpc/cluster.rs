@@ -29,7 +29,7 @@ impl ClusterService for Service {
         let moving = image
             .all_partitions()
             .filter(|(_, partition)| !partition.moving_to.is_empty());
-        let partitions: usize = image.topics().map(|topic| topic.partitions.len()).sum();
+        let partition_count: usize = image.topics().map(|topic| topic.partitions.len()).sum();
         Ok(Response::new(v1::GetClusterResponse {
             cluster_id: self.broker.cluster_id().to_string(),
             broker_id: self.broker.id().0 as i32,
@@ -39,7 +39,7 @@ impl ClusterService for Service {
             default_namespace: self.broker.default_namespace().to_owned(),
             batch_bytes_max: MESSAGE_BYTES_MAX as i64,
             topics: image.topics().count() as i32,
-            partitions: partitions as i32,
+            partitions: partition_count as i32,
             brokers: image.brokers().count() as i32,
             partitions_moving: moving.count() as i32,
             in_quorum: Some(self.broker.in_quorum()),
@@ -218,7 +218,7 @@ fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
     let space = broker.disk_space();
     let to_wire = |registered: &headwater_core::metadata::Broker| {
         let is_self = registered.id == own_id;
-        let leaders = image
+        let leader_count = image
             .topics()
             .flat_map(|topic| &topic.partitions)
             .filter(|partition| partition.leader == Some(registered.id))
@@ -229,7 +229,7 @@ fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
             broker_epoch: registered.epoch.0 as i64,
             storage_id: registered.storage.to_string(),
             version: registered.version.clone(),
-            leaders: leaders as i32,
+            leaders: leader_count as i32,
             disk_total_bytes: is_self.then_some(space.total_bytes as i64),
             disk_free_bytes: is_self.then_some(space.free_bytes as i64),
             state: if registered.fenced {
@@ -242,7 +242,7 @@ fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
                 AdminState::Drained => v1::BrokerDuty::Drained.into(),
                 AdminState::Leaving => v1::BrokerDuty::Leaving.into(),
             },
-            replicas: registered.replicas as i32,
+            replicas: registered.replica_count as i32,
             rack: registered.rack.clone(),
         }
     };
@@ -296,7 +296,7 @@ fn topic_to_wire(broker: &Broker, topic: &headwater_core::metadata::Topic) -> v1
         name: topic.name.to_string(),
         topic_id: topic.id.to_string(),
         partitions: topic.partitions.iter().enumerate().map(partition).collect(),
-        message_bytes_max: broker.effective(topic).message_bytes_max as i64,
+        message_bytes_max: broker.effective_config(topic).message_bytes_max as i64,
         revision: topic.revision.0 as i64,
     }
 }

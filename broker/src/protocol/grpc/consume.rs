@@ -22,7 +22,7 @@ use self::member::Member;
 use self::open::ConsumeOptions;
 use self::responses::Responses;
 use super::status;
-use super::transport::Origin;
+use super::transport::ConnectionInfo;
 use crate::facade::Broker;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
@@ -36,30 +36,32 @@ const EVENTS_MAX: usize = 64;
 pub(super) fn run(
     broker: Arc<Broker>,
     principal: Principal,
-    origin: Origin,
-    held: HeldMemory,
+    origin: ConnectionInfo,
+    held_memory: HeldMemory,
     requests: Receiving<v1::ConsumeRequest>,
 ) -> impl Stream<Item = Result<v1::ConsumeResponse, Status>> + Send {
-    futures::stream::once(join(broker, principal, origin, held, requests)).try_flatten()
+    futures::stream::once(join(broker, principal, origin, held_memory, requests)).try_flatten()
 }
 
 /// Joins the group, then runs the request and response sides independently.
 async fn join(
     broker: Arc<Broker>,
     principal: Principal,
-    origin: Origin,
-    held: HeldMemory,
+    origin: ConnectionInfo,
+    held_memory: HeldMemory,
     mut requests: Receiving<v1::ConsumeRequest>,
 ) -> Result<impl Stream<Item = Result<v1::ConsumeResponse, Status>> + Send, Status> {
-    let first = requests
+    let initial_assignment = requests
         .message()
         .await
         .map_err(status::from_decode_error)?;
-    let Some(ClientMessage::Open(open)) = first.and_then(|first| first.message) else {
+    let Some(ClientMessage::Open(open)) =
+        initial_assignment.and_then(|initial_assignment| initial_assignment.message)
+    else {
         let message = "it must be the first message of a stream";
         return Err(BrokerError::invalid("open", message).into());
     };
-    let options = ConsumeOptions::parse(&broker, &principal, origin, held, open)?;
+    let options = ConsumeOptions::parse(&broker, &principal, origin, held_memory, open)?;
     let response = options.response();
     let ConsumeOptions {
         group,
@@ -79,7 +81,7 @@ async fn join(
         positions,
         events,
     );
-    let (member, first) = joined.await?;
-    tokio::spawn(member.run(first, requests));
+    let (member, initial_assignment) = joined.await?;
+    tokio::spawn(member.run(initial_assignment, requests));
     Ok(Responses::new(broker, response, cursor_reader, credit_bytes, receiver).into_stream())
 }

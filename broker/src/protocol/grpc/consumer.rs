@@ -9,8 +9,8 @@ use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_server::ConsumerService;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::fetched::{PartitionName, partition_data, wants_records};
-use super::transport::{self, Origin};
+use super::fetched::{PartitionName, encoding, partition_data};
+use super::transport::{self, ConnectionInfo};
 use super::{Service, convert, subscribe};
 use crate::facade::{FetchEntry, FetchRequest};
 use crate::runtime::auth::{Action, Principal};
@@ -26,16 +26,20 @@ impl ConsumerService for Service {
     ) -> Result<Response<v1::FetchResponse>, Status> {
         let principal = self.principal(&request);
         let deadline = transport::deadline(request.metadata());
-        let reader = Origin::of(&request).close_handle;
+        let reader = ConnectionInfo::of(&request).close_handle;
         let request = request.into_inner();
         convert::check_count("partitions", request.partitions.len())?;
-        let requested = convert::size("max_wait_ms", request.max_wait_ms, 0)?;
+        let requested = convert::non_negative_or("max_wait_ms", request.max_wait_ms, 0)?;
         let wait = Duration::from_millis(requested as u64);
         let fetch = FetchRequest {
-            bytes_min: convert::size("min_bytes", request.min_bytes, 0)?,
-            bytes_max: convert::size("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?,
+            bytes_min: convert::non_negative_or("min_bytes", request.min_bytes, 0)?,
+            bytes_max: convert::non_negative_or(
+                "max_bytes",
+                request.max_bytes,
+                RESPONSE_BYTES_DEFAULT,
+            )?,
             wait: deadline.map_or(wait, |deadline| wait.min(deadline)),
-            decode_records: wants_records(request.encoding)?,
+            decode_records: encoding(request.encoding)?,
             reader,
             entries: request
                 .partitions
@@ -85,7 +89,7 @@ impl ConsumerService for Service {
         request: Request<v1::SubscribeRequest>,
     ) -> Result<Response<Self::SubscribeStream>, Status> {
         let principal = self.principal(&request);
-        let reader = Origin::of(&request).close_handle;
+        let reader = ConnectionInfo::of(&request).close_handle;
         let request = request.into_inner();
         let held = HeldMemory::default();
         let broker = self.broker.clone();
@@ -124,7 +128,11 @@ impl Service {
         Ok(FetchEntry {
             position: convert::position(entry.position)?,
             leader_epoch: convert::leader_epoch(entry.leader_epoch)?,
-            bytes_max: convert::size("partitions.max_bytes", entry.max_bytes, usize::MAX)?,
+            bytes_max: convert::non_negative_or(
+                "partitions.max_bytes",
+                entry.max_bytes,
+                usize::MAX,
+            )?,
             partition,
         })
     }

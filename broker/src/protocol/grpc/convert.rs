@@ -240,7 +240,11 @@ pub(super) fn check_count(field: &str, count: usize) -> Result<(), BrokerError> 
 }
 
 /// Converts a count of bytes or milliseconds; 0 selects `default`.
-pub(super) fn size(field: &str, value: i32, default: usize) -> Result<usize, BrokerError> {
+pub(super) fn non_negative_or(
+    field: &str,
+    value: i32,
+    default: usize,
+) -> Result<usize, BrokerError> {
     match usize::try_from(value) {
         Ok(0) => Ok(default),
         Ok(value) => Ok(value),

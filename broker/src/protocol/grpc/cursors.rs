@@ -27,7 +27,7 @@ pub(super) struct Cursor {
     pub(super) partition: Route,
     pub(super) next_offset: Offset,
     /// The offset to stop at, if the stream is bounded.
-    pub(super) until: Option<Offset>,
+    pub(super) end_offset: Option<Offset>,
     /// The partition's log start and high watermark when it was last read.
     bounds: Option<Bounds>,
     /// While set, the cursor is idle. The task wakes the waiter when a remote or leaderless
@@ -42,7 +42,7 @@ impl Cursor {
         Cursor {
             partition,
             next_offset,
-            until,
+            end_offset: until,
             bounds: None,
             wake_task: None,
             leader_lost_since: None,
@@ -50,7 +50,7 @@ impl Cursor {
     }
 
     pub(super) fn is_at_end(&self) -> bool {
-        self.until.is_some_and(|end| self.next_offset >= end)
+        self.end_offset.is_some_and(|end| self.next_offset >= end)
     }
 
     /// Reports the cursor's position, without records.
@@ -80,7 +80,7 @@ impl Cursor {
 #[derive(Default)]
 pub(super) struct Cursors {
     cursors: BTreeMap<usize, Cursor>,
-    next_number: usize,
+    next_id: usize,
     /// Round-robin queue of the cursors that may have data, so that none is starved.
     ready: VecDeque<usize>,
     /// Woken when a cursor that is not in `ready` has data.
@@ -89,9 +89,9 @@ pub(super) struct Cursors {
 
 impl Cursors {
     pub(super) fn add(&mut self, cursor: Cursor) {
-        self.ready.push_back(self.next_number);
-        self.cursors.insert(self.next_number, cursor);
-        self.next_number += 1;
+        self.ready.push_back(self.next_id);
+        self.cursors.insert(self.next_id, cursor);
+        self.next_id += 1;
     }
 
     pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = &Cursor> {
@@ -100,36 +100,36 @@ impl Cursors {
 
     pub(super) fn remove(&mut self, key: PartitionKey) -> Option<Cursor> {
         let is_target = |(_, cursor): &(&usize, &Cursor)| cursor.partition.key() == key;
-        let number = *self.cursors.iter().find(is_target)?.0;
-        self.cursors.remove(&number)
+        let cursor_id = *self.cursors.iter().find(is_target)?.0;
+        self.cursors.remove(&cursor_id)
     }
 
-    pub(super) fn get_mut(&mut self, number: usize) -> &mut Cursor {
-        let cursor = self.cursors.get_mut(&number);
+    pub(super) fn get_mut(&mut self, cursor_id: usize) -> &mut Cursor {
+        let cursor = self.cursors.get_mut(&cursor_id);
         cursor.expect("the cursor number was just returned")
     }
 
     /// Waits for data in a partition that had none.
     pub(super) async fn wait_for_data(&mut self) {
-        for number in self.waiter.updated().await {
-            if let Some(cursor) = self.cursors.get_mut(&number) {
+        for cursor_id in self.waiter.updated().await {
+            if let Some(cursor) = self.cursors.get_mut(&cursor_id) {
                 cursor.wake_task = None;
             }
-            self.ready.push_back(number);
+            self.ready.push_back(cursor_id);
         }
     }
 
     /// Returns the next cursor that has data, round-robin. A cursor without data is registered with
     /// the waiter, unless it has reached its end.
     pub(super) fn next_ready(&mut self) -> Option<usize> {
-        while let Some(number) = self.ready.pop_front() {
-            let cursor = self.cursors.get(&number);
+        while let Some(cursor_id) = self.ready.pop_front() {
+            let cursor = self.cursors.get(&cursor_id);
             let Some(cursor) = cursor.filter(|cursor| !cursor.is_at_end()) else {
                 continue;
             };
             if !cursor.may_have_data() {
                 if let Route::Local(partition) = &cursor.partition {
-                    partition.handle.publisher.watch(&self.waiter, number);
+                    partition.handle.publisher.watch(&self.waiter, cursor_id);
                 }
                 // Check again, because data that arrived just before the registration would not
                 // wake the waiter.
@@ -137,8 +137,8 @@ impl Cursors {
                     continue;
                 }
             }
-            self.ready.push_back(number);
-            return Some(number);
+            self.ready.push_back(cursor_id);
+            return Some(cursor_id);
         }
         None
     }
@@ -152,7 +152,7 @@ pub(super) struct CursorReader {
     pub(super) bytes_max: usize,
     pub(super) close_handle: CloseHandle,
     /// Memory held by in-flight messages.
-    pub(super) held: HeldMemory,
+    pub(super) held_memory: HeldMemory,
 }
 
 impl CursorReader {
@@ -162,10 +162,10 @@ impl CursorReader {
         &self,
         broker: &Arc<Broker>,
         cursors: &mut Cursors,
-        number: usize,
+        cursor_id: usize,
     ) -> Option<FetchedPartition> {
         let waiter = cursors.waiter.clone();
-        let cursor = cursors.get_mut(number);
+        let cursor = cursors.get_mut(cursor_id);
         let entry = FetchEntry {
             partition: cursor.partition.clone(),
             position: Position::Offset(cursor.next_offset.to_i64()),
@@ -189,10 +189,10 @@ impl CursorReader {
                     Route::Local(partition) => broker.refine_offline_error(partition, error),
                     Route::Remote(_) => error,
                 };
-                if self.waits_for_leader(broker, cursor, &error) {
+                if self.should_wait_for_leader(broker, cursor, &error) {
                     cursor.wake_task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
                         sleep(LEADER_POLL_INTERVAL).await;
-                        waiter.wake(number);
+                        waiter.wake(cursor_id);
                     })));
                     return None;
                 }
@@ -202,21 +202,31 @@ impl CursorReader {
                 cursor.leader_lost_since = None;
                 let is_remote = matches!(cursor.partition, Route::Remote(_));
                 if is_remote && fetched.next_offset == cursor.next_offset {
-                    let task = tokio::spawn(wait(broker.clone(), entry, waiter, number));
+                    let task = tokio::spawn(wake_on_remote_data(
+                        broker.clone(),
+                        entry,
+                        waiter,
+                        cursor_id,
+                    ));
                     cursor.wake_task = Some(AbortOnDropHandle::new(task));
                     return None;
                 }
                 fetched.result = Ok(payload);
             }
         }
-        self.held.hold(memory);
+        self.held_memory.hold(memory);
         Some(fetched)
     }
 
     /// Returns whether to retry the read because the partition's leader has changed or is being
     /// elected, and updates the cursor's route. Always false for a client that connects to leaders
     /// directly, which gets the error instead.
-    fn waits_for_leader(&self, broker: &Broker, cursor: &mut Cursor, error: &BrokerError) -> bool {
+    fn should_wait_for_leader(
+        &self,
+        broker: &Broker,
+        cursor: &mut Cursor,
+        error: &BrokerError,
+    ) -> bool {
         let is_leader_change =
             matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline);
         if !is_leader_change || self.principal.is_direct() || !broker.can_forward() {
@@ -235,7 +245,12 @@ impl CursorReader {
 
 /// Wakes the cursor once its remote partition has records after the cursor's position, or returns
 /// an error. The result is discarded; the cursor's next read fetches it again.
-async fn wait(broker: Arc<Broker>, entry: FetchEntry, waiter: Arc<Waiter>, number: usize) {
+async fn wake_on_remote_data(
+    broker: Arc<Broker>,
+    entry: FetchEntry,
+    waiter: Arc<Waiter>,
+    cursor_id: usize,
+) {
     let wait = FetchRequest {
         entries: vec![Ok(entry)],
         bytes_min: 1,
@@ -245,5 +260,5 @@ async fn wait(broker: Arc<Broker>, entry: FetchEntry, waiter: Arc<Waiter>, numbe
         reader: CloseHandle::default(),
     };
     drop(broker.fetch(wait).await);
-    waiter.wake(number);
+    waiter.wake(cursor_id);
 }

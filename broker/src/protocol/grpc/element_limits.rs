@@ -11,35 +11,35 @@ use crate::runtime::limits::{PLAIN_RECORDS_MAX, REQUEST_PARTITIONS_MAX};
 
 /// Limits the records and headers of a `ProduceRequest`.
 pub(super) fn check_produce(message: &mut dyn Buf) -> Result<(), Status> {
-    records(message, &[8, 3])
+    check_record_count(message, &[8, 3])
 }
 
 /// Limits the records and headers of a `ProduceStreamRequest`.
 pub(super) fn check_produce_stream(message: &mut dyn Buf) -> Result<(), Status> {
-    records(message, &[2, 8, 3])
+    check_record_count(message, &[2, 8, 3])
 }
 
 /// Limits the partitions of a `FetchRequest`.
 pub(super) fn check_fetch(message: &mut dyn Buf) -> Result<(), Status> {
-    partitions(message, "partitions", &[1])
+    check_partition_count(message, "partitions", &[1])
 }
 
 /// Limits the subscriptions and partitions of a `SubscribeRequest`.
 pub(super) fn check_subscribe(message: &mut dyn Buf) -> Result<(), Status> {
-    partitions(message, "subscriptions", &[1, 3])
+    check_partition_count(message, "subscriptions", &[1, 3])
 }
 
 /// Limits the committed offsets of a `ConsumeRequest`.
 pub(super) fn check_consume(message: &mut dyn Buf) -> Result<(), Status> {
-    partitions(message, "commit.offsets", &[4, 2])
+    check_partition_count(message, "commit.offsets", &[4, 2])
 }
 
-fn records(message: &mut dyn Buf, path: &[u32]) -> Result<(), Status> {
+fn check_record_count(message: &mut dyn Buf, path: &[u32]) -> Result<(), Status> {
     let remedy = "send fewer at once, or encode them as a `batch`";
     check_limit(PLAIN_RECORDS_MAX, "records", remedy, message, path)
 }
 
-fn partitions(message: &mut dyn Buf, field: &str, path: &[u32]) -> Result<(), Status> {
+fn check_partition_count(message: &mut dyn Buf, field: &str, path: &[u32]) -> Result<(), Status> {
     // The limit is doubled because topic entries are counted too, and each partition may have its
     // own.
     let max = 2 * REQUEST_PARTITIONS_MAX;

@@ -7,13 +7,13 @@ use crate::facade::{FetchedPartition, Payload, Route};
 use crate::runtime::error::BrokerError;
 
 /// Whether the encoding requests plain records.
-pub(super) fn wants_records(wants_records: i32) -> Result<bool, BrokerError> {
-    match v1::Encoding::try_from(wants_records) {
+pub(super) fn encoding(encoding: i32) -> Result<bool, BrokerError> {
+    match v1::Encoding::try_from(encoding) {
         Ok(v1::Encoding::Unspecified | v1::Encoding::Records) => Ok(true),
         Ok(v1::Encoding::Batches) => Ok(false),
         Err(_) => Err(BrokerError::invalid(
             "encoding",
-            format!("{wants_records} is not in the range 0 to 2"),
+            format!("{encoding} is not in the range 0 to 2"),
         )),
     }
 }
@@ -59,7 +59,7 @@ pub(super) fn partition_data(name: PartitionName, fetched: FetchedPartition) -> 
                 .map(|stored| convert::record_to_wire(stored, number))
                 .collect();
         }
-        Err(error) => data.error = Some(status::entry(&error)),
+        Err(error) => data.error = Some(status::entry_error(&error)),
     }
     data
 }

@@ -22,16 +22,17 @@ impl GroupService for Service {
         let principal = self.principal(&request);
         let request = request.into_inner();
         let namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
-        let page_size = convert::size("page_size", request.page_size, LIST_PAGE_SIZE_MAX)?
-            .min(LIST_PAGE_SIZE_MAX);
+        let page_size =
+            convert::non_negative_or("page_size", request.page_size, LIST_PAGE_SIZE_MAX)?
+                .min(LIST_PAGE_SIZE_MAX);
         let mut after = match request.page_token.as_str() {
             "" => None,
-            token => Some(page_token(token)?),
+            token => Some(parse_page_token(token)?),
         };
         let mut groups = Vec::new();
         // If too few groups of a page are in the requested states, fill it from the following
         // pages.
-        let next = loop {
+        let next_page_after = loop {
             let listed = self
                 .broker
                 .list_groups(&principal, namespace, after.as_ref(), page_size)
@@ -52,7 +53,7 @@ impl GroupService for Service {
         };
         Ok(Response::new(v1::ListGroupsResponse {
             groups,
-            next_page_token: next.map_or_else(String::new, |group| group.to_string()),
+            next_page_token: next_page_after.map_or_else(String::new, |group| group.to_string()),
         }))
     }
 
@@ -63,7 +64,7 @@ impl GroupService for Service {
         let principal = self.principal(&request);
         let request = request.into_inner();
         let key = self.broker.group_key(&request.namespace, &request.group)?;
-        let GroupView { group, partitions } = self.broker.group(&principal, &key).await?;
+        let GroupView { group, partitions } = self.broker.group_view(&principal, &key).await?;
         let GroupDescription {
             summary, members, ..
         } = group;
@@ -99,7 +100,7 @@ impl GroupService for Service {
         let partitions = if requested.is_empty() {
             None
         } else {
-            Some(offsets::partitions(
+            Some(offsets::resolve_partitions(
                 &self.broker,
                 &principal,
                 Action::Describe,
@@ -144,7 +145,8 @@ impl GroupService for Service {
         convert::check_count("partitions", request.partitions.len())?;
         let key = self.broker.group_key(&request.namespace, &request.group)?;
         let (broker, requested) = (&self.broker, &request.partitions);
-        let partitions = offsets::partitions(broker, &principal, Action::Consume, requested)?;
+        let partitions =
+            offsets::resolve_partitions(broker, &principal, Action::Consume, requested)?;
         let results = broker
             .delete_group_offsets(&principal, &key, partitions.clone())
             .await?;
@@ -156,7 +158,7 @@ impl GroupService for Service {
                 partition: partition.index as i32,
                 error: result
                     .err()
-                    .map(|rejection| status::entry(&rejection.into())),
+                    .map(|rejection| status::entry_error(&rejection.into())),
             });
         let offsets = deleted.collect();
         Ok(Response::new(v1::DeleteOffsetsResponse { offsets }))
@@ -182,7 +184,7 @@ impl GroupService for Service {
         let partitions = if requested.is_empty() {
             None
         } else {
-            Some(offsets::partitions(
+            Some(offsets::resolve_partitions(
                 broker,
                 &principal,
                 Action::Consume,
@@ -227,7 +229,7 @@ impl Service {
 }
 
 /// Parses a page token, which is the key of the previous page's last group.
-fn page_token(token: &str) -> Result<GroupKey, BrokerError> {
+fn parse_page_token(token: &str) -> Result<GroupKey, BrokerError> {
     let key = token
         .split_once('/')
         .map(|(namespace, name)| GroupKey::new(namespace, name));
@@ -259,7 +261,7 @@ fn group_to_wire(group: &GroupSummary) -> v1::Group {
         kind: kind.into(),
         state: state.into(),
         epoch: group.epoch.0 as i64,
-        members: group.members as i32,
+        members: group.member_count as i32,
         assignor: assignor.into(),
         empty_since_ms: group.empty_since_ms,
         protocol: group
@@ -287,9 +289,9 @@ fn partition_to_wire(view: PartitionView) -> v1::GroupPartition {
             partition.log_start_offset = lag.bounds.log_start.to_i64();
             partition.high_watermark = lag.bounds.high_watermark.to_i64();
             partition.lag = lag.records.map(|records| records as i64);
-            partition.lag_ms = lag.ms.map(|ms| ms as i64);
+            partition.lag_ms = lag.age_ms.map(|ms| ms as i64);
         }
-        Err(error) => partition.error = Some(status::entry(&error)),
+        Err(error) => partition.error = Some(status::entry_error(&error)),
     }
     partition
 }
@@ -301,6 +303,6 @@ fn reset_to_wire(reset: OffsetReset) -> v1::ResetOffset {
         partition: reset.partition.key().index as i32,
         from_offset: reset.from.map(|offset| offset.to_i64()),
         to_offset: to.map_or(0, |offset| offset.to_i64()),
-        error: to.err().map(status::entry),
+        error: to.err().map(status::entry_error),
     }
 }

@@ -34,7 +34,7 @@ impl Service {
     ) -> Result<v1::GetHealthResponse, BrokerError> {
         let local = self.broker.health(principal)?;
         let local = response(local.into_iter().map(to_wire).collect(), Vec::new());
-        let others = self.broker.remote().other_brokers();
+        let others = self.broker.remote_brokers().other_brokers();
         // The Kubernetes operator and clients that connect to brokers directly query each broker
         // themselves.
         if principal.is_direct() || *principal == Principal::operator() || others.is_empty() {
@@ -48,7 +48,7 @@ impl Service {
         let request = v1::GetHealthRequest {};
         let mut responses = self
             .broker
-            .remote()
+            .remote_brokers()
             .fan_out(others, timeout, request, call)
             .await;
         let id = self.broker.id();
@@ -65,7 +65,7 @@ fn merge(
     node_name: impl Fn(BrokerId) -> String,
 ) -> v1::GetHealthResponse {
     let Responses {
-        succeeded: answered,
+        succeeded,
         failed: unanswered,
     } = responses;
     let has_reason = |finding: &v1::Finding, reason: Reason| finding.reason == reason.name();
@@ -75,14 +75,14 @@ fn merge(
             .iter()
             .any(|it| has_reason(it, Reason::QuorumLost))
     };
-    let own_id = answered[0].0;
-    let in_quorum_id = answered
+    let own_id = succeeded[0].0;
+    let in_quorum_id = succeeded
         .iter()
         .find(|(_, health)| in_quorum(health))
         .map(|(id, _)| *id);
     let mut findings: Vec<v1::Finding> = Vec::new();
     let mut positions = HashMap::new();
-    for (id, health) in answered {
+    for (id, health) in succeeded {
         if let Some(in_quorum_id) = in_quorum_id.filter(|_| !in_quorum(&health)) {
             let message = format!(
                 "broker {id} has lost contact with the metadata quorum, which broker {in_quorum_id} still reaches"

@@ -28,7 +28,7 @@ use tower::{Service as _, service_fn};
 use uuid::Uuid;
 
 use super::Service;
-use super::status::rejected;
+use super::status::status_with_reason;
 use super::zero_copy_routes::ZeroCopyRoutes;
 use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use crate::facade::Broker;
@@ -36,15 +36,15 @@ use crate::metadata::MetadataHandle;
 use crate::peer::finding_service::FindingServer;
 use crate::peer::forward::ForwardServer;
 use crate::peer::origin::Origin;
-use crate::peer::peer_service::Peer;
-use crate::peer::quorum_service::Quorum;
+use crate::peer::peer_service::PeerServer;
+use crate::peer::quorum_service::QuorumServer;
 use crate::peer::replica_service::ReplicaServer;
 use crate::peer::replication::Leaders;
 use crate::peer::rpc::ZeroCopyService;
-use crate::peer::{Peers, Traffic};
+use crate::peer::{Peers, TrafficClass};
 use crate::runtime::auth::Principal;
 use crate::runtime::findings::Findings;
-use crate::runtime::lifecycle::{Admission, BrokerStatus, LifecycleHandle, Phase};
+use crate::runtime::lifecycle::{BootstrapRequest, BrokerStatus, LifecycleHandle, Phase};
 use crate::runtime::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX,
     INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
@@ -58,14 +58,14 @@ pub(crate) struct InternalDeps {
     /// Needed by the quorum service.
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     /// Needed by the public services.
-    pub(crate) serving: watch::Receiver<Option<Serving>>,
+    pub(crate) serving: watch::Receiver<Option<ServingHandles>>,
     /// Becomes `true` when the broker stops serving clients.
     pub(crate) stopped_serving: watch::Receiver<bool>,
 }
 
 /// The parts of a serving broker that other brokers call.
 #[derive(Clone)]
-pub(crate) struct Serving {
+pub(crate) struct ServingHandles {
     pub(crate) broker: Arc<Broker>,
     pub(crate) leaders: Arc<Leaders>,
     pub(crate) findings: Findings,
@@ -91,7 +91,7 @@ pub(crate) async fn serve(
         Default::default(),
         Default::default(),
     );
-    let growing = grow_with_cluster(limiter.clone(), metadata.clone());
+    let growing = grow_connection_limit(limiter.clone(), metadata.clone());
     let _growing = AbortOnDropHandle::new(tokio::spawn(growing));
     let incoming = Incoming::new(listener, limiter);
     let quorum_stopped = stopped_serving.clone();
@@ -100,7 +100,7 @@ pub(crate) async fn serve(
     let public = service_fn(move |request: http::Request<_>| {
         let serving = serving.borrow().clone();
         let origin = request.extensions().get::<Origin>().zip(serving.as_ref());
-        let checked = origin.map_or(Ok(()), |(origin, Serving { broker, .. })| {
+        let checked = origin.map_or(Ok(()), |(origin, ServingHandles { broker, .. })| {
             origin.check(broker.cluster_id(), &broker.image())
         });
         let make =
@@ -113,7 +113,7 @@ pub(crate) async fn serve(
             }
         }
     });
-    let peer = PeerServiceServer::new(Peer {
+    let peer = PeerServiceServer::new(PeerServer {
         settings: settings.clone(),
         metadata: metadata.clone(),
     });
@@ -122,7 +122,7 @@ pub(crate) async fn serve(
         lifecycle,
     })
     .max_decoding_message_size(INTERNAL_REQUEST_BYTES_MAX);
-    let quorum = Quorum {
+    let quorum = QuorumServer {
         metadata,
         peers,
         stopped_serving: quorum_stopped,
@@ -157,7 +157,7 @@ pub(crate) async fn serve(
 
 /// Raises the connection limit as brokers join. Each broker is allowed twice the connections that
 /// it needs, because a broken connection still counts against the limit until its keepalive fails.
-async fn grow_with_cluster(
+async fn grow_connection_limit(
     limiter: ConnectionLimit,
     mut metadata: watch::Receiver<Option<MetadataHandle>>,
 ) {
@@ -165,11 +165,11 @@ async fn grow_with_cluster(
     let Some(metadata) = opened.and_then(|metadata| metadata.clone()) else {
         return;
     };
-    let (mut topology, mut admitted) = (metadata.watch_topology(), 0);
+    let (mut topology, mut counted_brokers) = (metadata.watch_topology(), 0);
     loop {
-        let brokers = metadata.image().brokers().count().max(admitted);
-        limiter.add((brokers - admitted) * 2 * Traffic::KINDS);
-        admitted = brokers;
+        let broker_count = metadata.image().brokers().count().max(counted_brokers);
+        limiter.raise_by((broker_count - counted_brokers) * 2 * TrafficClass::COUNT);
+        counted_brokers = broker_count;
         if topology.changed().await.is_err() {
             return;
         }
@@ -177,8 +177,8 @@ async fn grow_with_cluster(
 }
 
 /// Builds the services that are available once the broker serves.
-fn serving_routes(serving: Serving, stopped_serving: watch::Receiver<bool>) -> Routes {
-    let Serving {
+fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool>) -> Routes {
+    let ServingHandles {
         broker,
         leaders,
         findings,
@@ -214,21 +214,21 @@ fn authenticate(
     if !token.is_some_and(|token| secret.matches(token)) {
         let message =
             "the internal listener needs the cluster's secret, as `authorization: Bearer`";
-        return Err(rejected(Reason::SecretWrong, message));
+        return Err(status_with_reason(Reason::SecretWrong, message));
     }
     match text("headwater-role") {
         Some("operator") => Ok(Principal::operator()),
         Some("broker") => Ok(Principal::broker()),
         _ => {
             let message = "the internal listener needs `headwater-role`, operator or broker";
-            Err(rejected(Reason::RoleUnknown, message))
+            Err(status_with_reason(Reason::RoleUnknown, message))
         }
     }
 }
 
 fn not_serving() -> Status {
     let message = "this broker is still starting; GetBroker reports its state";
-    rejected(Reason::NotServing, message)
+    status_with_reason(Reason::NotServing, message)
 }
 
 /// `BrokerService`.
@@ -271,8 +271,12 @@ impl BrokerService for InternalService {
         request: Request<v1::FormClusterRequest>,
     ) -> Result<Response<v1::FormClusterResponse>, Status> {
         let request = request.into_inner();
-        self.admit(&request.cluster_id, &request.storage_id, Admission::Form)
-            .await?;
+        self.admit(
+            &request.cluster_id,
+            &request.storage_id,
+            BootstrapRequest::Form,
+        )
+        .await?;
         let mut status_watch = self.lifecycle.status.clone();
         let registered = status_watch.wait_for(|status| status.broker.is_some());
         let registered = registered.await.map_err(|_| not_serving())?.broker;
@@ -286,12 +290,12 @@ impl BrokerService for InternalService {
     ) -> Result<Response<v1::JoinClusterResponse>, Status> {
         let request = request.into_inner();
         if request.members.is_empty() {
-            return Err(rejected(
+            return Err(status_with_reason(
                 Reason::InvalidField,
                 "members: specify at least one address",
             ));
         }
-        let join = |_| Admission::Join(request.members);
+        let join = |_| BootstrapRequest::Join(request.members);
         self.admit(&request.cluster_id, &request.storage_id, join)
             .await?;
         Ok(Response::new(v1::JoinClusterResponse {}))
@@ -301,7 +305,7 @@ impl BrokerService for InternalService {
         &self,
         request: Request<v1::CheckConfigurationRequest>,
     ) -> Result<Response<v1::CheckConfigurationResponse>, Status> {
-        let problems = match check(request.into_inner().yaml) {
+        let problems = match validate_config(request.into_inner().yaml) {
             Ok(_) => Vec::new(),
             Err(error) => vec![error.to_string()],
         };
@@ -316,12 +320,12 @@ impl InternalService {
         &self,
         cluster_id: &str,
         storage_id: &str,
-        admission: impl FnOnce(ClusterId) -> Admission,
+        admission: impl FnOnce(ClusterId) -> BootstrapRequest,
     ) -> Result<(), Status> {
         let uuid = |field: &str, text: &str| {
             Uuid::parse_str(text).map_err(|_| {
                 let message = format!("{field}: `{text}` is not a UUID");
-                rejected(Reason::InvalidField, message)
+                status_with_reason(Reason::InvalidField, message)
             })
         };
         let cluster = ClusterId(uuid("cluster_id", cluster_id)?);
@@ -329,25 +333,28 @@ impl InternalService {
         if storage != own_storage.0 {
             let message =
                 format!("storage_id: this data directory is {own_storage}, not {storage}");
-            return Err(rejected(Reason::WrongStorage, message));
+            return Err(status_with_reason(Reason::WrongStorage, message));
         }
         let mut status_watch = self.lifecycle.status.clone();
-        let before = status_watch.borrow().cluster;
-        if before.is_none() && !self.lifecycle.disk_empty {
+        let current_cluster = status_watch.borrow().cluster;
+        if current_cluster.is_none() && !self.lifecycle.disk_empty {
             let message = "the data directory belongs to no cluster and is not empty; check \
                            its contents, and start with an empty one";
-            return Err(rejected(Reason::DiskNotEmpty, message));
+            return Err(status_with_reason(Reason::DiskNotEmpty, message));
         }
-        if before.is_none_or(|before| before == cluster) {
+        if current_cluster.is_none_or(|current_cluster| current_cluster == cluster) {
             // Sending fails if another request to form or join is already pending. In that case,
             // the code below waits for that request's outcome.
-            let _ = self.lifecycle.admissions.try_send(admission(cluster));
+            let _ = self
+                .lifecycle
+                .bootstrap_requests
+                .try_send(admission(cluster));
         }
         let joined = status_watch.wait_for(|status| status.cluster.is_some());
         let joined = joined.await.map_err(|_| not_serving())?.cluster;
         if let Some(other) = joined.filter(|joined| *joined != cluster) {
             let message = format!("cluster_id: this broker belongs to cluster {other}");
-            return Err(rejected(Reason::WrongCluster, message));
+            return Err(status_with_reason(Reason::WrongCluster, message));
         }
         Ok(())
     }
@@ -355,7 +362,7 @@ impl InternalService {
 
 /// Validates a configuration file together with this process's environment variables, as the broker
 /// would at startup.
-fn check(yaml: String) -> anyhow::Result<Settings> {
+fn validate_config(yaml: String) -> anyhow::Result<Settings> {
     let names = KEYS.iter().map(Key::variable);
     let variables = names.filter_map(|name| std::env::var(&name).ok().map(|text| (name, text)));
     let layers = Layers {

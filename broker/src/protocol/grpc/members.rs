@@ -22,8 +22,11 @@ impl MemberService for Service {
         request: Request<v1::GetMembersRequest>,
     ) -> Result<Response<v1::GetMembersResponse>, Status> {
         self.authorize_cluster(&request)?;
-        let leader = self.broker.quorum().leader;
-        Ok(Response::new(members(&self.broker.image(), leader)))
+        let leader = self.broker.quorum_status().leader;
+        Ok(Response::new(members_response(
+            &self.broker.image(),
+            leader,
+        )))
     }
 
     async fn change_members(
@@ -76,16 +79,16 @@ impl Service {
     }
 }
 
-fn members(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMembersResponse {
+fn members_response(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMembersResponse {
     let mut assigned = BTreeSet::<BrokerId>::new();
-    let (mut syncing, mut unavailable) = (0, 0);
+    let (mut syncing_count, mut unavailable_count) = (0, 0);
     for topic in image.all_topics() {
         for partition in &topic.partitions {
             assigned.extend(partition.final_replicas());
             let in_sync = partition.isr.len();
-            syncing +=
+            syncing_count +=
                 i32::from(!partition.moving_to.is_empty() || in_sync < partition.replicas.len());
-            unavailable +=
+            unavailable_count +=
                 i32::from(partition.leader.is_none() || in_sync < topic.min_in_sync() as usize);
         }
     }
@@ -104,8 +107,8 @@ fn members(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMembersResp
         quorum_leader: quorum_leader.map(|leader| leader.0 as i32),
         token_holder: image.disruption_token().map(|token| token.broker.0 as i32),
         any_may_stop: image.may_any_broker_stop(),
-        partitions_syncing: syncing,
-        partitions_unavailable: unavailable,
-        leaders_displaced: image.displaced_leaders().count() as i32,
+        partitions_syncing: syncing_count,
+        partitions_unavailable: unavailable_count,
+        leaders_displaced: image.partitions_with_non_preferred_leader().count() as i32,
     }
 }

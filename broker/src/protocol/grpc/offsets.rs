@@ -13,7 +13,7 @@ use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 
 /// Looks up partitions. A topic with an empty partition list stands for all its partitions.
-pub(super) fn partitions(
+pub(super) fn resolve_partitions(
     broker: &Broker,
     principal: &Principal,
     action: Action,
@@ -55,7 +55,7 @@ pub(super) async fn commit(
     broker: &Broker,
     principal: &Principal,
     group: &GroupKey,
-    by: Option<Caller>,
+    caller: Option<Caller>,
     offsets: Vec<v1::GroupOffset>,
 ) -> Result<Vec<v1::CommittedOffset>, BrokerError> {
     convert::check_count("offsets", offsets.len())?;
@@ -73,7 +73,7 @@ pub(super) async fn commit(
                 committed.push(offset);
                 None
             }
-            Err(error) => Some(status::entry(&error)),
+            Err(error) => Some(status::entry_error(&error)),
         };
         responses.push(v1::CommittedOffset {
             topic: offset.topic,
@@ -85,7 +85,7 @@ pub(super) async fn commit(
         return Ok(responses);
     }
     let request = Request::Commit {
-        caller: by,
+        caller,
         offsets: committed,
     };
     let Response::Partitions(results) = broker.group_request(principal, group, request).await?
@@ -95,7 +95,7 @@ pub(super) async fn commit(
     for (index, result) in indexes.into_iter().zip(results) {
         responses[index].error = result
             .err()
-            .map(|rejection| status::entry(&rejection.into()));
+            .map(|rejection| status::entry_error(&rejection.into()));
     }
     Ok(responses)
 }

@@ -2,7 +2,7 @@
 
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::{Image, ReplicaMove};
-use headwater_core::placement::{Operation, Plan, PlannedMove, successor};
+use headwater_core::placement::{Operation, Plan, PlannedMove, default_replacement};
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use tonic::Request;
@@ -44,7 +44,7 @@ impl Service {
         let request = request.into_inner();
         let old = parse_broker_id("broker_id", request.broker_id)?;
         let new = match request.replacement_id {
-            0 => successor(&self.broker.image(), old),
+            0 => default_replacement(&self.broker.image(), old),
             id => Some(parse_broker_id("replacement_id", id)?),
         };
         let operation = Operation::Replace {

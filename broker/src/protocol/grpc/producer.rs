@@ -91,16 +91,16 @@ impl ProducerService for Service {
 }
 
 /// Converts one partition's produce result.
-pub(super) fn ack(part: &ProduceResult, hide_offsets: bool) -> v1::PartitionAck {
+pub(super) fn ack(produced: &ProduceResult, hide_offsets: bool) -> v1::PartitionAck {
     let failed = |error: &BrokerError| v1::PartitionAck {
-        partition: part.partition as i32,
+        partition: produced.partition as i32,
         base_offset: -1,
         last_offset: -1,
         append_time_ms: 0,
         duplicate: false,
-        error: Some(status::entry(error)),
+        error: Some(status::entry_error(error)),
     };
-    match &part.result {
+    match &produced.result {
         Ok(Outcome::Appended {
             appended,
             duplicate,
@@ -108,7 +108,7 @@ pub(super) fn ack(part: &ProduceResult, hide_offsets: bool) -> v1::PartitionAck 
             let offset =
                 |offset: headwater_record::Offset| if hide_offsets { -1 } else { offset.to_i64() };
             v1::PartitionAck {
-                partition: part.partition as i32,
+                partition: produced.partition as i32,
                 base_offset: offset(appended.base_offset),
                 last_offset: offset(appended.last_offset),
                 append_time_ms: appended.append_time_ms,

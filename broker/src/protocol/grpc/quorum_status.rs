@@ -66,19 +66,19 @@ impl Service {
             ClusterServiceClient::new(channel).get_quorum(request).await
         };
         let (others, request) = (
-            self.broker.remote().other_brokers(),
+            self.broker.remote_brokers().other_brokers(),
             v1::GetQuorumRequest {},
         );
         let responses = self
             .broker
-            .remote()
+            .remote_brokers()
             .fan_out(others, timeout, request, call)
             .await;
         best_view(self.own_quorum_view(), responses)
     }
 
     fn own_quorum_view(&self) -> v1::GetQuorumResponse {
-        let quorum = self.broker.quorum();
+        let quorum = self.broker.quorum_status();
         let own_id = self.broker.id();
         let now_ms = self.broker.now().monotonic_ms;
         let ids = |brokers: BTreeSet<BrokerId>| brokers.iter().map(|id| id.0 as i32).collect();
@@ -114,14 +114,14 @@ impl Service {
 /// Selects the most current view. In order of priority, prefers a broker that is in contact with
 /// the quorum, the higher term, the leader's view, and this broker's own view.
 fn best_view(
-    own: v1::GetQuorumResponse,
+    local_view: v1::GetQuorumResponse,
     responses: Responses<v1::GetQuorumResponse>,
 ) -> v1::GetQuorumResponse {
     let rank = |view: &v1::GetQuorumResponse| {
         let is_leader = view.view_of == Some(view.leader);
         (view.in_quorum, view.term, is_leader)
     };
-    let mut best = own;
+    let mut best = local_view;
     for (id, mut view) in responses.succeeded {
         // Brokers of older versions set neither `view_of` nor `in_quorum`.
         view.view_of = Some(id.0 as i32);

@@ -16,7 +16,7 @@ use super::transport::ResponseLayer;
 use super::zero_copy_routes::ZeroCopyRoutes;
 use crate::config::Settings;
 use crate::facade::Broker;
-use crate::peer::contact::Contact;
+use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN, HTTP2_FRAME_BYTES,
     HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
@@ -25,7 +25,7 @@ use crate::runtime::metrics::Metrics;
 use crate::runtime::net::Incoming;
 
 /// Service names under which `grpc.health.v1` reports whether this broker serves.
-const SERVING: [&str; 8] = [
+const HEALTH_SERVICE_NAMES: [&str; 8] = [
     "",
     "readiness",
     "headwater.v1.ProducerService",
@@ -57,26 +57,26 @@ pub(crate) async fn serve(
         broker: broker.clone(),
     };
     let (health_reporter, health) = tonic_health::server::health_reporter();
-    for name in SERVING.into_iter().chain(["liveness"]) {
+    for name in HEALTH_SERVICE_NAMES.into_iter().chain(["liveness"]) {
         health_reporter
             .set_service_status(name, tonic_health::ServingStatus::Serving)
             .await;
     }
-    let (mut draining, mut contact) = (broker.draining(), broker.contact());
+    let (mut draining, mut quorum_contact) = (broker.draining(), broker.watch_quorum_contact());
     tokio::spawn(async move {
         loop {
-            let is_isolated = *contact.borrow_and_update() == Contact::Isolated;
+            let is_isolated = *quorum_contact.borrow_and_update() == QuorumConnectivity::Isolated;
             let status = if *draining.borrow_and_update() || is_isolated {
                 tonic_health::ServingStatus::NotServing
             } else {
                 tonic_health::ServingStatus::Serving
             };
-            for name in SERVING {
+            for name in HEALTH_SERVICE_NAMES {
                 health_reporter.set_service_status(name, status).await;
             }
             tokio::select! {
                 Ok(()) = draining.changed() => {}
-                Ok(()) = contact.changed() => {}
+                Ok(()) = quorum_contact.changed() => {}
                 else => return,
             }
         }

@@ -37,11 +37,11 @@ use crate::runtime::limits::{
 use crate::storage::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
 /// A batch that is not yet acknowledged.
-struct InFlight {
+struct InFlightBatch {
     index: u64,
     request_seq: i64,
     bytes: usize,
-    records: u32,
+    record_count: u32,
     result: Option<Result<Outcome, BrokerError>>,
     /// One of [`STREAM_BATCHES_UNACKED_MAX`] permits, released with the ack.
     _permit: OwnedSemaphorePermit,
@@ -51,7 +51,7 @@ struct InFlight {
 struct AckQueue {
     topic: String,
     partition: u32,
-    in_flight: VecDeque<InFlight>,
+    in_flight: VecDeque<InFlightBatch>,
 }
 
 /// State shared by the reader task and the response stream.
@@ -71,7 +71,7 @@ pub(super) fn run(
 ) -> impl Stream<Item = Result<v1::ProduceStreamResponse, Status>> + Send {
     let (replies, outcomes) = mpsc::unbounded_channel();
     let (control, control_receiver) = mpsc::channel(1);
-    let (failed, failure) = oneshot::channel();
+    let (failure_sender, failure) = oneshot::channel();
     let shared = Arc::new(Mutex::new(Shared::default()));
     let responses = Responses {
         broker: broker.clone(),
@@ -83,7 +83,7 @@ pub(super) fn run(
     };
     tokio::spawn(async move {
         if let Err(status) = serve(broker, principal, requests, shared, replies, control).await {
-            let _ = failed.send(status);
+            let _ = failure_sender.send(status);
         }
     });
     futures::stream::unfold(responses, |mut responses| async move {
@@ -173,7 +173,7 @@ struct Reader {
 struct PartitionState {
     queue_index: usize,
     /// The cached route, with the topology revision it was resolved at.
-    partition: Option<(u64, Route)>,
+    cached_route: Option<(u64, Route)>,
     window: u32,
     next_position: u64,
 }
@@ -187,21 +187,21 @@ impl Reader {
         control: &mpsc::Sender<BrokerMessage>,
     ) -> Result<(), Status> {
         let mut draining = self.broker.draining();
-        let mut end = None;
+        let mut drain_deadline = None;
         loop {
             let ended = async {
-                match end {
-                    Some(end) => tokio::time::sleep_until(end).await,
+                match drain_deadline {
+                    Some(drain_deadline) => tokio::time::sleep_until(drain_deadline).await,
                     None => drop(draining.wait_for(|draining| *draining).await),
                 }
             };
             let message = tokio::select! {
                 message = requests.message() => message.map_err(status::from_decode_error)?,
                 () = ended => {
-                    if end.is_some() {
+                    if drain_deadline.is_some() {
                         return Ok(());
                     }
-                    end = Some(Instant::now() + DRAIN_RECONNECT);
+                    drain_deadline = Some(Instant::now() + DRAIN_RECONNECT);
                     let reconnect_after_ms = DRAIN_RECONNECT.as_millis() as i64;
                     let draining = v1::ProduceStreamDraining { reconnect_after_ms };
                     drop(control.send(BrokerMessage::Draining(draining)).await);
@@ -244,7 +244,7 @@ impl Reader {
         let memory = self.broker.reserve_request(bytes).await;
         let name = (std::mem::take(&mut batch.topic), batch.partition);
         let expected_offset = convert::expected_offset(batch.expected_offset);
-        let prepared = match (self.partition(&name), expected_offset) {
+        let prepared = match (self.route(&name), expected_offset) {
             (Ok(partition), Ok(expected)) => self
                 .encode(&name.0, batch)
                 .await
@@ -301,7 +301,7 @@ impl Reader {
             });
             PartitionState {
                 queue_index: count,
-                partition: None,
+                cached_route: None,
                 window: batch.window,
                 next_position: 0,
             }
@@ -331,11 +331,11 @@ impl Reader {
             return Err(BrokerError::CreditExceeded { unacked, credit }.into());
         }
         shared.unacked_bytes = unacked;
-        let in_flight = InFlight {
+        let in_flight = InFlightBatch {
             index: slot.index,
             request_seq,
             bytes,
-            records: 0,
+            record_count: 0,
             result: None,
             _permit: permit,
         };
@@ -343,14 +343,14 @@ impl Reader {
         Ok(())
     }
 
-    fn partition(&mut self, name: &(String, i32)) -> Result<Route, BrokerError> {
-        let revision = self.broker.topology();
+    fn route(&mut self, name: &(String, i32)) -> Result<Route, BrokerError> {
+        let revision = self.broker.topology_revision();
         let state = self
             .partitions
             .get_mut(name)
             .expect("assign_position has created the entry");
-        if let Some((cached, partition)) = &state.partition
-            && *cached == revision
+        if let Some((cached_revision, partition)) = &state.cached_route
+            && *cached_revision == revision
         {
             return Ok(partition.clone());
         }
@@ -358,7 +358,7 @@ impl Reader {
         let partition =
             self.broker
                 .authorized_route(&self.principal, Action::Produce, topic, index)?;
-        state.partition = Some((revision, partition.clone()));
+        state.cached_route = Some((revision, partition.clone()));
         Ok(partition)
     }
 
@@ -391,7 +391,7 @@ impl Reader {
     fn count_records(&self, slot: StreamSlot, batch: &Batch) {
         let mut shared = self.shared.lock();
         if let Some(last) = shared.queues[slot.queue].in_flight.back_mut() {
-            last.records = batch.header().record_count;
+            last.record_count = batch.header().record_count;
         }
     }
 
@@ -411,7 +411,7 @@ impl Reader {
         let partitions = self
             .partitions
             .drain()
-            .filter_map(|(_, state)| state.partition);
+            .filter_map(|(_, state)| state.cached_route);
         let keys: Vec<PartitionKey> = partitions.map(|(_, partition)| partition.key()).collect();
         self.broker.close_stream(self.stream, keys);
     }
@@ -442,7 +442,7 @@ impl Responses {
                         return self.failure.take()?.await.ok().map(Err);
                     }
                     let ready = std::mem::take(&mut self.ready);
-                    let acks = self.collect(ready.into_iter());
+                    let acks = self.collect_acks(ready.into_iter());
                     if !acks.acks.is_empty() {
                         return Some(response(BrokerMessage::Acks(acks)));
                     }
@@ -451,7 +451,7 @@ impl Responses {
         }
     }
 
-    fn collect(&self, replies: impl Iterator<Item = StreamReply>) -> v1::ProduceStreamAcks {
+    fn collect_acks(&self, replies: impl Iterator<Item = StreamReply>) -> v1::ProduceStreamAcks {
         let mut shared = self.shared.lock();
         let hide_offsets = shared.hide_offsets;
         let mut message = v1::ProduceStreamAcks::default();
@@ -480,13 +480,21 @@ impl Responses {
         message
     }
 
-    fn ack(&self, partition: u32, batch: InFlight, hide_offsets: bool) -> v1::ProduceStreamAck {
+    fn ack(
+        &self,
+        partition: u32,
+        batch: InFlightBatch,
+        hide_offsets: bool,
+    ) -> v1::ProduceStreamAck {
         let result = batch
             .result
             .expect("only completed batches are acknowledged");
         let produced = ProduceResult { partition, result };
-        self.broker
-            .observe_produce(batch.records, batch.bytes, produced.result.as_ref().err());
+        self.broker.observe_produce(
+            batch.record_count,
+            batch.bytes,
+            produced.result.as_ref().err(),
+        );
         if let Err(error) = &produced.result {
             self.broker.observe_error(error);
         }

@@ -35,7 +35,7 @@ struct Subscription {
     topics: Vec<String>,
     topology: watch::Receiver<u64>,
     records_remaining: Option<i64>,
-    heartbeat: Duration,
+    heartbeat_interval: Duration,
     /// Whether to skip unreadable records instead of failing.
     skip_unreadable: bool,
     ended: bool,
@@ -45,11 +45,12 @@ struct Subscription {
 pub(super) async fn start(
     broker: Arc<Broker>,
     principal: Principal,
-    reader: CloseHandle,
-    held: HeldMemory,
+    close_handle: CloseHandle,
+    held_memory: HeldMemory,
     request: v1::SubscribeRequest,
 ) -> Result<impl Stream<Item = Result<v1::SubscribeResponse, Status>> + Send, Status> {
-    let subscription = Subscription::open(broker, principal, reader, held, request).await?;
+    let subscription =
+        Subscription::open(broker, principal, close_handle, held_memory, request).await?;
     Ok(futures::stream::unfold(
         subscription,
         |mut subscription| async move {
@@ -63,22 +64,24 @@ impl Subscription {
     async fn open(
         broker: Arc<Broker>,
         principal: Principal,
-        reader: CloseHandle,
-        held: HeldMemory,
+        close_handle: CloseHandle,
+        held_memory: HeldMemory,
         request: v1::SubscribeRequest,
     ) -> Result<Subscription, BrokerError> {
         convert::check_count("subscriptions", request.subscriptions.len())?;
-        let heartbeat = convert::size("heartbeat_interval_ms", request.heartbeat_interval_ms, 0)?;
+        let heartbeat =
+            convert::non_negative_or("heartbeat_interval_ms", request.heartbeat_interval_ms, 0)?;
         let heartbeat = match heartbeat {
             0 => HEARTBEAT_DEFAULT,
             ms => Duration::from_millis(ms as u64).max(HEARTBEAT_MIN),
         };
         let bytes_max = broker.limits().subscribe_buffer_bytes;
-        let requested = convert::size("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?;
-        let records = fetched::wants_records(request.encoding)?;
+        let requested =
+            convert::non_negative_or("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?;
+        let wants_records = fetched::encoding(request.encoding)?;
         let records_remaining = match request.max_records {
             0 => None,
-            count if count > 0 && records => Some(count),
+            count if count > 0 && wants_records => Some(count),
             _ => {
                 let message = "it counts plain records and must not be negative";
                 return Err(BrokerError::invalid("max_records", message));
@@ -120,10 +123,10 @@ impl Subscription {
         Ok(Subscription {
             reader: CursorReader {
                 principal: principal.clone(),
-                decode_records: records,
+                decode_records: wants_records,
                 bytes_max: requested.min(bytes_max),
-                close_handle: reader,
-                held,
+                close_handle,
+                held_memory,
             },
             topics: if request.until_latest {
                 Vec::new()
@@ -137,7 +140,7 @@ impl Subscription {
             topology,
             records_remaining,
             skip_unreadable: request.skip_unreadable,
-            heartbeat,
+            heartbeat_interval: heartbeat,
         })
     }
 
@@ -147,7 +150,7 @@ impl Subscription {
             return None;
         }
         let mut draining = self.broker.draining();
-        let heartbeat = tokio::time::sleep(self.heartbeat);
+        let heartbeat = tokio::time::sleep(self.heartbeat_interval);
         tokio::pin!(heartbeat);
         loop {
             if *draining.borrow() {
@@ -183,29 +186,29 @@ impl Subscription {
             return None;
         }
         loop {
-            let number = self.cursors.next_ready()?;
-            let read = self.reader.read(&self.broker, &mut self.cursors, number);
+            let cursor_id = self.cursors.next_ready()?;
+            let read = self.reader.read(&self.broker, &mut self.cursors, cursor_id);
             if let Some(fetched) = read.await {
-                return Some(self.deliver(number, fetched));
+                return Some(self.deliver(cursor_id, fetched));
             }
         }
     }
 
     fn deliver(
         &mut self,
-        number: usize,
+        cursor_id: usize,
         mut fetched: FetchedPartition,
     ) -> Result<v1::SubscribeResponse, BrokerError> {
-        let cursor = self.cursors.get_mut(number);
+        let cursor = self.cursors.get_mut(cursor_id);
         if let Err(error) = fetched.result {
-            let Some(lost) = error.lost().filter(|_| self.skip_unreadable) else {
+            let Some(lost) = error.lost_range().filter(|_| self.skip_unreadable) else {
                 return self.fail(error);
             };
             fetched.next_offset = lost.end;
             fetched.result = Err(error);
         }
         if let Ok(Payload::Records(records)) = &mut fetched.result {
-            if let Some(end) = cursor.until {
+            if let Some(end) = cursor.end_offset {
                 records.retain(|stored| stored.offset < end);
                 fetched.next_offset = fetched.next_offset.min(end);
             }

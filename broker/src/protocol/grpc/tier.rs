@@ -8,7 +8,7 @@ use futures::Stream;
 use headwater_proto::v1;
 use headwater_proto::v1::tier_service_server::TierService;
 use headwater_proto::v1::verify_tier_response::Event;
-use headwater_tier::{Depth, ProblemKind};
+use headwater_tier::{ProblemKind, VerifyDepth};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
@@ -51,9 +51,9 @@ impl TierService for Service {
         let v1::VerifyTierRequest { topics, checksums } = request.into_inner();
         self.broker.tier()?;
         let depth = if checksums {
-            Depth::Checksum
+            VerifyDepth::Checksum
         } else {
-            Depth::Length
+            VerifyDepth::Length
         };
         let (responses, stream) = mpsc::channel(EVENT_QUEUE_MAX);
         let (events, mut event_receiver) = mpsc::channel(EVENT_QUEUE_MAX);
@@ -87,7 +87,10 @@ impl TierService for Service {
             }
             let last = match check.await {
                 Ok(Ok(verified)) => {
-                    service.broker.resolve_lost_objects(&verified.intact).await;
+                    service
+                        .broker
+                        .resolve_lost_objects(&verified.intact_partitions)
+                        .await;
                     Ok(response(report.summary(&verified)))
                 }
                 Ok(Err(error)) => Err(Status::from(error)),
@@ -109,7 +112,7 @@ impl Service {
         principal: &Principal,
         topics: &[String],
     ) -> HashMap<(String, i32), i64> {
-        if self.broker.remote().other_brokers().is_empty() {
+        if self.broker.remote_brokers().other_brokers().is_empty() {
             return HashMap::new();
         }
         let status = self.tier_status(principal, topics, REPORT_TIMEOUT).await;
@@ -125,7 +128,7 @@ struct VerifyReport {
     summary: v1::VerifyTierSummary,
     /// Total objects and bytes to check, once known.
     total: Option<(i64, i64)>,
-    progress_at: Instant,
+    last_progress_at: Instant,
 }
 
 impl VerifyReport {
@@ -136,7 +139,7 @@ impl VerifyReport {
                 ..v1::VerifyTierSummary::default()
             },
             total: None,
-            progress_at: Instant::now(),
+            last_progress_at: Instant::now(),
         }
     }
 
@@ -150,10 +153,10 @@ impl VerifyReport {
             VerifyEvent::Progress(objects, bytes) => {
                 self.summary.objects = objects as i64;
                 self.summary.bytes = bytes as i64;
-                if self.progress_at.elapsed() < PROGRESS_INTERVAL {
+                if self.last_progress_at.elapsed() < PROGRESS_INTERVAL {
                     return None;
                 }
-                self.progress_at = Instant::now();
+                self.last_progress_at = Instant::now();
                 let (objects_total, bytes_total) = self.total.unzip();
                 Some(Event::Progress(v1::VerifyTierProgress {
                     objects: self.summary.objects,
@@ -164,14 +167,14 @@ impl VerifyReport {
             }
             problem => {
                 self.summary.problems += 1;
-                Some(Event::Problem(self::problem(problem)))
+                Some(Event::Problem(self::problem_to_wire(problem)))
             }
         }
     }
 
     fn summary(mut self, verified: &VerifySummary) -> Event {
-        self.summary.partitions = verified.partitions as i64;
-        self.summary.partitions_unchecked = Some(verified.unchecked as i64);
+        self.summary.partitions = verified.checked_count as i64;
+        self.summary.partitions_unchecked = Some(verified.skipped_count as i64);
         Event::Summary(self.summary)
     }
 }
@@ -180,7 +183,7 @@ fn response(event: Event) -> v1::VerifyTierResponse {
     v1::VerifyTierResponse { event: Some(event) }
 }
 
-fn problem(event: VerifyEvent) -> v1::TierProblem {
+fn problem_to_wire(event: VerifyEvent) -> v1::TierProblem {
     let VerifyEvent::Problem {
         topic,
         partition,

@@ -38,8 +38,8 @@ impl Service {
             let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
             client.get_tier_status(request).await
         };
-        let others = self.broker.remote().fan_out(
-            self.broker.remote().other_brokers(),
+        let others = self.broker.remote_brokers().fan_out(
+            self.broker.remote_brokers().other_brokers(),
             timeout,
             request,
             call,
@@ -55,7 +55,7 @@ impl Service {
         }
         let mut partitions = Vec::new();
         for topic in visible {
-            let tiering = tier.is_some() && self.broker.effective(topic).tiering;
+            let tiering = tier.is_some() && self.broker.effective_config(topic).tiering;
             for (index, partition) in (0..).zip(&topic.partitions) {
                 let report_of =
                     |leader: BrokerId| reported.remove(&(leader, topic.name.to_string(), index));
@@ -92,7 +92,10 @@ impl Service {
     ) -> Result<v1::GetTierStatusResponse, BrokerError> {
         let status = self.broker.tier_status(principal, topics, timeout).await?;
         let wall_ms = self.broker.wall_ms();
-        let partitions: Vec<_> = status.iter().map(|it| partition(it, wall_ms)).collect();
+        let partitions: Vec<_> = status
+            .iter()
+            .map(|it| partition_to_wire(it, wall_ms))
+            .collect();
         Ok(v1::GetTierStatusResponse {
             tier: self.tier_info(&partitions),
             partitions,
@@ -103,8 +106,10 @@ impl Service {
     fn tier_info(&self, partitions: &[v1::PartitionTierStatus]) -> Option<v1::TierInfo> {
         let tier = self.broker.tier().ok()?;
         let state = tier.state.status();
-        let stopped = match (&state.fenced_by, state.superseded, &state.unusable) {
-            (Some(by), _, _) => Some(format!("cluster {by} has adopted the objects")),
+        let stopped = match (&state.fenced_by, state.superseded, &state.unusable_reason) {
+            (Some(adopting_cluster), _, _) => Some(format!(
+                "cluster {adopting_cluster} has adopted the objects"
+            )),
             (_, true, _) => Some("another process has taken over the objects".to_owned()),
             (_, _, unusable) => unusable.clone(),
         };
@@ -154,7 +159,7 @@ fn merge(first: v1::TierInfo, second: v1::TierInfo) -> v1::TierInfo {
     }
 }
 
-fn partition(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierStatus {
+fn partition_to_wire(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierStatus {
     let view = &status.view;
     let end = status
         .head
@@ -168,7 +173,7 @@ fn partition(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierStatus {
         .clone()
         .next()
         .and_then(|segment| segment.latest_append_ms);
-    let (tiered_bytes, tiered_segments) = status.tiered.unwrap_or_default();
+    let (tiered_bytes, tiered_segments) = status.tiered_size.unwrap_or_default();
     v1::PartitionTierStatus {
         topic: status.topic.clone(),
         partition: status.partition as i32,
@@ -185,12 +190,12 @@ fn partition(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierStatus {
         local_bytes: status.local_bytes as i64,
         tiered_bytes: tiered_bytes as i64,
         tiered_segments: tiered_segments as i64,
-        uploading_segments: status.uploading as i32,
+        uploading_segments: status.uploading_count as i32,
         backlog_segments: backlog.clone().count() as i32,
         backlog_bytes: backlog.map(|segment| segment.size_bytes as i64).sum(),
         backlog_age_ms: oldest_ms.map(|ms| wall_ms.saturating_sub(ms).max(0)),
         last_error: status.error.clone().unwrap_or_default(),
         unreported: false,
-        tiered_size_unknown: status.tiered.is_none(),
+        tiered_size_unknown: status.tiered_size.is_none(),
     }
 }

@@ -43,7 +43,7 @@ impl Service {
         };
         let responses = self
             .broker
-            .remote()
+            .remote_brokers()
             .fan_out(others, timeout, request, call)
             .await;
         for (broker, response) in responses.succeeded {
@@ -102,8 +102,8 @@ impl TopicService for Service {
             page_size,
             page_token,
         } = request.into_inner();
-        let size =
-            convert::size("page_size", page_size, LIST_PAGE_SIZE_MAX)?.min(LIST_PAGE_SIZE_MAX);
+        let size = convert::non_negative_or("page_size", page_size, LIST_PAGE_SIZE_MAX)?
+            .min(LIST_PAGE_SIZE_MAX);
         check_page_token(&page_token)?;
         let mut topics = self
             .broker
@@ -216,7 +216,7 @@ impl TopicService for Service {
             Err(error) => v1::PartitionOffset {
                 partition,
                 offset: -1,
-                error: Some(status::entry(&error)),
+                error: Some(status::entry_error(&error)),
                 ..Default::default()
             },
         };
@@ -255,7 +255,7 @@ impl TopicService for Service {
                 Err(error) => v1::DeletedRecords {
                     partition,
                     log_start_offset: -1,
-                    error: Some(status::entry(&error)),
+                    error: Some(status::entry_error(&error)),
                 },
             });
         }
@@ -399,9 +399,9 @@ fn to_wire(broker: &Broker, topic: &Topic) -> v1::Topic {
         name: topic.name.to_string(),
         topic_id: topic.id.to_string(),
         partitions: topic.partitions.len() as i32,
-        replication_factor: topic.replicas() as i32,
+        replication_factor: topic.final_replica_count() as i32,
         config: Some(config_to_wire(&topic.config)),
-        effective_config: Some(config_to_wire(&broker.effective(topic).into())),
+        effective_config: Some(config_to_wire(&broker.effective_config(topic).into())),
         revision: topic.revision.0 as i64,
         create_time_ms: topic.create_time_ms,
     }
@@ -430,15 +430,15 @@ fn partition_to_wire(broker: &Broker, topic: &Topic, index: usize) -> v1::Partit
         unreported: true,
         ..Default::default()
     };
-    if let Some(published) = broker.published(topic, index) {
+    if let Some(published) = broker.published_state(topic, index) {
         // A leader that does not serve yet does not know its high watermark.
-        wire.unreported = published.leading_epoch.is_some() && published.leader_epoch.is_none();
+        wire.unreported = published.leading_epoch.is_some() && published.serving_epoch.is_none();
         wire.log_start_offset = published.view.log_start().to_i64();
         wire.high_watermark = published.high_watermark.to_i64();
         wire.log_end_offset = published.view.end().to_i64();
         wire.synced_end_offset = published.synced_end.to_i64();
         wire.size_bytes = published.size_bytes as i64;
-        wire.segments = published.segments as i32;
+        wire.segments = published.segment_count as i32;
     }
     wire
 }

@@ -65,27 +65,27 @@ pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
 
 /// The connection on which a call arrived.
 #[derive(Clone, Default)]
-pub(crate) struct Origin {
+pub(crate) struct ConnectionInfo {
     pub(super) address: Option<SocketAddr>,
     /// Closes the connection.
     pub(super) close_handle: CloseHandle,
 }
 
-impl Origin {
-    pub(super) fn of<T>(request: &tonic::Request<T>) -> Origin {
+impl ConnectionInfo {
+    pub(super) fn of<T>(request: &tonic::Request<T>) -> ConnectionInfo {
         request
             .extensions()
-            .get::<Origin>()
+            .get::<ConnectionInfo>()
             .cloned()
             .unwrap_or_default()
     }
 }
 
 impl Connected for Connection {
-    type ConnectInfo = Origin;
+    type ConnectInfo = ConnectionInfo;
 
-    fn connect_info(&self) -> Origin {
-        Origin {
+    fn connect_info(&self) -> ConnectionInfo {
+        ConnectionInfo {
             address: self.peer_address(),
             close_handle: self.close_handle.clone(),
         }

@@ -14,7 +14,7 @@ use tonic::body::Body;
 use tonic::server::NamedService;
 use tonic::{Request, Response, Status};
 
-use super::transport::Origin;
+use super::transport::ConnectionInfo;
 use super::{Service, consume, element_limits, status, stream};
 use crate::peer::rpc::into_http_response;
 use crate::runtime::limits::{READ_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
@@ -76,7 +76,7 @@ where
             .boxed(),
             "/headwater.v1.ConsumerService/Consume" => async move {
                 let request = Request::from_http(request);
-                let origin = Origin::of(&request);
+                let origin = ConnectionInfo::of(&request);
                 let principal = service.principal(&request);
                 let requests = Receiving::new(request.into_inner(), READ_REQUEST_BYTES_MAX)
                     .with_check(element_limits::check_consume);

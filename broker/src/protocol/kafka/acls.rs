@@ -28,7 +28,7 @@ const IDEMPOTENT_WRITE: i32 = 1 << 12;
 
 /// The operations that the caller may perform on the cluster.
 pub(super) fn cluster_operations(caller: &Caller) -> i32 {
-    allowed(
+    allowed_operations(
         caller,
         Resource::Cluster,
         [0, IDEMPOTENT_WRITE, CLUSTER_ACTION],
@@ -41,15 +41,15 @@ pub(super) fn topic_operations(caller: &Caller, name: &str) -> i32 {
     // Kafka reports operations for invalid names too. For those, use the permissions on the
     // cluster.
     let resource = name.as_ref().map_or(Resource::Cluster, Resource::Topic);
-    allowed(caller, resource, [READ, WRITE, DELETE])
+    allowed_operations(caller, resource, [READ, WRITE, DELETE])
 }
 
 /// The operations that the caller may perform on a group, which need not exist.
 pub(super) fn group_operations(caller: &Caller, group: &GroupKey) -> i32 {
-    allowed(caller, Resource::Group(group), [READ, 0, DELETE]) & !(CREATE | ALTER)
+    allowed_operations(caller, Resource::Group(group), [READ, 0, DELETE]) & !(CREATE | ALTER)
 }
 
-fn allowed(
+fn allowed_operations(
     caller: &Caller,
     resource: Resource<'_>,
     [consume, produce, administer]: [i32; 3],

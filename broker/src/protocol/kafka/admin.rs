@@ -17,7 +17,7 @@ use headwater_kafka::messages::{
 };
 
 use super::error::{to_failure, to_failure_or_unknown_topic};
-use super::{Caller, assignments, configs, distinct, names, repeated, settings};
+use super::{Caller, assignments, configs, distinct, duplicate_keys, names, settings};
 use crate::facade::TopicPlan;
 use crate::runtime::auth::{Action, Resource};
 use crate::runtime::error::BrokerError;
@@ -25,7 +25,7 @@ use crate::runtime::error::BrokerError;
 /// Creates topics. Each is usable when this returns.
 pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> CreateTopicsResponse {
     let mut topics = Vec::new();
-    let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
+    let repeated = duplicate_keys(request.topics.iter().map(|topic| topic.name.clone()));
     let similar = similar_names(caller);
     for requested in distinct(request.topics, |topic| topic.name.clone()) {
         let name = requested.name.clone();
@@ -37,7 +37,7 @@ pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> Cre
         topics.push(match created {
             Ok(topic) => {
                 let configs =
-                    configs::of_topic(caller, &topic).map(|config| CreatableTopicConfigs {
+                    configs::topic_configs(caller, &topic).map(|config| CreatableTopicConfigs {
                         name: config.name,
                         value: config.value,
                         read_only: config.read_only,
@@ -92,7 +92,7 @@ fn similar_names(caller: &Caller) -> HashMap<String, TopicName> {
         .collect()
 }
 
-fn new_name(
+fn validate_new_name(
     caller: &Caller,
     kafka_name: &str,
     similar: &HashMap<String, TopicName>,
@@ -129,7 +129,7 @@ async fn create_one(
     similar: &HashMap<String, TopicName>,
     validate_only: bool,
 ) -> Result<Topic, BrokerError> {
-    let name = new_name(caller, &requested.name, similar)?.to_string();
+    let name = validate_new_name(caller, &requested.name, similar)?.to_string();
     let configs = requested
         .configs
         .iter()
@@ -142,12 +142,13 @@ async fn create_one(
         config: settings::parse(caller, configs)?,
     };
     if requested.assignments.is_empty() {
-        plan.replication_factor = count("replication_factor", requested.replication_factor.into())?;
-        plan.partitions = count("num_partitions", requested.num_partitions)?;
+        plan.replication_factor =
+            parse_count("replication_factor", requested.replication_factor.into())?;
+        plan.partitions = parse_count("num_partitions", requested.num_partitions)?;
     } else if (requested.num_partitions, requested.replication_factor) == (-1, -1) {
-        let lists = assignments::by_index(&requested.assignments)?;
+        let lists = assignments::in_partition_order(&requested.assignments)?;
         plan.partitions = Some(lists.len() as u32);
-        plan.assignments = assignments::of_new_partitions(caller, &lists)?.unwrap_or_default();
+        plan.assignments = assignments::parse_assignments(caller, &lists)?.unwrap_or_default();
     } else {
         let message = "with assignments, set num_partitions and replication_factor to -1";
         return Err(BrokerError::invalid("topics", message));
@@ -160,7 +161,7 @@ async fn create_one(
 }
 
 /// Parses a count; -1 selects the cluster's default.
-fn count(field: &str, number: i32) -> Result<Option<u32>, BrokerError> {
+fn parse_count(field: &str, number: i32) -> Result<Option<u32>, BrokerError> {
     match number {
         -1 => Ok(None),
         1.. => Ok(Some(number as u32)),
@@ -178,7 +179,7 @@ pub(super) async fn create_partitions(
     request: CreatePartitionsRequest,
 ) -> CreatePartitionsResponse {
     let mut results = Vec::new();
-    let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
+    let repeated = duplicate_keys(request.topics.iter().map(|topic| topic.name.clone()));
     for requested in distinct(request.topics, |topic| topic.name.clone()) {
         let grown = if repeated.contains(&requested.name) {
             Err(repeated_name(&requested.name))
@@ -214,7 +215,7 @@ async fn add_partitions(
     let assignments = match &requested.assignments {
         Some(assigned) if count as usize > topic.partitions.len() => {
             let lists: Vec<_> = assigned.iter().map(|it| it.broker_ids.as_slice()).collect();
-            assignments::of_new_partitions(caller, &lists)?
+            assignments::parse_assignments(caller, &lists)?
         }
         _ => None,
     };

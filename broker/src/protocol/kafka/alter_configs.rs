@@ -31,7 +31,7 @@ struct Alteration<'a> {
     /// Key, operation and value.
     configs: Vec<(&'a str, i8, Option<&'a str>)>,
     /// Whether keys that are not named revert to their defaults.
-    replaces: bool,
+    replaces_all: bool,
 }
 
 /// Changes only the named settings.
@@ -49,7 +49,7 @@ pub(super) async fn alter_incrementally(
             resource_type: resource.resource_type,
             name: &resource.resource_name,
             configs: configs.collect(),
-            replaces: false,
+            replaces_all: false,
         });
     }
     let results = alter_all(caller, &alterations, request.validate_only).await;
@@ -80,7 +80,7 @@ pub(super) async fn replace(caller: &Caller, request: AlterConfigsRequest) -> Al
             resource_type: resource.resource_type,
             name: &resource.resource_name,
             configs: configs.collect(),
-            replaces: true,
+            replaces_all: true,
         });
     }
     let results = alter_all(caller, &alterations, request.validate_only).await;
@@ -134,7 +134,7 @@ async fn alter(
         ConfigResource::Topic => {
             return alter_topic(caller, alteration.name, &changes, validate_only).await;
         }
-        ConfigResource::Logger if alteration.replaces => {
+        ConfigResource::Logger if alteration.replaces_all => {
             let message = "loggers need IncrementalAlterConfigs";
             return Err(BrokerError::invalid("resource_type", message));
         }
@@ -206,7 +206,7 @@ impl<'a> Alteration<'a> {
             };
             changes.push((key, operation));
         }
-        if self.replaces {
+        if self.replaces_all {
             let others = KAFKA_KEYS.iter().filter(|key| !named.contains(key.name));
             changes.extend(others.map(|key| (key.name, Operation::Delete)));
         }

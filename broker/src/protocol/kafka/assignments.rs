@@ -12,7 +12,7 @@ pub(super) fn broker_ids(brokers: &[BrokerId]) -> Vec<i32> {
 
 /// Parses the broker ids of one partition's replicas. Further validation happens when the metadata
 /// applies the command.
-pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
+pub(super) fn parse_replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
     if ids.is_empty() {
         return Err(BrokerError::invalid(
             "assignments",
@@ -28,7 +28,7 @@ pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
 
 /// Parses the replicas of new partitions. Returns `None`, which leaves placement to the cluster, if
 /// a proxied client assigns every partition to the only broker that it can see.
-pub(super) fn of_new_partitions(
+pub(super) fn parse_assignments(
     caller: &Caller,
     lists: &[&[i32]],
 ) -> Result<Option<Vec<Vec<BrokerId>>>, BrokerError> {
@@ -38,13 +38,13 @@ pub(super) fn of_new_partitions(
     }
     lists
         .iter()
-        .map(|ids| replicas(ids))
+        .map(|ids| parse_replicas(ids))
         .collect::<Result<_, _>>()
         .map(Some)
 }
 
 /// Returns a new topic's replica lists in partition order.
-pub(super) fn by_index(
+pub(super) fn in_partition_order(
     assignments: &[CreatableReplicaAssignment],
 ) -> Result<Vec<&[i32]>, BrokerError> {
     let mut sorted: Vec<_> = assignments.iter().collect();

@@ -24,7 +24,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use super::error::{code, coordinator_code};
-use super::fetch::epoch;
+use super::fetch::parse_epoch;
 use super::group_ids::member;
 use super::{Caller, distinct, names};
 use crate::runtime::auth::Action;
@@ -63,7 +63,7 @@ pub(super) async fn commit(
     let results = if offsets.is_empty() {
         Ok(Vec::new())
     } else {
-        store(caller, version, &request, offsets).await
+        commit_to_coordinator(caller, version, &request, offsets).await
     };
     let mut codes = checked.codes(caller, results);
     let topics = request
@@ -91,7 +91,7 @@ pub(super) async fn commit(
 }
 
 /// Returns a result for each offset, or the error code for all of them.
-async fn store(
+async fn commit_to_coordinator(
     caller: &Caller,
     version: i16,
     request: &OffsetCommitRequest,
@@ -110,8 +110,11 @@ async fn store(
         }
     }
     let instance = request.group_instance_id.as_deref();
-    let by = member(&request.member_id, instance, generation);
-    let error = match broker.commit_classic(principal, &group, by, offsets).await {
+    let committer = member(&request.member_id, instance, generation);
+    let error = match broker
+        .commit_classic(principal, &group, committer, offsets)
+        .await
+    {
         Ok(results) => return Ok(results),
         Err(error) => error,
     };
@@ -195,7 +198,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     let partitions = std::mem::take(&mut checked.accepted);
     let deleted = async {
         let (broker, principal) = (&caller.broker, &caller.principal);
-        let group = caller.named_group(&request.group_id)?;
+        let group = caller.non_empty_group(&request.group_id)?;
         broker
             .delete_group_offsets(principal, &group, partitions)
             .await
@@ -433,7 +436,7 @@ fn offset(partition: &OffsetCommitRequestPartition) -> CommittedOffset {
     let metadata = partition.committed_metadata.as_deref();
     CommittedOffset {
         offset: offset.unwrap_or_default(),
-        leader_epoch: epoch(partition.committed_leader_epoch),
+        leader_epoch: parse_epoch(partition.committed_leader_epoch),
         metadata: metadata.unwrap_or_default().into(),
         sentinel: offset.is_none().then_some(partition.committed_offset),
     }

@@ -11,7 +11,7 @@ use headwater_kafka::messages::describe_configs::{
 };
 use headwater_kafka::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
-pub(super) use self::topic::of_topic;
+pub(super) use self::topic::topic_configs;
 use super::error::to_failure;
 use super::{Caller, distinct, names};
 use crate::runtime::auth::{Action, Resource};
@@ -129,10 +129,10 @@ fn entries(
         ConfigResource::Topic => {
             let image = caller.broker.image();
             let topic = names::topic(caller, &image, Action::Describe, name)?;
-            of_topic(caller, topic).collect()
+            topic_configs(caller, topic).collect()
         }
-        ConfigResource::Broker => broker::of_broker(caller),
-        ConfigResource::ClusterDefault => broker::of_cluster(caller),
+        ConfigResource::Broker => broker::broker_configs(caller),
+        ConfigResource::ClusterDefault => broker::cluster_configs(caller),
         ConfigResource::Logger | ConfigResource::Unconfigurable => Vec::new(),
     };
     let keys: BTreeSet<&str> = resource

@@ -20,11 +20,11 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
 
 use super::address::Address;
-use super::reply::{HeldResponse, Pending, Reply};
+use super::reply::{HeldResponse, PendingReply, Reply};
 use super::{Caller, produce, request};
 use crate::config::Settings;
 use crate::facade::Broker;
-use crate::peer::contact::Contact;
+use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::auth::Principal;
 use crate::runtime::limits::{
     KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX, KAFKA_RESPONSES_WAITING_MAX, KAFKA_STALL_MAX,
@@ -44,9 +44,9 @@ enum ConnectionError {
     #[error("cannot encode a response: {0}")]
     Encode(#[from] CodecError),
     #[error("the rest of a request did not arrive within {} s", .0.as_secs())]
-    Stalled(Duration),
+    RequestTimeout(Duration),
     #[error("the client did not read a response within {} s", .0.as_secs())]
-    Unread(Duration),
+    ResponseTimeout(Duration),
 }
 
 /// An undecoded request, with its memory reservation if it is large.
@@ -87,13 +87,13 @@ pub(super) async fn serve(
     let listen = &settings.listen;
     let is_proxy = Address::is_proxy(listen, local_address, registered.map(String::as_str));
     let caller = Caller {
-        address: Address::for_client(listen, local_address),
+        advertised_address: Address::for_client(listen, local_address),
         is_proxy,
         principal: Principal::anonymous().with_direct(!is_proxy),
-        client,
+        client_address: client,
         close_handle: close_handle.clone(),
         pipelines: Arc::default(),
-        fetched: Notify::new(),
+        records_fetched: Notify::new(),
         broker,
         settings,
     };
@@ -126,11 +126,15 @@ pub(super) async fn serve(
 /// A client that still receives records stays connected, because this broker may be the only one
 /// left.
 async fn idle_while_isolated(caller: &Caller) {
-    let mut contact = caller.broker.contact();
+    let mut contact = caller.broker.watch_quorum_contact();
     loop {
-        drop(contact.wait_for(|it| *it == Contact::Isolated).await);
-        let fetched = timeout(KAFKA_ISOLATED_IDLE_MAX, caller.fetched.notified()).await;
-        if fetched.is_err() && *contact.borrow() == Contact::Isolated {
+        drop(
+            contact
+                .wait_for(|it| *it == QuorumConnectivity::Isolated)
+                .await,
+        );
+        let fetched = timeout(KAFKA_ISOLATED_IDLE_MAX, caller.records_fetched.notified()).await;
+        if fetched.is_err() && *contact.borrow() == QuorumConnectivity::Isolated {
             return;
         }
     }
@@ -140,7 +144,7 @@ async fn idle_while_isolated(caller: &Caller) {
 async fn receive(
     caller: &Caller,
     mut read: ReadHalf<'_>,
-    responses: mpsc::Sender<(RequestHeader, Pending)>,
+    responses: mpsc::Sender<(RequestHeader, PendingReply)>,
 ) -> Result<(), ConnectionError> {
     let mut draining = caller.broker.draining();
     loop {
@@ -153,10 +157,10 @@ async fn receive(
         };
         let frame_bytes = bytes.len();
         let (mut header, request) = Request::read(bytes)?;
-        let pending: Pending = match request {
+        let pending: PendingReply = match request {
             Request::Produce(mut request) => {
                 if frame_bytes > KAFKA_UNRESERVED_BYTES {
-                    detach(&mut header, &mut request);
+                    copy_strings(&mut header, &mut request);
                 }
                 let memory = match memory {
                     Some(memory) => memory,
@@ -187,7 +191,7 @@ async fn receive(
 
 /// Replaces the strings that are needed until the response is sent with copies. The originals are
 /// slices of the request's buffer, and would keep all of it alive.
-fn detach(header: &mut RequestHeader, request: &mut ProduceRequest) {
+fn copy_strings(header: &mut RequestHeader, request: &mut ProduceRequest) {
     let names = request.topic_data.iter_mut().map(|topic| &mut topic.name);
     for text in names.chain(&mut header.client_id) {
         *text = text.to_string().into();
@@ -257,7 +261,7 @@ async fn fill(
         Ok(())
     };
     let filled = timeout(time_limit, filled).await;
-    Ok(filled.map_err(|_| ConnectionError::Stalled(time_limit))??)
+    Ok(filled.map_err(|_| ConnectionError::RequestTimeout(time_limit))??)
 }
 
 /// Resolves when the client closes the connection. That cannot be detected while unread data is
@@ -271,7 +275,7 @@ async fn wait_for_close(read: &mut ReadHalf<'_>) {
 /// Sends responses in request order.
 async fn send(
     mut write: WriteHalf<'_>,
-    mut pending_responses: mpsc::Receiver<(RequestHeader, Pending)>,
+    mut pending_responses: mpsc::Receiver<(RequestHeader, PendingReply)>,
 ) -> Result<(), ConnectionError> {
     while let Some((header, pending)) = pending_responses.recv().await {
         match pending.await {
@@ -280,7 +284,7 @@ async fn send(
                 let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
                 timeout(KAFKA_IDLE_MAX, write.write_all_buf(&mut parts))
                     .await
-                    .map_err(|_| ConnectionError::Unread(KAFKA_IDLE_MAX))??;
+                    .map_err(|_| ConnectionError::ResponseTimeout(KAFKA_IDLE_MAX))??;
                 drop(memory);
             }
             Reply::NoResponse => {}
@@ -310,7 +314,7 @@ mod tests {
         )
         .await;
         assert!(
-            matches!(filled, Err(ConnectionError::Stalled(_))),
+            matches!(filled, Err(ConnectionError::RequestTimeout(_))),
             "{filled:?}"
         );
     }

@@ -65,7 +65,7 @@ async fn delete_one(
     // Streams keep their state in such topics.
     let has_no_policy =
         settings::override_value(&topic.config, "cleanup.policy").is_some_and(|it| it.is_empty());
-    if broker.effective(topic).cleanup_policy == CleanupPolicy::Compact && !has_no_policy {
+    if broker.effective_config(topic).cleanup_policy == CleanupPolicy::Compact && !has_no_policy {
         return Err(ErrorCode::PolicyViolation.into());
     }
     let before = Offset::from_i64(offset);

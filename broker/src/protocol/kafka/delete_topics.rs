@@ -10,7 +10,7 @@ use headwater_kafka::{ErrorCode, Str};
 use uuid::Uuid;
 
 use super::error::{Failure, failure, to_failure_or_unknown_topic};
-use super::{Caller, names, repeated};
+use super::{Caller, duplicate_keys, names};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 
@@ -27,7 +27,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
         .into_iter()
         .map(|DeleteTopicState { name, topic_id }| (name, topic_id));
     let entries: Vec<Entry> = either.chain(by_name).collect();
-    let repeated = repeated(entries.iter());
+    let repeated = duplicate_keys(entries.iter());
     let ids: BTreeSet<Uuid> = entries
         .iter()
         .filter(|(name, _)| name.is_none())
@@ -38,7 +38,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
     let names = entries
         .iter()
         .filter(|it| it.1.is_nil() && !repeated.contains(it));
-    let named: BTreeSet<Uuid> = names
+    let ids_of_named_topics: BTreeSet<Uuid> = names
         .filter_map(|entry| find(caller, &image, entry).ok())
         .map(|topic| topic.id.0)
         .collect();
@@ -52,7 +52,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
             continue;
         } else if repeated.contains(entry) {
             Err(invalid("the topic appears more than once; name it once"))
-        } else if named.contains(&topic_id) {
+        } else if ids_of_named_topics.contains(&topic_id) {
             // This topic is requested both by id and by name. The conflict is reported once, in the
             // entry that has the name.
             continue;

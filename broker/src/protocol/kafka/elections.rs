@@ -1,7 +1,7 @@
 //! `ElectLeaders`. Only a request of type `UNCLEAN` can lose records, and only in partitions
 //! without a leader.
 
-use headwater_core::metadata::{Election, ElectionKind, Image, Topic};
+use headwater_core::metadata::{ElectionKind, ElectionOutcome, Image, Topic};
 use headwater_kafka::messages::elect_leaders::{
     PartitionResult, ReplicaElectionResult, TopicPartitions,
 };
@@ -93,19 +93,19 @@ async fn results(
     Ok(keys.into_iter().map(result).collect())
 }
 
-fn outcome(kind: ElectionKind, election: Option<Election>) -> Failure {
+fn outcome(kind: ElectionKind, election: Option<ElectionOutcome>) -> Failure {
     let (code, message) = match (election, kind) {
-        (Some(Election::Winner(_)), _) => return (0, None),
+        (Some(ElectionOutcome::Winner(_)), _) => return (0, None),
         (None, _) => (ErrorCode::UnknownTopicOrPartition, "the topic was deleted"),
-        (Some(Election::NotNeeded), _) => (
+        (Some(ElectionOutcome::NotNeeded), _) => (
             ErrorCode::ElectionNotNeeded,
             "the partition needs no election",
         ),
-        (Some(Election::NoCandidate), ElectionKind::Preferred) => (
+        (Some(ElectionOutcome::NoCandidate), ElectionKind::Preferred) => (
             ErrorCode::PreferredLeaderNotAvailable,
             "the preferred replica is down, drained or out of sync, or the partition is moving or catching up; retry later",
         ),
-        (Some(Election::NoCandidate), ElectionKind::Unclean) => (
+        (Some(ElectionOutcome::NoCandidate), ElectionKind::Unclean) => (
             ErrorCode::EligibleLeadersNotAvailable,
             "all replicas are down; start one of their brokers",
         ),

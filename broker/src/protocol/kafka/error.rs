@@ -14,7 +14,7 @@ use crate::runtime::error::BrokerError;
 /// Returns the Kafka error code for an error.
 pub(super) fn code(error: &BrokerError) -> ErrorCode {
     use ErrorCode as Code;
-    if let BrokerError::Batch(error) = error {
+    if let BrokerError::InvalidBatch(error) = error {
         return batch_code(error);
     }
     if let BrokerError::Group(rejection) = error
@@ -169,7 +169,7 @@ pub(super) fn failure(code: ErrorCode, message: impl Into<Str>) -> Failure {
 /// reported as unknown.
 pub(super) fn to_failure_or_unknown_topic(caller: &Caller, error: &BrokerError) -> Failure {
     match (error, to_failure(caller, error)) {
-        (BrokerError::Name { .. }, (_, message)) => {
+        (BrokerError::InvalidName { .. }, (_, message)) => {
             (ErrorCode::UnknownTopicOrPartition.into(), message)
         }
         (_, failure) => failure,

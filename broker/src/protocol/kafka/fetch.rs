@@ -37,7 +37,7 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldRes
     keep_last_of_each_partition(&mut request.topics);
     let partitions = request.topics.iter().map(|topic| topic.partitions.len());
     if partitions.sum::<usize>() > REQUEST_PARTITIONS_MAX {
-        return Response::Fetch(rejected(request, ErrorCode::InvalidRequest)).into();
+        return Response::Fetch(error_response(request, ErrorCode::InvalidRequest)).into();
     }
     let image = caller.broker.image();
     let mut entries = Vec::new();
@@ -50,7 +50,7 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldRes
             let topic = cached.map_or_else(find, Ok)?;
             let (broker, principal) = (&caller.broker, &caller.principal);
             let partition = broker.route_for(principal, topic, requested.partition)?;
-            Ok(entry(caller, partition, requested))
+            Ok(fetch_entry(caller, partition, requested))
         }));
     }
     let requested = facade::FetchRequest {
@@ -103,7 +103,7 @@ fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {
 
 /// Rejects a whole request. Each partition repeats the error, because responses before version 7
 /// have no top-level error field.
-fn rejected(request: FetchRequest, code: ErrorCode) -> FetchResponse {
+fn error_response(request: FetchRequest, code: ErrorCode) -> FetchResponse {
     let partition = |partition: FetchPartition| PartitionData {
         partition_index: partition.partition,
         error_code: code.into(),
@@ -125,7 +125,7 @@ fn rejected(request: FetchRequest, code: ErrorCode) -> FetchResponse {
     }
 }
 
-fn entry(caller: &Caller, partition: Route, requested: &FetchPartition) -> FetchEntry {
+fn fetch_entry(caller: &Caller, partition: Route, requested: &FetchPartition) -> FetchEntry {
     FetchEntry {
         partition,
         position: Position::Offset(requested.fetch_offset),
@@ -135,7 +135,7 @@ fn entry(caller: &Caller, partition: Route, requested: &FetchPartition) -> Fetch
 }
 
 /// Parses a leader epoch. A client that knows none sends -1.
-pub(super) fn epoch(requested: i32) -> Option<LeaderEpoch> {
+pub(super) fn parse_epoch(requested: i32) -> Option<LeaderEpoch> {
     u32::try_from(requested).ok().map(LeaderEpoch)
 }
 
@@ -151,7 +151,7 @@ fn partition_data(
         Err(error) => (fetch_error_code(caller, &error), Bytes::new()),
     };
     if !records.is_empty() {
-        caller.fetched.notify_one();
+        caller.records_fetched.notify_one();
     }
     let bounds = fetched.bounds;
     let lists_aborted = error_code == i16::from(ErrorCode::UnknownTopicOrPartition)

@@ -13,8 +13,8 @@ use crate::runtime::error::BrokerError;
 
 /// Placeholder ids. They cannot collide with real ones: member ids end in a UUID, and clients do
 /// not allow parentheses in instance ids.
-const UNKNOWN: &str = "(unknown)";
-const EMPTY: &str = "(empty)";
+const UNKNOWN_ID: &str = "(unknown)";
+const EMPTY_ID: &str = "(empty)";
 
 impl Caller {
     /// Kafka has no namespaces, so a group is in the default one.
@@ -23,7 +23,7 @@ impl Caller {
     }
 
     /// Parses a group id for the APIs in which Kafka rejects an empty one.
-    pub(super) fn named_group(&self, name: &str) -> Result<GroupKey, BrokerError> {
+    pub(super) fn non_empty_group(&self, name: &str) -> Result<GroupKey, BrokerError> {
         self.broker.group_key("", name)
     }
 }
@@ -32,13 +32,13 @@ impl Caller {
 /// librdkafka clears its id when its session expires, but still commits with its last generation.
 pub(super) fn member_id(id: &str) -> MemberId {
     MemberId::new(id)
-        .or_else(|_| MemberId::new(UNKNOWN))
+        .or_else(|_| MemberId::new(UNKNOWN_ID))
         .expect("the replacement is valid")
 }
 
 /// Parses the instance id with which a member joins.
 pub(super) fn new_instance_id(id: &str) -> Result<InstanceId, BrokerError> {
-    InstanceId::new(if id.is_empty() { EMPTY } else { id })
+    InstanceId::new(if id.is_empty() { EMPTY_ID } else { id })
         .map_err(|error| BrokerError::invalid("group_instance_id", error.to_string()))
 }
 
@@ -46,14 +46,14 @@ pub(super) fn new_instance_id(id: &str) -> Result<InstanceId, BrokerError> {
 /// placeholder.
 pub(super) fn instance_id(id: &str) -> InstanceId {
     new_instance_id(id)
-        .or_else(|_| new_instance_id(UNKNOWN))
+        .or_else(|_| new_instance_id(UNKNOWN_ID))
         .expect("the replacement is valid")
 }
 
 /// Returns the instance id as the member sent it.
 pub(super) fn instance_to_wire(id: InstanceId) -> Str {
     match id.as_str() {
-        EMPTY => Str::default(),
+        EMPTY_ID => Str::default(),
         id => id.into(),
     }
 }

@@ -30,8 +30,8 @@ use super::{Caller, distinct, names};
 use crate::runtime::auth::Resource;
 
 /// Kafka's coordinator key types.
-const GROUP: i8 = 0;
-const TRANSACTION: i8 = 1;
+const KEY_TYPE_GROUP: i8 = 0;
+const KEY_TYPE_TRANSACTION: i8 = 1;
 
 /// First FindCoordinator version that looks up several keys at once.
 const MULTI_KEY_SINCE: i16 = 4;
@@ -51,7 +51,7 @@ fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCod
         ));
     }
     if caller.is_proxied() {
-        return Ok((caller.node_id(), caller.address.clone()));
+        return Ok((caller.node_id(), caller.advertised_address.clone()));
     }
     let image = broker.image();
     let id = match group.filter(|_| image.groups_topic().is_some()) {
@@ -74,7 +74,7 @@ pub(super) fn coordinators(
 ) -> FindCoordinatorResponse {
     let find = |key: Str| {
         let (code, message) = match request.key_type {
-            GROUP => match coordinator(caller, &key) {
+            KEY_TYPE_GROUP => match coordinator(caller, &key) {
                 Ok((node_id, address)) => {
                     return Coordinator {
                         key,
@@ -86,10 +86,10 @@ pub(super) fn coordinators(
                 }
                 Err(rejection) => rejection,
             },
-            TRANSACTION => {
+            KEY_TYPE_TRANSACTION => {
                 // Most clients drop the response's message and report an authorization failure, so
                 // log the real cause.
-                let client = caller.client.map(tracing::field::display);
+                let client = caller.client_address.map(tracing::field::display);
                 tracing::warn!(
                     client,
                     "rejected a Kafka producer with a transactional.id: transactions are not \
@@ -129,8 +129,8 @@ pub(super) fn coordinators(
 }
 
 /// Returns Kafka's name for a group state.
-fn state(state: GroupState) -> &'static str {
-    match state {
+fn state_name(state_name: GroupState) -> &'static str {
+    match state_name {
         GroupState::Empty => "Empty",
         GroupState::Reconciling | GroupState::Preparing => "PreparingRebalance",
         GroupState::Completing => "CompletingRebalance",
@@ -139,8 +139,8 @@ fn state(state: GroupState) -> &'static str {
 }
 
 /// Returns Kafka's name for an assignor.
-fn assignor(assignor: Assignor) -> &'static str {
-    match assignor {
+fn assignor_name(assignor_name: Assignor) -> &'static str {
+    match assignor_name {
         Assignor::Range => "range",
         Assignor::RoundRobin => "roundrobin",
         Assignor::Sticky => "sticky",
@@ -152,7 +152,7 @@ fn assignor(assignor: Assignor) -> &'static str {
 fn protocol_type(group: &GroupSummary) -> &str {
     match &group.classic_protocol {
         Some(agreed) => &agreed.protocol_type,
-        None if group.kind == GroupKind::Consumer && group.members == 0 => "",
+        None if group.kind == GroupKind::Consumer && group.member_count == 0 => "",
         None => CONSUMER,
     }
 }
@@ -182,7 +182,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
     let listed = groups.iter().map(|group| ListedGroup {
         group_id: group.summary.key.name().into(),
         protocol_type: protocol_type(&group.summary).into(),
-        group_state: state(group.summary.state).into(),
+        group_state: state_name(group.summary.state).into(),
         group_type: "classic".into(),
     });
     let listed = listed.filter(|group| {
@@ -249,7 +249,7 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
             client_host: format!("/{}", member.client.address).into(),
             member_assignment: match &member.classic {
                 Some(classic) => classic.assignment.clone(),
-                None => assignment(caller, &image, &member.assigned),
+                None => encode_assignment(caller, &image, &member.assigned),
             },
             member_metadata: member
                 .classic
@@ -259,11 +259,11 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
     let protocol_data = match &group.summary.classic_protocol {
         _ if !is_stable => "",
         Some(agreed) => &agreed.protocol,
-        None => assignor(group.summary.assignor),
+        None => assignor_name(group.summary.assignor),
     };
     DescribedGroup {
         group_id,
-        group_state: state(group.summary.state).into(),
+        group_state: state_name(group.summary.state).into(),
         protocol_type: protocol_type(&group.summary).into(),
         protocol_data: protocol_data.into(),
         members: members.collect(),
@@ -272,7 +272,7 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
 }
 
 /// Encodes the server-side assignment of a gRPC member in the format that Kafka's tools understand.
-fn assignment(caller: &Caller, image: &Image, partitions: &[PartitionKey]) -> Bytes {
+fn encode_assignment(caller: &Caller, image: &Image, partitions: &[PartitionKey]) -> Bytes {
     let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for partition in partitions {
         if let Some(topic) = image.topic_by_id(TopicId(partition.topic)) {

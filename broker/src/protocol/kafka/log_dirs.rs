@@ -34,7 +34,7 @@ pub(super) async fn describe(
     let selection = request.topics.map(by_topic);
     let mut results = Vec::new();
     if caller.is_proxied() {
-        for (id, dir) in broker.remote().all_log_dirs(broker.log_dir()).await {
+        for (id, dir) in broker.remote_brokers().all_log_dirs(broker.log_dir()).await {
             let mut result = match dir {
                 Some(dir) => log_dir_to_wire(caller, &dir, &selection),
                 None => DescribeLogDirsResult {

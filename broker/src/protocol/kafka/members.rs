@@ -1,7 +1,8 @@
 //! Group membership: `JoinGroup`, `SyncGroup`, `Heartbeat` and `LeaveGroup`.
 
 use headwater_core::group::classic::{
-    Join, Joined, LeavingMember, MemberAssignment, Protocol, Sync, check_session_timeout,
+    JoinRequest, JoinResponse, LeavingMember, MemberAssignment, Protocol, SyncRequest,
+    check_session_timeout,
 };
 use headwater_core::group::{Client, Rejection, Subscription, SubscriptionError};
 use headwater_core::ids::PartitionIdx;
@@ -31,7 +32,7 @@ pub(super) const CONSUMER: &str = "consumer";
 /// The first versions with these features, in order: a new member must rejoin with the member id
 /// that it was assigned (`JoinGroup`), several members can leave in one request (`LeaveGroup`), and
 /// the leader can be told to skip the assignment (`JoinGroup`).
-const ID_FIRST_SINCE: i16 = 4;
+const MEMBER_ID_REQUIRED_SINCE: i16 = 4;
 const MULTI_LEAVE_SINCE: i16 = 3;
 const SKIP_ASSIGNMENT_SINCE: i16 = 9;
 /// From this version on, a SyncGroup request must name the protocol.
@@ -45,7 +46,7 @@ pub(super) async fn join(
 ) -> JoinGroupResponse {
     let member_id = request.member_id.clone();
     let joined = async {
-        let group = caller.named_group(&request.group_id)?;
+        let group = caller.non_empty_group(&request.group_id)?;
         let join = read_join(caller, header, request)?;
         caller
             .broker
@@ -81,7 +82,7 @@ fn read_join(
     caller: &Caller,
     header: &RequestHeader,
     request: JoinGroupRequest,
-) -> Result<Join, BrokerError> {
+) -> Result<JoinRequest, BrokerError> {
     let milliseconds = |ms: i32| u32::try_from(ms).unwrap_or_default();
     let session_timeout_ms = milliseconds(request.session_timeout_ms);
     check_session_timeout(session_timeout_ms)?;
@@ -98,7 +99,7 @@ fn read_join(
         })
         .collect();
     let is_consumer = &*request.protocol_type == CONSUMER;
-    Ok(Join {
+    Ok(JoinRequest {
         member: match &*request.member_id {
             "" => None,
             id => Some(member_id(id)),
@@ -106,7 +107,7 @@ fn read_join(
         client: Client {
             id: header.client_id.as_deref().unwrap_or_default().to_owned(),
             address: caller
-                .client
+                .client_address
                 .map_or_else(String::new, |client| client.ip().to_string()),
         },
         session_timeout_ms,
@@ -122,7 +123,7 @@ fn read_join(
         }
         .map_err(|error| BrokerError::invalid("protocols.metadata", error.to_string()))?,
         protocols,
-        require_known_member_id: header.version >= ID_FIRST_SINCE && instance.is_none(),
+        require_known_member_id: header.version >= MEMBER_ID_REQUIRED_SINCE && instance.is_none(),
         can_skip_assignment: header.version >= SKIP_ASSIGNMENT_SINCE,
         instance,
     })
@@ -136,11 +137,11 @@ fn subscription(caller: &Caller, protocol: &Protocol) -> Result<Subscription, Su
     let topics = topics
         .iter()
         .filter_map(|name| names::from_kafka(caller, &image, name).ok())
-        .filter(|name| image.can_store(name));
+        .filter(|name| image.supports_topic_name(name));
     Subscription::from_topics(topics.collect())
 }
 
-fn join_response(joined: Joined) -> JoinGroupResponse {
+fn join_response(joined: JoinResponse) -> JoinGroupResponse {
     let members = joined
         .members
         .into_iter()
@@ -172,8 +173,8 @@ pub(super) async fn sync(
         if version >= SYNC_PROTOCOL_SINCE && !names_protocol {
             return Err(Rejection::NoProtocol.into());
         }
-        let group = caller.named_group(&request.group_id)?;
-        let by = member(
+        let group = caller.non_empty_group(&request.group_id)?;
+        let group_member = member(
             &request.member_id,
             request.group_instance_id.as_deref(),
             request.generation_id,
@@ -187,8 +188,8 @@ pub(super) async fn sync(
             };
             assignments.push((member_id(&assignment.member_id), assigned));
         }
-        let sync = Sync {
-            caller: by,
+        let sync = SyncRequest {
+            caller: group_member,
             protocol_type: request.protocol_type.map(|text| text.to_string()),
             protocol: request.protocol_name.map(|text| text.to_string()),
             assignments,
@@ -239,12 +240,12 @@ fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<
 /// Processes a member's heartbeat.
 pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> HeartbeatResponse {
     let result = async {
-        let group = caller.named_group(&request.group_id)?;
+        let group = caller.non_empty_group(&request.group_id)?;
         let instance = request.group_instance_id.as_deref();
-        let by = member(&request.member_id, instance, request.generation_id);
+        let group_member = member(&request.member_id, instance, request.generation_id);
         caller
             .broker
-            .heartbeat_classic(&caller.principal, &group, by)
+            .heartbeat_classic(&caller.principal, &group, group_member)
             .await
     };
     HeartbeatResponse {
@@ -271,7 +272,7 @@ pub(super) async fn leave(
         }]
     };
     let results = async {
-        let group = caller.named_group(&request.group_id)?;
+        let group = caller.non_empty_group(&request.group_id)?;
         let leaving = members.iter().map(leaving_member).collect();
         caller
             .broker

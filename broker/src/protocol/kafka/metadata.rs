@@ -19,7 +19,7 @@ use super::acls::{cluster_operations, topic_operations};
 use super::address::Address;
 use super::assignments::broker_ids;
 use super::error::{failure, to_failure};
-use super::fetch::epoch;
+use super::fetch::parse_epoch;
 use super::{Caller, distinct, names};
 use crate::facade::TopicPlan;
 use crate::runtime::auth::{Action, Resource};
@@ -56,14 +56,14 @@ impl Caller {
     /// Parses the leader epoch known to the client. A proxied client receives no epochs, and
     /// librdkafka then sends 0, so the value is ignored.
     pub(super) fn leader_epoch(&self, requested: i32) -> Option<LeaderEpoch> {
-        epoch(requested).filter(|_| !self.is_proxied())
+        parse_epoch(requested).filter(|_| !self.is_proxied())
     }
 
     /// Returns a broker's address for this client: the connection's advertised address for this
     /// broker, the registered address for others.
     pub(super) fn address_of(&self, image: &Image, id: BrokerId) -> Option<Address> {
         if id == self.broker.id() {
-            Some(self.address.clone())
+            Some(self.advertised_address.clone())
         } else {
             Address::parse(image.broker(id)?.addresses.get(KAFKA_LISTENER)?)
         }
@@ -78,7 +78,7 @@ impl Caller {
             ..Default::default()
         };
         if self.is_proxied() {
-            return vec![entry(PROXY_NODE_ID, self.address.clone())];
+            return vec![entry(PROXY_NODE_ID, self.advertised_address.clone())];
         }
         let image = self.broker.image();
         let own_id = self.broker.id();
@@ -119,7 +119,7 @@ pub(super) async fn metadata(
                 let ids = distinct(ids.filter(|id| !id.is_nil()).collect(), |id| *id);
                 topics.extend(ids.into_iter().map(|id| by_id(caller, id)));
             } else if has_ids || requested.iter().any(|topic| topic.name.is_none()) {
-                return rejected(version, requested);
+                return error_response(version, requested);
             } else {
                 let names = requested.into_iter().filter_map(|topic| topic.name);
                 for name in distinct(names.collect(), Str::clone) {
@@ -165,7 +165,7 @@ pub(super) async fn metadata(
 }
 
 /// Kafka's response to a topic without a name, or to an id in a version that does not support ids.
-fn rejected(version: i16, requested: Vec<MetadataRequestTopic>) -> MetadataResponse {
+fn error_response(version: i16, requested: Vec<MetadataRequestTopic>) -> MetadataResponse {
     let code = if version < TOPIC_IDS_VERSION {
         ErrorCode::InvalidRequest
     } else {

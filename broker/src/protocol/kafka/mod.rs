@@ -54,19 +54,19 @@ struct Caller {
     broker: Arc<Broker>,
     settings: Arc<Settings>,
     principal: Principal,
-    address: Address,
+    advertised_address: Address,
     /// Proxy mode: the client sees this broker as the whole cluster, and requests for other leaders
     /// are forwarded.
     is_proxy: bool,
     /// The client's remote address.
-    client: Option<SocketAddr>,
+    client_address: Option<SocketAddr>,
     /// Closes the connection.
     close_handle: CloseHandle,
     /// The state of this connection's pipelined produce requests. Shared with their pending
     /// responses.
     pipelines: Arc<Mutex<Pipelines>>,
     /// Notified when a fetch returns records.
-    fetched: Notify,
+    records_fetched: Notify,
 }
 
 /// Keeps the first entry for each key. Otherwise a small request that repeats a name would get a
@@ -79,7 +79,7 @@ fn distinct<T, K: Ord>(mut requested: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
 
 /// Returns the keys that occur more than once. Kafka rejects such entries in requests that change
 /// topics.
-fn repeated<K: Ord + Clone>(keys: impl Iterator<Item = K>) -> BTreeSet<K> {
+fn duplicate_keys<K: Ord + Clone>(keys: impl Iterator<Item = K>) -> BTreeSet<K> {
     let mut seen = BTreeSet::new();
     keys.filter(|key| !seen.insert(key.clone())).collect()
 }

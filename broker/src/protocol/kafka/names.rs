@@ -48,22 +48,22 @@ pub(super) fn from_kafka(
     let default = &caller.settings.default_namespace;
     let parse = |namespace: &str, name: &str| {
         TopicName::parse(&format!("{namespace}/{name}"), default).map_err(|source| {
-            BrokerError::Name {
+            BrokerError::InvalidName {
                 field: "topic",
                 source,
             }
         })
     };
-    let bare = parse(default, name)?;
+    let in_default_namespace = parse(default, name)?;
     let split = name
         .split_once('.')
         .filter(|(namespace, _)| namespace != default);
-    let (None, Some((namespace, rest))) = (image.topic(&bare), split) else {
-        return Ok(bare);
+    let (None, Some((namespace, rest))) = (image.topic(&in_default_namespace), split) else {
+        return Ok(in_default_namespace);
     };
     let other = parse(namespace, rest).ok();
     let existing = other.filter(|other| image.topic(other).is_some());
-    Ok(existing.unwrap_or(bare))
+    Ok(existing.unwrap_or(in_default_namespace))
 }
 
 /// Returns the key of an existing, visible partition. The error message is short, because a
@@ -100,7 +100,7 @@ pub(super) fn topic_by_id<'a>(
         })
         .ok_or_else(|| BrokerError::TopicNotFound {
             topic: format!("with id {id}"),
-            nearest: Vec::new(),
+            similar_topics: Vec::new(),
         })
 }
 

@@ -18,8 +18,8 @@ use headwater_kafka::messages::{
 use headwater_record::Offset;
 
 use super::error::to_failure_or_unknown_topic;
-use super::fetch::epoch;
-use super::{Caller, names, repeated};
+use super::fetch::parse_epoch;
+use super::{Caller, duplicate_keys, names};
 use crate::facade::Route;
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
@@ -40,7 +40,7 @@ pub(super) async fn list(
     request: ListOffsetsRequest,
 ) -> ListOffsetsResponse {
     let image = caller.broker.image();
-    let repeated = repeated(request.topics.iter().flat_map(|topic| {
+    let repeated = duplicate_keys(request.topics.iter().flat_map(|topic| {
         topic
             .partitions
             .iter()
@@ -115,12 +115,12 @@ async fn find(
         LATEST => Position::Latest,
         _ => Position::Earliest,
     };
-    let bound = broker.resolve_at(&partition, position).await?;
+    let resolved = broker.resolve_at(&partition, position).await?;
     let found = match (requested.timestamp, &partition) {
         (EARLIEST_LOCAL, Route::Local(partition)) => {
             Some((partition.published()?.view.local_start(), None))
         }
-        (LATEST | EARLIEST | EARLIEST_LOCAL, _) => Some((bound.offset, None)),
+        (LATEST | EARLIEST | EARLIEST_LOCAL, _) => Some((resolved.offset, None)),
         (LAST_TIERED, _) => {
             let tier = image
                 .partition(partition.key())
@@ -129,7 +129,7 @@ async fn find(
             last.map(|last| (Offset::new(last), None))
         }
         (MAX_TIMESTAMP, _) => max_timestamp(caller, &partition).await?,
-        (time_ms, _) => at_time(caller, &partition, time_ms).await?,
+        (time_ms, _) => offset_for_timestamp(caller, &partition, time_ms).await?,
     };
     let response = ListOffsetsPartitionResponse {
         partition_index: requested.partition_index,
@@ -141,7 +141,7 @@ async fn find(
     Ok(ListOffsetsPartitionResponse {
         timestamp: timestamp_ms.unwrap_or(-1),
         offset: offset.to_i64(),
-        leader_epoch: bound.bounds.leader_epoch.0 as i32,
+        leader_epoch: resolved.bounds.leader_epoch.0 as i32,
         ..response
     })
 }
@@ -150,7 +150,7 @@ async fn find(
 type OffsetLookup = Option<(Offset, Option<i64>)>;
 
 /// Finds the first record with a timestamp of at least `time_ms`.
-async fn at_time(
+async fn offset_for_timestamp(
     caller: &Caller,
     partition: &Route,
     time_ms: i64,
@@ -164,13 +164,13 @@ async fn at_time(
 
 /// Finds the first record with the largest timestamp, by binary search over timestamps.
 async fn max_timestamp(caller: &Caller, partition: &Route) -> Result<OffsetLookup, BrokerError> {
-    let mut largest = at_time(caller, partition, 0).await?;
+    let mut largest = offset_for_timestamp(caller, partition, 0).await?;
     let mut upper = i64::MAX;
     while let Some((_, Some(lower))) = largest
         && upper - lower > 1
     {
         let middle = lower + (upper - lower) / 2;
-        match at_time(caller, partition, middle).await? {
+        match offset_for_timestamp(caller, partition, middle).await? {
             Some(found) => largest = Some(found),
             None => upper = middle,
         }
@@ -193,10 +193,10 @@ pub(super) fn epoch_ends(
             // Only the leader knows where epochs end, and a proxied client cannot reach it.
             // franz-go sends this request anyway, with epochs taken from batches, and reads nothing
             // until it gets a response. Report that nothing was truncated.
-            return Ok(epoch(requested.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
+            return Ok(parse_epoch(requested.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
         };
         partition.check_epoch(caller.leader_epoch(requested.current_leader_epoch))?;
-        epoch(requested.leader_epoch).map_or(Ok(None), |epoch| partition.epoch_end(epoch))
+        parse_epoch(requested.leader_epoch).map_or(Ok(None), |epoch| partition.epoch_end(epoch))
     };
     let topics = request.topics.into_iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|requested| {

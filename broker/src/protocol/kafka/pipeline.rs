@@ -40,7 +40,7 @@ pub(super) struct Pipelines {
     /// client-chosen length of topic names.
     pipelines: HashMap<u64, Pipeline>,
     /// Number of pipelines whose last batch was rejected.
-    rejected: usize,
+    rejected_count: usize,
 }
 
 impl Pipelines {
@@ -83,8 +83,8 @@ impl Pipelines {
             response.error_message = Some(message.into());
         }
         let is_retryable = RETRYABLE.map(i16::from).contains(&response.error_code);
-        self.rejected -= usize::from(pipeline.is_rejected());
-        self.rejected += usize::from(is_retryable);
+        self.rejected_count -= usize::from(pipeline.is_rejected());
+        self.rejected_count += usize::from(is_retryable);
         let next_sequence = producer.sequence_after(header.record_count);
         pipeline.complete(producer.base_sequence, next_sequence, is_retryable);
         if pipeline.is_idle() {
@@ -95,7 +95,7 @@ impl Pipelines {
     /// Whether too many rejections are tracked, so that the connection must close. The client then
     /// resends all unacknowledged batches in order, so the tracked state is no longer needed.
     pub(super) fn is_over_limit(&self) -> bool {
-        self.rejected > KAFKA_REJECTED_PRODUCERS_MAX
+        self.rejected_count > KAFKA_REJECTED_PRODUCERS_MAX
     }
 
     fn key(&self, topic: &str, partition: i32, producer: ProducerIdentity) -> u64 {

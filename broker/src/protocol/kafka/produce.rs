@@ -26,7 +26,7 @@ const ZSTD_VERSION: i16 = 7;
 /// An in-flight append.
 struct PendingAppend {
     partition: Route,
-    records: u32,
+    record_count: u32,
     bytes: usize,
     outcome: oneshot::Receiver<Result<Outcome, Rejection>>,
 }
@@ -173,7 +173,7 @@ async fn submit(
         .append(request, ReplyRoute::Call(sender), batch_memory);
     Ok(PendingAppend {
         partition,
-        records,
+        record_count: records,
         bytes,
         outcome,
     })
@@ -205,7 +205,7 @@ async fn await_outcome(
             partition: pending.partition.key().index,
             rejection,
         });
-    broker.observe_produce(pending.records, pending.bytes, outcome.as_ref().err());
+    broker.observe_produce(pending.record_count, pending.bytes, outcome.as_ref().err());
     match outcome {
         Ok(Outcome::Appended { appended, .. }) => PartitionProduceResponse {
             index,
@@ -232,8 +232,8 @@ pub(super) async fn init_producer_id(
         producer_epoch: -1,
         ..Default::default()
     };
-    let is_half_identity = (request.producer_id == -1) != (request.producer_epoch == -1);
-    if is_half_identity || request.transactional_id.as_deref() == Some("") {
+    let has_only_id_or_epoch = (request.producer_id == -1) != (request.producer_epoch == -1);
+    if has_only_id_or_epoch || request.transactional_id.as_deref() == Some("") {
         return rejected(ErrorCode::InvalidRequest.into());
     }
     if request.transactional_id.is_some() {

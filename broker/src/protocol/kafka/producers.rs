@@ -17,7 +17,7 @@ pub(super) async fn describe(
     request: DescribeProducersRequest,
 ) -> DescribeProducersResponse {
     let image = caller.broker.image();
-    let (mut topics, mut described) = (Vec::new(), 0);
+    let (mut topics, mut described_count) = (Vec::new(), 0);
     for entry in request.topics {
         let topic = names::topic(caller, &image, Action::Consume, &entry.name)
             .map_err(|error| to_failure(caller, &error));
@@ -27,18 +27,20 @@ pub(super) async fn describe(
                 names::partition(Some(topic), partition_index).map_err(|(code, _)| (code, None))
             });
             let producers = match key {
-                Ok(_) if described >= DESCRIBED_PRODUCERS_MAX => Err(too_many()),
+                Ok(_) if described_count >= DESCRIBED_PRODUCERS_MAX => {
+                    Err(too_many_producers_error())
+                }
                 Ok(key) => producers(caller, key).await,
                 Err(failure) => Err(failure),
             };
             let (error_code, error_message) = producers.as_ref().err().cloned().unwrap_or_default();
             let producers = producers.unwrap_or_default();
-            described += producers.len();
+            described_count += producers.len();
             partitions.push(PartitionResponse {
                 partition_index,
                 error_code,
                 error_message,
-                active_producers: producers.iter().map(state).collect(),
+                active_producers: producers.iter().map(producer_state).collect(),
             });
         }
         topics.push(TopicResponse {
@@ -59,20 +61,20 @@ async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProdu
     let leader = broker.image().partition(key).and_then(|it| it.leader);
     let remote = leader.filter(|id| caller.is_proxied() && *id != broker.id());
     let producers = match remote {
-        Some(leader) => broker.remote().remote_producers(leader, key).await,
+        Some(leader) => broker.remote_brokers().remote_producers(leader, key).await,
         None => broker.active_producers(key).await,
     };
     producers.ok_or((ErrorCode::NotLeaderOrFollower.into(), None))
 }
 
-fn too_many() -> Failure {
+fn too_many_producers_error() -> Failure {
     let message = format!(
         "a response is limited to {DESCRIBED_PRODUCERS_MAX} producers; request fewer partitions"
     );
     failure(ErrorCode::PolicyViolation, message)
 }
 
-fn state(producer: &ActiveProducer) -> ProducerState {
+fn producer_state(producer: &ActiveProducer) -> ProducerState {
     ProducerState {
         producer_id: producer.id,
         producer_epoch: producer.epoch.into(),

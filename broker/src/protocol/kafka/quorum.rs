@@ -34,7 +34,11 @@ pub(super) async fn describe(
     let is_metadata_log = matches!(&request.topics[..], [topic] if &*topic.topic_name == names::METADATA_TOPIC
         && matches!(&topic.partitions[..], [partition] if partition.partition_index == 0));
     if !is_metadata_log {
-        response.topics = request.topics.into_iter().map(unknown).collect();
+        response.topics = request
+            .topics
+            .into_iter()
+            .map(unknown_topic_response)
+            .collect();
         return response;
     }
     let view = quorum_view(broker).await;
@@ -51,7 +55,7 @@ pub(super) async fn describe(
     response
 }
 
-fn unknown(topic: RequestedTopicData) -> TopicData {
+fn unknown_topic_response(topic: RequestedTopicData) -> TopicData {
     const MESSAGE: Str = Str::from_static("request only partition 0 of __cluster_metadata");
     let partitions = topic.partitions.iter().map(|partition| PartitionData {
         partition_index: partition.partition_index,
@@ -75,7 +79,7 @@ fn quorum_partition(caller: &Caller, image: &Image, view: &QuorumView) -> Partit
         };
     };
     // A single broker has no quorum log, so report the metadata revision instead of a log index.
-    let high_watermark = match caller.broker.quorum().applied {
+    let high_watermark = match caller.broker.quorum_status().applied_index {
         0 => image.revision().0,
         applied => applied,
     } as i64;

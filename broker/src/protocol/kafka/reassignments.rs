@@ -27,7 +27,7 @@ pub(super) async fn alter(
     request: AlterPartitionReassignmentsRequest,
 ) -> AlterPartitionReassignmentsResponse {
     let may_resize = request.allow_replication_factor_change;
-    let results = results(caller, &request.topics, may_resize).await;
+    let results = apply_reassignments(caller, &request.topics, may_resize).await;
     let (error_code, error_message) = results.as_ref().err().cloned().unwrap_or_default();
     let overall = std::iter::repeat((error_code, error_message.clone()));
     let mut results = results.unwrap_or_default().into_iter().chain(overall);
@@ -56,7 +56,7 @@ pub(super) async fn alter(
 }
 
 /// Returns the error code and message for each partition, in request order.
-async fn results(
+async fn apply_reassignments(
     caller: &Caller,
     topics: &[ReassignableTopic],
     may_resize: bool,
@@ -93,7 +93,9 @@ fn parse_move(
     let key = names::partition(topic, entry.partition_index)?;
     let partition = image.partition(key).expect("the topic is from this image");
     let replicas = match &entry.replicas {
-        Some(ids) => assignments::replicas(ids).map_err(|error| to_failure(caller, &error))?,
+        Some(ids) => {
+            assignments::parse_replicas(ids).map_err(|error| to_failure(caller, &error))?
+        }
         None if partition.reassignment().is_some() => Vec::new(),
         None => return Err((ErrorCode::NoReassignmentInProgress.into(), None)),
     };
@@ -137,14 +139,17 @@ pub(super) fn list(
             for entry in entries {
                 let topic = names::topic(caller, &image, Action::Describe, &entry.name).ok();
                 let indexes = BTreeSet::from_iter(entry.partition_indexes);
-                topics.extend(topic.and_then(|topic| ongoing(caller, topic, indexes)));
+                topics
+                    .extend(topic.and_then(|topic| ongoing_reassignments(caller, topic, indexes)));
             }
             topics
         }
         None => {
             let is_visible =
                 |it: &&Topic| broker.may_describe(principal, Resource::Topic(&it.name));
-            let all = |topic: &Topic| ongoing(caller, topic, 0..topic.partitions.len() as i32);
+            let all = |topic: &Topic| {
+                ongoing_reassignments(caller, topic, 0..topic.partitions.len() as i32)
+            };
             image.topics().filter(is_visible).filter_map(all).collect()
         }
     };
@@ -154,7 +159,7 @@ pub(super) fn list(
     }
 }
 
-fn ongoing(
+fn ongoing_reassignments(
     caller: &Caller,
     topic: &Topic,
     indexes: impl IntoIterator<Item = i32>,

@@ -32,4 +32,4 @@ pub(super) enum Reply {
 }
 
 /// A reply that is still being computed.
-pub(super) type Pending = Pin<Box<dyn Future<Output = Reply> + Send>>;
+pub(super) type PendingReply = Pin<Box<dyn Future<Output = Reply> + Send>>;

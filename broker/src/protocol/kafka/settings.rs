@@ -49,7 +49,7 @@ pub(super) fn apply(
     }
     config.check_kafka()?;
     check_tier(topic, &config)?;
-    if !caller.broker.image().supports(KAFKA_LEVEL) {
+    if !caller.broker.image().supports_feature_level(KAFKA_LEVEL) {
         config.drop_redundant_kafka_values();
         if let Some((name, _)) = config.kafka.iter().next() {
             let problem = format!(

@@ -80,7 +80,7 @@ fn limit_files(root: &Path) -> Vec<PathBuf> {
     let read = |path: &str| fs::read_to_string(root.join(path)).unwrap_or_default();
     let groups = read("proc/self/cgroup");
     let mut files = Vec::new();
-    for mount in read("proc/self/mountinfo").lines().filter_map(mount) {
+    for mount in read("proc/self/mountinfo").lines().filter_map(parse_mount) {
         let Some(group) = groups.lines().find_map(|line| own_group(line, &mount)) else {
             continue;
         };
@@ -104,7 +104,7 @@ fn limit_files(root: &Path) -> Vec<PathBuf> {
 }
 
 /// Parses a line of mountinfo: `36 35 98:0 /group /point opts ... - type source superopts`.
-fn mount(line: &str) -> Option<Mount> {
+fn parse_mount(line: &str) -> Option<Mount> {
     let (mount_fields, kind) = line.split_once(" - ")?;
     let mut kind = kind.split(' ');
     let limit_name = match (kind.next()?, kind.next_back()?) {

@@ -30,7 +30,7 @@ impl GroupMemory {
     }
 
     /// Returns a handle through which one more coordinator reports its memory usage.
-    pub fn account(&self) -> GroupAccount {
+    pub fn new_account(&self) -> GroupAccount {
         GroupAccount {
             memory: self.clone(),
             own_bytes: 0,
@@ -70,7 +70,7 @@ mod tests {
     #[test]
     fn a_coordinator_counts_until_it_stops() {
         let memory = GroupMemory::new(100);
-        let (mut first, mut second) = (memory.account(), memory.account());
+        let (mut first, mut second) = (memory.new_account(), memory.new_account());
         first.set(70);
         second.set(50);
         first.set(60);

@@ -13,10 +13,10 @@ use super::ResponseMemory;
 /// nothing. The reservation is therefore attached to the bytes themselves, and is released when the
 /// last of them is sent or dropped.
 #[derive(Clone, Default)]
-pub struct HeldMemory(Arc<Mutex<Messages>>);
+pub struct HeldMemory(Arc<Mutex<Reservations>>);
 
 #[derive(Default)]
-struct Messages {
+struct Reservations {
     memory: Vec<Arc<ResponseMemory>>,
     /// Whether the transport has taken any bytes of these messages. If so, it takes all of them
     /// before the next message is added, so the reservations can be cleared from this list at that
@@ -37,7 +37,7 @@ impl HeldMemory {
     /// Drops these references once all bytes have been passed to the transport. The bytes then hold
     /// the memory themselves.
     pub fn release(&self) {
-        *self.0.lock() = Messages::default();
+        *self.0.lock() = Reservations::default();
     }
 
     /// Wraps `bytes` so that they hold the reservations.

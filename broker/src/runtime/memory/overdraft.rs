@@ -53,16 +53,20 @@ impl Overdraft {
         let permit = self.slot.clone().acquire_owned();
         tokio::pin!(permit);
         loop {
-            let since = self.holder.lock().as_ref().map(|(since, _)| *since);
-            let overdue = since.unwrap_or_else(Instant::now) + OVERDRAFT_HOLD_MAX;
-            if let Ok(permit) = timeout_at(overdue, &mut permit).await {
+            let held_since = self
+                .holder
+                .lock()
+                .as_ref()
+                .map(|(held_since, _)| *held_since);
+            let deadline = held_since.unwrap_or_else(Instant::now) + OVERDRAFT_HOLD_MAX;
+            if let Ok(permit) = timeout_at(deadline, &mut permit).await {
                 *self.holder.lock() = Some((Instant::now(), reader.clone()));
                 return OverdraftPermit {
                     holder: self.holder.clone(),
                     _permit: permit.expect("the semaphore is never closed"),
                 };
             }
-            let is_overdue = |held: &mut (Instant, CloseHandle)| Some(held.0) == since;
+            let is_overdue = |held: &mut (Instant, CloseHandle)| Some(held.0) == held_since;
             let holder = self.holder.lock().take_if(is_overdue);
             if let Some((_, reader)) = holder {
                 tracing::warn!(

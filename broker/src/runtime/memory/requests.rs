@@ -9,7 +9,7 @@ const REQUEST_OVERHEAD_BYTES: usize = 1 << 10;
 
 /// The memory budget for client requests. A connection that waits for it stops reading, which
 /// applies back-pressure.
-pub struct Ingest(Share);
+pub struct IngestBudget(Share);
 
 /// The memory budget for the cluster's internal requests. Clients cannot exhaust it.
 #[derive(Clone)]
@@ -22,7 +22,7 @@ const FOLLOWER_BUDGET_DIVISOR: usize = 8;
 impl PeerBudget {
     /// Reserves up to `bytes` for a response to a follower, and returns the allowed size. `None` if
     /// the budget is exhausted.
-    pub fn for_follower(&self, bytes: usize) -> Option<(usize, OwnedSemaphorePermit)> {
+    pub fn reserve_for_follower(&self, bytes: usize) -> Option<(usize, OwnedSemaphorePermit)> {
         let bytes = bytes.min(self.0.bytes() / FOLLOWER_BUDGET_DIVISOR);
         Some((bytes, self.0.try_take(bytes)?))
     }
@@ -47,4 +47,4 @@ macro_rules! requests {
     };
 }
 
-requests!(Ingest PeerBudget);
+requests!(IngestBudget PeerBudget);

@@ -201,12 +201,12 @@ fn followers_and_groups_have_a_share_at_every_limit() {
         (4096, (197, 585, 100)),
     ] {
         let split = MemorySplit::divide(&limit(limit_mib * MIB), &DEFAULTS).unwrap();
-        let found = (
+        let actual = (
             split.followers_bytes / MIB,
             split.groups_bytes / MIB,
             split.kafka_produce_bytes_max() as u64 / MIB,
         );
-        assert_eq!(found, expected, "of {limit_mib} MiB");
+        assert_eq!(actual, expected, "of {limit_mib} MiB");
     }
 }
 

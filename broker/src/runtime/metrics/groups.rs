@@ -26,7 +26,7 @@ pub struct GroupLag {
     /// Unconsumed records, over all partitions.
     pub records: u64,
     /// Age of the oldest unconsumed record.
-    pub ms: u64,
+    pub age_ms: u64,
 }
 
 /// Group metrics as of the last sample.
@@ -35,7 +35,7 @@ pub struct GroupMetrics {
     groups: Gauge,
     lag_records: Family<GroupTopic, Gauge>,
     lag_seconds: Family<GroupTopic, Gauge<f64, AtomicU64>>,
-    current: Arc<Mutex<BTreeMap<GroupTopic, GroupLag>>>,
+    current_lags: Arc<Mutex<BTreeMap<GroupTopic, GroupLag>>>,
 }
 
 impl GroupMetrics {
@@ -52,21 +52,21 @@ impl GroupMetrics {
                 "Age of the oldest record in a topic that a consumer group has not yet committed",
                 Family::default(),
             ),
-            current: Arc::default(),
+            current_lags: Arc::default(),
         }
     }
 
     /// Replaces all series with these.
-    pub fn update(&self, groups: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
-        self.groups.set(groups as i64);
+    pub fn update(&self, group_count: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
+        self.groups.set(group_count as i64);
         for (topic, lag) in &lags {
             self.lag_records
                 .get_or_create(topic)
                 .set(lag.records as i64);
-            let seconds = lag.ms as f64 / 1_000.0;
+            let seconds = lag.age_ms as f64 / 1_000.0;
             self.lag_seconds.get_or_create(topic).set(seconds);
         }
-        let mut current = self.current.lock();
+        let mut current = self.current_lags.lock();
         for removed in current.keys().filter(|topic| !lags.contains_key(topic)) {
             self.lag_records.remove(removed);
             self.lag_seconds.remove(removed);

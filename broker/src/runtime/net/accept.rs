@@ -21,23 +21,27 @@ const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 /// A limit on concurrent connections, shared by one or more listeners.
 #[derive(Clone)]
 pub(crate) struct ConnectionLimit {
-    free: Arc<Semaphore>,
-    open: Gauge,
-    rejected: Counter,
+    permits: Arc<Semaphore>,
+    open_connections: Gauge,
+    rejected_connections: Counter,
 }
 
 impl ConnectionLimit {
-    pub(crate) fn new(connections_max: usize, open: Gauge, rejected: Counter) -> ConnectionLimit {
+    pub(crate) fn new(
+        connections_max: usize,
+        open_connections: Gauge,
+        rejected_connections: Counter,
+    ) -> ConnectionLimit {
         ConnectionLimit {
-            free: Arc::new(Semaphore::new(connections_max)),
-            open,
-            rejected,
+            permits: Arc::new(Semaphore::new(connections_max)),
+            open_connections,
+            rejected_connections,
         }
     }
 
     /// Raises the limit.
-    pub(crate) fn add(&self, connections: usize) {
-        self.free.add_permits(connections);
+    pub(crate) fn raise_by(&self, connections: usize) {
+        self.permits.add_permits(connections);
     }
 }
 
@@ -76,15 +80,15 @@ impl futures::Stream for Incoming {
                     continue;
                 }
             };
-            let Ok(permit) = self.limit.free.clone().try_acquire_owned() else {
-                self.limit.rejected.inc();
+            let Ok(permit) = self.limit.permits.clone().try_acquire_owned() else {
+                self.limit.rejected_connections.inc();
                 continue;
             };
             drop(stream.set_nodelay(true));
             return Poll::Ready(Some(Ok(Connection {
                 stream,
                 close_handle: CloseHandle::default(),
-                _slot: ConnectionSlot::new(&self.limit.open, permit),
+                _slot: ConnectionSlot::new(&self.limit.open_connections, permit),
             })));
         }
     }

@@ -21,14 +21,14 @@ pub struct CloseHandle(Arc<State>);
 #[derive(Default)]
 struct State {
     is_closed: AtomicBool,
-    connection: AtomicWaker,
+    waker: AtomicWaker,
 }
 
 impl CloseHandle {
     /// Closes the connection, which frees everything held for it.
     pub fn close(&self) {
         self.0.is_closed.store(true, Ordering::Release);
-        self.0.connection.wake();
+        self.0.waker.wake();
     }
 
     /// Waits until the connection must close.
@@ -38,7 +38,7 @@ impl CloseHandle {
 
     /// Ready once the connection must close; until then, registers the task's waker.
     fn poll_closed(&self, context: &Context<'_>) -> Poll<()> {
-        self.0.connection.register(context.waker());
+        self.0.waker.register(context.waker());
         if self.0.is_closed.load(Ordering::Acquire) {
             Poll::Ready(())
         } else {
@@ -56,15 +56,15 @@ pub(crate) struct Connection {
 
 /// Holds one slot of the connection limit.
 pub(super) struct ConnectionSlot {
-    open: Gauge,
+    open_connections: Gauge,
     _permit: OwnedSemaphorePermit,
 }
 
 impl ConnectionSlot {
-    pub(super) fn new(open: &Gauge, permit: OwnedSemaphorePermit) -> ConnectionSlot {
-        open.inc();
+    pub(super) fn new(open_connections: &Gauge, permit: OwnedSemaphorePermit) -> ConnectionSlot {
+        open_connections.inc();
         ConnectionSlot {
-            open: open.clone(),
+            open_connections: open_connections.clone(),
             _permit: permit,
         }
     }
@@ -72,7 +72,7 @@ impl ConnectionSlot {
 
 impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        self.open.dec();
+        self.open_connections.dec();
     }
 }
 

@@ -19,7 +19,7 @@ pub struct FetchParams {
     /// Maximum time to wait.
     pub wait: Duration,
     /// Whether to decode the batches into records.
-    pub records: bool,
+    pub decode_records: bool,
 }
 
 /// One partition to read.

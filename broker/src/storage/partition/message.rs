@@ -13,7 +13,7 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::published::Publisher;
 use super::reply::ReplyTo;
-use super::round::RoundResult;
+use super::round::SyncRoundResult;
 
 /// A message to a shard.
 pub enum Message {
@@ -62,7 +62,7 @@ pub enum Message {
     /// Report the lag of followers and the age of the running sync round.
     Health(oneshot::Sender<ShardHealth>),
     /// The syncer has completed a round.
-    RoundDone(RoundResult),
+    RoundDone(SyncRoundResult),
     /// Another shard reports that the data directory has failed.
     StorageFailed,
     /// Complete all requests, sync and close all partitions, and exit the thread.
@@ -92,11 +92,17 @@ pub struct TieredRange {
     /// Offset after the last one in the tier.
     pub end: Offset,
     /// Whether the tier is on the same disk, so that local copies only waste space.
-    pub eager: bool,
+    pub eager_local_deletion: bool,
 }
 
 impl From<TieredRange> for Input {
-    fn from(TieredRange { start, end, eager }: TieredRange) -> Input {
+    fn from(
+        TieredRange {
+            start,
+            end,
+            eager_local_deletion: eager,
+        }: TieredRange,
+    ) -> Input {
         Input::Tiered {
             start,
             end,
@@ -115,7 +121,7 @@ pub struct OpenRequest {
     /// The range that is in the tier.
     pub tiered: Option<TieredRange>,
     /// Whether the broker shut down cleanly, so that no recovery is needed.
-    pub clean: bool,
+    pub was_clean_shutdown: bool,
     /// Receives the recovery report.
     pub done: oneshot::Sender<Result<RecoveryReport, LogError>>,
 }

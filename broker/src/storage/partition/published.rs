@@ -21,7 +21,7 @@ pub struct PublishedState {
     /// The epoch in which this broker leads; `None` if it does not.
     pub leading_epoch: Option<LeaderEpoch>,
     /// Like `leading_epoch`, but set only once the high watermark may be served to readers.
-    pub leader_epoch: Option<LeaderEpoch>,
+    pub serving_epoch: Option<LeaderEpoch>,
     /// The epoch of the replica's role, as leader or follower.
     pub role_epoch: LeaderEpoch,
     /// For a follower, how its log compares with the leader's in `role_epoch`.
@@ -32,7 +32,7 @@ pub struct PublishedState {
     /// Bytes on disk.
     pub size_bytes: u64,
     /// Segments on disk.
-    pub segments: usize,
+    pub segment_count: usize,
     /// All records below this offset are in sealed segments.
     pub sealed_end: Offset,
 }

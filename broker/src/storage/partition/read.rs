@@ -63,7 +63,7 @@ impl PublishedState {
         Bounds {
             log_start: self.view.log_start(),
             high_watermark: self.high_watermark,
-            leader_epoch: self.leader_epoch.unwrap_or_default(),
+            leader_epoch: self.serving_epoch.unwrap_or_default(),
         }
     }
 }
@@ -71,11 +71,12 @@ impl PublishedState {
 impl PartitionRef {
     /// Returns the published state, if this broker leads the partition.
     pub fn published(&self) -> Result<Arc<PublishedState>, BrokerError> {
-        self.published_as_leader().ok_or_else(|| self.offline())
+        self.published_as_leader()
+            .ok_or_else(|| self.offline_error())
     }
 
     /// Builds the error for a partition that this broker currently cannot serve.
-    pub fn offline(&self) -> BrokerError {
+    pub fn offline_error(&self) -> BrokerError {
         BrokerError::PartitionOffline {
             topic: self.topic.to_string(),
             partition: self.partition,
@@ -86,7 +87,7 @@ impl PartitionRef {
     /// already seen.
     fn published_as_leader(&self) -> Option<Arc<PublishedState>> {
         let published = self.handle.published();
-        published.filter(|published| published.leader_epoch.is_some())
+        published.filter(|published| published.serving_epoch.is_some())
     }
 
     /// Returns the partition's offsets.
@@ -205,7 +206,7 @@ impl PartitionRef {
     /// Reads without blocking. Returns `None` if the read would wait for the disk; use
     /// [`PartitionRef::read`] then. Batches that another reader has just read are served from
     /// `tails`.
-    pub fn read_now(
+    pub fn try_read(
         &self,
         from: Offset,
         bytes_max: usize,
@@ -245,7 +246,7 @@ impl PartitionRef {
                 start,
                 end: bounds.high_watermark,
             },
-            source => BrokerError::Read {
+            source => BrokerError::LogRead {
                 topic: self.topic.to_string(),
                 partition: self.partition,
                 source,

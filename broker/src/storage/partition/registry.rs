@@ -15,7 +15,7 @@ pub struct Registry {
     shards: Vec<ShardMailbox>,
     marks: Arc<MarkStore>,
     partitions: RwLock<HashMap<PartitionKey, Arc<PartitionHandle>>>,
-    added: watch::Sender<()>,
+    partition_added: watch::Sender<()>,
 }
 
 impl Registry {
@@ -25,7 +25,7 @@ impl Registry {
             shards,
             marks,
             partitions: RwLock::default(),
-            added: watch::Sender::new(()),
+            partition_added: watch::Sender::new(()),
         }
     }
 
@@ -38,7 +38,7 @@ impl Registry {
     pub fn add(&self, key: PartitionKey) -> Arc<PartitionHandle> {
         let handle = PartitionHandle::new(key, self.shard_of(key).clone());
         self.partitions.write().insert(key, handle.clone());
-        self.added.send_replace(());
+        self.partition_added.send_replace(());
         handle
     }
 
@@ -49,7 +49,7 @@ impl Registry {
 
     /// Subscribes to the addition of partitions.
     pub fn watch_added(&self) -> watch::Receiver<()> {
-        self.added.subscribe()
+        self.partition_added.subscribe()
     }
 
     /// Returns the mailbox of the shard that owns a partition.

@@ -25,10 +25,10 @@ use tokio::sync::oneshot;
 use super::message::{Message, ReplicationMemory, ShardMailbox};
 use super::published::{PublishedState, Publisher};
 use super::reply::ReplyTo;
-use super::round::{Round, RoundResult};
+use super::round::{SyncRound, SyncRoundResult};
 use super::syncer::{self, ShardEnv, SyncerMailbox};
 use crate::runtime::limits::{SHARD_MESSAGES_PER_STEP_MAX, SHARD_TICK};
-use crate::storage::data_dir::{FailsOnPanic, Storage};
+use crate::storage::data_dir::{FailOnPanicGuard, Storage};
 
 /// Starts a shard's thread.
 pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> {
@@ -42,15 +42,15 @@ pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> 
         slots: HashMap::new(),
         replies: HashMap::new(),
         next_ticket: 0,
-        touched: Vec::new(),
-        round: Round::default(),
-        round_running: false,
-        round_started: Instant::now(),
+        needs_step: Vec::new(),
+        next_round: SyncRound::default(),
+        is_round_running: false,
+        round_started_at: Instant::now(),
         unsynced: Vec::new(),
-        reclaim: Vec::new(),
+        needs_reclaim: Vec::new(),
         replication_permits: Vec::new(),
         truncations: Vec::new(),
-        marks_are_due: false,
+        mark_write_pending: false,
         last_tick_ms: 0,
         last_follower_tick_ms: 0,
         closing: Vec::new(),
@@ -58,13 +58,13 @@ pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> 
     std::thread::Builder::new()
         .name(format!("shard-{index}"))
         .spawn(move || {
-            let _guard = FailsOnPanic(shard.env.storage.clone());
+            let _guard = FailOnPanicGuard(shard.env.storage.clone());
             shard.run();
         })?;
     Ok(ShardMailbox(sender))
 }
 
-struct Slot {
+struct ReplicaSlot {
     replica: Replica,
     /// The role that the replica was last assigned.
     role: Role,
@@ -81,26 +81,26 @@ struct Shard {
     env: Arc<ShardEnv>,
     mailbox: mpsc::Receiver<Message>,
     syncer: SyncerMailbox,
-    slots: HashMap<PartitionKey, Slot>,
+    slots: HashMap<PartitionKey, ReplicaSlot>,
     replies: HashMap<Ticket, ReplyTo>,
     next_ticket: u64,
     /// Partitions whose replica has pending input and must be stepped.
-    touched: Vec<PartitionKey>,
+    needs_step: Vec<PartitionKey>,
     /// The leader epoch and log start jobs collected for the next sync round.
-    round: Round,
-    round_running: bool,
-    round_started: Instant,
+    next_round: SyncRound,
+    is_round_running: bool,
+    round_started_at: Instant,
     /// Partitions that requested a sync.
     unsynced: Vec<PartitionKey>,
     /// Partitions with segments to unlink.
-    reclaim: Vec<PartitionKey>,
+    needs_reclaim: Vec<PartitionKey>,
     /// Memory reservations of the replication responses received in this iteration. They are held
     /// until the replicas have been stepped and have appended the batches.
     replication_permits: Vec<ReplicationMemory>,
     /// Partitions whose log must be truncated.
     truncations: Vec<PartitionKey>,
     /// Whether the syncer may still be writing the sync marks of its last round.
-    marks_are_due: bool,
+    mark_write_pending: bool,
     last_tick_ms: u64,
     /// Time of the last tick for leaders that wait for followers.
     last_follower_tick_ms: u64,
@@ -117,15 +117,17 @@ impl Shard {
     fn run(mut self) {
         let mut stop = None;
         loop {
-            let Some(first) = self.wait() else { break };
+            let Some(first) = self.next_message() else {
+                break;
+            };
             if let Some(first) = first {
-                self.accept(first, &mut stop);
+                self.handle_message(first, &mut stop);
             }
             for _ in 1..SHARD_MESSAGES_PER_STEP_MAX {
                 let Ok(message) = self.mailbox.try_recv() else {
                     break;
                 };
-                self.accept(message, &mut stop);
+                self.handle_message(message, &mut stop);
             }
             self.tick();
             self.step_replicas();
@@ -135,8 +137,8 @@ impl Shard {
             self.truncate_logs();
             self.notify_closed();
             self.start_round();
-            self.reclaim_some();
-            if stop.is_some() && !self.round_running && self.replies.is_empty() {
+            self.reclaim_one_segment();
+            if stop.is_some() && !self.is_round_running && self.replies.is_empty() {
                 break;
             }
         }
@@ -148,8 +150,8 @@ impl Shard {
 
     /// Returns the next message, `Some(None)` when a tick is due, or `None` when all senders are
     /// gone.
-    fn wait(&self) -> Option<Option<Message>> {
-        if !self.reclaim.is_empty() {
+    fn next_message(&self) -> Option<Option<Message>> {
+        if !self.needs_reclaim.is_empty() {
             return Some(self.mailbox.try_recv().ok());
         }
         match self.mailbox.recv_timeout(SHARD_TICK) {
@@ -159,7 +161,7 @@ impl Shard {
         }
     }
 
-    fn accept(
+    fn handle_message(
         &mut self,
         message: Message,
         stop: &mut Option<oneshot::Sender<Result<(), LogError>>>,
@@ -178,50 +180,50 @@ impl Shard {
                 if stop.is_some() || !self.slots.contains_key(&key) {
                     return reply.send(Err(Rejection::NotLeader));
                 }
-                append.ticket = self.ticket(reply);
-                self.push(key, Input::Append(append));
+                append.ticket = self.register_reply(reply);
+                self.push_input(key, Input::Append(append));
             }
             Message::DeleteRecords { key, before, reply } => {
                 if stop.is_some() || !self.slots.contains_key(&key) {
                     return reply.send(Err(Rejection::NotLeader));
                 }
-                let ticket = self.ticket(reply);
-                self.push(key, Input::DeleteRecords { ticket, before });
+                let ticket = self.register_reply(reply);
+                self.push_input(key, Input::DeleteRecords { ticket, before });
             }
             Message::Role(key, role) => self.change_role(key, role),
             Message::FollowerFetch {
                 key,
-                follower: by,
+                follower,
                 fetch,
-            } => self.on_follower_fetch(key, by, fetch),
+            } => self.on_follower_fetch(key, follower, fetch),
             Message::Replicate { key, input, memory } => {
-                self.push(key, input);
+                self.push_input(key, input);
                 self.replication_permits.push(memory);
             }
-            Message::Input(key, input) => self.push(key, input),
+            Message::Input(key, input) => self.push_input(key, input),
             Message::Inspect(key, inspect) => {
                 if let Some(slot) = self.slots.get(&key) {
                     inspect(&slot.replica);
                 }
             }
             Message::Health(reply) => drop(reply.send(self.health())),
-            Message::RoundDone(done) => self.round_done(done, stop.is_some()),
-            Message::StorageFailed => self.storage_failed(),
+            Message::RoundDone(done) => self.on_round_done(done, stop.is_some()),
+            Message::StorageFailed => self.on_storage_failed(),
             Message::Stop { done } => *stop = Some(done),
         }
     }
 
-    fn ticket(&mut self, reply: ReplyTo) -> Ticket {
+    fn register_reply(&mut self, reply: ReplyTo) -> Ticket {
         let ticket = Ticket(self.next_ticket);
         self.next_ticket += 1;
         self.replies.insert(ticket, reply);
         ticket
     }
 
-    fn push(&mut self, key: PartitionKey, input: Input) {
+    fn push_input(&mut self, key: PartitionKey, input: Input) {
         if let Some(slot) = self.slots.get_mut(&key) {
             if slot.inbox.is_empty() {
-                self.touched.push(key);
+                self.needs_step.push(key);
             }
             slot.inbox.push(input);
         }
@@ -234,24 +236,24 @@ impl Shard {
             storage_full: self.env.storage.is_full(),
             wall_clock_suspect: self.env.clock.is_suspect(),
             lease_expired: !self.env.session.has_lease(now.monotonic_ms),
-            within_grace: self.env.session.is_within_grace(now.monotonic_ms),
+            within_lease_grace_period: self.env.session.is_within_grace(now.monotonic_ms),
         }
     }
 
     fn step_replicas(&mut self) {
-        if self.touched.is_empty() {
+        if self.needs_step.is_empty() {
             return;
         }
         let context = self.context();
-        for key in std::mem::take(&mut self.touched) {
+        for key in std::mem::take(&mut self.needs_step) {
             let Some(slot) = self.slots.get_mut(&key) else {
                 continue;
             };
             let inbox = std::mem::take(&mut slot.inbox);
-            let appends = inbox.iter().any(|input| matches!(input, Input::Append(_)));
+            let has_appends = inbox.iter().any(|input| matches!(input, Input::Append(_)));
             let started = Instant::now();
             let outputs = slot.replica.step(&context, inbox);
-            if appends {
+            if has_appends {
                 self.env.metrics.observe_append(started.elapsed());
             }
             for output in outputs {
@@ -268,10 +270,10 @@ impl Shard {
                 }
             }
             Output::NeedSync => self.want_sync(key),
-            Output::StartEpoch(job) => self.round.epochs.push(job),
-            Output::MoveStart(job) => self.round.starts.push(job),
+            Output::StartEpoch(job) => self.next_round.epochs.push(job),
+            Output::MoveStart(job) => self.next_round.log_starts.push(job),
             Output::Publish => self.publish(key),
-            Output::NeedReclaim => self.reclaim.push(key),
+            Output::NeedReclaim => self.needs_reclaim.push(key),
             Output::StorageFailed(error) => self.env.storage.fail(&error),
             Output::Fetch(fetch) => {
                 let leader = self.slots.get(&key).and_then(|slot| slot.role.leader());
@@ -280,7 +282,7 @@ impl Shard {
                 }
             }
             Output::NeedTruncate => self.truncations.push(key),
-            Output::ChangeInSync(proposed) => {
+            Output::AlterIsr(proposed) => {
                 if let Some(Peer { broker, .. }) = proposed.resign_in_favor_of {
                     tracing::warn!(?key, follower = %broker, "resigning: a follower holds records that this leader lacks");
                 }
@@ -307,12 +309,12 @@ impl Shard {
             high_watermark: slot.replica.high_watermark(),
             synced_end: log.synced_end(),
             leading_epoch: slot.role.leading_epoch(),
-            leader_epoch: slot.replica.leader_epoch(),
+            serving_epoch: slot.replica.leader_epoch(),
             role_epoch: slot.role.epoch(),
             log_match: slot.replica.log_match(),
-            unverified: slot.replica.unverified(),
+            unverified: slot.replica.unverified_leader(),
             size_bytes: log.size_bytes(),
-            segments: log.segment_count(),
+            segment_count: log.segment_count(),
             sealed_end: log.sealed_end(),
         }));
     }
@@ -321,7 +323,7 @@ impl Shard {
     /// nothing, and the work accumulates for the next group commit.
     fn start_round(&mut self) {
         // After a storage failure, a round would never complete.
-        if self.round_running || self.env.storage.has_failed() {
+        if self.is_round_running || self.env.storage.has_failed() {
             return;
         }
         if !self.truncations.is_empty() {
@@ -330,46 +332,46 @@ impl Shard {
         for key in std::mem::take(&mut self.unsynced) {
             if let Some(slot) = self.slots.get_mut(&key) {
                 slot.sync_wanted = false;
-                self.round.syncs.extend(slot.replica.take_sync_job());
+                self.next_round.syncs.extend(slot.replica.take_sync_job());
             }
         }
-        if !self.round.is_empty() {
-            self.round_running = true;
-            self.round_started = Instant::now();
-            self.syncer.send(std::mem::take(&mut self.round));
+        if !self.next_round.is_empty() {
+            self.is_round_running = true;
+            self.round_started_at = Instant::now();
+            self.syncer.send(std::mem::take(&mut self.next_round));
         }
     }
 
-    fn round_done(&mut self, done: RoundResult, is_stopping: bool) {
-        self.round_running = false;
-        self.marks_are_due = !done.synced.is_empty();
+    fn on_round_done(&mut self, done: SyncRoundResult, is_stopping: bool) {
+        self.is_round_running = false;
+        self.mark_write_pending = !done.synced.is_empty();
         self.defer(done.deferred, is_stopping);
         for (key, epoch) in done.epochs {
-            self.push(key, Input::EpochStarted(epoch));
+            self.push_input(key, Input::EpochStarted(epoch));
         }
         for (key, end) in done.synced {
-            self.push(key, Input::Synced(end));
+            self.push_input(key, Input::Synced(end));
         }
-        for (key, start) in done.starts {
-            self.push(key, Input::StartMoved(start));
+        for (key, start) in done.log_starts {
+            self.push_input(key, Input::StartMoved(start));
         }
     }
 
     /// Requeues the jobs that failed on a full disk, ahead of newer ones. A stopping shard drops
     /// them instead, and aborts the storage if requests are still waiting for a reply.
-    fn defer(&mut self, mut round: Round, is_stopping: bool) {
+    fn defer(&mut self, mut round: SyncRound, is_stopping: bool) {
         round.retain(|key| self.slots.contains_key(key));
         if !is_stopping {
-            self.round.epochs.splice(..0, round.epochs);
-            self.round.starts.splice(..0, round.starts);
+            self.next_round.epochs.splice(..0, round.epochs);
+            self.next_round.log_starts.splice(..0, round.log_starts);
         } else if !round.is_empty() && !self.replies.is_empty() {
             let storage = &self.env.storage;
             storage.abort("the disk is full while the broker is stopping");
         }
     }
 
-    fn reclaim_some(&mut self) {
-        let Some(key) = self.reclaim.pop() else {
+    fn reclaim_one_segment(&mut self) {
+        let Some(key) = self.needs_reclaim.pop() else {
             return;
         };
         let Some(slot) = self.slots.get_mut(&key) else {
@@ -395,18 +397,18 @@ impl Shard {
             Ok(more) => {
                 self.publish(key);
                 if more {
-                    self.reclaim.push(key);
+                    self.needs_reclaim.push(key);
                 }
             }
             Err(error) => self.env.storage.fail(&error),
         }
     }
 
-    fn storage_failed(&mut self) {
-        self.round_running = false;
+    fn on_storage_failed(&mut self) {
+        self.is_round_running = false;
         let keys: Vec<PartitionKey> = self.slots.keys().copied().collect();
         for key in keys {
-            self.push(key, Input::Abandon);
+            self.push_input(key, Input::Abandon);
         }
     }
 }

@@ -17,15 +17,15 @@ use headwater_log::{Checkpoint, EpochJob, LogEnv, LogError, PartitionKey, StartJ
 use headwater_record::Offset;
 
 use super::message::{Message, ShardMailbox};
-use super::round::{Round, RoundResult};
+use super::round::{SyncRound, SyncRoundResult};
 use crate::runtime::clock::Clock;
 use crate::runtime::limits::{
     CHECKPOINT_SYNCS_PER_THREAD, FULL_RETRY_INTERVAL, JOURNAL_CHECKPOINT_INTERVAL, SYNC_MARKS_IDLE,
     SYNC_THREADS_PER_ROUND_MAX,
 };
 use crate::runtime::metrics::Metrics;
-use crate::storage::data_dir::{FailsOnPanic, Storage};
-use crate::storage::replication::{Fetches, InSyncProposals};
+use crate::storage::data_dir::{FailOnPanicGuard, Storage};
+use crate::storage::replication::{FetchQueues, InSyncProposals};
 use crate::storage::session::Session;
 
 /// State shared by all shards and their syncers.
@@ -39,7 +39,7 @@ pub struct ShardEnv {
     /// Interval at which segment roll, retention and background sync are checked.
     pub retention_interval: Duration,
     /// Queue for the fetches of local followers.
-    pub fetches: Arc<Fetches>,
+    pub fetches: Arc<FetchQueues>,
     /// Queue for the ISR changes that local leaders propose.
     pub in_sync: Arc<InSyncProposals>,
     /// The broker's session with the metadata quorum.
@@ -47,11 +47,11 @@ pub struct ShardEnv {
 }
 
 /// The sender to a syncer.
-pub struct SyncerMailbox(mpsc::Sender<Round>);
+pub struct SyncerMailbox(mpsc::Sender<SyncRound>);
 
 impl SyncerMailbox {
     /// Sends a round. Its result arrives in the shard's mailbox.
-    pub fn send(&self, round: Round) {
+    pub fn send(&self, round: SyncRound) {
         drop(self.0.send(round));
     }
 }
@@ -68,12 +68,12 @@ pub fn start(
         env,
         shard,
         last_checkpoint: Instant::now(),
-        marks_are_due: false,
+        marks_need_sync: false,
     };
     thread::Builder::new()
         .name(format!("sync-{index}"))
         .spawn(move || {
-            let _guard = FailsOnPanic(syncer.env.storage.clone());
+            let _guard = FailOnPanicGuard(syncer.env.storage.clone());
             syncer.run(&mailbox);
         })?;
     Ok(SyncerMailbox(sender))
@@ -87,11 +87,11 @@ struct Syncer {
     last_checkpoint: Instant,
     /// Whether the previous round synced segment files directly. The journal has no record of those
     /// syncs, so the next round must sync their sync marks.
-    marks_are_due: bool,
+    marks_need_sync: bool,
 }
 
 impl Syncer {
-    fn run(mut self, mailbox: &mpsc::Receiver<Round>) {
+    fn run(mut self, mailbox: &mpsc::Receiver<SyncRound>) {
         loop {
             let marks_dirty = self.env.log.marks.is_dirty(self.index);
             let idle = if marks_dirty {
@@ -119,12 +119,12 @@ impl Syncer {
         }
     }
 
-    fn run_round(&mut self, mut round: Round) -> Result<(), LogError> {
+    fn run_round(&mut self, mut round: SyncRound) -> Result<(), LogError> {
         let started = Instant::now();
-        let deferred = Round {
+        let deferred = SyncRound {
             syncs: Vec::new(),
             epochs: self.run_until_full(&mut round.epochs, EpochJob::run)?,
-            starts: self.run_until_full(&mut round.starts, StartJob::run)?,
+            log_starts: self.run_until_full(&mut round.log_starts, StartJob::run)?,
         };
         self.sync_all(&round.syncs)?;
         // Once any write or sync in this data directory has failed, report nothing as durable, even
@@ -136,14 +136,14 @@ impl Syncer {
             thread::sleep(FULL_RETRY_INTERVAL);
         }
         let synced: Vec<_> = round.syncs.iter().map(|job| (job.key, job.end)).collect();
-        let done = RoundResult {
+        let done = SyncRoundResult {
             epochs: round
                 .epochs
                 .iter()
                 .map(|job| (job.key, job.epoch))
                 .collect(),
-            starts: round
-                .starts
+            log_starts: round
+                .log_starts
                 .iter()
                 .map(|job| (job.key, job.log_start))
                 .collect(),
@@ -183,7 +183,7 @@ impl Syncer {
     fn sync_all(&mut self, jobs: &[SyncJob]) -> Result<(), LogError> {
         let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
             jobs.iter().partition(|job| job.journal_bytes().is_some());
-        let marks_are_due = std::mem::take(&mut self.marks_are_due);
+        let marks_are_due = std::mem::take(&mut self.marks_need_sync);
         let journal = || self.env.log.journal.write(self.index, &small);
         let journaled = if large.is_empty() && !marks_are_due {
             journal()?
@@ -195,7 +195,7 @@ impl Syncer {
                 journaled
             })?
         };
-        self.marks_are_due = !large.is_empty() || !journaled;
+        self.marks_need_sync = !large.is_empty() || !journaled;
         if journaled {
             Ok(())
         } else {
@@ -219,7 +219,7 @@ impl Syncer {
         thread::Builder::new()
             .name(format!("checkpoint-{}", self.index))
             .spawn(move || {
-                let _guard = FailsOnPanic(env.storage.clone());
+                let _guard = FailOnPanicGuard(env.storage.clone());
                 if let Err(error) = run_checkpoint(&env, checkpoint) {
                     env.storage.fail(&error);
                 }
@@ -269,7 +269,7 @@ fn run_all(jobs: &[&SyncJob]) -> Result<(), LogError> {
 /// producers do wait for.
 fn run_checkpoint(env: &ShardEnv, checkpoint: Checkpoint) -> Result<(), LogError> {
     let parts = checkpoint
-        .segments()
+        .segment_count()
         .div_ceil(CHECKPOINT_SYNCS_PER_THREAD)
         .min(SYNC_THREADS_PER_ROUND_MAX);
     thread::scope(|scope| {

@@ -40,10 +40,10 @@ impl Waiter {
 
 /// The waiters registered with one partition.
 #[derive(Default)]
-pub(super) struct Waiters(Mutex<List>);
+pub(super) struct Waiters(Mutex<WaiterList>);
 
 #[derive(Default)]
-struct List {
+struct WaiterList {
     waiting: Vec<(Weak<Waiter>, usize)>,
     purge_at: usize,
 }

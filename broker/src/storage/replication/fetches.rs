@@ -13,17 +13,17 @@ use tokio::sync::{Notify, watch};
 
 /// The followers' fetches, by leader.
 #[derive(Default)]
-pub struct Fetches {
+pub struct FetchQueues {
     leaders: Mutex<HashMap<BrokerId, Arc<FetchQueue>>>,
-    added: watch::Sender<()>,
+    leader_added: watch::Sender<()>,
 }
 
-impl Fetches {
+impl FetchQueues {
     /// Sets a follower's current fetch, which includes its progress.
     pub fn submit(&self, leader: BrokerId, key: PartitionKey, fetch: Fetch) {
         let mut leaders = self.leaders.lock();
         let queue = leaders.entry(leader).or_insert_with(|| {
-            self.added.send_replace(());
+            self.leader_added.send_replace(());
             Arc::default()
         });
         queue.submit(key, fetch);
@@ -47,19 +47,19 @@ impl Fetches {
 
     /// Subscribes to the addition of leaders.
     pub(crate) fn watch_leaders(&self) -> watch::Receiver<()> {
-        self.added.subscribe()
+        self.leader_added.subscribe()
     }
 }
 
 /// The fetches to send to one leader.
 #[derive(Default)]
 pub(crate) struct FetchQueue {
-    state: Mutex<State>,
+    state: Mutex<QueueState>,
     notify: Notify,
 }
 
 #[derive(Default)]
-struct State {
+struct QueueState {
     partitions: HashMap<PartitionKey, FetchState>,
     /// Partitions whose latest fetch has not been sent.
     unsent: VecDeque<PartitionKey>,
@@ -124,7 +124,7 @@ impl FetchQueue {
     }
 
     /// Waits for unsent updates, and returns at least one and at most `partitions_max`.
-    pub(crate) async fn updates(&self, partitions_max: usize) -> Vec<FetchUpdate> {
+    pub(crate) async fn next_updates(&self, partitions_max: usize) -> Vec<FetchUpdate> {
         loop {
             let updates = self.state.lock().take(partitions_max);
             if !updates.is_empty() {
@@ -169,7 +169,7 @@ impl FetchQueue {
     }
 }
 
-impl State {
+impl QueueState {
     fn take(&mut self, partitions_max: usize) -> Vec<FetchUpdate> {
         let count = self.unsent.len().min(partitions_max);
         let mut updates = Vec::with_capacity(count);
@@ -211,7 +211,7 @@ mod tests {
     fn at(from: u64, stored_end: u64) -> Fetch {
         Fetch {
             leader_epoch: LeaderEpoch(1),
-            from: Offset::new(from),
+            fetch_offset: Offset::new(from),
             last_epoch: None,
             stored_end: Offset::new(stored_end),
             log_start: None,
@@ -222,7 +222,7 @@ mod tests {
 
     fn updates(queue: &FetchQueue) -> Vec<(u32, Fetch, bool)> {
         queue
-            .updates(2)
+            .next_updates(2)
             .now_or_never()
             .unwrap_or_default()
             .into_iter()
@@ -232,7 +232,7 @@ mod tests {
 
     #[test]
     fn only_changes_are_sent_and_only_a_new_position_requests_records() {
-        let fetches = Fetches::default();
+        let fetches = FetchQueues::default();
         fetches.submit(LEADER, key(0), at(0, 0));
         fetches.submit(LEADER, key(0), at(5, 0));
         let (_, queue) = fetches.leaders().pop().unwrap();
@@ -249,7 +249,7 @@ mod tests {
 
     #[test]
     fn a_new_stream_resends_all_fetches_in_parts() {
-        let fetches = Fetches::default();
+        let fetches = FetchQueues::default();
         (0..3).for_each(|index| fetches.submit(LEADER, key(index), at(0, 0)));
         let (_, queue) = fetches.leaders().pop().unwrap();
         for _ in 0..2 {
@@ -267,7 +267,7 @@ mod tests {
 
     #[test]
     fn a_replica_that_could_not_append_the_response_fetches_again() {
-        let fetches = Fetches::default();
+        let fetches = FetchQueues::default();
         (0..2).for_each(|index| fetches.submit(LEADER, key(index), at(0, 0)));
         let (_, queue) = fetches.leaders().pop().unwrap();
         assert_eq!(updates(&queue).len(), 2);

@@ -4,5 +4,5 @@
 pub(crate) mod fetches;
 mod in_sync;
 
-pub use fetches::Fetches;
+pub use fetches::FetchQueues;
 pub use in_sync::InSyncProposals;

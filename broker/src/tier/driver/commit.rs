@@ -9,7 +9,7 @@ use headwater_log::PartitionKey;
 use headwater_tier::Proposal;
 use rand::Rng;
 
-use super::super::{BrokerTier, metadata_head};
+use super::super::{BrokerTier, head_to_metadata};
 use super::Driver;
 use super::jobs::Completion;
 use crate::metadata::MetadataHandle;
@@ -20,18 +20,19 @@ impl Driver {
     /// passed and no command is in flight.
     pub(super) fn commit(&mut self) {
         let now_ms = self.parts.clock.now().monotonic_ms;
-        if self.committing || self.proposals.is_empty() || now_ms < self.commit_at_ms {
+        if self.is_committing || self.proposals.is_empty() || now_ms < self.next_commit_at_ms {
             return;
         }
-        self.committing = true;
-        self.commit_at_ms = now_ms + self.parts.tier.settings.commit_interval.as_millis() as u64;
+        self.is_committing = true;
+        self.next_commit_at_ms =
+            now_ms + self.parts.tier.settings.commit_interval.as_millis() as u64;
         let count = self.proposals.len().min(TIER_HEADS_PER_COMMAND_MAX);
         let proposals: Vec<Proposal> = self.proposals.drain(..count).collect();
         let tier = self.parts.tier.clone();
         let clock = self.parts.clock.clone();
         let metadata = self.parts.metadata.clone();
         let broker = self.parts.broker;
-        self.running.spawn(async move {
+        self.running_jobs.spawn(async move {
             let result = propose(&tier, &clock, &metadata, broker, &proposals).await;
             Completion::Commit(proposals, result)
         });
@@ -43,10 +44,10 @@ impl Driver {
         proposals: &[Proposal],
         result: &Result<HashMap<PartitionKey, String>, String>,
     ) {
-        self.committing = false;
+        self.is_committing = false;
         let now = self.parts.clock.now();
         for proposal in proposals {
-            let Some(slot) = self.slots.get_mut(&proposal.key) else {
+            let Some(slot) = self.partitions.get_mut(&proposal.key) else {
                 continue;
             };
             if slot.partition.leader_epoch() != proposal.head.leader_epoch {
@@ -85,7 +86,7 @@ async fn propose(
     let heads = proposals.iter().map(|proposal| TierHeadCommit {
         partition: proposal.key,
         parent: proposal.parent,
-        head: metadata_head(proposal.head),
+        head: head_to_metadata(proposal.head),
     });
     let command = CommitTierHeads {
         broker,

@@ -14,7 +14,7 @@ impl Driver {
         match completion {
             Completion::Upload(job, result) => {
                 self.end_write(job.key);
-                self.uploading -= 1;
+                self.upload_count -= 1;
                 self.handle_error(result.as_ref().err());
                 if let Ok(uploaded) = &result {
                     let metrics = &self.parts.metrics;
@@ -23,15 +23,15 @@ impl Driver {
                         .tier_uploaded_bytes
                         .inc_by(uploaded.entry.segment_bytes);
                 }
-                if let Some(slot) = self.slots.get_mut(&job.key) {
+                if let Some(slot) = self.partitions.get_mut(&job.key) {
                     slot.partition.on_uploaded(&job, result, now, jitter);
                 }
                 self.wake(job.key);
             }
-            Completion::Write(job, result) => {
+            Completion::WriteManifest(job, result) => {
                 self.end_write(job.key);
                 self.handle_error(result.as_ref().err());
-                if let Some(slot) = self.slots.get_mut(&job.key)
+                if let Some(slot) = self.partitions.get_mut(&job.key)
                     // Ignore a manifest written under an earlier leader epoch.
                     && slot.partition.leader_epoch() == job.leader_epoch
                 {
@@ -44,7 +44,7 @@ impl Driver {
             }
             Completion::Retain(job, result) => {
                 self.handle_error(result.as_ref().err());
-                if let Some(slot) = self.slots.get_mut(&job.key)
+                if let Some(slot) = self.partitions.get_mut(&job.key)
                     && let Some(start) = slot.partition.on_retention_checked(result, now, jitter)
                     && let Some(handle) = self.parts.registry.get(job.key)
                 {
@@ -54,11 +54,11 @@ impl Driver {
             }
             Completion::CollectGarbage(job, result) => {
                 self.handle_error(result.as_ref().err());
-                let Some(slot) = self.slots.get_mut(&job.key) else {
+                let Some(slot) = self.partitions.get_mut(&job.key) else {
                     return;
                 };
                 if let Ok(report) = &result {
-                    slot.garbage = report.waiting + report.held;
+                    slot.garbage_objects = report.waiting + report.held;
                     self.parts
                         .metrics
                         .tier_objects_deleted
@@ -67,7 +67,7 @@ impl Driver {
                 slot.partition.on_gc_finished(&job, result, now, jitter);
             }
             Completion::Commit(proposals, result) => self.on_commit_completed(&proposals, &result),
-            Completion::Delete(topic, result) => {
+            Completion::DeleteTopic(topic, result) => {
                 self.handle_error(result.as_ref().err());
                 let deleted = result.ok();
                 let objects = deleted.unwrap_or_default() as u64;
@@ -87,7 +87,7 @@ impl Driver {
                 let changed = update.topics.iter().map(|(id, _)| *id);
                 self.superseded.record_changes(changed, now.monotonic_ms);
             }
-            Completion::Trim(topic, result) => {
+            Completion::TrimTopicMetadata(topic, result) => {
                 self.handle_error(result.as_ref().err());
                 let has_remaining = match &result {
                     Ok(report) => report.waiting + report.held > 0,
@@ -100,13 +100,13 @@ impl Driver {
                     .record_check(topic, has_remaining.then_some(now.monotonic_ms + grace_ms));
             }
             Completion::Holds(result) => {
-                self.checking_holds = false;
+                self.is_checking_holds = false;
                 self.handle_error(result.as_ref().err());
                 if let Ok(holds) = result {
                     self.parts.tier.state.set_holds(holds);
                 }
             }
-            Completion::Probe => self.probing = false,
+            Completion::Probe => self.is_probing = false,
         }
     }
 

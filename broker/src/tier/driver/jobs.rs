@@ -9,7 +9,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use headwater_tier::{
     Action, CommitJob, GcJob, GcReport, Head, Hold, Proposal, RetainJob, StoreError,
-    StoreErrorKind, TierError, UploadJob, Uploaded,
+    StoreErrorKind, TierError, UploadJob, UploadedSegment,
 };
 
 use super::super::segment::LocalSegment;
@@ -19,16 +19,16 @@ use crate::storage::partition::handle::PartitionHandle;
 
 /// The result of a background job.
 pub(super) enum Completion {
-    Upload(UploadJob, Result<Uploaded, TierError>),
-    Write(CommitJob, Result<Head, TierError>),
+    Upload(UploadJob, Result<UploadedSegment, TierError>),
+    WriteManifest(CommitJob, Result<Head, TierError>),
     Retain(RetainJob, Result<Option<Offset>, TierError>),
     CollectGarbage(GcJob, Result<GcReport, TierError>),
     /// The rejected proposals with their reasons, or the error that failed all of them.
     Commit(Vec<Proposal>, Result<HashMap<PartitionKey, String>, String>),
-    Delete(TopicId, Result<usize, TierError>),
+    DeleteTopic(TopicId, Result<usize, TierError>),
     Snapshot(Update, Result<(), TierError>),
     /// Deletion of a topic's superseded metadata objects.
-    Trim(TopicId, Result<GcReport, TierError>),
+    TrimTopicMetadata(TopicId, Result<GcReport, TierError>),
     /// The holds on this cluster's objects.
     Holds(Result<Vec<Hold>, TierError>),
     /// A probe has finished. Its outcome is recorded in the tier's state.
@@ -42,8 +42,8 @@ impl Driver {
         match action {
             Action::Upload(job) => {
                 self.begin_write(job.key);
-                self.uploading += 1;
-                let permits = self.uploads.clone();
+                self.upload_count += 1;
+                let permits = self.upload_permits.clone();
                 let bytes = segment_bytes(&job, view);
                 let storage = self.parts.storage.clone();
                 let mut source = LocalSegment {
@@ -52,7 +52,7 @@ impl Driver {
                     base: job.base_offset,
                     end: job.end_offset,
                 };
-                self.running.spawn(async move {
+                self.running_jobs.spawn(async move {
                     let result = match ready {
                         Err(error) => Err(error),
                         Ok(()) => {
@@ -72,14 +72,14 @@ impl Driver {
                     Completion::Upload(job, result)
                 });
             }
-            Action::Write(job) => {
+            Action::WriteManifest(job) => {
                 self.begin_write(job.key);
                 self.spawn_small_request(async move {
                     let result = match ready {
                         Err(error) => Err(error),
                         Ok(()) => tier.tier.write_manifest(&job).await,
                     };
-                    Completion::Write(job, result)
+                    Completion::WriteManifest(job, result)
                 });
             }
             Action::Retain(job) => self.spawn_small_request(async move {
@@ -104,8 +104,8 @@ impl Driver {
         &mut self,
         work: impl Future<Output = Completion> + Send + 'static,
     ) {
-        let permits = self.small_requests.clone();
-        self.running.spawn(async move {
+        let permits = self.small_request_permits.clone();
+        self.running_jobs.spawn(async move {
             let _permit = permits.acquire().await;
             work.await
         });
@@ -125,15 +125,15 @@ impl Driver {
     }
 
     fn begin_write(&mut self, key: PartitionKey) {
-        *self.writing.entry(TopicId(key.topic)).or_default() += 1;
+        *self.writes_in_flight.entry(TopicId(key.topic)).or_default() += 1;
     }
 
     pub(super) fn end_write(&mut self, key: PartitionKey) {
         let topic = TopicId(key.topic);
-        if let Some(count) = self.writing.get_mut(&topic) {
+        if let Some(count) = self.writes_in_flight.get_mut(&topic) {
             *count -= 1;
             if *count == 0 {
-                self.writing.remove(&topic);
+                self.writes_in_flight.remove(&topic);
             }
         }
     }

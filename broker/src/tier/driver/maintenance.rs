@@ -45,17 +45,17 @@ impl Driver {
         if self.parts.tier.state.is_held() {
             return;
         }
-        let (snapshots, writing) = (&self.snapshots, &self.writing);
+        let (snapshots, writing) = (&self.snapshots, &self.writes_in_flight);
         let is_busy = |id| writing.contains_key(&id) || snapshots.is_writing(id);
         let deleted_topics = image.deleted_topics();
         let tiered =
             deleted_topics.filter_map(|(id, deleted_topic)| deleted_topic.tiered.then_some(id));
         if let Some(topic) = self.topic_deletions.plan(tiered, grace_ms, now_ms, is_busy) {
-            self.delete(image, topic);
+            self.delete_topic_objects(image, topic);
         }
         let exists = |id| image.topic_by_id(id).is_some();
         if let Some(topic) = self.superseded.plan(now_ms, exists) {
-            self.trim(topic, grace_ms);
+            self.trim_topic_metadata(topic, grace_ms);
         }
     }
 
@@ -63,11 +63,11 @@ impl Driver {
     /// see both in the status. Also, a new owner is detected by its numbered owner object, and old
     /// owner objects are eventually deleted, so infrequent checks could miss one.
     fn check_holds_and_owner(&mut self, now_ms: u64) {
-        if self.checking_holds || now_ms < self.check_holds_at_ms {
+        if self.is_checking_holds || now_ms < self.next_hold_check_at_ms {
             return;
         }
-        self.checking_holds = true;
-        self.check_holds_at_ms = now_ms + HOLD_CHECK_INTERVAL_MS;
+        self.is_checking_holds = true;
+        self.next_hold_check_at_ms = now_ms + HOLD_CHECK_INTERVAL_MS;
         let tier = self.parts.tier.clone();
         let clock = self.parts.clock.clone();
         self.spawn_small_request(async move {
@@ -80,7 +80,7 @@ impl Driver {
         });
     }
 
-    fn trim(&mut self, topic: TopicId, grace_ms: u64) {
+    fn trim_topic_metadata(&mut self, topic: TopicId, grace_ms: u64) {
         let tier = self.parts.tier.clone();
         let clock = self.parts.clock.clone();
         self.spawn_small_request(async move {
@@ -89,11 +89,11 @@ impl Driver {
             let trimmed = tier
                 .tier
                 .trim_topic(topic.0, grace_ms, clock_id, &tier.fence, &now_ms);
-            Completion::Trim(topic, trimmed.await)
+            Completion::TrimTopicMetadata(topic, trimmed.await)
         });
     }
 
-    fn delete(&mut self, image: &Image, topic: TopicId) {
+    fn delete_topic_objects(&mut self, image: &Image, topic: TopicId) {
         let tier = self.parts.tier.clone();
         let clock = self.parts.clock.clone();
         let adopted = image.restored_from().filter(|from| from.adopted);
@@ -117,7 +117,7 @@ impl Driver {
                     (Err(error), _) | (_, Err(error)) => Err(error),
                 };
             }
-            Completion::Delete(topic, deleted)
+            Completion::DeleteTopic(topic, deleted)
         });
     }
 
@@ -132,7 +132,7 @@ impl Driver {
     /// none has been sent recently, sends a test request to detect recovery.
     fn probe(&mut self) {
         let now = self.parts.clock.now();
-        if self.probing || now.monotonic_ms < self.probe_at_ms {
+        if self.is_probing || now.monotonic_ms < self.next_probe_at_ms {
             return;
         }
         let tier = self.parts.tier.clone();
@@ -150,10 +150,10 @@ impl Driver {
                 None => return,
             },
         };
-        self.probing = true;
-        self.probe_at_ms = now.monotonic_ms + interval_ms;
+        self.is_probing = true;
+        self.next_probe_at_ms = now.monotonic_ms + interval_ms;
         let take_over = self.take_over();
-        self.running.spawn(async move {
+        self.running_jobs.spawn(async move {
             match request_kind {
                 None => {
                     let probed = probe(&tier, take_over).await;

@@ -20,8 +20,8 @@ pub(super) fn operator(
     credentials: Option<&Credentials>,
 ) -> anyhow::Result<Operator> {
     // Credential providers use TLS even if the store's endpoint does not.
-    let encrypted = credentials.is_none() || !address(url).starts_with("http://");
-    let http = http::transport(encrypted)?;
+    let needs_tls = credentials.is_none() || !address(url).starts_with("http://");
+    let http = http::transport(needs_tls)?;
     Ok(match url {
         StoreUrl::Fs { .. } | StoreUrl::Memory => unreachable!("only for the clouds"),
         StoreUrl::S3 {
@@ -147,7 +147,7 @@ fn account_of(url: &StoreUrl, credentials: Option<&Credentials>) -> Option<Strin
     };
     account
         .clone()
-        .or_else(|| Some(credentials?.find("account_name")?.to_owned()))
+        .or_else(|| Some(credentials?.get_optional("account_name")?.to_owned()))
         .or_else(|| std::env::var("AZURE_STORAGE_ACCOUNT_NAME").ok())
         .or_else(from_endpoint)
 }

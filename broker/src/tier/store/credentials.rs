@@ -52,12 +52,12 @@ impl Credentials {
 
     /// Returns a required value.
     pub(super) fn get(&self, name: &'static str) -> anyhow::Result<&str> {
-        self.find(name)
+        self.get_optional(name)
             .with_context(|| format!("tier.credentials_dir holds no {name}"))
     }
 
     /// Returns an optional value.
-    pub(super) fn find(&self, name: &'static str) -> Option<&str> {
+    pub(super) fn get_optional(&self, name: &'static str) -> Option<&str> {
         let value = self.0.get(name).map(String::as_str);
         value.filter(|value| !value.is_empty())
     }

@@ -38,7 +38,7 @@ struct Opener {
     options: StoreOptions,
     metrics: StoreMetrics,
     /// Describes the credential sources, for error messages.
-    credentials_from: String,
+    credential_sources: String,
     /// The HTTP proxy for the store, if any.
     proxy: Option<String>,
     state: Mutex<OpenState>,
@@ -64,7 +64,7 @@ impl ReloadingStore {
         let has_credentials = !matches!(url, StoreUrl::Fs { .. } | StoreUrl::Memory);
         let credentials_dir = credentials_dir.filter(|_| has_credentials);
         let opener = Opener {
-            credentials_from: describe_sources(&url, credentials_dir),
+            credential_sources: describe_sources(&url, credentials_dir),
             proxy: clouds::proxy(&url),
             url,
             data_dir: data_dir.to_owned(),
@@ -97,7 +97,7 @@ impl ReloadingStore {
         key: &str,
     ) -> Result<Arc<Arc<dyn Store>>, StoreError> {
         self.first_attempt.get_or_init(|| self.try_open()).await;
-        if self.opener.is_due(self.store.load().is_some()) {
+        if self.opener.is_check_due(self.store.load().is_some()) {
             self.try_open().await;
         }
         let missing = || {
@@ -124,9 +124,10 @@ impl Opener {
 
     /// Returns whether it is time to check the credentials or to retry opening the store. Resets
     /// the timer, so that only one of several concurrent callers gets `true`.
-    fn is_due(&self, is_open: bool) -> bool {
+    fn is_check_due(&self, is_open: bool) -> bool {
         let mut state = self.state();
-        let is_interval_over = self.options.credentials_interval <= state.checked_at.elapsed();
+        let is_interval_over =
+            self.options.credentials_check_interval <= state.checked_at.elapsed();
         let due = match &self.credentials_dir {
             // Reading the credential files is cheap, so check right after a denied request: they
             // may have just been rotated.
@@ -182,7 +183,7 @@ impl Opener {
         }
         let write = WriteOptions {
             chunk_bytes: self.options.part_bytes,
-            concurrent: self.options.parts_max,
+            concurrent: self.options.parts_in_flight_max,
         };
         let operator = operator(&self.url, credentials, &self.options, &self.metrics)
             .map_err(|error| self.open_error(StoreErrorKind::NoStore, &error))?;
@@ -198,7 +199,7 @@ impl Opener {
         result.map_err(|mut error| {
             match (error.kind, &self.proxy) {
                 (StoreErrorKind::Denied, _) => {
-                    let from = &self.credentials_from;
+                    let from = &self.credential_sources;
                     error.detail += &format!("; credentials are looked up in {from}");
                     self.state().was_denied = true;
                 }

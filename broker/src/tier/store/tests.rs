@@ -110,7 +110,7 @@ async fn a_directory_that_cannot_be_created_is_reported_until_it_can() {
     let expected = format!("cannot open the directory {}", file.display());
     assert_fails(&url, &[], StoreErrorKind::NoStore, &expected).await;
     let options = StoreOptions {
-        credentials_interval: Duration::ZERO,
+        credentials_check_interval: Duration::ZERO,
         ..StoreOptions::default()
     };
     let store = open(&url, None, dir.path(), &options, &StoreMetrics::default()).unwrap();

@@ -32,7 +32,7 @@ pub(super) fn new_topic(name: &str) -> CreatableTopic {
         .with_replication_factor(-1)
 }
 
-pub(super) fn assigned(name: &str, partitions: &[(i32, &[i32])]) -> CreatableTopic {
+pub(super) fn topic_with_assignments(name: &str, partitions: &[(i32, &[i32])]) -> CreatableTopic {
     let assignment = |(index, replicas): &(i32, &[i32])| {
         CreatableReplicaAssignment::default()
             .with_partition_index(*index)
@@ -68,7 +68,10 @@ pub(super) fn partition_increase(
         .with_assignments(assignments.map(|all| all.iter().map(assignment).collect()))
 }
 
-pub(super) async fn grow(kafka: &mut Client, topic: CreatePartitionsTopic) -> Option<Code> {
+pub(super) async fn create_partitions(
+    kafka: &mut Client,
+    topic: CreatePartitionsTopic,
+) -> Option<Code> {
     let request = CreatePartitionsRequest::default().with_topics(vec![topic]);
     Code::try_from_code(kafka.call(3, &request).await.results[0].error_code)
 }
@@ -106,15 +109,18 @@ async fn a_new_topic_gets_the_first_error_in_kafkas_order() {
             Code::InvalidReplicationFactor,
         ),
         (
-            assigned("t", &[(0, &[1])]).with_num_partitions(1),
+            topic_with_assignments("t", &[(0, &[1])]).with_num_partitions(1),
             Code::InvalidRequest,
         ),
-        (assigned("t", &[(0, &[])]), bad_assignment),
-        (assigned("t", &[(0, &[1, 1])]), bad_assignment),
-        (assigned("t", &[(0, &[-1])]), bad_assignment),
-        (assigned("t", &[(0, &[9])]), bad_assignment),
-        (assigned("t", &[(1, &[1])]), bad_assignment),
-        (assigned("t", &[(0, &[1]), (0, &[1])]), bad_assignment),
+        (topic_with_assignments("t", &[(0, &[])]), bad_assignment),
+        (topic_with_assignments("t", &[(0, &[1, 1])]), bad_assignment),
+        (topic_with_assignments("t", &[(0, &[-1])]), bad_assignment),
+        (topic_with_assignments("t", &[(0, &[9])]), bad_assignment),
+        (topic_with_assignments("t", &[(1, &[1])]), bad_assignment),
+        (
+            topic_with_assignments("t", &[(0, &[1]), (0, &[1])]),
+            bad_assignment,
+        ),
     ] {
         for validate_only in [true, false] {
             let request = CreateTopicsRequest::default().with_topics(vec![topic.clone()]);
@@ -176,7 +182,11 @@ async fn added_partitions_need_one_valid_assignment_each() {
         ),
         (partition_increase("t", 2, Some(&[&[1]])), None),
     ] {
-        assert_eq!(grow(&mut kafka, topic.clone()).await, code, "{topic:?}");
+        assert_eq!(
+            create_partitions(&mut kafka, topic.clone()).await,
+            code,
+            "{topic:?}"
+        );
     }
 }
 

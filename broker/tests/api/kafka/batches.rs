@@ -22,9 +22,9 @@ const CODECS: [Compression; 4] = [
     Compression::Lz4,
     Compression::Zstd,
 ];
-pub(super) const UNCHECKED: (&str, &str) = ("produce.validate_batches", "false");
+pub(super) const NO_VALIDATION: (&str, &str) = ("produce.validate_batches", "false");
 
-fn zeros(codec: Compression, bytes: usize) -> Batch {
+fn batch_of_zeros(codec: Compression, bytes: usize) -> Batch {
     let mut builder = BatchBuilder::new(codec);
     let record = Record {
         value: Some(vec![0; bytes].into()),
@@ -35,7 +35,7 @@ fn zeros(codec: Compression, bytes: usize) -> Batch {
     builder.build().unwrap()
 }
 
-fn malformed() -> Vec<(String, RawBatch, i16)> {
+fn malformed_batches() -> Vec<(String, RawBatch, i16)> {
     let one = RawBatch::of(&[record(0, 0)]);
     let two = RawBatch::of(&[record(0, 0), record(1, 0)]);
     let headers = |bytes: &[u8]| RawBatch::of(&[record_with(0, 0, b"v", bytes)]);
@@ -92,7 +92,7 @@ fn malformed() -> Vec<(String, RawBatch, i16)> {
         add(&format!("codec {codec}"), raw, UNKNOWN_SERVER_ERROR);
     }
     for codec in CODECS {
-        let batch = zeros(codec, 300);
+        let batch = batch_of_zeros(codec, 300);
         let payload = &batch.bytes()[61..];
         for kept in [payload.len() / 2, payload.len() - 1] {
             let raw = one.clone().with(|it| it.payload = payload[..kept].into());
@@ -132,7 +132,7 @@ async fn malformed_batches_are_rejected_on_both_protocols() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     let invalid = "INVALID_BATCH".to_owned();
-    for (name, raw, code) in malformed() {
+    for (name, raw, code) in malformed_batches() {
         let stored = produce(&mut kafka, "t", &[raw.bytes()]).await;
         assert_eq!(stored, [(code, -1)], "{name}");
         let unary = produce_grpc(&mut harness, raw.bytes()).await;
@@ -224,7 +224,8 @@ async fn highly_compressible_batches_are_accepted_and_found_by_time() {
         harness.create(&topic, 1).await;
         // The largest batch is validated by streaming, the middle one on a blocking thread, and the
         // smallest on the runtime.
-        let sent = [18 << 20, 1 << 20, 1 << 10].map(|bytes| zeros(codec, bytes).bytes().clone());
+        let sent =
+            [18 << 20, 1 << 20, 1 << 10].map(|bytes| batch_of_zeros(codec, bytes).bytes().clone());
         assert_eq!(
             produce(&mut kafka, &topic, &sent).await,
             [(0, 0), (0, 1), (0, 2)]
@@ -240,7 +241,7 @@ async fn a_retry_is_a_duplicate_whichever_attempt_was_corrected() {
         let raw = RawBatch::of(&[record(0, 5)]).with(|it| it.max_ms = -1);
         raw.with(|it| it.producer = (7, sequence)).bytes()
     };
-    let mut harness = Harness::start_with(&[UNCHECKED]).await;
+    let mut harness = Harness::start_with(&[NO_VALIDATION]).await;
     harness.create("t", 1).await;
     assert_eq!(
         produce_grpc(&mut harness, with_sequence(0)).await,
@@ -262,7 +263,7 @@ async fn a_retry_is_a_duplicate_whichever_attempt_was_corrected() {
     let mut kafka = Client::connect(&harness).await;
     let stored = produce(&mut kafka, "t", &[0, 2, 2].map(with_sequence)).await;
     assert_eq!(stored, [(0, 0), (0, 2), (0, 2)]);
-    let mut harness = harness.restart(&[UNCHECKED]).await;
+    let mut harness = harness.restart(&[NO_VALIDATION]).await;
     assert_eq!(
         produce_grpc(&mut harness, with_sequence(1)).await,
         Ok((1, true))
@@ -274,7 +275,7 @@ async fn a_retry_is_a_duplicate_whichever_attempt_was_corrected() {
 
 #[tokio::test]
 async fn without_validation_a_batch_is_stored_as_sent() {
-    let (mut harness, mut kafka) = start(&[UNCHECKED]).await;
+    let (mut harness, mut kafka) = start(&[NO_VALIDATION]).await;
     harness.create("t", 1).await;
     let sent = RawBatch::of(&[record(0, 0)]).with(|it| (it.attributes, it.max_ms) = (GZIP, -1));
     assert_eq!(produce(&mut kafka, "t", &[sent.bytes()]).await, [(0, 0)]);

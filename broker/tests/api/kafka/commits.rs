@@ -44,7 +44,7 @@ async fn sentinels_and_the_empty_group_id_survive_a_restart() {
 }
 
 #[tokio::test]
-async fn a_grpc_member_starts_where_a_sentinel_points() {
+async fn a_grpc_member_starts_at_the_position_of_a_committed_sentinel_offset() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     produce(&mut kafka, "t", &[batch(&["a", "b"]).bytes().clone()]).await;

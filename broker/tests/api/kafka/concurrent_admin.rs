@@ -8,7 +8,7 @@ use kafka_protocol::messages::incremental_alter_configs_request::{
 };
 use kafka_protocol::messages::{DeleteTopicsRequest, IncrementalAlterConfigsRequest};
 
-use super::admin::{create, grow, new_topic, partition_increase};
+use super::admin::{create, create_partitions, new_topic, partition_increase};
 use super::several_brokers::three_brokers;
 use super::*;
 
@@ -66,7 +66,7 @@ async fn concurrent_changes_of_one_topic_all_apply() {
         let (first, second, third, over_grpc) = tokio::join!(
             set(&mut a, "retention.ms", value),
             set(&mut b, "retention.bytes", value),
-            grow(&mut c, partition_increase("t", 1 + round, None)),
+            create_partitions(&mut c, partition_increase("t", 1 + round, None)),
             update(&brokers[1], 0, segment_ms(value)),
         );
         assert_eq!([first, second, third], [None; 3]);
@@ -99,7 +99,7 @@ async fn exactly_one_of_several_equal_concurrent_requests_succeeds() {
         check(join_all(creates).await, Code::TopicAlreadyExists);
         let grows = clients
             .iter_mut()
-            .map(|it| grow(it, partition_increase("t", 2, None)));
+            .map(|it| create_partitions(it, partition_increase("t", 2, None)));
         check(join_all(grows).await, Code::InvalidPartitions);
         check(
             join_all(clients.iter_mut().map(delete)).await,

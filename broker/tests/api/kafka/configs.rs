@@ -127,7 +127,7 @@ async fn describe(kafka: &mut Client, kind: i8, name: &str) -> DescribeConfigsRe
 }
 
 /// Returns the topic's overrides as `key=value`.
-pub(super) async fn overridden(kafka: &mut Client, topic: &str) -> Vec<String> {
+pub(super) async fn overrides(kafka: &mut Client, topic: &str) -> Vec<String> {
     describe(kafka, TOPIC, topic)
         .await
         .configs
@@ -290,14 +290,17 @@ async fn each_kind_of_resource_has_kafkas_code() {
 async fn null_values_and_repeated_keys_have_kafkas_codes() {
     const KEY: &str = "retention.ms";
     let (_harness, mut kafka) = start(&[]).await;
-    let (null, twice) = ([(KEY, None)], [(KEY, Some("x")), (KEY, Some("2"))]);
+    let (null, duplicate_keys) = ([(KEY, None)], [(KEY, Some("x")), (KEY, Some("2"))]);
     assert_eq!(
         create_nullable(&mut kafka, "t", &null).await.0,
         INVALID_CONFIG
     );
-    assert_eq!(create_nullable(&mut kafka, "t", &twice).await.0, 0);
+    assert_eq!(create_nullable(&mut kafka, "t", &duplicate_keys).await.0, 0);
     assert_eq!(replace(&mut kafka, "t", &null).await, INVALID_REQUEST);
-    assert_eq!(replace(&mut kafka, "t", &twice).await, INVALID_REQUEST);
+    assert_eq!(
+        replace(&mut kafka, "t", &duplicate_keys).await,
+        INVALID_REQUEST
+    );
     for (changes, code) in [
         (&[(KEY, SET, None)][..], INVALID_REQUEST),
         (&[("cleanup.policy", APPEND, None)], INVALID_REQUEST),
@@ -321,7 +324,7 @@ async fn null_values_and_repeated_keys_have_kafkas_codes() {
     let responses = kafka.call(1, &request).await.responses;
     let codes: Vec<i16> = responses.iter().map(|it| it.error_code).collect();
     assert_eq!(codes, [INVALID_REQUEST; 2]);
-    assert_eq!(overridden(&mut kafka, "t").await, ["retention.ms=2"]);
+    assert_eq!(overrides(&mut kafka, "t").await, ["retention.ms=2"]);
 }
 
 #[tokio::test]
@@ -339,7 +342,7 @@ async fn lists_are_appended_to_and_subtracted_from() {
         let changes = [("cleanup.policy", operation, Some(items))];
         assert_eq!(alter(&mut kafka, TOPIC, "t", &changes).await, 0);
         assert_eq!(
-            overridden(&mut kafka, "t").await,
+            overrides(&mut kafka, "t").await,
             [format!("cleanup.policy={expected}")]
         );
     }
@@ -347,7 +350,7 @@ async fn lists_are_appended_to_and_subtracted_from() {
         replace(&mut kafka, "t", &[("flush.ms", Some("1"))]).await,
         0
     );
-    assert_eq!(overridden(&mut kafka, "t").await, ["flush.ms=1"]);
+    assert_eq!(overrides(&mut kafka, "t").await, ["flush.ms=1"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -371,7 +374,7 @@ async fn concurrent_appends_through_all_brokers_all_apply() {
         alter(&mut kafka, TOPIC, "t", &[(KEY, APPEND, Some("9:1"))]).await,
         0
     );
-    assert_eq!(overridden(&mut kafka, "t").await[0].split(',').count(), 10);
+    assert_eq!(overrides(&mut kafka, "t").await[0].split(',').count(), 10);
     // In proxy mode, the only broker has id 0.
     let described = describe(&mut kafka, BROKER, "0").await;
     assert!(summary(&described, "min.insync.replicas").starts_with("2 "));

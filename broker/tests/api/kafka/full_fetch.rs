@@ -10,8 +10,8 @@ use crate::tier::{FS, small_segments};
 use crate::{earliest, proxy};
 
 /// The broker's maximum fetch wait. No test takes this long unless its fetch waits.
-const LONG: Duration = Duration::from_secs(30);
-const SHORT: Duration = Duration::from_millis(300);
+const LONG_WAIT: Duration = Duration::from_secs(30);
+const SHORT_WAIT: Duration = Duration::from_millis(300);
 /// A per-partition limit that fits one batch of [`fill`], but not two.
 const PARTITION_BYTES: i32 = 10_000;
 
@@ -69,13 +69,13 @@ async fn waits(harness: &Harness, topics: &[&str], min_bytes: i32, wait: Duratio
 async fn assert_waits(harness: &Harness) {
     // As in Kafka, a partition's backlog counts toward `min_bytes` up to the partition's size
     // limit.
-    assert!(!waits(harness, &["t0"], 7_000, LONG).await);
-    assert!(!waits(harness, &["t0", "t1"], PARTITION_BYTES, LONG).await);
-    assert!(!waits(harness, &["t0", "t2"], 15_000, LONG).await);
-    assert!(waits(harness, &["t0", "t1"], 15_000, SHORT).await);
-    assert!(waits(harness, &["t2"], 7_000, SHORT).await);
+    assert!(!waits(harness, &["t0"], 7_000, LONG_WAIT).await);
+    assert!(!waits(harness, &["t0", "t1"], PARTITION_BYTES, LONG_WAIT).await);
+    assert!(!waits(harness, &["t0", "t2"], 15_000, LONG_WAIT).await);
+    assert!(waits(harness, &["t0", "t1"], 15_000, SHORT_WAIT).await);
+    assert!(waits(harness, &["t2"], 7_000, SHORT_WAIT).await);
     // Kafka would wait here, although the response cannot grow any further.
-    assert!(!waits(harness, &["t0"], 20_000, LONG).await);
+    assert!(!waits(harness, &["t0"], 20_000, LONG_WAIT).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -21,7 +21,7 @@ use crate::{Harness, batch, cluster};
 const MESSAGE_TOO_LARGE: i16 = 10;
 
 /// Builds a batch of exactly `bytes` bytes.
-fn sized(bytes: usize) -> Bytes {
+fn batch_of_size(bytes: usize) -> Bytes {
     let encode = |value_bytes| batch(&[&"x".repeat(value_bytes)]).bytes().clone();
     let overhead = encode(bytes - 70).len() - (bytes - 70);
     let sized = encode(bytes - overhead);
@@ -39,14 +39,19 @@ async fn the_batch_size_limit_counts_the_whole_batch() {
         ("large", &[("max.message.bytes", "20971520")], 16 << 20),
     ] {
         assert_eq!(create(&mut kafka, topic, configs).await.0, 0);
-        let stored = produce(&mut kafka, topic, &[sized(max), sized(max + 1)]).await;
+        let stored = produce(
+            &mut kafka,
+            topic,
+            &[batch_of_size(max), batch_of_size(max + 1)],
+        )
+        .await;
         assert_eq!(stored, [(0, 0), (MESSAGE_TOO_LARGE, -1)], "{topic}");
     }
 }
 
 /// Sends a produce request and retries as a producer does, because on a busy machine a commit can
 /// miss its deadline or the connection can close. A deadlock would still fail every attempt.
-async fn store(broker: &Harness, request: &ProduceRequest) {
+async fn produce_with_retries(broker: &Harness, request: &ProduceRequest) {
     let stores = async || {
         let mut kafka = Client::connect(broker).await;
         let response = AssertUnwindSafe(kafka.call(12, request))
@@ -72,7 +77,7 @@ async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
     for broker in &brokers {
         cluster::wait_for_partitions(broker, "t", |partition| partition.isr.len() == 2).await;
     }
-    let part = PartitionProduceData::default().with_records(Some(sized((1 << 20) - 16)));
+    let part = PartitionProduceData::default().with_records(Some(batch_of_size((1 << 20) - 16)));
     let parts = (0..PARTITIONS).map(|index| part.clone().with_index(index));
     let topic = TopicProduceData::default()
         .with_name(topic_name("t"))
@@ -80,7 +85,12 @@ async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
     let request = ProduceRequest::default()
         .with_acks(-1)
         .with_topic_data(vec![topic]);
-    join_all(brokers.iter().map(|broker| store(broker, &request))).await;
+    join_all(
+        brokers
+            .iter()
+            .map(|broker| produce_with_retries(broker, &request)),
+    )
+    .await;
     for broker in &brokers {
         let in_flight = &broker.broker.metrics().produce_in_flight_bytes;
         let is_released = async || {

@@ -3,7 +3,7 @@
 use headwater_proto::v1;
 use headwater_proto::v1::subscribe_response::Message;
 
-use super::batches::UNCHECKED;
+use super::batches::NO_VALIDATION;
 use super::raw::{GZIP, RawBatch, record, record_with, varint};
 use super::*;
 use crate::{offset, proxy};
@@ -15,7 +15,7 @@ fn offsets(data: &v1::PartitionData) -> (Vec<i64>, i64) {
 
 #[tokio::test]
 async fn an_undecodable_batch_is_reported_and_later_records_are_not_skipped() {
-    let (mut harness, mut kafka) = start(&[UNCHECKED]).await;
+    let (mut harness, mut kafka) = start(&[NO_VALIDATION]).await;
     harness.create("t", 1).await;
     let valid = RawBatch::of(&[record(0, 0)]);
     let garbage = valid.clone().with(|it| it.attributes = GZIP);

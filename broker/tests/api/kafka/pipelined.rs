@@ -79,14 +79,14 @@ async fn gaining_leadership_between_two_batches_causes_no_gap() {
         [NOT_LEADER]
     );
 
-    let old = &brokers[1].broker;
+    let old_leader = &brokers[1].broker;
     let fence = Command::FenceBroker(image.broker(leader).unwrap().peer());
-    old.metadata().propose(fence).await.unwrap();
+    old_leader.metadata().propose(fence).await.unwrap();
     cluster::wait_for_partitions(&brokers[0], "t", |partition| {
         partition.leader != Some(leader)
     })
     .await;
-    brokers[0].broker.metadata().reconciled().await;
+    brokers[0].broker.metadata().wait_reconciled().await;
     let following = codes(&mut kafka, &[batch_with_sequence(1)]).await;
     assert!([NOT_LEADER, NOT_ENOUGH_REPLICAS].contains(&following[0]));
 }

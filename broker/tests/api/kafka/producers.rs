@@ -20,7 +20,7 @@ fn idempotent_batch(id: i64, sequence: i32) -> Bytes {
         .bytes()
 }
 
-async fn init(kafka: &mut Client) -> i64 {
+async fn init_producer(kafka: &mut Client) -> i64 {
     let request = InitProducerIdRequest::default().with_transactional_id(None);
     let response = kafka.call(4, &request).await;
     assert_eq!(response.error_code, 0);
@@ -36,9 +36,9 @@ async fn recreate(harness: &mut Harness, topic: &str) {
 #[tokio::test]
 async fn producers_survive_a_recreated_topic() {
     let (mut harness, mut kafka) = start(&[]).await;
-    let older = init(&mut kafka).await;
+    let older = init_producer(&mut kafka).await;
     harness.create("t", 1).await;
-    let younger = init(&mut kafka).await;
+    let younger = init_producer(&mut kafka).await;
     let first = [idempotent_batch(older, 0), idempotent_batch(younger, 0)];
     assert_eq!(produce(&mut kafka, "t", &first).await, [(0, 0), (0, 1)]);
     recreate(&mut harness, "t").await;
@@ -56,7 +56,7 @@ async fn producers_with_ids_from_different_brokers_survive_a_recreated_topic() {
     let mut producers = Vec::new();
     for (offset, harness) in (0..).zip(&brokers) {
         let mut kafka = Client::connect(harness).await;
-        let id = init(&mut kafka).await;
+        let id = init_producer(&mut kafka).await;
         assert_eq!(
             produce(&mut kafka, "t0", &[idempotent_batch(id, 0)]).await,
             [(0, offset)]
@@ -71,7 +71,7 @@ async fn producers_with_ids_from_different_brokers_survive_a_recreated_topic() {
             topology.changed().await.unwrap();
         }
         cluster::wait_for_partitions(harness, "t0", |partition| partition.isr.len() == 3).await;
-        harness.broker.metadata().reconciled().await;
+        harness.broker.metadata().wait_reconciled().await;
     }
     for (offset, (kafka, id)) in (0..).zip(&mut producers) {
         assert_eq!(

@@ -67,23 +67,23 @@ impl RawBatch {
     }
 
     pub(super) fn bytes(&self) -> Bytes {
-        let mut covered = Vec::new();
-        covered.put_u16(self.attributes);
-        covered.put_i32(self.count - 1);
-        covered.put_i64(self.base_ms);
-        covered.put_i64(self.max_ms);
-        covered.put_i64(self.producer.0);
-        covered.put_i16(if self.producer.0 < 0 { -1 } else { 0 });
-        covered.put_i32(self.producer.1);
-        covered.put_i32(self.count);
-        covered.put_slice(&self.payload);
+        let mut checksummed = Vec::new();
+        checksummed.put_u16(self.attributes);
+        checksummed.put_i32(self.count - 1);
+        checksummed.put_i64(self.base_ms);
+        checksummed.put_i64(self.max_ms);
+        checksummed.put_i64(self.producer.0);
+        checksummed.put_i16(if self.producer.0 < 0 { -1 } else { 0 });
+        checksummed.put_i32(self.producer.1);
+        checksummed.put_i32(self.count);
+        checksummed.put_slice(&self.payload);
         let mut bytes = Vec::new();
         bytes.put_i64(self.base_offset);
-        bytes.put_i32(covered.len() as i32 + 9);
+        bytes.put_i32(checksummed.len() as i32 + 9);
         bytes.put_i32(-1);
         bytes.put_u8(self.magic);
-        bytes.put_u32(crc32c::crc32c(&covered));
-        bytes.put_slice(&covered);
+        bytes.put_u32(crc32c::crc32c(&checksummed));
+        bytes.put_slice(&checksummed);
         bytes.into()
     }
 }

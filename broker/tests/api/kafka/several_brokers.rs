@@ -15,7 +15,9 @@ use kafka_protocol::messages::{
     ListPartitionReassignmentsRequest,
 };
 
-use super::admin::{assigned, broker_ids, create, grow, partition_increase};
+use super::admin::{
+    broker_ids, create, create_partitions, partition_increase, topic_with_assignments,
+};
 use super::*;
 use crate::cluster::{broker_id, empty_dir, start_with, values, wait_for_partitions};
 
@@ -100,11 +102,15 @@ fn is_settled(partition: &Partition) -> bool {
 async fn reassignments_move_partitions_and_change_the_replication_factor_without_loss() {
     let (mut brokers, [mut kafka, ..]) = three_brokers("all").await;
     assert_eq!(
-        create(&mut kafka, assigned("t", &[(1, &[3]), (0, &[2])])).await,
+        create(
+            &mut kafka,
+            topic_with_assignments("t", &[(1, &[3]), (0, &[2])])
+        )
+        .await,
         None
     );
     assert_eq!(
-        grow(&mut kafka, partition_increase("t", 3, Some(&[&[1]]))).await,
+        create_partitions(&mut kafka, partition_increase("t", 3, Some(&[&[1]]))).await,
         None
     );
     assert_eq!(
@@ -145,10 +151,17 @@ async fn reassignments_move_partitions_and_change_the_replication_factor_without
 async fn with_a_broker_down_reassignments_wait_and_only_an_unclean_election_loses_records() {
     let (mut brokers, [mut kafka, ..]) = three_brokers("all").await;
     assert_eq!(
-        create(&mut kafka, assigned("t", &[(0, &[1, 2]), (1, &[3, 1])])).await,
+        create(
+            &mut kafka,
+            topic_with_assignments("t", &[(0, &[1, 2]), (1, &[3, 1])])
+        )
+        .await,
         None
     );
-    assert_eq!(create(&mut kafka, assigned("u", &[(0, &[3])])).await, None);
+    assert_eq!(
+        create(&mut kafka, topic_with_assignments("u", &[(0, &[3])])).await,
+        None
+    );
     brokers.pop().unwrap().broker.stop().await.unwrap();
     let is_fenced = async || {
         let request = DescribeClusterRequest::default().with_include_fenced_brokers(true);
@@ -208,7 +221,7 @@ async fn with_a_broker_down_reassignments_wait_and_only_an_unclean_election_lose
 async fn reordering_replicas_keeps_the_leader_until_a_preferred_election() {
     let (_brokers, [mut kafka, mut other, _]) = three_brokers("all").await;
     assert_eq!(
-        create(&mut kafka, assigned("t", &[(0, &[1, 2, 3])])).await,
+        create(&mut kafka, topic_with_assignments("t", &[(0, &[1, 2, 3])])).await,
         None
     );
     assert_eq!(
@@ -260,10 +273,14 @@ async fn every_broker_describes_the_quorum() {
 }
 
 /// Creates topic `t` on brokers 2 and 3, with one batch of two records from producer 7.
-async fn with_one_batch(advertised: &str) -> (Vec<Harness>, [Client; 3]) {
+async fn cluster_with_one_batch(advertised: &str) -> (Vec<Harness>, [Client; 3]) {
     let (brokers, mut clients) = three_brokers(advertised).await;
     assert_eq!(
-        create(&mut clients[1], assigned("t", &[(0, &[2, 3])])).await,
+        create(
+            &mut clients[1],
+            topic_with_assignments("t", &[(0, &[2, 3])])
+        )
+        .await,
         None
     );
     let producer = ProducerIdentity {
@@ -319,10 +336,10 @@ async fn producers(kafka: &mut Client) -> Result<Vec<(i64, i32, i32)>, Code> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaders_and_followers_report_their_replicas() {
-    let (_brokers, [mut outsider, leader, follower]) = with_one_batch("all").await;
-    assert_eq!(holds_records(&mut outsider).await, [false]);
+    let (_brokers, [mut non_replica, leader, follower]) = cluster_with_one_batch("all").await;
+    assert_eq!(holds_records(&mut non_replica).await, [false]);
     assert_eq!(
-        producers(&mut outsider).await,
+        producers(&mut non_replica).await,
         Err(Code::NotLeaderOrFollower)
     );
     for mut replica in [leader, follower] {
@@ -332,11 +349,12 @@ async fn leaders_and_followers_report_their_replicas() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_address_reports_the_replicas_of_all_brokers() {
-    let (_brokers, [mut kafka, ..]) = with_one_batch("one").await;
+async fn a_proxied_client_sees_the_replicas_of_all_brokers() {
+    let (_brokers, [mut kafka, ..]) = cluster_with_one_batch("one").await;
     assert_eq!(holds_records(&mut kafka).await, [false, true, true]);
     assert_eq!(producers(&mut kafka).await, Ok(vec![(7, 3, 1)]));
-    let request = CreateTopicsRequest::default().with_topics(vec![assigned("u", &[(0, &[0])])]);
+    let request =
+        CreateTopicsRequest::default().with_topics(vec![topic_with_assignments("u", &[(0, &[0])])]);
     let created = kafka.call(7, &request).await.topics.remove(0);
     assert_eq!((created.error_code, created.replication_factor), (0, 3));
 }

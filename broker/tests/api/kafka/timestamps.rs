@@ -1,11 +1,11 @@
 //! Timestamp lookups find records whose producer left the batch's maximum timestamp unset.
 
-use super::batches::UNCHECKED;
+use super::batches::NO_VALIDATION;
 use super::raw::{RawBatch, TIME_MS, record_with};
 use super::*;
 use crate::tier::{FS, small_segments};
 
-const LARGEST: i64 = -3;
+const MAX_TIMESTAMP: i64 = -3;
 const RECORDS: i64 = 100;
 
 /// Returns the offset and timestamp from `ListOffsets`.
@@ -23,7 +23,7 @@ pub(super) async fn list_offset(kafka: &mut Client, topic: &str, timestamp: i64)
 
 /// Produces records where record `n` has timestamp `TIME_MS + n`. Only every fourth batch sets its
 /// maximum timestamp.
-async fn fill(kafka: &mut Client) {
+async fn produce_timestamped_records(kafka: &mut Client) {
     for first in (0..RECORDS).step_by(5) {
         let records: Vec<_> = (0..5)
             .map(|n| record_with(n, n, &[0; 2_000], &[0]))
@@ -43,7 +43,7 @@ async fn assert_timestamp_lookups(kafka: &mut Client) {
     assert_eq!(list_offset(kafka, "t", TIME_MS + RECORDS).await, (-1, -1));
     let last = RECORDS - 1;
     assert_eq!(
-        list_offset(kafka, "t", LARGEST).await,
+        list_offset(kafka, "t", MAX_TIMESTAMP).await,
         (last, TIME_MS + last)
     );
 }
@@ -52,16 +52,16 @@ async fn assert_timestamp_lookups(kafka: &mut Client) {
 async fn records_with_an_unset_maximum_are_found() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
-    fill(&mut kafka).await;
+    produce_timestamped_records(&mut kafka).await;
     assert_timestamp_lookups(&mut kafka).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn records_stored_with_an_unset_maximum_are_found_on_the_disk_and_in_the_tier() {
-    let settings = [&FS[..], &[LISTEN, UNCHECKED]].concat();
+    let settings = [&FS[..], &[LISTEN, NO_VALIDATION]].concat();
     let (mut harness, mut kafka) = start(&settings).await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
-    fill(&mut kafka).await;
+    produce_timestamped_records(&mut kafka).await;
     assert_timestamp_lookups(&mut kafka).await;
     assert!(harness.settle("t").await[0].local_start_offset > 0);
     let harness = harness.restart(&settings).await;

@@ -6,13 +6,13 @@ use headwater_proto::v1;
 use headwater_record::{BatchBuilder, Compression, Record};
 use prost_types::FieldMask;
 
-use super::configs::{INVALID_CONFIG, SET, TOPIC, alter, create, overridden, replace};
+use super::configs::{INVALID_CONFIG, SET, TOPIC, alter, create, overrides, replace};
 use super::{Client, LISTEN, produce, start};
 use crate::old_data::fixture;
 use crate::{Harness, batch};
 
-const INT: i128 = i32::MAX as i128;
-const LONG: i128 = i64::MAX as i128;
+const INT_MAX: i128 = i32::MAX as i128;
+const LONG_MAX: i128 = i64::MAX as i128;
 const NO_LIMIT: &str = "9223372036854775807";
 
 /// Sets one value and asserts how it is then described. `None` expects a rejection.
@@ -24,7 +24,7 @@ async fn check(kafka: &mut Client, key: &str, value: &str, described: Option<&st
         "{key}={value:?}"
     );
     if let Some(described) = described {
-        assert_eq!(overridden(kafka, "t").await, [format!("{key}={described}")]);
+        assert_eq!(overrides(kafka, "t").await, [format!("{key}={described}")]);
     }
 }
 
@@ -36,26 +36,26 @@ async fn every_number_has_kafkas_range() {
         ("compression.gzip.level", 1, 9),
         ("compression.lz4.level", 1, 17),
         ("compression.zstd.level", -131_072, 22),
-        ("delete.retention.ms", 0, LONG),
-        ("file.delete.delay.ms", 0, LONG),
-        ("flush.messages", 1, LONG),
-        ("flush.ms", 0, LONG),
-        ("index.interval.bytes", 0, INT),
-        ("internal.segment.bytes", -INT - 1, INT),
-        ("local.retention.bytes", -2, LONG),
-        ("local.retention.ms", -2, LONG),
-        ("max.compaction.lag.ms", 1, LONG),
-        ("max.message.bytes", 0, INT),
-        ("message.timestamp.after.max.ms", 0, LONG),
-        ("message.timestamp.before.max.ms", 0, LONG),
-        ("min.compaction.lag.ms", 0, LONG),
-        ("min.insync.replicas", 1, INT),
-        ("retention.bytes", -LONG - 1, LONG),
-        ("retention.ms", -1, LONG),
-        ("segment.bytes", 64 << 10, INT),
-        ("segment.index.bytes", 4, INT),
-        ("segment.jitter.ms", 0, LONG),
-        ("segment.ms", 1, LONG),
+        ("delete.retention.ms", 0, LONG_MAX),
+        ("file.delete.delay.ms", 0, LONG_MAX),
+        ("flush.messages", 1, LONG_MAX),
+        ("flush.ms", 0, LONG_MAX),
+        ("index.interval.bytes", 0, INT_MAX),
+        ("internal.segment.bytes", -INT_MAX - 1, INT_MAX),
+        ("local.retention.bytes", -2, LONG_MAX),
+        ("local.retention.ms", -2, LONG_MAX),
+        ("max.compaction.lag.ms", 1, LONG_MAX),
+        ("max.message.bytes", 0, INT_MAX),
+        ("message.timestamp.after.max.ms", 0, LONG_MAX),
+        ("message.timestamp.before.max.ms", 0, LONG_MAX),
+        ("min.compaction.lag.ms", 0, LONG_MAX),
+        ("min.insync.replicas", 1, INT_MAX),
+        ("retention.bytes", -LONG_MAX - 1, LONG_MAX),
+        ("retention.ms", -1, LONG_MAX),
+        ("segment.bytes", 64 << 10, INT_MAX),
+        ("segment.index.bytes", 4, INT_MAX),
+        ("segment.jitter.ms", 0, LONG_MAX),
+        ("segment.ms", 1, LONG_MAX),
     ] {
         for number in [min - 1, min, min + 1, max, max + 1] {
             let value = number.to_string();
@@ -190,7 +190,7 @@ async fn a_native_update_keeps_the_hints_and_replaces_only_masked_fields() {
         "retention.ms=5000",
         "segment.ms=60000",
     ];
-    assert_eq!(overridden(&mut kafka, "t").await, expected);
+    assert_eq!(overrides(&mut kafka, "t").await, expected);
 
     // Reset all settings, as the operator does for those that a `Topic` resource does not declare.
     // The config must then read back as empty, or the operator would see permanent drift.
@@ -201,7 +201,7 @@ async fn a_native_update_keeps_the_hints_and_replaces_only_masked_fields() {
     );
     let harness = harness.restart(&[LISTEN]).await;
     let mut kafka = Client::connect(&harness).await;
-    assert_eq!(overridden(&mut kafka, "t").await, ["compression.type=lz4"]);
+    assert_eq!(overrides(&mut kafka, "t").await, ["compression.type=lz4"]);
 }
 
 #[tokio::test]
@@ -273,7 +273,7 @@ async fn an_old_cluster_raises_its_feature_level_for_the_first_value_that_needs_
     let harness = Harness::start_on(fixture("data-0.1-level-3"), &settings).await;
     let mut kafka = Client::connect(&harness).await;
     assert_eq!(
-        overridden(&mut kafka, "kept").await,
+        overrides(&mut kafka, "kept").await,
         ["cleanup.policy=compact"]
     );
     for (value, level) in [("5", 3), (NO_LIMIT, KAFKA_LEVEL)] {
@@ -290,5 +290,5 @@ async fn tiering_without_a_tier_is_accepted_and_not_described() {
     let (_harness, mut kafka) = start(&[]).await;
     create(&mut kafka, "t", &[]).await;
     let code = replace(&mut kafka, "t", &[("remote.storage.enable", Some("true"))]).await;
-    assert_eq!((code, overridden(&mut kafka, "t").await), (0, Vec::new()));
+    assert_eq!((code, overrides(&mut kafka, "t").await), (0, Vec::new()));
 }

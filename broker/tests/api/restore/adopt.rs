@@ -14,7 +14,7 @@ use uuid::Uuid;
 use super::harness::{Bucket, TestBroker, batch_values};
 
 /// Options to adopt, with a wait after fencing that is far too short for a real cluster.
-fn adopting(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
+fn adopt_options(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
     RestoreOptions {
         adopt: true,
         testing: TestHooks {
@@ -26,23 +26,23 @@ fn adopting(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
 }
 
 /// Starts a cluster with a topic `t` that has at least 300 records in the tier.
-async fn filled(bucket: &Bucket) -> TestBroker {
+async fn start_filled_cluster(bucket: &Bucket) -> TestBroker {
     let mut old = TestBroker::start(bucket).await;
     old.create("t", 1).await;
     for number in 0..40 {
         old.fill("t", 0, number).await;
     }
-    old.settle(&["t"]).await;
+    old.wait_until_tiered(&["t"]).await;
     old
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_grace_period() {
     let bucket = Bucket::new();
-    let mut old = filled(&bucket).await;
+    let mut old = start_filled_cluster(&bucket).await;
     let id = old.topic_id("t").await;
     let dir = tempfile::tempdir().unwrap();
-    let report = restore(adopting(&bucket, &dir)).await.unwrap();
+    let report = restore(adopt_options(&bucket, &dir)).await.unwrap();
     assert!(report.adopted);
     assert_eq!(report.problems_total, 0);
     let end = report.topics[0].partitions[0].end_offset;
@@ -69,7 +69,7 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
 
     // Once it has written its metadata, the new cluster is the only one that can be restored.
     let mut new = TestBroker::start_on(dir.path().join("new"), &bucket, &[]).await;
-    new.settle(&["t"]).await;
+    new.wait_until_tiered(&["t"]).await;
     let again = tempfile::tempdir().unwrap();
     let options = RestoreOptions {
         cluster: Some(report.cluster_id),
@@ -97,7 +97,7 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
     let newest = bucket::newest_manifest(&*store, report.new_cluster_id, key)
         .await
         .unwrap();
-    let head = newest.found.unwrap().number;
+    let head = newest.value.unwrap().number;
     let limits = CacheLimits {
         chunk_bytes: 1 << 20,
         meta_bytes: 1 << 20,
@@ -121,7 +121,7 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
         // old cluster.
         broker: 2,
         epoch: u64::MAX,
-        process: Uuid::new_v4(),
+        process_id: Uuid::new_v4(),
     };
     watch.take_over(&tier, owner).await.unwrap();
     tokio::time::sleep(Duration::from_millis(50)).await;
@@ -129,11 +129,11 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
     let gc_job = |grace_ms| GcJob {
         key,
         as_of_ms: 0,
-        keep: vec![head],
+        live_manifests: vec![head],
         in_progress: Default::default(),
         grace_ms,
         clusters: vec![report.new_cluster_id, report.cluster_id],
-        clock: Uuid::new_v4(),
+        clock_object_id: Uuid::new_v4(),
     };
     let young = tier
         .collect_garbage(&gc_job(600_000), &watch, &|| 0)
@@ -158,7 +158,7 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
 #[tokio::test(flavor = "multi_thread")]
 async fn a_truncated_object_is_detected_and_loses_only_its_own_records() {
     let bucket = Bucket::new();
-    let mut old = filled(&bucket).await;
+    let mut old = start_filled_cluster(&bucket).await;
     let prefix = format!(
         "{}/{}/0/0000",
         old.cluster_id().await,
@@ -168,7 +168,7 @@ async fn a_truncated_object_is_detected_and_loses_only_its_own_records() {
     let segments = bucket.keys(&prefix);
     bucket.truncate(&segments[1]);
     let dir = tempfile::tempdir().unwrap();
-    let report = restore(adopting(&bucket, &dir)).await.unwrap();
+    let report = restore(adopt_options(&bucket, &dir)).await.unwrap();
     assert!(report.adopted);
     assert_eq!(report.problems_total, 1);
     let problem = &report.topics[0].partitions[0].problems[0];
@@ -189,7 +189,7 @@ async fn a_truncated_object_is_detected_and_loses_only_its_own_records() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_altered_object_is_detected_when_checksums_are_requested() {
     let bucket = Bucket::new();
-    let mut old = filled(&bucket).await;
+    let mut old = start_filled_cluster(&bucket).await;
     let prefix = format!(
         "{}/{}/0/0000",
         old.cluster_id().await,
@@ -216,14 +216,14 @@ async fn an_altered_object_is_detected_when_checksums_are_requested() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_with_a_missing_manifest_is_neither_adopted_nor_fenced() {
     let bucket = Bucket::new();
-    let mut old = filled(&bucket).await;
+    let mut old = start_filled_cluster(&bucket).await;
     let cluster = old.cluster_id().await;
     let prefix = format!("{cluster}/{}/0/manifest/", old.topic_id("t").await);
     old.stop().await;
     let newest = bucket.keys(&prefix).pop().unwrap();
     bucket.remove(&newest);
     let dir = tempfile::tempdir().unwrap();
-    let error = restore(adopting(&bucket, &dir))
+    let error = restore(adopt_options(&bucket, &dir))
         .await
         .unwrap_err()
         .to_string();

@@ -14,7 +14,7 @@ async fn a_group_resumes_at_its_offsets_clamped_to_the_restored_records() {
         old.fill("orders", 0, number).await;
         old.fill("orders", 1, number).await;
     }
-    let status = old.settle(&["orders"]).await;
+    let status = old.wait_until_tiered(&["orders"]).await;
     let end = status[1].tier_end_offset.unwrap();
     assert!((100..400).contains(&end), "{end}");
     old.commit("billing", "orders", &[(0, 100), (1, 400)]).await;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use headwater_broker::Running;
+use headwater_broker::RunningBroker;
 use headwater_broker::config::Settings;
 use headwater_broker::program::restore::TestHooks;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
@@ -117,7 +117,7 @@ fn collect(dir: &Path, prefix: &str, objects: &mut BTreeMap<String, Vec<u8>>) {
 
 /// A broker with clients for its services.
 pub(crate) struct TestBroker {
-    pub(crate) running: Running,
+    pub(crate) running: RunningBroker,
     dir: PathBuf,
     /// The directory of its tier.
     bucket: PathBuf,
@@ -136,9 +136,9 @@ pub(crate) async fn start(
     dir: &Path,
     bucket: &Bucket,
     form: bool,
-    more: &[(&str, &str)],
-) -> anyhow::Result<Running> {
-    start_with_overrides(dir, bucket, form, more, |_| {}).await
+    extra_settings: &[(&str, &str)],
+) -> anyhow::Result<RunningBroker> {
+    start_with_overrides(dir, bucket, form, extra_settings, |_| {}).await
 }
 
 /// Like `start`, with settings that a configuration file does not allow.
@@ -146,9 +146,9 @@ async fn start_with_overrides(
     dir: &Path,
     bucket: &Bucket,
     form: bool,
-    more: &[(&str, &str)],
+    extra_settings: &[(&str, &str)],
     change: impl FnOnce(&mut Settings),
-) -> anyhow::Result<Running> {
+) -> anyhow::Result<RunningBroker> {
     let (dir, url) = (dir.to_str().unwrap(), bucket.url());
     let mut values = vec![
         ("data_dir", dir),
@@ -163,7 +163,7 @@ async fn start_with_overrides(
         ("storage.retention_check_interval", "200ms"),
         ("tier.gc_grace", "1m"),
     ];
-    values.extend_from_slice(more);
+    values.extend_from_slice(extra_settings);
     let mut settings = Settings::embedded(&values)?;
     change(&mut settings);
     headwater_broker::start(settings).await
@@ -232,9 +232,9 @@ impl TestBroker {
     pub(crate) async fn start_on(
         dir: PathBuf,
         bucket: &Bucket,
-        more: &[(&str, &str)],
+        extra_settings: &[(&str, &str)],
     ) -> TestBroker {
-        let running = start(&dir, bucket, false, more).await.unwrap();
+        let running = start(&dir, bucket, false, extra_settings).await.unwrap();
         TestBroker::connect(running, dir, bucket, None).await
     }
 
@@ -246,7 +246,7 @@ impl TestBroker {
     }
 
     async fn connect(
-        running: Running,
+        running: RunningBroker,
         dir: PathBuf,
         bucket: &Bucket,
         temp_dir: Option<TempDir>,
@@ -482,7 +482,10 @@ impl TestBroker {
     }
 
     /// Waits until all sealed segments and the current metadata are in the tier.
-    pub(crate) async fn settle(&mut self, topics: &[&str]) -> Vec<v1::PartitionTierStatus> {
+    pub(crate) async fn wait_until_tiered(
+        &mut self,
+        topics: &[&str],
+    ) -> Vec<v1::PartitionTierStatus> {
         let settled = |p: &v1::PartitionTierStatus| {
             let trimmed = p.tier_end_offset.is_none()
                 || p.tier_start_offset.unwrap_or(0) >= p.log_start_offset;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use headwater_broker::config::Settings;
 use headwater_broker::program::restore::{
-    ReleaseOptions, RestoreOptions, RestoreReport, release, restore,
+    ReleaseOptions, RestoreOptions, RestoreReport, release_hold, restore,
 };
 use headwater_wait::Wait;
 use tempfile::TempDir;
@@ -24,7 +24,7 @@ fn short_gc(settings: &mut Settings) {
 }
 
 /// Starts a cluster with the topics `kept` and `gone`.
-async fn filled(bucket: &Bucket) -> TestBroker {
+async fn start_filled_cluster(bucket: &Bucket) -> TestBroker {
     let mut old = TestBroker::start_with_overrides(bucket, short_gc).await;
     for topic in ["kept", "gone"] {
         old.create(topic, 1).await;
@@ -32,7 +32,7 @@ async fn filled(bucket: &Bucket) -> TestBroker {
             old.fill(topic, 0, number).await;
         }
     }
-    old.settle(&["kept", "gone"]).await;
+    old.wait_until_tiered(&["kept", "gone"]).await;
     old
 }
 
@@ -50,7 +50,7 @@ const WAIT: Wait = Wait::seconds(60).every_ms(100);
 async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_restored_one_references()
  {
     let bucket = Bucket::new();
-    let old = filled(&bucket).await;
+    let old = start_filled_cluster(&bucket).await;
     let dir = tempfile::tempdir().unwrap();
     let report = restore(restore_options(&bucket, &dir)).await.unwrap();
     let (gone_end, kept_end) = (end_of(&report, 0), end_of(&report, 1));
@@ -93,7 +93,7 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
     for number in BATCHES..BATCHES + 20 {
         old.fill("kept", 0, number).await;
     }
-    old.settle(&["kept"]).await;
+    old.wait_until_tiered(&["kept"]).await;
     assert!(bucket.keys(&segment_prefix(&kept)).len() > before[0].len());
 
     let mut new = TestBroker::start_on(dir.path().join("new"), &bucket, &[]).await;
@@ -108,9 +108,12 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
         cluster,
         holder,
     };
-    let error = release(options(Uuid::nil())).await.unwrap_err().to_string();
+    let error = release_hold(options(Uuid::nil()))
+        .await
+        .unwrap_err()
+        .to_string();
     assert!(error.contains(&holder.to_string()), "{error}");
-    release(options(holder)).await.unwrap();
+    release_hold(options(holder)).await.unwrap();
     let mut old = old.restart_with_overrides(&bucket, short_gc).await;
     WAIT.until("the garbage is deleted", async || {
         let remaining = bucket.keys(&segment_prefix(&kept));
@@ -125,7 +128,7 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_generation_restore_holds_every_cluster_whose_objects_it_references() {
     let bucket = Bucket::new();
-    let first = filled(&bucket).await;
+    let first = start_filled_cluster(&bucket).await;
     first.stop().await;
     let dir = tempfile::tempdir().unwrap();
     let second_dir = dir.path().join("2");
@@ -135,7 +138,7 @@ async fn a_second_generation_restore_holds_every_cluster_whose_objects_it_refere
     for number in end_of(&second, 1)..end_of(&second, 1) + 20 {
         broker.fill("kept", 0, number).await;
     }
-    broker.settle(&["kept"]).await;
+    broker.wait_until_tiered(&["kept"]).await;
     broker.stop().await;
     let options_for = |cluster: Uuid, adopt: bool, name: &str| RestoreOptions {
         cluster: Some(cluster),
@@ -183,13 +186,17 @@ async fn a_second_generation_restore_holds_every_cluster_whose_objects_it_refere
         cluster: second.new_cluster_id,
         holder: third.new_cluster_id,
     };
-    release(options).await.unwrap();
+    release_hold(options).await.unwrap();
     let fourth = restore(options_for(second.new_cluster_id, true, "4"))
         .await
         .unwrap();
     assert!(fourth.adopted);
     let held: Vec<Uuid> = fourth.holds.iter().map(|hold| hold.cluster_id).collect();
-    assert_eq!(held, [second.cluster_id], "the first cluster's objects are held, not adopted");
+    assert_eq!(
+        held,
+        [second.cluster_id],
+        "the first cluster's objects are held, not adopted"
+    );
     expected.retain(|key| *key != hold(second.new_cluster_id, third.new_cluster_id));
     expected.push(hold(second.cluster_id, fourth.new_cluster_id));
     expected.sort();

@@ -29,13 +29,13 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there()
         old.fill("orders", 1, number).await;
         old.fill("payments", 0, number).await;
     }
-    old.settle(&["payments"]).await;
+    old.wait_until_tiered(&["payments"]).await;
     // One partition gets a log start above zero. The next upload records it.
     old.delete_records("payments", 0, 150).await;
     for number in 40..60 {
         old.fill("payments", 0, number).await;
     }
-    let status = old.settle(&["orders", "payments"]).await;
+    let status = old.wait_until_tiered(&["orders", "payments"]).await;
     let ends: BTreeMap<_, _> = status
         .iter()
         .map(|p| {
@@ -121,7 +121,7 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there()
     for number in last + 2..last + 40 {
         new.fill("orders", 0, number).await;
     }
-    let status = new.settle(&["orders"]).await;
+    let status = new.wait_until_tiered(&["orders"]).await;
     assert!(status[0].tier_end_offset.unwrap() > end);
     let expected: Vec<String> = (0..(last + 40) * 10).map(value).collect();
     assert_eq!(new.values("orders", 0).await, expected);
@@ -152,7 +152,7 @@ async fn the_old_and_the_restored_cluster_do_not_harm_each_other() {
     for number in 0..30 {
         old.fill("t", 0, number).await;
     }
-    old.settle(&["t"]).await;
+    old.wait_until_tiered(&["t"]).await;
     let dir = tempfile::tempdir().unwrap();
     let report = restore(RestoreOptions::new(&bucket.url(), dir.path().to_owned()))
         .await
@@ -165,8 +165,8 @@ async fn the_old_and_the_restored_cluster_do_not_harm_each_other() {
     for number in 30..60 {
         old.fill("t", 0, number).await;
     }
-    new.settle(&["t"]).await;
-    old.settle(&["t"]).await;
+    new.wait_until_tiered(&["t"]).await;
+    old.wait_until_tiered(&["t"]).await;
     assert_eq!(new.values("t", 0).await, batch_values(0..end / 10 + 30));
     assert_eq!(old.values("t", 0).await, batch_values(0..60));
     // The new cluster deletes only its own objects.
@@ -185,7 +185,7 @@ async fn a_restored_cluster_is_restored_again_with_what_both_wrote() {
     for number in 0..30 {
         first.fill("t", 0, number).await;
     }
-    first.settle(&["t"]).await;
+    first.wait_until_tiered(&["t"]).await;
     first.stop().await;
     let dir = tempfile::tempdir().unwrap();
     let (second_dir, third_dir) = (dir.path().join("2"), dir.path().join("3"));
@@ -197,7 +197,7 @@ async fn a_restored_cluster_is_restored_again_with_what_both_wrote() {
     for number in end..end + 30 {
         second.fill("t", 0, number).await;
     }
-    second.settle(&["t"]).await;
+    second.wait_until_tiered(&["t"]).await;
     second.stop().await;
     let options = RestoreOptions {
         cluster: Some(report.new_cluster_id),

@@ -47,7 +47,7 @@ async fn a_stale_damaged_or_missing_snapshot_restores_the_same_topics_and_record
     let mut old = TestBroker::start(&bucket).await;
     old.create("a", 2).await;
     let cluster = old.cluster_id().await;
-    old.settle(&["a"]).await;
+    old.wait_until_tiered(&["a"]).await;
     let snapshots = || bucket.keys(&format!("{cluster}/metadata/"));
     let early = snapshots().pop().unwrap();
     // Save a copy, because the broker keeps only its newest snapshots.
@@ -57,7 +57,7 @@ async fn a_stale_damaged_or_missing_snapshot_restores_the_same_topics_and_record
         old.fill("a", 1, number).await;
         old.fill("b", 0, number).await;
     }
-    old.settle(&["a", "b"]).await;
+    old.wait_until_tiered(&["a", "b"]).await;
     old.stop().await;
 
     let complete = dry_run(&bucket).await.unwrap();
@@ -112,7 +112,7 @@ async fn a_topic_without_objects_counts_as_deleted_after_the_snapshot() {
     old.create("kept", 1).await;
     old.create("gone", 1).await;
     let gone = format!("{}/{}/", old.cluster_id().await, old.topic_id("gone").await);
-    old.settle(&["kept"]).await;
+    old.wait_until_tiered(&["kept"]).await;
     old.stop().await;
     for key in bucket.keys(&gone) {
         bucket.remove(&key);
@@ -130,7 +130,7 @@ async fn the_manifest_of_the_highest_epoch_wins_even_if_it_was_never_committed()
     for number in 0..40 {
         old.fill("t", 0, number).await;
     }
-    old.settle(&["t"]).await;
+    old.wait_until_tiered(&["t"]).await;
     let cluster: Uuid = old.cluster_id().await.parse().unwrap();
     let key = PartitionKey {
         topic: old.topic_id("t").await.parse().unwrap(),
@@ -141,7 +141,7 @@ async fn the_manifest_of_the_highest_epoch_wins_even_if_it_was_never_committed()
     let newest = bucket::newest_manifest(&*store, cluster, key)
         .await
         .unwrap()
-        .found
+        .value
         .unwrap();
     let mut next = newest.child(cluster, LeaderEpoch(newest.leader_epoch.0 + 1));
     next.number = newest.number + 1;
@@ -180,7 +180,7 @@ async fn a_partition_without_a_manifest_starts_after_its_former_records() {
         old.fill("t", 0, number).await;
         old.fill("t", 1, number).await;
     }
-    let status = old.settle(&["t"]).await;
+    let status = old.wait_until_tiered(&["t"]).await;
     let end = status[0].tier_end_offset.unwrap();
     let prefix = format!(
         "{}/{}/0/manifest/",
@@ -230,7 +230,7 @@ async fn with_several_clusters_one_must_be_named() {
         for topic in 0..topics {
             broker.create(&format!("t{topic}"), 1).await;
         }
-        broker.settle(&["t0"]).await;
+        broker.wait_until_tiered(&["t0"]).await;
         ids.push(broker.cluster_id().await);
         broker.stop().await;
     }
@@ -283,7 +283,7 @@ async fn a_wrong_url_and_a_directory_in_use_are_rejected_with_a_remedy() {
 
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;
-    old.settle(&["t"]).await;
+    old.wait_until_tiered(&["t"]).await;
     std::fs::write(dir.path().join("note.txt"), "mine").unwrap();
     let error = restore_error(&bucket.url(), dir.path()).await;
     assert!(

@@ -16,7 +16,7 @@ async fn a_restore_that_stopped_anywhere_is_finished_by_the_same_command() {
         old.fill("t", 0, number).await;
         old.fill("t", 1, number).await;
     }
-    old.settle(&["t"]).await;
+    old.wait_until_tiered(&["t"]).await;
     let cluster = old.cluster_id().await;
     old.stop().await;
     let dir = tempfile::tempdir().unwrap();
@@ -27,7 +27,7 @@ async fn a_restore_that_stopped_anywhere_is_finished_by_the_same_command() {
         Step::Metadata,
         Step::Finish,
     ];
-    let mut unfinished = Vec::new();
+    let mut new_clusters = Vec::new();
     for (number, step) in steps.into_iter().enumerate() {
         let data_dir = dir.path().join(number.to_string());
         let options = |stop_before| RestoreOptions {
@@ -62,15 +62,17 @@ async fn a_restore_that_stopped_anywhere_is_finished_by_the_same_command() {
         assert_eq!(new.values("t", 1).await, batch_values(0..end), "{step:?}");
         new.fill("t", 1, end).await;
         new.stop().await;
-        unfinished.push(report.new_cluster_id);
+        new_clusters.push(report.new_cluster_id);
         let error = restore(options(None)).await.unwrap_err().to_string();
         assert!(error.contains("is not empty"), "{error}");
     }
-    unfinished.sort();
-    unfinished.dedup();
-    assert_eq!(unfinished.len(), 5);
+    new_clusters.sort();
+    new_clusters.dedup();
+    assert_eq!(new_clusters.len(), 5);
     // Each restored cluster has one hold, however often its restore was started.
-    let holds = unfinished.iter().map(|new| format!("{cluster}/hold-{new}"));
+    let holds = new_clusters
+        .iter()
+        .map(|new| format!("{cluster}/hold-{new}"));
     assert!(holds.eq(bucket.keys(&format!("{cluster}/hold-"))));
 }
 
@@ -82,7 +84,7 @@ async fn an_unfinished_adoption_is_not_blocked_by_its_own_fence() {
     for number in 0..20 {
         old.fill("t", 0, number).await;
     }
-    old.settle(&["t"]).await;
+    old.wait_until_tiered(&["t"]).await;
     old.stop().await;
     let dir = tempfile::tempdir().unwrap();
     let options = |stop_before| RestoreOptions {

@@ -19,7 +19,7 @@ fn limit_fetch_memory(settings: &mut Settings) {
 }
 
 /// Starts a broker with a topic in which each partition's oldest records are only in the bucket.
-async fn filled(bucket: &Bucket, partitions: i32) -> Harness {
+async fn start_filled_broker(bucket: &Bucket, partitions: i32) -> Harness {
     let mut harness = bucket.broker().await;
     harness
         .create_with("t", partitions, small_segments())
@@ -33,7 +33,7 @@ async fn filled(bucket: &Bucket, partitions: i32) -> Harness {
 }
 
 /// Restarts the broker with empty caches and a small response budget.
-async fn with_little_memory(bucket: &Bucket, harness: Harness) -> Harness {
+async fn restart_with_little_memory(bucket: &Bucket, harness: Harness) -> Harness {
     let Harness { dir, broker, .. } = harness;
     broker.stop().await.unwrap();
     let settings = bucket.settings();
@@ -59,12 +59,12 @@ fn fetch_from_earliest(
 }
 
 /// Spawns `count` readers, each on one of the partitions.
-async fn readers(
+async fn spawn_readers(
     harness: &Harness,
     count: i32,
     partitions: i32,
 ) -> JoinSet<Result<v1::PartitionData, tonic::Status>> {
-    let reader = harness.reader().await;
+    let reader = harness.dedicated_consumer().await;
     let mut reading = JoinSet::new();
     for n in 0..count {
         let mut reader = reader.clone();
@@ -83,7 +83,7 @@ async fn one_fetch_reads_many_tiered_partitions_concurrently_however_small_it_is
     const PARTITIONS: i32 = 24;
     const SLOW: Duration = Duration::from_millis(500);
     let bucket = Bucket::start().await;
-    let mut harness = filled(&bucket, PARTITIONS).await;
+    let mut harness = start_filled_broker(&bucket, PARTITIONS).await;
     for bytes in [0, REQUESTED_BYTES, 400_000] {
         harness = bucket.restart(harness).await;
         bucket
@@ -113,20 +113,23 @@ async fn one_fetch_reads_many_tiered_partitions_concurrently_however_small_it_is
 async fn readers_of_a_hung_store_do_not_slow_down_produce_and_hot_reads() {
     const PARTITIONS: i32 = 16;
     let bucket = Bucket::start().await;
-    let harness = filled(&bucket, PARTITIONS).await;
-    let mut harness = with_little_memory(&bucket, harness).await;
+    let harness = start_filled_broker(&bucket, PARTITIONS).await;
+    let mut harness = restart_with_little_memory(&bucket, harness).await;
     // None of this topic's segments is ever sealed.
     harness.create("hot", 1).await;
-    let usual = assert_hot_path_works(&mut harness, "hot", 0).await;
+    let baseline = assert_hot_path_works(&mut harness, "hot", 0).await;
     bucket.server.inject(Fault::every(FaultKind::Hang));
-    let mut cold = readers(&harness, 64, PARTITIONS).await;
+    let mut cold = spawn_readers(&harness, 64, PARTITIONS).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     for at in [100, 200, 300] {
         let took = assert_hot_path_works(&mut harness, "hot", at).await;
-        let bound = 3 * usual + Duration::from_secs(1);
-        assert!(took < bound, "{took:?} instead of {usual:?}");
+        let bound = 3 * baseline + Duration::from_secs(1);
+        assert!(took < bound, "{took:?} instead of {baseline:?}");
     }
-    assert!(cold.try_join_next().is_none(), "all cold readers are still waiting");
+    assert!(
+        cold.try_join_next().is_none(),
+        "all cold readers are still waiting"
+    );
     while let Some(data) = cold.join_next().await {
         let error = data.unwrap().unwrap().error.expect("the store is hung");
         assert_eq!(error.reason, "TIER_UNAVAILABLE", "{error:?}");
@@ -140,14 +143,14 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
     const PARTITIONS: i32 = 20;
     const HELD: &str = "headwater_fetch_in_flight_bytes";
     let bucket = Bucket::start().await;
-    let harness = filled(&bucket, PARTITIONS).await;
-    let mut harness = with_little_memory(&bucket, harness).await;
+    let harness = start_filled_broker(&bucket, PARTITIONS).await;
+    let mut harness = restart_with_little_memory(&bucket, harness).await;
     harness.create("hot", 1).await;
     harness.fill("hot", 0, 0..500).await;
     bucket
         .server
         .inject(Fault::every_operation(FaultKind::Hang, "GetObject"));
-    let mut cold = readers(&harness, 200, PARTITIONS).await;
+    let mut cold = spawn_readers(&harness, 200, PARTITIONS).await;
     // Wait until every reader has tried the local disk, which uses the shared response budget, and
     // the gauge has been updated after that.
     tokio::time::sleep(Duration::from_secs(3)).await;
@@ -164,14 +167,17 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
     let request = fetch_from_earliest("hot", 0..1, REQUESTED_BYTES);
     let hot = harness.consumer.fetch(request).await.unwrap().into_inner();
     assert_eq!(hot.partitions[0].records.len(), 500);
-    assert!(cold.try_join_next().is_none(), "all cold readers are still waiting");
+    assert!(
+        cold.try_join_next().is_none(),
+        "all cold readers are still waiting"
+    );
     while let Some(data) = cold.join_next().await {
         let error = data.unwrap().unwrap().error.expect("the store is hung");
         assert_eq!(error.reason, "TIER_UNAVAILABLE", "{error:?}");
     }
     // Later readers are served, if only a little at a time, and no memory leaks.
     bucket.server.clear_faults();
-    let mut cold = readers(&harness, 200, PARTITIONS).await;
+    let mut cold = spawn_readers(&harness, 200, PARTITIONS).await;
     while let Some(data) = cold.join_next().await {
         let data = data.unwrap().unwrap();
         assert_eq!(data.error, None);

@@ -37,7 +37,7 @@ fn http(status: &str, body: &str) -> String {
     format!("HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n{body}")
 }
 
-async fn tier_of(address: &str) -> v1::TierInfo {
+async fn tier_info(address: &str) -> v1::TierInfo {
     let mut client = TierServiceClient::connect(address.to_owned())
         .await
         .unwrap();
@@ -71,7 +71,7 @@ async fn a_credential_provider_may_fail_briefly() {
             .any(|key| key.contains("/owner/"))
     })
     .await;
-    let tier = tier_of(&address).await;
+    let tier = tier_info(&address).await;
     assert_eq!(tier.last_error, "", "no call has failed");
     assert_eq!(requests.load(Ordering::Relaxed), 4);
     broker.kill().unwrap();
@@ -127,7 +127,7 @@ async fn an_unresponsive_proxy_to_the_store_is_named_in_the_error() {
     let (mut broker, address) = serve(dir.path(), &bucket.settings(), &variables);
     let named = format!("through the proxy {proxy}");
     WAIT.until("the proxy is named", async || {
-        tier_of(&address).await.last_error.contains(&named)
+        tier_info(&address).await.last_error.contains(&named)
     })
     .await;
     broker.kill().unwrap();

@@ -19,7 +19,7 @@ impl Harness {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn outage_is_a_finding_from_the_tolerance_until_it_ends() {
+async fn an_outage_is_a_finding_once_it_exceeds_the_tolerance_and_until_it_ends() {
     const TOLERATED: Duration = Duration::from_secs(8);
     let bucket = Bucket::start().await;
     let settings = bucket.settings();
@@ -38,7 +38,7 @@ async fn outage_is_a_finding_from_the_tolerance_until_it_ends() {
     harness.create_with("t", 1, retention).await.unwrap();
     harness.fill("t", 0, 0..200).await;
     harness.settle("t").await;
-    let broken = Instant::now();
+    let outage_started_at = Instant::now();
     bucket
         .server
         .inject(Fault::every(FaultKind::InternalError).on_key("-"));
@@ -46,7 +46,7 @@ async fn outage_is_a_finding_from_the_tolerance_until_it_ends() {
     tokio::time::sleep(TOLERATED / 4).await;
     let finding = harness.finding("TIER_UNAVAILABLE").await;
     assert!(
-        finding.is_none() || broken.elapsed() >= TOLERATED,
+        finding.is_none() || outage_started_at.elapsed() >= TOLERATED,
         "too early"
     );
     WAIT.until("the finding", async || {
@@ -101,7 +101,7 @@ async fn denied_large_uploads_are_a_finding_although_small_ones_succeed() {
     })
     .await;
     bucket.server.clear_faults();
-    harness.upload("full").await;
+    harness.wait_for_uploads("full").await;
     assert_eq!(harness.finding("TIER_UNAVAILABLE").await, None);
     harness.broker.stop().await.unwrap();
 }
@@ -134,7 +134,7 @@ async fn old_upload_backlog_is_a_finding_and_in_the_metrics_until_uploaded() {
     let finding = harness.finding("TIER_BACKLOG").await.unwrap();
     assert_eq!(finding.severity(), v1::Severity::Warning);
     assert!(finding.subject.starts_with("s3://tier/p"), "{finding:?}");
-    let part = harness.tier_of("t").await[0].clone();
+    let part = harness.tier_status("t").await[0].clone();
     let (segments, bytes) = (part.backlog_segments, part.backlog_bytes);
     assert!(segments >= 2, "{part:?}");
     let words = format!("{segments} sealed segments");
@@ -171,7 +171,7 @@ async fn old_upload_backlog_is_a_finding_and_in_the_metrics_until_uploaded() {
 #[tokio::test(flavor = "multi_thread")]
 async fn tier_becomes_reachable_again_after_a_failed_read_without_traffic() {
     let bucket = Bucket::start().await;
-    let mut harness = bucket.cold(200).await;
+    let mut harness = bucket.start_with_cold_topic(200).await;
     // Let the startup writes finish.
     tokio::time::sleep(Duration::from_secs(1)).await;
     bucket.server.inject(Fault::every(FaultKind::Denied));
@@ -201,7 +201,7 @@ async fn status_responds_while_the_store_hangs() {
         .server
         .inject(Fault::every(FaultKind::Hang).on_key("/manifest/"));
     let requested_at = Instant::now();
-    let status = harness.tier_of("t").await;
+    let status = harness.tier_status("t").await;
     assert!(requested_at.elapsed() < Duration::from_secs(12));
     assert_eq!(status.len(), 4);
     assert!(
@@ -209,7 +209,5 @@ async fn status_responds_while_the_store_hangs() {
         "{status:?}"
     );
     bucket.server.clear_faults();
-    let rejected = harness.fetch("nope", 0, earliest()).await;
-    drop(rejected.map_err(|status| reason(&status)));
     harness.broker.stop().await.unwrap();
 }

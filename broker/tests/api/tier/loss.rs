@@ -14,7 +14,7 @@ async fn cold_topic(bucket: &Bucket) -> Harness {
     bucket.restart(harness).await
 }
 
-fn base_of(key: &str) -> i64 {
+fn base_offset_of(key: &str) -> i64 {
     key.rsplit('/').next().unwrap()[..20].parse().unwrap()
 }
 
@@ -55,7 +55,7 @@ fn objects(bucket: &Bucket) -> Vec<String> {
 
 /// Asserts that all of partition 0 except `range` is readable, and that the error names the object
 /// and the offset to resume at.
-async fn assert_only_this_is_lost(harness: &mut Harness, key: &str, range: std::ops::Range<i64>) {
+async fn assert_only_range_is_lost(harness: &mut Harness, key: &str, range: std::ops::Range<i64>) {
     let (before, at, error) = harness.read_until_error("t", 0, 0).await;
     let error = error.expect("an error for the range");
     assert_eq!(error.reason, "DATA_LOSS", "{error:?}");
@@ -84,20 +84,20 @@ async fn a_lost_object_loses_its_own_records_and_no_others() {
     let mut harness = cold_topic(&bucket).await;
     let keys = objects(&bucket);
     let (key, next) = (&keys[3], &keys[4]);
-    bucket.server.lose(key);
+    bucket.server.lose_object(key);
     for checksums in [false, true] {
         let (problems, summary) = harness.verify(checksums).await;
         assert_eq!(problems.len(), 1, "{problems:?}");
         assert_eq!(problems[0].kind(), v1::TierProblemKind::Missing);
         assert_eq!(problems[0].object_key, key["p/".len()..]);
-        assert_eq!(problems[0].base_offset, base_of(key));
-        assert_eq!(problems[0].end_offset, base_of(next));
+        assert_eq!(problems[0].base_offset, base_offset_of(key));
+        assert_eq!(problems[0].end_offset, base_offset_of(next));
         assert!(!problems[0].held_locally);
         assert_eq!((summary.problems, summary.partitions), (1, 2));
     }
     // Each of the two verifications has counted the missing object once.
     assert_eq!(harness.metric("headwater_tier_problems_total").await, 2.0);
-    assert_only_this_is_lost(&mut harness, key, base_of(key)..base_of(next)).await;
+    assert_only_range_is_lost(&mut harness, key, base_offset_of(key)..base_offset_of(next)).await;
     harness.broker.stop().await.unwrap();
 }
 
@@ -112,9 +112,9 @@ async fn corrupted_batch_is_never_served() {
     let problems = harness.verify(true).await.0;
     assert_eq!(problems.len(), 1, "{problems:?}");
     assert_eq!(problems[0].kind(), v1::TierProblemKind::Checksum);
-    assert_only_this_is_lost(&mut harness, key, base_of(key)..base_of(next)).await;
+    assert_only_range_is_lost(&mut harness, key, base_offset_of(key)..base_offset_of(next)).await;
     // The other batches of the object are still readable.
-    let (_, at, error) = harness.read_until_error("t", 0, base_of(key)).await;
+    let (_, at, error) = harness.read_until_error("t", 0, base_offset_of(key)).await;
     let resume_at: i64 = error.unwrap().metadata["to_offset"].parse().unwrap();
     assert!(resume_at - at <= 10, "one batch: {at} to {resume_at}");
     let (rest, ..) = harness.read_until_error("t", 0, resume_at).await;
@@ -128,7 +128,7 @@ async fn corrupted_footer_hides_no_record() {
     let mut harness = cold_topic(&bucket).await;
     let keys = objects(&bucket);
     // Segments are slightly larger than 64 KiB, and the footer follows them.
-    let status = harness.tier_of("t").await;
+    let status = harness.tier_status("t").await;
     let bytes = status[0].tiered_bytes / status[0].tiered_segments;
     bucket.server.corrupt(&keys[1], bytes as usize + 30);
     assert_eq!(harness.values("t", 0).await, values(0..600));
@@ -158,7 +158,7 @@ async fn truncated_file_loses_only_its_tail() {
     assert_eq!(problems[0].kind(), v1::TierProblemKind::Length);
     let range = problems[0].base_offset..problems[0].end_offset;
     let key = format!("p/{}", problems[0].object_key);
-    assert_only_this_is_lost(&mut harness, &key, range.clone()).await;
+    assert_only_range_is_lost(&mut harness, &key, range.clone()).await;
     let (before, ..) = harness.read_until_error("t", 0, range.start).await;
     assert!(
         before.len() >= 20,
@@ -178,9 +178,9 @@ async fn a_copy_on_the_disk_serves_what_the_tier_has_lost() {
     };
     harness.create_with("t", 1, config).await.unwrap();
     harness.fill("t", 0, 0..300).await;
-    harness.upload("t").await;
+    harness.wait_for_uploads("t").await;
     let lost = bucket.segments();
-    lost.iter().for_each(|key| bucket.server.lose(key));
+    lost.iter().for_each(|key| bucket.server.lose_object(key));
     assert_eq!(harness.values("t", 0).await, values(0..300));
     let problems = harness.verify(false).await.0;
     assert_eq!(problems.len(), lost.len());
@@ -198,7 +198,7 @@ async fn a_copy_in_the_tier_serves_what_the_disk_has_lost() {
     };
     let topic = harness.create_with("t", 1, config).await.unwrap();
     harness.fill("t", 0, 0..300).await;
-    harness.upload("t").await;
+    harness.wait_for_uploads("t").await;
     let settings = bucket.settings();
     let Harness { dir, broker, .. } = harness;
     broker.stop().await.unwrap();
@@ -236,7 +236,7 @@ async fn segment_damaged_before_upload_blocks_its_partition_until_deleted() {
     assert!(finding.message.contains("damaged"), "{finding:?}");
     // Other partitions keep uploading, and the store is not reported as unavailable.
     WAIT.until("the other partition", async || {
-        let part = &harness.tier_of("t").await[1];
+        let part = &harness.tier_status("t").await[1];
         part.backlog_segments == 0 && part.tier_end_offset > Some(0)
     })
     .await;
@@ -248,7 +248,7 @@ async fn segment_damaged_before_upload_blocks_its_partition_until_deleted() {
         .unwrap()
         .parse()
         .unwrap();
-    let part = harness.tier_of("t").await[0].clone();
+    let part = harness.tier_status("t").await[0].clone();
     assert!(part.tier_end_offset < Some(next_base), "{part:?}");
 
     let request = v1::DeleteRecordsRequest {
@@ -277,7 +277,7 @@ async fn a_lost_manifest_is_found_although_it_is_in_memory() {
     let keys = bucket.server.keys().into_iter();
     let manifests = keys.filter(|key| key.contains("/0/manifest/"));
     let head = manifests.max().unwrap();
-    bucket.server.lose(&head);
+    bucket.server.lose_object(&head);
     let problems = harness.verify(false).await.0;
     assert_eq!(problems.len(), 1, "{problems:?}");
     assert_eq!(problems[0].kind(), v1::TierProblemKind::Missing);

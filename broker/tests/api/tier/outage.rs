@@ -38,7 +38,7 @@ async fn produce_and_hot_reads_are_unaffected_by_a_store_outage() {
 
 async fn check_outage(fault_kind: FaultKind) {
     let bucket = Bucket::start().await;
-    let mut harness = bucket.cold(300).await;
+    let mut harness = bucket.start_with_cold_topic(300).await;
     bucket.server.inject(Fault::every(fault_kind));
     assert_hot_path_works(&mut harness, "t", 300).await;
     let requested_at = Instant::now();
@@ -155,8 +155,8 @@ async fn failed_multipart_upload_leaves_no_parts() {
     harness
         .settle_if("t", |part| part.local_start_offset > 30)
         .await;
-    assert!(bucket.server.requests("AbortMultipartUpload") > 0);
-    assert_eq!(bucket.server.uploads(), 0);
+    assert!(bucket.server.request_count("AbortMultipartUpload") > 0);
+    assert_eq!(bucket.server.pending_upload_count(), 0);
     assert_eq!(harness.values("t", 0).await, vec![large; 40]);
     harness.broker.stop().await.unwrap();
 }

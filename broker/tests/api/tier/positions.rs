@@ -5,15 +5,15 @@ use headwater_proto::v1::position::Position;
 use super::*;
 use crate::position;
 
-const DAY: i64 = 1_357_000_000_000;
+const BASE_TIME_MS: i64 = 1_357_000_000_000;
 
 /// The timestamp of record `n`. Three consecutive records share each one.
 fn time(n: i64) -> i64 {
-    DAY + n / 3 * 1_000
+    BASE_TIME_MS + n / 3 * 1_000
 }
 
 impl Harness {
-    async fn fill_timed(&mut self, range: std::ops::Range<i64>) {
+    async fn fill_with_timestamps(&mut self, range: std::ops::Range<i64>) {
         for first in range.clone().step_by(20) {
             let records = (first..(first + 20).min(range.end)).map(|n| v1::Record {
                 value: Some(value(n as usize).into()),
@@ -46,7 +46,7 @@ impl Harness {
     }
 
     /// Asserts that each timestamp resolves to the first record that has it.
-    async fn assert_times(&mut self, start: i64, end: i64) {
+    async fn assert_timestamp_lookups(&mut self, start: i64, end: i64) {
         for n in (start..end).step_by(7) {
             let first = (n / 3 * 3).max(start);
             let found = self.look_up(Position::TimestampMs(time(n))).await;
@@ -62,7 +62,7 @@ impl Harness {
         }
         let before = self.look_up(Position::TimestampMs(0)).await;
         assert_eq!(before, (start, Some(time(start))));
-        let after = self.look_up(Position::TimestampMs(DAY * 2)).await;
+        let after = self.look_up(Position::TimestampMs(BASE_TIME_MS * 2)).await;
         assert_eq!(after, (end, None));
     }
 }
@@ -77,7 +77,7 @@ async fn timestamps_resolve_in_the_tier_the_overlap_and_on_disk() {
         ..small_segments()
     };
     harness.create_with("t", 1, config).await.unwrap();
-    harness.fill_timed(0..900).await;
+    harness.fill_with_timestamps(0..900).await;
     let status = harness
         .settle_if("t", |part| part.local_start_offset > 300)
         .await;
@@ -87,19 +87,19 @@ async fn timestamps_resolve_in_the_tier_the_overlap_and_on_disk() {
         "{part:?}"
     );
     assert!(part.tier_end_offset < Some(900), "{part:?}");
-    harness.assert_times(0, 900).await;
+    harness.assert_timestamp_lookups(0, 900).await;
 
     // Repeat with cold caches and with the overlapping objects lost, so that the disk must serve
     // the overlap.
     let mut harness = bucket.restart(harness).await;
-    let local = harness.tier_of("t").await[0].local_start_offset;
+    let local = harness.tier_status("t").await[0].local_start_offset;
     for key in bucket.segments() {
         let base: i64 = key.rsplit('/').next().unwrap()[..20].parse().unwrap();
         if base >= local {
-            bucket.server.lose(&key);
+            bucket.server.lose_object(&key);
         }
     }
-    harness.assert_times(0, 900).await;
+    harness.assert_timestamp_lookups(0, 900).await;
     assert_eq!(harness.look_up(Position::LastN(5)).await, (895, None));
     let earliest = Position::Bound(v1::Bound::Earliest.into());
     assert_eq!(harness.look_up(earliest).await, (0, None));
@@ -118,7 +118,7 @@ async fn timestamps_resolve_in_the_tier_the_overlap_and_on_disk() {
         }],
     };
     harness.topics.delete_records(request).await.unwrap();
-    harness.assert_times(125, 900).await;
+    harness.assert_timestamp_lookups(125, 900).await;
     let rejected = harness.fetch("t", 0, offset(124)).await.unwrap();
     assert_eq!(rejected.error.unwrap().reason, "OFFSET_OUT_OF_RANGE");
     let data = harness.fetch("t", 0, offset(125)).await.unwrap();

@@ -14,7 +14,7 @@ async fn status_shows_committed_records_even_if_unsynced() {
     };
     harness.create_with("t", 1, replicated).await.unwrap();
     harness.produce("t", 0, &["a", "b", "c"]).await;
-    assert_eq!(harness.tier_of("t").await[0].high_watermark, 3);
+    assert_eq!(harness.tier_status("t").await[0].high_watermark, 3);
     harness.broker.stop().await.unwrap();
 }
 use crate::s3_server::{Fault, FaultKind};

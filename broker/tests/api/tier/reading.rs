@@ -203,14 +203,14 @@ async fn consumer_reads_transparently_from_a_bucket() {
     let segments = bucket.segments();
     assert_no_duplicates(&segments);
     let tiered: i64 = harness
-        .tier_of("t")
+        .tier_status("t")
         .await
         .iter()
         .map(|part| part.tiered_segments)
         .sum();
     assert_eq!(segments.len() as i64, tiered);
     // The cache serves many small reads from one request.
-    let reads = bucket.server.requests("GetObject");
+    let reads = bucket.server.request_count("GetObject");
     assert!(reads < 40 * segments.len() as u64, "{reads}");
     harness.broker.stop().await.unwrap();
 }
@@ -272,7 +272,7 @@ async fn one_fetch_serves_many_partitions_of_the_tier_within_its_bound() {
 #[tokio::test(flavor = "multi_thread")]
 async fn read_ahead_prefetches_the_next_records() {
     let bucket = Bucket::start().await;
-    let mut harness = bucket.cold(300).await;
+    let mut harness = bucket.start_with_cold_topic(300).await;
     let request = |from| v1::FetchRequest {
         partitions: vec![v1::FetchPartition {
             topic: "t".to_owned(),
@@ -289,7 +289,7 @@ async fn read_ahead_prefetches_the_next_records() {
     let mut reads = 0;
     WAIT.until("the end of reading ahead", async || {
         tokio::time::sleep(Duration::from_millis(300)).await;
-        let now = bucket.server.requests("GetObject");
+        let now = bucket.server.request_count("GetObject");
         std::mem::replace(&mut reads, now) == now
     })
     .await;

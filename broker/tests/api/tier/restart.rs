@@ -121,7 +121,7 @@ async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
         ..small_segments()
     };
     harness.create_with("t", 1, config).await.unwrap();
-    let gone = harness
+    let deleted_topic = harness
         .create_with("gone", 1, small_segments())
         .await
         .unwrap();
@@ -132,7 +132,7 @@ async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
         .settle_if("t", |part| part.local_start_offset >= 300)
         .await;
     let local = settled[0].local_start_offset;
-    let mut harness = harness.restart(&QUICK[1..2]).await;
+    let mut harness = harness.restart(&SHORT_INTERVALS[1..2]).await;
     let finding = harness.finding("TIER_NOT_CONFIGURED").await.unwrap();
     assert!(finding.remedy.contains("tier.url"), "{finding:?}");
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
@@ -160,7 +160,7 @@ async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
         bucket
             .segments()
             .into_iter()
-            .filter(|key| key.contains(&gone.topic_id))
+            .filter(|key| key.contains(&deleted_topic.topic_id))
             .count()
     };
     assert!(remaining() > 0);

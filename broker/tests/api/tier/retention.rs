@@ -34,10 +34,10 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
     };
     harness.configure("t", retention).await;
     WAIT.until("the log start", async || {
-        harness.tier_of("t").await[0].log_start_offset > 400
+        harness.tier_status("t").await[0].log_start_offset > 400
     })
     .await;
-    let part = harness.tier_of("t").await[0].clone();
+    let part = harness.tier_status("t").await[0].clone();
     let start = part.log_start_offset;
     let kept = part.tiered_bytes + part.local_bytes;
     assert!(kept >= 6 * SEGMENT_BYTES, "{part:?}");
@@ -67,7 +67,7 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
     };
     harness.configure("t", age).await;
     WAIT.until("time retention deletes everything", async || {
-        harness.tier_of("t").await[0].log_start_offset >= 840
+        harness.tier_status("t").await[0].log_start_offset >= 840
     })
     .await;
     let forever = v1::TopicConfig {
@@ -78,7 +78,7 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
     // Let any retention check in progress finish.
     tokio::time::sleep(Duration::from_secs(1)).await;
     harness.fill("t", 0, 900..1_000).await;
-    let start = harness.tier_of("t").await[0].log_start_offset;
+    let start = harness.tier_status("t").await[0].log_start_offset;
     let (rest, end, error) = harness.read_until_error("t", 0, start).await;
     assert_eq!((end, error), (1_000, None));
     assert_eq!(rest, values(start as usize..1_000));

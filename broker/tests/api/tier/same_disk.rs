@@ -6,10 +6,15 @@ use super::*;
 #[tokio::test(flavor = "multi_thread")]
 async fn on_the_same_disk_local_copies_are_deleted_once_the_head_is_committed() {
     // Once inside the data directory, and once in a separate directory on the same file system.
-    let beside = tempfile::tempdir().unwrap();
-    let url = format!("fs://{}", beside.path().display());
+    let separate_dir = tempfile::tempdir().unwrap();
+    let url = format!("fs://{}", separate_dir.path().display());
     for url in ["fs:", &url] {
-        let settings = [("tier.url", url), QUICK[0], QUICK[1], QUICK[2]];
+        let settings = [
+            ("tier.url", url),
+            SHORT_INTERVALS[0],
+            SHORT_INTERVALS[1],
+            SHORT_INTERVALS[2],
+        ];
         let mut harness = Harness::start_with(&settings).await;
         let config = v1::TopicConfig {
             segment_bytes: Some(SEGMENT_BYTES),
@@ -37,7 +42,7 @@ async fn on_the_same_disk_local_copies_are_deleted_once_the_head_is_committed() 
 async fn topic_in_a_broker_local_tier_cannot_gain_replicas() {
     let mut harness = Harness::start_with(&FS).await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
-    let two = v1::UpdateTopicRequest {
+    let add_replica = v1::UpdateTopicRequest {
         topic: Some(v1::Topic {
             name: "t".to_owned(),
             replication_factor: 2,
@@ -45,7 +50,11 @@ async fn topic_in_a_broker_local_tier_cannot_gain_replicas() {
         }),
         ..v1::UpdateTopicRequest::default()
     };
-    let rejected = harness.topics.update_topic(two.clone()).await.unwrap_err();
+    let rejected = harness
+        .topics
+        .update_topic(add_replica.clone())
+        .await
+        .unwrap_err();
     assert_eq!(
         reason(&rejected),
         "NOT_ENOUGH_BROKERS",
@@ -53,7 +62,7 @@ async fn topic_in_a_broker_local_tier_cannot_gain_replicas() {
     );
     harness.fill("t", 0, 0..300).await;
     harness.settle("t").await;
-    let rejected = harness.topics.update_topic(two).await.unwrap_err();
+    let rejected = harness.topics.update_topic(add_replica).await.unwrap_err();
     let message = rejected.message();
     assert!(
         message.contains("fs:") && message.contains("set tier.url"),

@@ -8,7 +8,7 @@ impl Bucket {
         Harness::start_on(dir, &borrowed(&settings)).await
     }
 
-    fn owners(&self) -> usize {
+    fn owner_count(&self) -> usize {
         self.server
             .keys()
             .into_iter()
@@ -18,7 +18,7 @@ impl Bucket {
 
     /// Starts a broker `number` times, so that it has claimed ownership of the tier that often.
     /// Returns the running broker and a copy of its data directory from after the first run.
-    async fn with_a_copy(&self, number: usize) -> (Harness, TempDir) {
+    async fn start_with_old_copy(&self, number: usize) -> (Harness, TempDir) {
         let mut harness = self.broker().await;
         harness.create_with("t", 1, small_segments()).await.unwrap();
         harness.fill("t", 0, 0..200).await;
@@ -29,7 +29,7 @@ impl Bucket {
         copy_all(dir.path(), copy.path());
         let mut harness = self.start_on(dir).await;
         for started in 2..=number {
-            WAIT.until("it owns the tier", async || self.owners() == started)
+            WAIT.until("it owns the tier", async || self.owner_count() == started)
                 .await;
             if started < number {
                 harness = self.restart(harness).await;
@@ -58,11 +58,11 @@ async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
     })
     .await;
     let segments = bucket.segments();
-    let before = harness.tier_of("t").await[0].tier_end_offset;
+    let before = harness.tier_status("t").await[0].tier_end_offset;
     harness.fill("t", 0, 300..500).await;
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(bucket.segments(), segments);
-    assert_eq!(harness.tier_of("t").await[0].tier_end_offset, before);
+    assert_eq!(harness.tier_status("t").await[0].tier_end_offset, before);
     let read = harness.values("t", 0).await;
     assert!(read.starts_with(&values(0..200)) && read.ends_with(&values(300..500)));
     assert_eq!(harness.finding("TIER_UPLOAD_BLOCKED").await, None);
@@ -71,7 +71,7 @@ async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_old_copy_of_the_directory_does_not_take_the_tier_over() {
     let bucket = Bucket::start().await;
-    let (mut original, copy) = bucket.with_a_copy(3).await;
+    let (mut original, copy) = bucket.start_with_old_copy(3).await;
     let mut copy = bucket.start_on(copy).await;
     assert_superseded(&bucket, &mut copy).await;
     copy.broker.stop().await.unwrap();
@@ -85,9 +85,9 @@ async fn an_old_copy_of_the_directory_does_not_take_the_tier_over() {
 #[tokio::test(flavor = "multi_thread")]
 async fn broker_yields_the_tier_to_a_later_one_on_a_copy_of_its_directory() {
     let bucket = Bucket::start().await;
-    let (mut original, copy) = bucket.with_a_copy(2).await;
+    let (mut original, copy) = bucket.start_with_old_copy(2).await;
     let mut copy = bucket.start_on(copy).await;
-    WAIT.until("it owns the tier", async || bucket.owners() == 3)
+    WAIT.until("it owns the tier", async || bucket.owner_count() == 3)
         .await;
     // The original broker notices its successor within a minute, and in any case before it commits
     // a head or deletes anything.

@@ -17,7 +17,7 @@ async fn disabling_and_enabling_tiering_leaves_no_gap_or_overlap() {
     harness.fill("t", 0, 300..700).await;
     // Long enough for several upload checks.
     tokio::time::sleep(Duration::from_secs(2)).await;
-    let off = harness.tier_of("t").await[0].clone();
+    let off = harness.tier_status("t").await[0].clone();
     assert!(!off.tiering);
     assert_eq!(off.tier_end_offset, before.tier_end_offset);
     assert_eq!(
@@ -60,10 +60,10 @@ async fn a_topic_without_tiering_never_gets_an_object() {
     harness.fill("off", 0, 0..500).await;
     harness.fill("on", 0, 0..300).await;
     harness.settle("on").await;
-    let part = harness.tier_of("off").await[0].clone();
+    let part = harness.tier_status("off").await[0].clone();
     assert_eq!((part.tiering, part.tier_end_offset), (false, None));
     WAIT.until("retention without a tier", async || {
-        harness.tier_of("off").await[0].local_bytes <= 4 * SEGMENT_BYTES
+        harness.tier_status("off").await[0].local_bytes <= 4 * SEGMENT_BYTES
     })
     .await;
     let list = v1::ListTopicsRequest::default();
@@ -94,7 +94,7 @@ async fn local_retention_and_segment_size_follow_their_settings() {
     };
     harness.create_with("t", 1, config).await.unwrap();
     harness.fill("t", 0, 0..600).await;
-    let all = harness.upload("t").await[0].clone();
+    let all = harness.wait_for_uploads("t").await[0].clone();
     assert_eq!(
         all.local_start_offset, 0,
         "without a bound everything stays"

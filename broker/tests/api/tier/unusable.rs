@@ -23,7 +23,7 @@ async fn cluster_with_data_serves_despite_an_unusable_store() {
 
 async fn check_serves_existing_data(fault_kind: FaultKind) {
     let bucket = Bucket::start().await;
-    let harness = bucket.cold(300).await;
+    let harness = bucket.start_with_cold_topic(300).await;
     bucket.server.inject(Fault::every(fault_kind));
     let mut harness = bucket.restart(harness).await;
     let finding = harness
@@ -71,7 +71,7 @@ async fn new_cluster_fails_with_the_stores_error_until_the_store_is_fixed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn bucket_deleted_under_a_running_broker_is_a_finding_until_it_is_back() {
     let bucket = Bucket::start().await;
-    let mut harness = bucket.cold(200).await;
+    let mut harness = bucket.start_with_cold_topic(200).await;
     assert_eq!(harness.finding("TIER_UNUSABLE").await, None);
     let gone = FaultKind::ErrorCode("NoSuchBucket");
     bucket.server.inject(Fault::every(gone));
@@ -95,15 +95,20 @@ async fn bucket_deleted_under_a_running_broker_is_a_finding_until_it_is_back() {
 #[tokio::test(flavor = "multi_thread")]
 async fn missing_tier_directory_does_not_stop_a_broker_with_data() {
     let mount = tempfile::tempdir().unwrap();
-    let (tier, away) = (mount.path().join("tier"), mount.path().join("away"));
+    let (tier, moved_tier) = (mount.path().join("tier"), mount.path().join("away"));
     let url = format!("fs://{}", tier.display());
-    let settings = [("tier.url", url.as_str()), QUICK[0], QUICK[1], QUICK[2]];
+    let settings = [
+        ("tier.url", url.as_str()),
+        SHORT_INTERVALS[0],
+        SHORT_INTERVALS[1],
+        SHORT_INTERVALS[2],
+    ];
     let mut harness = Harness::start_with(&settings).await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..200).await;
     harness.settle("t").await;
 
-    std::fs::rename(&tier, &away).unwrap();
+    std::fs::rename(&tier, &moved_tier).unwrap();
     std::fs::write(&tier, "no directory").unwrap();
     let mut harness = harness.restart(&settings).await;
     let finding = harness.finding("TIER_UNUSABLE").await.unwrap();
@@ -114,7 +119,7 @@ async fn missing_tier_directory_does_not_stop_a_broker_with_data() {
     assert_hot_path_works(&mut harness, "t", 200).await;
 
     std::fs::remove_file(&tier).unwrap();
-    std::fs::rename(&away, &tier).unwrap();
+    std::fs::rename(&moved_tier, &tier).unwrap();
     harness.settle("t").await;
     assert_eq!(harness.values("t", 0).await, values(0..300));
     assert_eq!(harness.finding("TIER_UNUSABLE").await, None);

@@ -41,12 +41,12 @@ impl Tier {
     pub async fn find_time(
         &self,
         key: PartitionKey,
-        number: u64,
+        manifest_number: u64,
         from: Offset,
         timestamp_ms: i64,
         decoded_bytes_max: usize,
     ) -> Result<Option<(Offset, i64)>, TierError> {
-        let manifest = self.manifest(key, number).await?;
+        let manifest = self.manifest(key, manifest_number).await?;
         let mut lookup = Lookup {
             from: from.max(manifest.start),
             timestamp_ms,
@@ -86,7 +86,7 @@ impl Tier {
         if entry.end <= lookup.from || !may_match {
             return Ok(None);
         }
-        let object = self.object(manifest, entry).await;
+        let object = self.open_object(manifest, entry).await;
         match object.find_time(lookup, may_be_unset).await {
             Err(TierError::DataLoss { range, object, .. }) => {
                 tracing::warn!(?range, object, "a timestamp lookup skipped lost records");
@@ -101,7 +101,10 @@ impl ObjectReader<'_> {
     async fn find_time(&self, lookup: &mut Lookup, may_be_unset: bool) -> Result<Match, TierError> {
         let index_entry = self.locate_time(lookup.timestamp_ms);
         let (indexed, indexed_max_ms) = if self.entry.max_timestamp_ms >= lookup.timestamp_ms {
-            (self.offset_of(index_entry), index_entry.max_before_ms)
+            (
+                self.offset_of(index_entry),
+                index_entry.max_timestamp_before_ms,
+            )
         } else {
             (self.entry.end, self.entry.max_timestamp_ms)
         };
@@ -156,7 +159,7 @@ impl ObjectReader<'_> {
                 rest = rest.slice(header.size_bytes..);
             }
             if *at != slice.next_offset {
-                return Err(self.loss(*at..limit, "fails verification"));
+                return Err(self.data_loss(*at..limit, "fails verification"));
             }
         }
         Ok(None)

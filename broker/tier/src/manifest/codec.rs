@@ -24,7 +24,7 @@ impl Manifest {
             leader_epoch: self.leader_epoch.0,
             start: self.start.get(),
             end: self.end.get(),
-            epochs: wire::epochs(&self.epochs),
+            epochs: wire::epochs_to_wire(&self.epochs),
             pages: self
                 .pages
                 .iter()
@@ -57,7 +57,7 @@ impl Manifest {
             leader_epoch: LeaderEpoch(message.leader_epoch),
             start: offset(message.start)?,
             end: offset(message.end)?,
-            epochs: wire::read_epochs(&message.epochs)?,
+            epochs: wire::epochs_from_wire(&message.epochs)?,
             pages: message
                 .pages
                 .iter()
@@ -84,7 +84,7 @@ pub fn decode_page(bytes: &[u8], page: &PageRef) -> Result<Vec<Entry>, String> {
         return Err("does not match the page checksum in the manifest".to_owned());
     }
     let message: wire::Page = frame::decode(PAGE, bytes)?;
-    read_entries(&message.entries, page.origin)
+    read_entries(&message.entries, page.origin_cluster)
 }
 
 fn origin(origin: Uuid, writer: Uuid) -> Vec<u8> {
@@ -107,8 +107,8 @@ fn entry(entry: &Entry, writer: Uuid) -> wire::Entry {
     wire::Entry {
         base_offset: entry.base_offset.get(),
         leader_epoch: entry.leader_epoch.0,
-        upload: entry.upload.into(),
-        origin: origin(entry.origin, writer),
+        upload: entry.upload_id.into(),
+        origin: origin(entry.origin_cluster, writer),
         start: entry.start.get(),
         end: entry.end.get(),
         segment_bytes: entry.segment_bytes,
@@ -125,8 +125,8 @@ fn read_entries(entries: &[wire::Entry], writer: Uuid) -> Result<Vec<Entry>, Str
         Ok(Entry {
             base_offset: offset(entry.base_offset)?,
             leader_epoch: LeaderEpoch(entry.leader_epoch),
-            upload: uuid(&entry.upload)?,
-            origin: read_origin(&entry.origin, writer)?,
+            upload_id: uuid(&entry.upload)?,
+            origin_cluster: read_origin(&entry.origin, writer)?,
             start: offset(entry.start)?,
             end: offset(entry.end)?,
             segment_bytes: entry.segment_bytes.min(u64::from(u32::MAX)),
@@ -143,11 +143,11 @@ fn read_entries(entries: &[wire::Entry], writer: Uuid) -> Result<Vec<Entry>, Str
 fn page_ref(page: &PageRef, writer: Uuid) -> wire::PageRef {
     wire::PageRef {
         number: page.number,
-        upload: page.upload.into(),
-        origin: origin(page.origin, writer),
+        upload: page.upload_id.into(),
+        origin: origin(page.origin_cluster, writer),
         start: page.start.get(),
         end: page.end.get(),
-        entries: page.entries,
+        entries: page.entry_count,
         segment_bytes: page.segment_bytes,
         frame_bytes: page.frame_bytes,
         crc: page.crc,
@@ -160,11 +160,11 @@ fn page_ref(page: &PageRef, writer: Uuid) -> wire::PageRef {
 fn read_page_ref(page: &wire::PageRef, writer: Uuid) -> Result<PageRef, String> {
     Ok(PageRef {
         number: page.number,
-        upload: uuid(&page.upload)?,
-        origin: read_origin(&page.origin, writer)?,
+        upload_id: uuid(&page.upload)?,
+        origin_cluster: read_origin(&page.origin, writer)?,
         start: offset(page.start)?,
         end: offset(page.end)?,
-        entries: page.entries,
+        entry_count: page.entries,
         segment_bytes: page.segment_bytes,
         frame_bytes: page.frame_bytes,
         crc: page.crc,

@@ -18,8 +18,8 @@ fn entry(start: u64, end: u64) -> Entry {
     Entry {
         base_offset: at(start),
         leader_epoch: LeaderEpoch(1),
-        upload: Uuid::from_u128(u128::from(start) + 1_000),
-        origin: CLUSTER,
+        upload_id: Uuid::from_u128(u128::from(start) + 1_000),
+        origin_cluster: CLUSTER,
         start: at(start),
         end: at(end),
         segment_bytes: 100,
@@ -47,7 +47,7 @@ fn manifest(ranges: &[(u64, u64)]) -> Manifest {
 #[test]
 fn a_manifest_round_trips_and_corruption_is_detected() {
     let mut intact = manifest(&[(0, 10), (10, 20)]);
-    intact.entries[0].origin = OTHER;
+    intact.entries[0].origin_cluster = OTHER;
     let bytes = intact.encode();
     assert_eq!(Manifest::decode(&bytes), Ok(intact));
     for at in 0..bytes.len() {
@@ -64,11 +64,11 @@ fn a_page_decodes_only_with_its_own_reference() {
     let bytes = encode_page(&entries, CLUSTER);
     let page = PageRef {
         number: 1,
-        upload: OTHER,
-        origin: CLUSTER,
+        upload_id: OTHER,
+        origin_cluster: CLUSTER,
         start: at(0),
         end: at(20),
-        entries: 2,
+        entry_count: 2,
         segment_bytes: 200,
         frame_bytes: bytes.len() as u64,
         crc: crc32c(&bytes),
@@ -89,9 +89,9 @@ fn entries_that_overlap_or_leave_a_gap_are_rejected() {
         bad.end = second.end;
         assert!(Manifest::decode(&bad.encode()).is_err(), "{second:?}");
     }
-    let mut twice = manifest(&[(0, 10), (10, 20)]);
-    twice.entries[1].upload = twice.entries[0].upload;
-    assert_eq!(twice.check(), Err("names an object twice".to_owned()));
+    let mut duplicated = manifest(&[(0, 10), (10, 20)]);
+    duplicated.entries[1].upload_id = duplicated.entries[0].upload_id;
+    assert_eq!(duplicated.check(), Err("names an object twice".to_owned()));
     let mut short = manifest(&[(0, 10)]);
     short.end = at(12);
     assert!(short.check().is_err());

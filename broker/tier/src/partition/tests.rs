@@ -45,7 +45,7 @@ fn log(log_start: u64, ranges: &[(u64, u64)]) -> LogState {
     LogState {
         log_start: at(log_start),
         local_start: at(ranges.first().map_or(log_start, |range| range.0)),
-        committed: at(1_000),
+        high_watermark: at(1_000),
         sealed: ranges.iter().map(segment).collect(),
         active_bytes: 10,
     }
@@ -92,13 +92,13 @@ impl Fixture {
     }
 }
 
-fn uploaded(job: &UploadJob) -> Uploaded {
-    Uploaded {
+fn uploaded(job: &UploadJob) -> UploadedSegment {
+    UploadedSegment {
         entry: Entry {
             base_offset: job.base_offset,
             leader_epoch: job.leader_epoch,
-            upload: job.upload,
-            origin: Uuid::from_u128(9),
+            upload_id: job.upload_id,
+            origin_cluster: Uuid::from_u128(9),
             start: job.start,
             end: job.end_offset,
             segment_bytes: 100,
@@ -122,7 +122,7 @@ fn uploads(actions: &[Action]) -> Vec<UploadJob> {
 
 fn writes(actions: &[Action]) -> Vec<CommitJob> {
     let job = |action: &Action| match action {
-        Action::Write(job) => Some(job.clone()),
+        Action::WriteManifest(job) => Some(job.clone()),
         _ => None,
     };
     actions.iter().filter_map(job).collect()
@@ -176,8 +176,16 @@ fn offsets_covered_by_the_head_are_not_uploaded_again() {
     let log = log(0, &[(0, 10), (10, 20)]);
     let actions = fixture.plan(Some(head(4, 0, 15)), &log, 0);
     let jobs = uploads(&actions);
-    assert_eq!(ranges(&jobs), [(15, 20)], "the entry starts at the head's end");
-    assert_eq!(jobs[0].base_offset, at(10), "the object holds the whole segment");
+    assert_eq!(
+        ranges(&jobs),
+        [(15, 20)],
+        "the entry starts at the head's end"
+    );
+    assert_eq!(
+        jobs[0].base_offset,
+        at(10),
+        "the object holds the whole segment"
+    );
 }
 
 #[test]
@@ -192,9 +200,13 @@ fn a_failed_upload_is_retried_under_a_new_id_after_a_backoff() {
     // The second upload completes, but it was abandoned when the first failed, so its result is
     // ignored.
     fixture.finish(&jobs[1]);
-    let again = uploads(&fixture.plan(None, &log, 1_000));
-    assert_eq!(ranges(&again), [(0, 10), (10, 20)]);
-    let ids: HashSet<Uuid> = jobs.iter().chain(&again).map(|job| job.upload).collect();
+    let retries = uploads(&fixture.plan(None, &log, 1_000));
+    assert_eq!(ranges(&retries), [(0, 10), (10, 20)]);
+    let ids: HashSet<Uuid> = jobs
+        .iter()
+        .chain(&retries)
+        .map(|job| job.upload_id)
+        .collect();
     assert_eq!(ids.len(), 4);
     assert!(
         fixture
@@ -281,13 +293,13 @@ fn garbage_collection_waits_for_the_grace_period_and_keeps_heads_replaced_within
     assert!(gc_job(fixture.plan(Some(head(4, 0, 10)), &log, GRACE_MS - 1)).is_none());
     let moved = Some(head(5, 3, 10));
     let job = gc_job(fixture.plan(moved, &log, GRACE_MS)).unwrap();
-    assert_eq!(job.keep, [4, 5]);
+    assert_eq!(job.live_manifests, [4, 5]);
     fixture
         .partition
         .on_gc_finished(&job, Ok(GcReport::default()), now(GRACE_MS), 0);
     fixture.partition.gc_at_ms = 0;
     let job = gc_job(fixture.plan(moved, &log, 2 * GRACE_MS)).unwrap();
-    assert_eq!(job.keep, [5]);
+    assert_eq!(job.live_manifests, [5]);
 }
 
 #[test]
@@ -305,7 +317,7 @@ fn garbage_collection_keeps_the_pages_of_an_in_flight_manifest_indefinitely() {
             Action::CollectGarbage(job) => Some(job),
             _ => None,
         });
-        let pages: Vec<Uuid> = write[0].pages().collect();
+        let pages: Vec<Uuid> = write[0].page_ids().collect();
         (gc_job.unwrap().in_progress, pages)
     };
     let (kept, pages) = in_progress(None);
@@ -320,7 +332,9 @@ fn a_fenced_partition_does_nothing_more() {
     let mut fixture = Fixture::new(None);
     let log = log(0, &[(0, 10)]);
     let jobs = uploads(&fixture.plan(None, &log, 0));
-    let fenced = TierError::Fenced { by: "x".to_owned() };
+    let fenced = TierError::Fenced {
+        adopter: "x".to_owned(),
+    };
     fixture
         .partition
         .on_uploaded(&jobs[0], Err(fenced), now(0), 0);
@@ -368,10 +382,10 @@ fn pages_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
     };
     fixture.finish(upload);
     let actions = fixture.plan(Some(head(1, 0, 10)), &log, 1);
-    let [Action::Write(write)] = actions.as_slice() else {
+    let [Action::WriteManifest(write)] = actions.as_slice() else {
         panic!("{actions:?}");
     };
-    let page = write.pages().next().unwrap();
+    let page = write.page_ids().next().unwrap();
     fixture
         .partition
         .on_manifest_written(write, Ok(head(2, 0, 20)), now(1), 0)

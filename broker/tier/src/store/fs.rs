@@ -92,7 +92,7 @@ struct Inner {
     disk: Arc<dyn Disk>,
     host: Arc<dyn FsHost>,
     /// Prefix of temporary file names, unique to this instance of the store.
-    owner: Uuid,
+    instance_id: Uuid,
     temp_file_counter: AtomicU64,
 }
 
@@ -103,7 +103,7 @@ impl FsStore {
         let inner = Inner {
             disk,
             host,
-            owner,
+            instance_id: owner,
             temp_file_counter: AtomicU64::new(0),
         };
         // A failed cleanup is not fatal: reads must still work on a full or read-only disk.
@@ -161,17 +161,17 @@ impl Inner {
         self.disk.create_dir_all(directory)?;
         self.disk.sync_dir(Path::new(""))?;
         // Create a file to read the file system's clock.
-        let (now, file) = self.create_temporary()?;
+        let (clock_file, file) = self.create_temporary()?;
         let written = file.write_at(&[b"now"], 0);
-        let cleared = written.and_then(|()| self.clear_older_than(&now, directory));
-        self.remove_if_exists(&now).and(cleared)
+        let cleared = written.and_then(|()| self.clear_older_than(&clock_file, directory));
+        self.remove_if_exists(&clock_file).and(cleared)
     }
 
-    fn clear_older_than(&self, now: &Path, directory: &Path) -> io::Result<()> {
-        let now_ms = self.host.modified_ms(now)?;
+    fn clear_older_than(&self, clock_file: &Path, directory: &Path) -> io::Result<()> {
+        let now_ms = self.host.modified_ms(clock_file)?;
         for (name, is_dir) in self.disk.list(directory)? {
             let path = directory.join(name);
-            if is_dir || path == now {
+            if is_dir || path == clock_file {
                 continue;
             }
             let age_ms = match (now_ms, self.host.modified_ms(&path)) {
@@ -191,7 +191,7 @@ impl Inner {
     fn create_temporary(&self) -> io::Result<(PathBuf, Arc<dyn DiskFile>)> {
         let number = self.temp_file_counter.fetch_add(1, Ordering::Relaxed);
         let directory = Path::new(key::TEMP_DIR);
-        let path = directory.join(format!("{}-{number}", self.owner));
+        let path = directory.join(format!("{}-{number}", self.instance_id));
         let file = match self.disk.open(&path, true) {
             // The directory could not be created when the store was opened.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {

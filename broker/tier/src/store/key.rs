@@ -15,7 +15,7 @@ pub(super) const TEMP_DIR: &str = "tmp";
 /// than 255 bytes.
 pub(super) fn check(action: &'static str, key: &str) -> Result<(), StoreError> {
     let mut names = key.split('/');
-    if key.len() <= KEY_BYTES_MAX && names.all(is_name) && first(key) != TEMP_DIR {
+    if key.len() <= KEY_BYTES_MAX && names.all(is_name) && first_component(key) != TEMP_DIR {
         return Ok(());
     }
     let detail = format!(
@@ -30,7 +30,7 @@ pub(super) fn check(action: &'static str, key: &str) -> Result<(), StoreError> {
     ))
 }
 
-fn first(key: &str) -> &str {
+fn first_component(key: &str) -> &str {
     key.split('/').next().unwrap_or(key)
 }
 

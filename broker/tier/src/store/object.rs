@@ -247,7 +247,7 @@ impl Store for ObjectStore {
         {
             self.listings.insert(Listing {
                 prefix: prefix.to_owned(),
-                last: last.key.clone(),
+                last_key: last.key.clone(),
                 lister,
             });
         }

@@ -2,11 +2,11 @@
 //! verification.
 
 use bytes::{Bytes, BytesMut};
-use headwater_tier::{Depth, ProblemKind, TierError};
+use headwater_tier::{ProblemKind, TierError, VerifyDepth};
 
-use crate::fixture::{Fixture, KEY, at, block_on, bytes};
+use crate::fixture::{Fixture, KEY, at, block_on, encoded_batches};
 
-fn flip(bytes: &Bytes, at: usize) -> Bytes {
+fn flip_bit(bytes: &Bytes, at: usize) -> Bytes {
     let mut bytes = BytesMut::from(&bytes[..]);
     bytes[at] ^= 0x20;
     bytes.freeze()
@@ -15,20 +15,26 @@ fn flip(bytes: &Bytes, at: usize) -> Bytes {
 /// Asserts that the objects before and after the corrupt `object` are readable, and that every read
 /// error inside it names that object and an offset range within it.
 fn check_loss(fixture: &Fixture, object: &str) {
-    assert_eq!(fixture.read(0, 10, 1 << 20).unwrap().bytes, bytes(0, 10));
-    assert_eq!(fixture.read(20, 30, 1 << 20).unwrap().bytes, bytes(20, 30));
+    assert_eq!(
+        fixture.read(0, 10, 1 << 20).unwrap().bytes,
+        encoded_batches(0, 10)
+    );
+    assert_eq!(
+        fixture.read(20, 30, 1 << 20).unwrap().bytes,
+        encoded_batches(20, 30)
+    );
     for from in 10..20 {
         match fixture.read(from, 30, 1) {
             Ok(slice) => {
                 let base = from / 5 * 5;
-                assert_eq!(slice.bytes, bytes(base, base + 5));
+                assert_eq!(slice.bytes, encoded_batches(base, base + 5));
             }
             Err(TierError::DataLoss {
                 range,
-                object: lost,
+                object: lost_object,
                 ..
             }) => {
-                assert_eq!(lost, object);
+                assert_eq!(lost_object, object);
                 assert!(range.contains(&at(from)), "{range:?} {from}");
                 assert!(at(10) <= range.start && range.end <= at(20), "{range:?}");
             }
@@ -37,10 +43,10 @@ fn check_loss(fixture: &Fixture, object: &str) {
     }
     // Batches before the corruption are returned; the next read reports the error.
     let slice = fixture.read(0, 30, 1 << 20).unwrap();
-    assert_eq!(slice.bytes, bytes(0, slice.next_offset.get()));
+    assert_eq!(slice.bytes, encoded_batches(0, slice.next_offset.get()));
 }
 
-fn problems(fixture: &Fixture, depth: Depth) -> Vec<(u64, ProblemKind)> {
+fn problems(fixture: &Fixture, depth: VerifyDepth) -> Vec<(u64, ProblemKind)> {
     let entries = block_on(fixture.tier.entries_to_verify(KEY, fixture.head.unwrap())).unwrap();
     let problem = |entry| block_on(fixture.tier.verify_entry(KEY, &entry, depth));
     entries
@@ -53,25 +59,27 @@ fn problems(fixture: &Fixture, depth: Depth) -> Vec<(u64, ProblemKind)> {
 #[test]
 fn bit_flip_in_an_object_loses_at_most_its_range() {
     let mut fixture = Fixture::with_pages_of(2);
-    fixture.fill(3, 1);
+    fixture.upload_and_commit(3, 1);
     let object = fixture.object_key_at(10);
     let original = fixture.store.get(&object).unwrap();
     for byte in 0..original.len() {
-        fixture.store.damage(&object, Some(flip(&original, byte)));
+        fixture
+            .store
+            .damage(&object, Some(flip_bit(&original, byte)));
         fixture.clear_caches();
         check_loss(&fixture, &object);
         assert_eq!(
-            problems(&fixture, Depth::Checksum),
+            problems(&fixture, VerifyDepth::Checksum),
             [(10, ProblemKind::Checksum)]
         );
-        assert_eq!(problems(&fixture, Depth::Length), []);
+        assert_eq!(problems(&fixture, VerifyDepth::Length), []);
     }
 }
 
 #[test]
 fn truncated_object_loses_at_most_its_range() {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 3);
+    fixture.upload_and_commit(3, 3);
     let object = fixture.object_key_at(10);
     let original = fixture.store.get(&object).unwrap();
     for len in 0..original.len() {
@@ -79,7 +87,7 @@ fn truncated_object_loses_at_most_its_range() {
         fixture.clear_caches();
         check_loss(&fixture, &object);
         assert_eq!(
-            problems(&fixture, Depth::Length),
+            problems(&fixture, VerifyDepth::Length),
             [(10, ProblemKind::Length)]
         );
     }
@@ -88,7 +96,7 @@ fn truncated_object_loses_at_most_its_range() {
 #[test]
 fn missing_object_loses_only_its_range() {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 3);
+    fixture.upload_and_commit(3, 3);
     let object = fixture.object_key_at(10);
     fixture.store.damage(&object, None);
     fixture.clear_caches();
@@ -96,7 +104,7 @@ fn missing_object_loses_only_its_range() {
     let error = fixture.read(13, 30, 1).unwrap_err();
     assert!(matches!(error, TierError::DataLoss { range, .. } if range == (at(10)..at(20))));
     assert_eq!(
-        problems(&fixture, Depth::Length),
+        problems(&fixture, VerifyDepth::Length),
         [(10, ProblemKind::Missing)]
     );
     let number = fixture.head.unwrap().number;
@@ -111,30 +119,36 @@ fn missing_object_loses_only_its_range() {
 #[test]
 fn object_with_corrupt_footer_is_scanned_from_the_start() {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 3);
+    fixture.upload_and_commit(3, 3);
     let entry = fixture.entries()[1];
     let object = entry.object_key(KEY);
     let original = fixture.store.get(&object).unwrap();
     let in_footer = entry.segment_bytes as usize + 20;
     fixture
         .store
-        .damage(&object, Some(flip(&original, in_footer)));
+        .damage(&object, Some(flip_bit(&original, in_footer)));
     fixture.clear_caches();
-    assert_eq!(fixture.read(0, 30, 1 << 20).unwrap().bytes, bytes(0, 30));
-    assert_eq!(fixture.read(17, 30, 1).unwrap().bytes, bytes(15, 20));
+    assert_eq!(
+        fixture.read(0, 30, 1 << 20).unwrap().bytes,
+        encoded_batches(0, 30)
+    );
+    assert_eq!(
+        fixture.read(17, 30, 1).unwrap().bytes,
+        encoded_batches(15, 20)
+    );
 }
 
 #[test]
 fn corrupt_manifest_or_page_is_reported_by_key() {
     let mut fixture = Fixture::with_pages_of(2);
-    fixture.fill(3, 1);
+    fixture.upload_and_commit(3, 1);
     for part in ["/manifest/00000000000000000003", "/page/"] {
         let keys = fixture.store.keys();
         let key = keys.iter().find(|key| key.contains(part)).unwrap();
         let original = fixture.store.get(key).unwrap();
         fixture
             .store
-            .damage(key, Some(flip(&original, original.len() / 2)));
+            .damage(key, Some(flip_bit(&original, original.len() / 2)));
         fixture.clear_caches();
         let error = fixture.read(0, 30, 1).unwrap_err();
         assert!(matches!(error, TierError::Damaged { object, .. } if object == *key));

@@ -10,7 +10,7 @@ use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Re
 use headwater_sim::QuietStore;
 use headwater_tier::{
     CacheLimits, CommitJob, Entry, FenceWatch, Head, Members, Owner, SegmentSource, Tier,
-    TierError, UploadJob, Uploaded, keys,
+    TierError, UploadJob, UploadedSegment, keys,
 };
 use uuid::Uuid;
 
@@ -43,12 +43,12 @@ pub(crate) struct Fixture {
 }
 
 /// Number of records per segment. Each record's timestamp equals its offset.
-pub(crate) const SEGMENT: u64 = 10;
-pub(crate) const BATCH: u64 = 5;
+pub(crate) const RECORDS_PER_SEGMENT: u64 = 10;
+pub(crate) const RECORDS_PER_BATCH: u64 = 5;
 
 pub(crate) fn batch(base: u64) -> Batch {
     let mut builder = BatchBuilder::new(Compression::None);
-    for offset in base..base + BATCH {
+    for offset in base..base + RECORDS_PER_BATCH {
         let record = Record {
             value: Some(Bytes::from(format!("record {offset}"))),
             timestamp_ms: offset as i64,
@@ -59,9 +59,9 @@ pub(crate) fn batch(base: u64) -> Batch {
     builder.build().unwrap().stamped(at(base), EPOCH)
 }
 
-pub(crate) fn bytes(from: u64, end: u64) -> Bytes {
+pub(crate) fn encoded_batches(from: u64, end: u64) -> Bytes {
     (from..end)
-        .step_by(BATCH as usize)
+        .step_by(RECORDS_PER_BATCH as usize)
         .flat_map(|base| batch(base).bytes().to_vec())
         .collect()
 }
@@ -83,7 +83,7 @@ impl SegmentSource for Source {
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {
         Ok(ReadSlice {
             bytes: batch(from.get()).bytes().clone(),
-            next_offset: from.plus(BATCH),
+            next_offset: from.plus(RECORDS_PER_BATCH),
         })
     }
 }
@@ -124,7 +124,9 @@ impl Fixture {
         let owner = Owner {
             broker: 1,
             epoch,
-            process: Uuid::from_u128(self.next_process_id.replace(self.next_process_id.get() + 1)),
+            process_id: Uuid::from_u128(
+                self.next_process_id.replace(self.next_process_id.get() + 1),
+            ),
         };
         block_on(watch.take_over(&self.tier, owner))?;
         Ok(watch)
@@ -145,28 +147,28 @@ impl Fixture {
         Uuid::from_u128(self.last_id)
     }
 
-    pub(crate) fn upload(&mut self, base: u64) -> Uploaded {
+    pub(crate) fn upload(&mut self, base: u64) -> UploadedSegment {
         let job = UploadJob {
             key: KEY,
             leader_epoch: EPOCH,
             base_offset: at(base),
-            end_offset: at(base + SEGMENT),
+            end_offset: at(base + RECORDS_PER_SEGMENT),
             start: at(base),
-            upload: self.next_id(),
+            upload_id: self.next_id(),
         };
-        let end = base + SEGMENT;
+        let end = base + RECORDS_PER_SEGMENT;
         block_on(self.tier.upload(&job, &mut Source { end })).unwrap()
     }
 
     /// Writes a manifest and makes it the head.
-    pub(crate) fn commit(&mut self, uploaded: Vec<Uploaded>, log_start: u64) -> Head {
+    pub(crate) fn commit(&mut self, uploaded: Vec<UploadedSegment>, log_start: u64) -> Head {
         let job = CommitJob {
             key: KEY,
             leader_epoch: EPOCH,
             parent: self.head,
             log_start: at(log_start),
             uploaded,
-            page: self.next_id(),
+            first_page_id: self.next_id(),
         };
         let head = block_on(self.tier.write_manifest(&job)).unwrap();
         self.head = Some(head);
@@ -175,8 +177,8 @@ impl Fixture {
 
     /// Uploads `segments` segments from offset 0, and commits a new head after every `per_commit`
     /// segments.
-    pub(crate) fn fill(&mut self, segments: u64, per_commit: usize) {
-        let bases: Vec<u64> = (0..segments).map(|n| n * SEGMENT).collect();
+    pub(crate) fn upload_and_commit(&mut self, segments: u64, per_commit: usize) {
+        let bases: Vec<u64> = (0..segments).map(|n| n * RECORDS_PER_SEGMENT).collect();
         for bases in bases.chunks(per_commit) {
             let uploaded = bases.iter().map(|&base| self.upload(base)).collect();
             self.commit(uploaded, 0);

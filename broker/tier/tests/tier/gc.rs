@@ -6,7 +6,7 @@ use headwater_log::planted::{self, Bug};
 use headwater_tier::{GcJob, GcReport, TierError};
 use uuid::Uuid;
 
-use crate::fixture::{CLUSTER, Fixture, KEY, block_on, bytes};
+use crate::fixture::{CLUSTER, Fixture, KEY, block_on, encoded_batches};
 
 pub(crate) const GRACE_MS: u64 = 60_000;
 
@@ -15,11 +15,11 @@ impl Fixture {
         GcJob {
             key: KEY,
             as_of_ms: self.store.now_ms(),
-            keep: keep.to_vec(),
+            live_manifests: keep.to_vec(),
             in_progress: in_progress.iter().copied().collect::<HashSet<Uuid>>(),
             grace_ms: GRACE_MS,
             clusters: vec![CLUSTER],
-            clock: self.next_id(),
+            clock_object_id: self.next_id(),
         }
     }
 
@@ -35,7 +35,7 @@ impl Fixture {
 #[test]
 fn unreferenced_objects_are_deleted_after_the_grace_period() {
     let mut fixture = Fixture::with_pages_of(2);
-    fixture.fill(5, 1);
+    fixture.upload_and_commit(5, 1);
     let orphan = fixture.upload(50);
     fixture.commit(Vec::new(), 30);
     let number = fixture.head.unwrap().number;
@@ -53,29 +53,35 @@ fn unreferenced_objects_are_deleted_after_the_grace_period() {
     assert_eq!(fixture.keys().len(), before - 10);
     assert!(fixture.store.get(&orphan.entry.object_key(KEY)).is_none());
     fixture.clear_caches();
-    assert_eq!(fixture.read(30, 50, 1 << 20).unwrap().bytes, bytes(30, 50));
+    assert_eq!(
+        fixture.read(30, 50, 1 << 20).unwrap().bytes,
+        encoded_batches(30, 50)
+    );
 }
 
 #[test]
 fn recent_heads_and_uploads_in_progress_are_kept() {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 3);
+    fixture.upload_and_commit(3, 3);
     let old = fixture.head.unwrap();
     let upload = fixture.upload(30);
     fixture.commit(Vec::new(), 20);
     let new = fixture.head.unwrap();
     fixture.store.wait(GRACE_MS + 1);
-    let job = fixture.gc_job(&[old.number, new.number], &[upload.entry.upload]);
+    let job = fixture.gc_job(&[old.number, new.number], &[upload.entry.upload_id]);
     assert_eq!(fixture.collect_garbage(&job).unwrap().deleted, 0);
     fixture.clear_caches();
     fixture.head = Some(old);
-    assert_eq!(fixture.read(0, 30, 1 << 20).unwrap().bytes, bytes(0, 30));
+    assert_eq!(
+        fixture.read(0, 30, 1 << 20).unwrap().bytes,
+        encoded_batches(0, 30)
+    );
 }
 
 #[test]
 fn stalled_gc_deletes_nothing() {
     let mut fixture = Fixture::new();
-    fixture.fill(1, 1);
+    fixture.upload_and_commit(1, 1);
     let job = fixture.gc_job(&[1], &[]);
     // Meanwhile the same process uploads a segment and commits it.
     let uploaded = fixture.upload(10);
@@ -101,9 +107,15 @@ fn stalled_gc_deletes_nothing() {
 #[test]
 fn leftover_clock_objects_are_deleted() {
     let mut fixture = Fixture::new();
-    fixture.fill(1, 1);
+    fixture.upload_and_commit(1, 1);
     let clock = format!("{CLUSTER}/clock/{}", Uuid::from_u128(77));
-    block_on(fixture.tier.store().put_if_absent(&clock, bytes(0, 5))).unwrap();
+    block_on(
+        fixture
+            .tier
+            .store()
+            .put_if_absent(&clock, encoded_batches(0, 5)),
+    )
+    .unwrap();
     fixture.store.wait(GRACE_MS + 1);
     let job = fixture.gc_job(&[1], &[]);
     fixture.collect_garbage(&job).unwrap();
@@ -113,7 +125,7 @@ fn leftover_clock_objects_are_deleted() {
 #[test]
 fn a_fenced_cluster_deletes_nothing() {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 3);
+    fixture.upload_and_commit(3, 3);
     fixture.commit(Vec::new(), 20);
     fixture.store.wait(GRACE_MS + 1);
     let other = headwater_tier::Tier::new(

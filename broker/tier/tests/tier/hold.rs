@@ -14,7 +14,7 @@ use crate::gc::GRACE_MS;
 const HOLDER: Uuid = Uuid::from_u128(0xC2);
 
 /// Returns the tier of a restored cluster.
-fn restored(fixture: &Fixture, cluster: Uuid) -> Tier {
+fn restored_tier(fixture: &Fixture, cluster: Uuid) -> Tier {
     let limits = CacheLimits {
         chunk_bytes: 1,
         meta_bytes: 1,
@@ -25,7 +25,7 @@ fn restored(fixture: &Fixture, cluster: Uuid) -> Tier {
 /// Returns a fixture with three segments, two of which are garbage older than the grace period.
 fn with_garbage() -> Fixture {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 3);
+    fixture.upload_and_commit(3, 3);
     fixture.commit(Vec::new(), 20);
     fixture.store.wait(GRACE_MS + 1);
     fixture
@@ -55,8 +55,8 @@ fn delete_topic(fixture: &Fixture, watch: &FenceWatch) -> Result<usize, TierErro
 fn held_objects_are_deleted_only_after_release() {
     let mut fixture = with_garbage();
     let (one, other) = (
-        restored(&fixture, HOLDER),
-        restored(&fixture, Uuid::from_u128(0xC3)),
+        restored_tier(&fixture, HOLDER),
+        restored_tier(&fixture, Uuid::from_u128(0xC3)),
     );
     for tier in [&one, &other] {
         block_on(tier.put_hold(CLUSTER)).unwrap();
@@ -70,7 +70,7 @@ fn held_objects_are_deleted_only_after_release() {
     assert_eq!((report.deleted, report.waiting, report.held), (0, 0, 3));
     let error = delete_topic(&fixture, &watch).unwrap_err();
     assert!(
-        matches!(error, TierError::Held { ref by } if *by == HOLDER.to_string()),
+        matches!(error, TierError::Held { holder: ref by } if *by == HOLDER.to_string()),
         "{error}"
     );
     assert_eq!(fixture.keys(), before);
@@ -95,7 +95,7 @@ fn held_objects_are_deleted_only_after_release() {
 #[test]
 fn held_cluster_can_still_upload_and_read() {
     let mut fixture = with_garbage();
-    block_on(restored(&fixture, HOLDER).put_hold(CLUSTER)).unwrap();
+    block_on(restored_tier(&fixture, HOLDER).put_hold(CLUSTER)).unwrap();
     let watch = fixture.watch();
     let uploaded = fixture.upload(30);
     let now_ms = fixture.store.now_ms();
@@ -127,7 +127,7 @@ fn new_hold_takes_effect_at_the_next_check() {
         block_on(watch.check_holds(&fixture.tier, now_ms)).unwrap(),
         []
     );
-    block_on(restored(&fixture, HOLDER).put_hold(CLUSTER)).unwrap();
+    block_on(restored_tier(&fixture, HOLDER).put_hold(CLUSTER)).unwrap();
     fixture.store.wait(FENCE_AGE_MS_MAX / 2 - 1);
     assert_eq!(collect_garbage(&mut fixture, &watch).unwrap().deleted, 3);
 
@@ -135,7 +135,7 @@ fn new_hold_takes_effect_at_the_next_check() {
     let watch = fixture.watch();
     let now_ms = fixture.store.now_ms();
     block_on(watch.check_holds(&fixture.tier, now_ms)).unwrap();
-    block_on(restored(&fixture, HOLDER).put_hold(CLUSTER)).unwrap();
+    block_on(restored_tier(&fixture, HOLDER).put_hold(CLUSTER)).unwrap();
     fixture.store.wait(FENCE_AGE_MS_MAX / 2);
     assert_eq!(collect_garbage(&mut fixture, &watch).unwrap().held, 3);
 }

@@ -20,12 +20,12 @@ impl Fixture {
         )
     }
 
-    fn owners(&self) -> Vec<String> {
-        let owners = keys::owner_prefix(CLUSTER);
+    fn owner_keys(&self) -> Vec<String> {
+        let owner_keys = keys::owner_prefix(CLUSTER);
         self.store
             .keys()
             .into_iter()
-            .filter(|key| key.starts_with(&owners))
+            .filter(|key| key.starts_with(&owner_keys))
             .collect()
     }
 }
@@ -39,7 +39,7 @@ fn is_superseded<T>(result: &Result<T, TierError>) -> bool {
 fn superseded_process(successor_epoch: u64) -> (Fixture, FenceWatch, u64) {
     let mut fixture = Fixture::new();
     let watch = fixture.watch_with_epoch(5).unwrap();
-    fixture.fill(1, 1);
+    fixture.upload_and_commit(1, 1);
     let head = fixture.head.unwrap().number;
     block_on(watch.check(&fixture.tier, fixture.store.now_ms())).unwrap();
     fixture.watch_with_epoch(successor_epoch).unwrap();
@@ -119,7 +119,7 @@ fn corrupt_owner_object_is_ignored() {
     assert!(is_superseded(&fixture.watch_with_epoch(6)));
     fixture.watch_with_epoch(8).unwrap();
     let owners: Vec<String> = (1..=3).map(|n| keys::owner(CLUSTER, n)).collect();
-    assert_eq!(fixture.owners(), owners);
+    assert_eq!(fixture.owner_keys(), owners);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn stalled_process_is_superseded_after_its_successor_owner_object_is_deleted() {
     for epoch in 7..7 + OWNERS_KEPT {
         fixture.watch_with_epoch(epoch).unwrap();
     }
-    let owners = fixture.owners();
+    let owners = fixture.owner_keys();
     let successor = keys::owner(CLUSTER, 2);
     assert!(!owners.contains(&successor), "{:?} is the first", owners[0]);
     fixture.store.wait(GRACE_MS + 1);
@@ -141,7 +141,7 @@ fn old_owner_objects_are_deleted() {
     for epoch in 1..=OWNERS_KEPT + 3 {
         fixture.watch_with_epoch(epoch).unwrap();
     }
-    let owners = fixture.owners();
+    let owners = fixture.owner_keys();
     assert_eq!(owners.len() as u64, OWNERS_KEPT);
     assert_eq!(owners[0], keys::owner(CLUSTER, 4));
 }
@@ -152,7 +152,7 @@ fn process_owner(broker: u32, epoch: u64, process: u128) -> Owner {
     Owner {
         broker,
         epoch,
-        process,
+        process_id: process,
     }
 }
 
@@ -161,7 +161,7 @@ fn members(revision: u64, epochs: &[(u32, u64)]) -> Members {
         confirmed_ms: 0,
         revision,
         epochs: epochs.iter().copied().collect(),
-        next_broker: epochs.last().map_or(1, |(broker, _)| broker + 1),
+        next_broker_id: epochs.last().map_or(1, |(broker, _)| broker + 1),
     }
 }
 
@@ -190,9 +190,9 @@ fn brokers_of_one_cluster_share_ownership() {
     let second = members(11, &[(1, 10), (2, 11)]);
     let second = fixture.take_over(process_owner(2, 11, 2), second).unwrap();
     // The first broker's check fails until its metadata includes the second broker.
-    let unknown = fixture.recheck(&first);
+    let check_result = fixture.recheck(&first);
     assert!(matches!(
-        unknown,
+        check_result,
         Err(TierError::UnknownOwner { broker: 2, .. })
     ));
     first.update_members(members(12, &[(1, 10), (2, 11)]));
@@ -216,15 +216,20 @@ fn cluster_copy_supersedes_all_original_brokers() {
     // With 10, only the copy restarted.
     for original_epoch in [10, 21] {
         let fixture = Fixture::new();
-        let known = members(30, &[(1, original_epoch), (2, original_epoch + 1)]);
+        let original_members = members(30, &[(1, original_epoch), (2, original_epoch + 1)]);
         let first = fixture
-            .take_over(process_owner(1, original_epoch, 1), known.clone())
+            .take_over(
+                process_owner(1, original_epoch, 1),
+                original_members.clone(),
+            )
             .unwrap();
         let second = fixture
-            .take_over(process_owner(2, original_epoch + 1, 2), known)
+            .take_over(process_owner(2, original_epoch + 1, 2), original_members)
             .unwrap();
-        let copied = members(21, &[(1, 21), (2, original_epoch + 1)]);
-        let copy = fixture.take_over(process_owner(1, 21, 3), copied).unwrap();
+        let copy_members = members(21, &[(1, 21), (2, original_epoch + 1)]);
+        let copy = fixture
+            .take_over(process_owner(1, 21, 3), copy_members)
+            .unwrap();
         assert!(is_superseded(&fixture.recheck(&first)));
         assert!(is_superseded(&fixture.recheck(&second)), "{original_epoch}");
         fixture.recheck(&copy).unwrap();
@@ -234,10 +239,14 @@ fn cluster_copy_supersedes_all_original_brokers() {
 #[test]
 fn skipping_the_metadata_check_lets_copy_and_original_share_ownership() {
     let fixture = Fixture::new();
-    let known = members(30, &[(1, 10), (2, 11)]);
-    let second = fixture.take_over(process_owner(2, 11, 2), known).unwrap();
-    let copied = members(21, &[(1, 21), (2, 11)]);
-    fixture.take_over(process_owner(1, 21, 3), copied).unwrap();
+    let original_members = members(30, &[(1, 10), (2, 11)]);
+    let second = fixture
+        .take_over(process_owner(2, 11, 2), original_members)
+        .unwrap();
+    let copy_members = members(21, &[(1, 21), (2, 11)]);
+    fixture
+        .take_over(process_owner(1, 21, 3), copy_members)
+        .unwrap();
     planted::plant(Some(Bug::OwnerOfAnyHistory));
     let result = fixture.recheck(&second);
     planted::plant(None);
@@ -280,10 +289,10 @@ fn single_broker_owner_format_is_attributed_to_that_broker() {
 #[test]
 fn deletion_requires_recent_quorum_confirmation() {
     let fixture = Fixture::new();
-    let mut known = members(10, &[(1, 10)]);
-    known.confirmed_ms = fixture.store.now_ms();
+    let mut cluster_members = members(10, &[(1, 10)]);
+    cluster_members.confirmed_ms = fixture.store.now_ms();
     let watch = fixture
-        .take_over(process_owner(1, 10, 1), known.clone())
+        .take_over(process_owner(1, 10, 1), cluster_members.clone())
         .unwrap();
     let check = || {
         let store = fixture.store.clone();
@@ -293,8 +302,8 @@ fn deletion_requires_recent_quorum_confirmation() {
     check().unwrap();
     fixture.store.wait(1);
     assert!(matches!(check(), Err(TierError::Unconfirmed { .. })));
-    known.confirmed_ms = fixture.store.now_ms();
-    watch.update_members(known);
+    cluster_members.confirmed_ms = fixture.store.now_ms();
+    watch.update_members(cluster_members);
     check().unwrap();
 }
 
@@ -307,7 +316,7 @@ fn owner_objects_of_a_retired_broker_supersede_no_process() {
         .unwrap();
     fixture.take_over(process_owner(2, 11, 2), before).unwrap();
     let after = |epoch| Members {
-        next_broker: 3,
+        next_broker_id: 3,
         ..members(20, &[(1, epoch)])
     };
     running.update_members(after(10));

@@ -9,16 +9,16 @@ use futures::future::join_all;
 use headwater_log::{LogError, ReadSlice, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 use headwater_tier::limits::CHUNK_BYTES;
-use headwater_tier::{SegmentSource, TierError, UploadJob, Uploaded};
+use headwater_tier::{SegmentSource, TierError, UploadJob, UploadedSegment};
 
-use crate::fixture::{BATCH, EPOCH, Fixture, KEY, at, block_on, bytes, tier};
+use crate::fixture::{EPOCH, Fixture, KEY, RECORDS_PER_BATCH, at, block_on, encoded_batches, tier};
 
 /// End offset of a segment that spans four chunks.
-const WIDE_END: u64 = 60;
+const LARGE_SEGMENT_END: u64 = 60;
 
-fn wide_batch(base: u64) -> Batch {
+fn large_batch(base: u64) -> Batch {
     let mut builder = BatchBuilder::new(Compression::None);
-    for offset in base..base + BATCH {
+    for offset in base..base + RECORDS_PER_BATCH {
         let record = Record {
             value: Some(vec![offset as u8; 60_000].into()),
             timestamp_ms: offset as i64,
@@ -29,10 +29,10 @@ fn wide_batch(base: u64) -> Batch {
     builder.build().unwrap().stamped(at(base), EPOCH)
 }
 
-struct WideSource;
+struct LargeSegmentSource;
 
 #[async_trait]
-impl SegmentSource for WideSource {
+impl SegmentSource for LargeSegmentSource {
     async fn context(&mut self) -> Result<SegmentContext, LogError> {
         Ok(SegmentContext {
             epochs: vec![(EPOCH, Offset::ZERO)],
@@ -42,30 +42,30 @@ impl SegmentSource for WideSource {
 
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {
         Ok(ReadSlice {
-            bytes: wide_batch(from.get()).bytes().clone(),
-            next_offset: from.plus(BATCH),
+            bytes: large_batch(from.get()).bytes().clone(),
+            next_offset: from.plus(RECORDS_PER_BATCH),
         })
     }
 }
 
-fn upload_wide(fixture: &mut Fixture) -> Uploaded {
+fn upload_large_segment(fixture: &mut Fixture) -> UploadedSegment {
     let job = UploadJob {
         key: KEY,
         leader_epoch: EPOCH,
         base_offset: at(0),
-        end_offset: at(WIDE_END),
+        end_offset: at(LARGE_SEGMENT_END),
         start: at(0),
-        upload: fixture.next_id(),
+        upload_id: fixture.next_id(),
     };
-    block_on(fixture.tier.upload(&job, &mut WideSource)).unwrap()
+    block_on(fixture.tier.upload(&job, &mut LargeSegmentSource)).unwrap()
 }
 
 #[test]
 fn read_stops_at_the_limit_offset() {
     let mut fixture = Fixture::new();
-    fixture.fill(4, 2);
+    fixture.upload_and_commit(4, 2);
     let slice = fixture.read(0, 15, 1 << 20).unwrap();
-    assert_eq!(slice.bytes, bytes(0, 15));
+    assert_eq!(slice.bytes, encoded_batches(0, 15));
     let slice = fixture.read(5, 5, 1 << 20).unwrap();
     assert_eq!((slice.bytes.len(), slice.next_offset), (0, at(5)));
 }
@@ -73,7 +73,7 @@ fn read_stops_at_the_limit_offset() {
 #[test]
 fn timestamp_lookup_finds_the_first_record_at_or_after_the_time() {
     let mut fixture = Fixture::with_pages_of(2);
-    fixture.fill(7, 3);
+    fixture.upload_and_commit(7, 3);
     let number = fixture.head.unwrap().number;
     let find = |from: u64, ms: i64| {
         block_on(fixture.tier.find_time(KEY, number, at(from), ms, 1 << 20)).unwrap()
@@ -88,7 +88,7 @@ fn timestamp_lookup_finds_the_first_record_at_or_after_the_time() {
 #[test]
 fn readers_of_one_chunk_share_one_read() {
     let mut fixture = Fixture::new();
-    fixture.fill(2, 2);
+    fixture.upload_and_commit(2, 2);
     fixture.clear_caches();
     let object = fixture.object_key_at(3);
     let before = fixture.store.reads(&object);
@@ -107,7 +107,7 @@ fn readers_of_one_chunk_share_one_read() {
 fn prefetched_data_is_served_from_the_cache() {
     let mut fixture = Fixture::new();
     let uploaded = vec![
-        upload_wide(&mut fixture),
+        upload_large_segment(&mut fixture),
         fixture.upload(60),
         fixture.upload(70),
     ];
@@ -134,7 +134,7 @@ fn prefetched_data_is_served_from_the_cache() {
     let slice = fixture.read(0, 80, 1 << 20).unwrap();
     let expected: Bytes = [0, 5, 10]
         .iter()
-        .flat_map(|&base| wide_batch(base).bytes().to_vec())
+        .flat_map(|&base| large_batch(base).bytes().to_vec())
         .collect();
     assert_eq!(slice.bytes, expected);
     assert_eq!(reads(&fixture), before);
@@ -146,7 +146,7 @@ fn prefetched_data_is_served_from_the_cache() {
     read_ahead(&fixture, 55, CHUNK_BYTES);
     let before = reads(&fixture);
     let slice = fixture.read(55, 70, 1 << 20).unwrap();
-    let expected: Bytes = [&wide_batch(55).bytes()[..], &bytes(60, 70)[..]]
+    let expected: Bytes = [&large_batch(55).bytes()[..], &encoded_batches(60, 70)[..]]
         .concat()
         .into();
     assert_eq!(slice.bytes, expected);
@@ -162,18 +162,18 @@ fn prefetched_data_is_served_from_the_cache() {
 #[test]
 fn small_read_does_not_retain_the_whole_chunk() {
     let mut fixture = Fixture::new();
-    let uploaded = vec![upload_wide(&mut fixture)];
+    let uploaded = vec![upload_large_segment(&mut fixture)];
     fixture.commit(uploaded, 0);
     fixture.tier = Arc::new(tier(&fixture.store, 8 << 20));
-    let slice = fixture.read(0, WIDE_END, 1).unwrap();
-    assert_eq!(slice.bytes, wide_batch(0).bytes());
+    let slice = fixture.read(0, LARGE_SEGMENT_END, 1).unwrap();
+    assert_eq!(slice.bytes, large_batch(0).bytes());
     assert!(slice.bytes.is_unique(), "the chunk belongs to the cache");
 }
 
 #[test]
 fn lookups_decompress_serially_without_blocking_reads() {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 3);
+    fixture.upload_and_commit(3, 3);
     let number = fixture.head.unwrap().number;
     let tier = fixture.tier.clone();
     let guard = block_on(tier.decode_lock().lock());
@@ -184,7 +184,10 @@ fn lookups_decompress_serially_without_blocking_reads() {
             assert!(futures::poll!(search.as_mut()).is_pending());
         }
     });
-    assert_eq!(fixture.read(0, 30, 1 << 20).unwrap().bytes, bytes(0, 30));
+    assert_eq!(
+        fixture.read(0, 30, 1 << 20).unwrap().bytes,
+        encoded_batches(0, 30)
+    );
     drop(guard);
     assert_eq!(block_on(search).unwrap(), Some((at(7), 7)));
 }
@@ -192,7 +195,7 @@ fn lookups_decompress_serially_without_blocking_reads() {
 #[test]
 fn cache_stays_within_its_limit() {
     let mut fixture = Fixture::new();
-    fixture.fill(40, 10);
+    fixture.upload_and_commit(40, 10);
     let small = tier(&fixture.store, 2_000);
     fixture.tier = Arc::new(small);
     for from in (0..400).rev() {
@@ -204,7 +207,7 @@ fn cache_stays_within_its_limit() {
 #[test]
 fn missing_offset_returns_not_in_tier() {
     let mut fixture = Fixture::new();
-    fixture.fill(2, 2);
+    fixture.upload_and_commit(2, 2);
     fixture.commit(Vec::new(), 10);
     for from in [3, 20, 25] {
         let error = fixture.read(from, 30, 100).unwrap_err();

@@ -5,7 +5,7 @@ use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
 use headwater_tier::{RetainJob, Retention};
 
-use crate::fixture::{Fixture, KEY, SEGMENT, at, block_on};
+use crate::fixture::{Fixture, KEY, RECORDS_PER_SEGMENT, at, block_on};
 
 impl Fixture {
     fn retain(
@@ -35,7 +35,7 @@ impl Fixture {
             local_start: at(local_start),
             sealed: Vec::new(),
             active_bytes,
-            committed: at(1_000),
+            high_watermark: at(1_000),
             retention: Retention { ms, bytes },
             now: Now {
                 monotonic_ms: 0,
@@ -59,13 +59,14 @@ impl Fixture {
 fn size_retention_is_exact_to_the_segment_for_any_page_layout() {
     for page_entries in [2, 3, 5, 1_000] {
         let mut fixture = Fixture::with_pages_of(page_entries);
-        fixture.fill(17, 1);
+        fixture.upload_and_commit(17, 1);
         for log_start in (0..170).step_by(5) {
             let total = fixture.bytes_from(log_start);
             for retained_bytes in (0..total + 200).step_by(97) {
                 let start = fixture.retain(log_start, None, Some(retained_bytes), 0);
-                let first = log_start / SEGMENT * SEGMENT;
-                let ends = (first + SEGMENT..=170).step_by(SEGMENT as usize);
+                let first = log_start / RECORDS_PER_SEGMENT * RECORDS_PER_SEGMENT;
+                let ends =
+                    (first + RECORDS_PER_SEGMENT..=170).step_by(RECORDS_PER_SEGMENT as usize);
                 let expected = ends
                     .take_while(|&end| fixture.bytes_from(end) >= retained_bytes)
                     .last();
@@ -83,11 +84,14 @@ fn size_retention_is_exact_to_the_segment_for_any_page_layout() {
 fn time_retention_deletes_whole_segments_also_within_a_page() {
     for page_entries in [2, 3, 1_000] {
         let mut fixture = Fixture::with_pages_of(page_entries);
-        fixture.fill(8, 1);
+        fixture.upload_and_commit(8, 1);
         // A segment's append time in milliseconds equals its end offset.
         for wall_ms in 0..200 {
-            let old = (wall_ms as u64).saturating_sub(50) / SEGMENT * SEGMENT;
-            let expected = Some(old.min(80)).filter(|&old| old > 0).map(at);
+            let expired_end =
+                (wall_ms as u64).saturating_sub(50) / RECORDS_PER_SEGMENT * RECORDS_PER_SEGMENT;
+            let expected = Some(expired_end.min(80))
+                .filter(|&expired_end| expired_end > 0)
+                .map(at);
             assert_eq!(
                 fixture.retain(0, Some(50), None, wall_ms),
                 expected,
@@ -100,7 +104,7 @@ fn time_retention_deletes_whole_segments_also_within_a_page() {
 #[test]
 fn overlapping_objects_are_counted_once() {
     let mut fixture = Fixture::new();
-    fixture.fill(2, 1);
+    fixture.upload_and_commit(2, 1);
     // The segment at offset 10 grew after a crash and was uploaded again. Its new entry starts at
     // offset 20.
     let mut grown = fixture.upload(10);
@@ -132,12 +136,14 @@ fn overlapping_objects_are_counted_once() {
 #[test]
 fn uploaded_part_of_the_active_segment_is_counted_once() {
     let mut fixture = Fixture::new();
-    fixture.fill(3, 1);
-    let last = fixture.entries()[2].segment_bytes;
-    let retained_bytes = Some(2 * last);
+    fixture.upload_and_commit(3, 1);
+    let last_segment_bytes = fixture.entries()[2].segment_bytes;
+    let retained_bytes = Some(2 * last_segment_bytes);
     // The segment was uploaded when sealed and became active again after a restart.
-    let start = fixture.retain_with_active_segment((20, last), 0, None, retained_bytes, 0);
+    let start =
+        fixture.retain_with_active_segment((20, last_segment_bytes), 0, None, retained_bytes, 0);
     assert_eq!(start, Some(at(10)), "20..30 is not counted twice");
-    let start = fixture.retain_with_active_segment((30, last), 0, None, retained_bytes, 0);
+    let start =
+        fixture.retain_with_active_segment((30, last_segment_bytes), 0, None, retained_bytes, 0);
     assert_eq!(start, Some(at(20)), "30.. is a separate segment");
 }

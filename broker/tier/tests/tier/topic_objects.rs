@@ -9,7 +9,7 @@ use uuid::Uuid;
 use crate::fixture::{CLUSTER, Fixture, KEY, block_on};
 use crate::gc::GRACE_MS;
 
-const KEPT: u64 = 4;
+const TOPIC_OBJECTS_KEPT: u64 = 4;
 
 impl Fixture {
     fn change_topic(&self, revision: u64) {
@@ -32,14 +32,14 @@ impl Fixture {
 
     fn newest_topic(&self) -> u64 {
         let topics = block_on(bucket::topics(self.tier.store(), CLUSTER)).unwrap();
-        topics[0].1.found.as_ref().unwrap().revision
+        topics[0].1.value.as_ref().unwrap().revision
     }
 }
 
 #[test]
 fn old_topic_objects_are_deleted_after_the_grace_period() {
     let mut fixture = Fixture::new();
-    for revision in 1..=KEPT {
+    for revision in 1..=TOPIC_OBJECTS_KEPT {
         fixture.change_topic(revision);
     }
     fixture.store.wait(GRACE_MS + 1);
@@ -75,7 +75,7 @@ fn old_topic_objects_are_deleted_after_the_grace_period() {
 #[test]
 fn old_topic_objects_are_kept_while_held_or_fenced() {
     let mut fixture = Fixture::new();
-    for revision in 1..=KEPT + 2 {
+    for revision in 1..=TOPIC_OBJECTS_KEPT + 2 {
         fixture.change_topic(revision);
     }
     fixture.store.wait(GRACE_MS + 1);
@@ -99,8 +99,8 @@ fn old_topic_objects_are_kept_while_held_or_fenced() {
         .tier
         .trim_topic(KEY.topic, GRACE_MS, clock, &watch, &now_ms);
     assert!(block_on(trim).is_err());
-    assert_eq!(fixture.newest_topic(), KEPT + 2);
-    assert_eq!(fixture.keys().len() as u64, KEPT + 2 + 1);
+    assert_eq!(fixture.newest_topic(), TOPIC_OBJECTS_KEPT + 2);
+    assert_eq!(fixture.keys().len() as u64, TOPIC_OBJECTS_KEPT + 2 + 1);
 }
 
 #[test]

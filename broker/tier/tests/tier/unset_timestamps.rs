@@ -78,7 +78,7 @@ impl LegacyUploader {
                 base_offset: at(base),
                 end_offset: at(end),
                 start: at(base),
-                upload: fixture.next_id(),
+                upload_id: fixture.next_id(),
             };
             let source = &mut Source { legacy: self, end };
             let mut uploaded = block_on(fixture.tier.upload(&job, source)).unwrap();
@@ -93,7 +93,7 @@ impl LegacyUploader {
             let (footer, trailer) = rest.split_at(entry.footer_bytes as usize);
             let mut footer = Footer::decode(footer).unwrap();
             for index_entry in &mut footer.index {
-                index_entry.max_before_ms =
+                index_entry.max_timestamp_before_ms =
                     max_before(base + u64::from(index_entry.relative_offset));
             }
             let footer = footer.encode();
@@ -108,7 +108,7 @@ impl LegacyUploader {
     }
 }
 
-fn find(fixture: &Fixture, offset: u64) -> Option<u64> {
+fn find_by_time_of(fixture: &Fixture, offset: u64) -> Option<u64> {
     let number = fixture.head.unwrap().number;
     let found = fixture
         .tier
@@ -135,9 +135,9 @@ fn unset_batches_are_found_alone_and_among_others() {
             }
             .upload(5);
             for offset in 0..50 {
-                assert_eq!(find(&fixture, offset), Some(offset));
+                assert_eq!(find_by_time_of(&fixture, offset), Some(offset));
             }
-            assert_eq!(find(&fixture, 50), None);
+            assert_eq!(find_by_time_of(&fixture, 50), None);
         }
     }
 }
@@ -149,7 +149,7 @@ fn unset_batches_are_found_after_more_other_batches_than_one_probe_reads() {
         is_unset: |n| n >= 190,
         ..SMALL
     };
-    assert_eq!(find(&legacy.upload(1), 195), Some(195));
+    assert_eq!(find_by_time_of(&legacy.upload(1), 195), Some(195));
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn a_lookup_reads_few_objects_that_have_no_unset_batch() {
         let objects: Vec<_> = (0..50).map(|n| fixture.object_key_at(n * 10)).collect();
         let reads = || objects.iter().map(|key| fixture.store.reads(key));
         let before: Vec<_> = reads().collect();
-        assert_eq!(find(&fixture, 495), Some(495));
+        assert_eq!(find_by_time_of(&fixture, 495), Some(495));
         let read = reads().zip(before).filter(|(after, before)| after > before);
         assert!(read.count() <= objects_max);
     }

@@ -2,27 +2,31 @@
 
 use headwater_tier::{CommitJob, keys};
 
-use crate::fixture::{CLUSTER, EPOCH, Fixture, KEY, at, block_on, bytes};
+use crate::fixture::{CLUSTER, EPOCH, Fixture, KEY, at, block_on, encoded_batches};
 
 #[test]
 fn uploaded_data_reads_back_across_objects_and_pages() {
     for page_entries in [1, 2, 3, 1_000] {
         for per_commit in [1, 2, 7, 20] {
             let mut fixture = Fixture::with_pages_of(page_entries);
-            fixture.fill(20, per_commit);
+            fixture.upload_and_commit(20, per_commit);
             fixture.clear_caches();
             assert_eq!(fixture.entries().len(), 20, "{page_entries} {per_commit}");
             let slice = fixture.read(0, 200, usize::MAX >> 8).unwrap();
             assert_eq!(slice.next_offset, at(200));
             assert_eq!(
                 slice.bytes,
-                bytes(0, 200),
+                encoded_batches(0, 200),
                 "pages of {page_entries}, {per_commit} at once"
             );
             for from in (0..200).step_by(7) {
                 let slice = fixture.read(from, 200, 1).unwrap();
                 let base = from / 5 * 5;
-                assert_eq!(slice.bytes, bytes(base, base + 5), "at least one batch");
+                assert_eq!(
+                    slice.bytes,
+                    encoded_batches(base, base + 5),
+                    "at least one batch"
+                );
             }
         }
     }
@@ -31,18 +35,22 @@ fn uploaded_data_reads_back_across_objects_and_pages() {
 #[test]
 fn a_thousand_entries_become_a_page() {
     let mut fixture = Fixture::new();
-    fixture.fill(1_001, 200);
+    fixture.upload_and_commit(1_001, 200);
     let manifest = block_on(fixture.tier.manifest(KEY, fixture.head.unwrap().number)).unwrap();
     assert_eq!((manifest.pages.len(), manifest.entries.len()), (1, 1));
     fixture.clear_caches();
     let slice = fixture.read(9_990, 10_010, 1 << 20).unwrap();
-    assert_eq!(slice.bytes, bytes(9_990, 10_010), "across the page's end");
+    assert_eq!(
+        slice.bytes,
+        encoded_batches(9_990, 10_010),
+        "across the page's end"
+    );
 }
 
 #[test]
 fn taken_manifest_number_is_skipped_and_the_parent_is_kept() {
     let mut fixture = Fixture::new();
-    fixture.fill(1, 1);
+    fixture.upload_and_commit(1, 1);
     let uploaded = fixture.upload(10);
     let job = CommitJob {
         key: KEY,
@@ -50,7 +58,7 @@ fn taken_manifest_number_is_skipped_and_the_parent_is_kept() {
         parent: fixture.head,
         log_start: at(0),
         uploaded: vec![uploaded],
-        page: fixture.next_id(),
+        first_page_id: fixture.next_id(),
     };
     // Written twice, as if the first response had been lost.
     let first = block_on(fixture.tier.write_manifest(&job)).unwrap();
@@ -65,7 +73,7 @@ fn taken_manifest_number_is_skipped_and_the_parent_is_kept() {
 #[test]
 fn entries_below_the_log_start_are_dropped() {
     let mut fixture = Fixture::with_pages_of(2);
-    fixture.fill(5, 1);
+    fixture.upload_and_commit(5, 1);
     let head = fixture.commit(Vec::new(), 33);
     assert_eq!((head.start, head.end), (at(33), at(50)));
     let starts: Vec<u64> = fixture
@@ -76,7 +84,11 @@ fn entries_below_the_log_start_are_dropped() {
     assert_eq!(starts, [30, 40]);
     assert!(fixture.read(32, 50, 100).is_err());
     let slice = fixture.read(33, 50, 1).unwrap();
-    assert_eq!(slice.bytes, bytes(30, 35), "the batch that holds it");
+    assert_eq!(
+        slice.bytes,
+        encoded_batches(30, 35),
+        "the batch that holds it"
+    );
     assert_eq!(
         fixture
             .store

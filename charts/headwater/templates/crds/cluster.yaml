@@ -1177,8 +1177,8 @@ spec:
                 type: string
               balancedOver:
                 description: |-
-                  Digest of the brokers and racks across which partitions were last balanced. The operator
-                  rebalances once each time they change.
+                  Hash of the set of brokers and racks at the time of the last partition rebalance. The
+                  operator starts one rebalance each time that set changes.
                 nullable: true
                 type: string
               brokers:
@@ -1206,8 +1206,8 @@ spec:
                     joined:
                       default: false
                       description: |-
-                        Whether the broker on this claim has been observed as a cluster member. Only then is the
-                        claim deleted after its broker has left the cluster.
+                        Whether the broker that uses this volume claim has been observed as a cluster member. When a
+                        broker leaves the cluster, the operator deletes its claim only if this is true.
                       type: boolean
                     node:
                       description: Name of the node on which the pod last ran.
@@ -1277,8 +1277,9 @@ spec:
                 x-kubernetes-list-type: map
               findings:
                 description: |-
-                  Up to 16 health findings from the brokers, most severe first, with their text as first
-                  reported. The operator adds one more if a majority of the brokers share a node or a zone.
+                  Up to 16 health findings from the brokers, most severe first. Each keeps the text with which
+                  it was first reported. The operator adds one more finding if a majority of the brokers share
+                  a node or a zone.
                 items:
                   description: A health problem reported by a broker.
                   properties:
@@ -1331,8 +1332,9 @@ spec:
                 type: integer
               rejectedGeneration:
                 description: |-
-                  The generation whose configuration a broker rejected. It is recorded so that the
-                  configuration is not applied later, when no broker is running to validate it.
+                  The generation whose configuration a broker rejected. Only a running broker can validate a
+                  configuration, so the operator records the rejection to avoid applying that configuration
+                  later while all brokers are down.
                 format: int64
                 nullable: true
                 type: integer

@@ -63,7 +63,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 &action,
                 &operation,
                 connection,
-                WaitCondition::Moved,
+                WaitCondition::ReassignmentsDone,
                 undrain,
             )
             .await

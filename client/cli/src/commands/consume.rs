@@ -115,7 +115,7 @@ pub(crate) struct TailArgs {
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let follow = args.follow || args.group.is_some();
     let (outcome, printer) = consume(args, session).await?;
-    if outcome.is_ok() && printer.records == 0 && !follow && std::io::stdout().is_terminal() {
+    if outcome.is_ok() && printer.record_count == 0 && !follow && std::io::stdout().is_terminal() {
         session.ui.note("no records found; -f waits for new ones");
     }
     if session.verbose > 0 {
@@ -147,28 +147,33 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         topics: args
             .topics
             .iter()
-            .map(|topic| target.topic(topic))
+            .map(|topic| target.qualify_name(topic))
             .collect(),
         partitions: args.partitions,
         from: args.from,
         until: args.until,
         follow: args.follow,
     };
-    let several = plan.topics.len() > 1;
-    let renderer = Renderer::new(args.output, session.ui.out, several, args.null_marker);
+    let has_multiple_topics = plan.topics.len() > 1;
+    let renderer = Renderer::new(
+        args.output,
+        session.ui.out,
+        has_multiple_topics,
+        args.null_marker,
+    );
     let mut printer = RecordPrinter {
         renderer,
         buffer: Vec::with_capacity(OUTPUT_BUFFER_BYTES + (64 << 10)),
-        remaining: args.max.unwrap_or(u64::MAX),
-        records: 0,
-        bytes: 0,
+        remaining_records: args.max.unwrap_or(u64::MAX),
+        record_count: 0,
+        bytes_written: 0,
         started: Instant::now(),
     };
-    if printer.remaining == 0 {
+    if printer.remaining_records == 0 {
         return Ok((Ok(()), printer));
     }
     if let Some(group) = &args.group {
-        let group = target.topic(group);
+        let group = target.qualify_name(group);
         let read = group::read::read(
             session,
             &client,
@@ -193,15 +198,18 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
 struct RecordPrinter {
     renderer: Renderer,
     buffer: Vec<u8>,
-    remaining: u64,
-    records: u64,
-    bytes: u64,
+    remaining_records: u64,
+    record_count: u64,
+    bytes_written: u64,
     started: Instant,
 }
 
 impl RecordPrinter {
     fn summary(&self) -> String {
-        let (records, bytes) = (pluralize(self.records, "record"), format_bytes(self.bytes));
+        let (records, bytes) = (
+            pluralize(self.record_count, "record"),
+            format_bytes(self.bytes_written),
+        );
         format!(
             "{records}, {bytes}, {}",
             format_duration(self.started.elapsed())
@@ -212,12 +220,12 @@ impl RecordPrinter {
 impl Sink for RecordPrinter {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>> {
         self.renderer.render(&mut self.buffer, record);
-        self.records += 1;
-        self.remaining -= 1;
+        self.record_count += 1;
+        self.remaining_records -= 1;
         if self.buffer.len() >= OUTPUT_BUFFER_BYTES {
             self.flush()?;
         }
-        Ok(if self.remaining == 0 {
+        Ok(if self.remaining_records == 0 {
             ControlFlow::Break(())
         } else {
             ControlFlow::Continue(())
@@ -228,7 +236,7 @@ impl Sink for RecordPrinter {
         if self.buffer.is_empty() {
             return Ok(());
         }
-        self.bytes += self.buffer.len() as u64;
+        self.bytes_written += self.buffer.len() as u64;
         let mut out = std::io::stdout().lock();
         let written = out.write_all(&self.buffer).and_then(|()| out.flush());
         self.buffer.clear();

@@ -56,7 +56,7 @@ struct Report {
 
 impl Report {
     /// Records a step's outcome. Returns `None` if it failed.
-    fn step<T>(
+    fn record_step<T>(
         &mut self,
         step: &'static str,
         started: Instant,
@@ -115,7 +115,7 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
         );
         (target, detail)
     });
-    let target = report.step("client", started, target)?;
+    let target = report.record_step("client", started, target)?;
 
     let started = Instant::now();
     let endpoint = session.endpoint(&target.location).await;
@@ -126,29 +126,29 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
                 let detail = format!("{endpoint} leads to a broker's pod");
                 (endpoint, detail)
             });
-            report.step("tunnel", started, opened)?
+            report.record_step("tunnel", started, opened)?
         }
     };
 
     let started = Instant::now();
     let resolved = resolve(session, &endpoint).await;
-    let addresses = report.step("dns", started, resolved)?;
+    let addresses = report.record_step("dns", started, resolved)?;
 
     let started = Instant::now();
-    report.step("tcp", started, dial(&addresses, session.timeout).await)?;
+    report.record_step("tcp", started, dial(&addresses, session.timeout).await)?;
 
     let started = Instant::now();
-    let cluster = cluster(session, &endpoint).await;
-    let client = report.step("metadata", started, cluster)?;
+    let cluster = check_metadata(session, &endpoint).await;
+    let client = report.record_step("metadata", started, cluster)?;
 
     let started = Instant::now();
-    report.step("health", started, health(&client).await);
+    report.record_step("health", started, check_health(&client).await);
 
     if args.read_only {
         return Some(());
     }
     let topic = format!("doctor-{}", jiff::Timestamp::now().as_microsecond());
-    let name = target.topic(&topic);
+    let name = target.qualify_name(&topic);
     let started = Instant::now();
     let created = client
         .admin()
@@ -157,13 +157,13 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
     let created = created
         .map(|topic| (topic.topic_id, format!("topic {} created", topic.name)))
         .map_err(|error| Failure::from_client("create a topic", &error));
-    let topic_id = report.step("create", started, created)?;
+    let topic_id = report.record_step("create", started, created)?;
 
     let started = Instant::now();
-    let produced = report.step("produce", started, produce(&client, &name).await);
+    let produced = report.record_step("produce", started, produce(&client, &name).await);
     if produced.is_some() {
         let started = Instant::now();
-        report.step(
+        report.record_step(
             "fetch",
             started,
             fetch(&client, &name, session.timeout).await,
@@ -174,7 +174,7 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
     let deleted = deleted
         .map(|()| ((), "topic deleted".to_owned()))
         .map_err(|error| Failure::from_client("delete the topic", &error));
-    report.step("clean up", started, deleted)
+    report.record_step("clean up", started, deleted)
 }
 
 async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>, String)> {
@@ -222,7 +222,7 @@ async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<((), Strin
     ))
 }
 
-async fn cluster(session: &Session, endpoint: &str) -> Outcome<(Client, String)> {
+async fn check_metadata(session: &Session, endpoint: &str) -> Outcome<(Client, String)> {
     let fix = "the server is not a Headwater broker: check the port (clients use 7650)";
     let failed = |error: Error| Failure::from_client("ask the cluster", &error).fix(fix);
     let client = Client::connect(session.client_config(endpoint))
@@ -236,7 +236,7 @@ async fn cluster(session: &Session, endpoint: &str) -> Outcome<(Client, String)>
     Ok((client, detail))
 }
 
-async fn health(client: &Client) -> Outcome<((), String)> {
+async fn check_health(client: &Client) -> Outcome<((), String)> {
     let failed = |error: Error| Failure::from_client("ask for findings", &error);
     let (admin, _) = client.admin().reporter().await.map_err(failed)?;
     let health = admin.health().await.map_err(failed)?;

@@ -97,7 +97,7 @@ fn parse_address(text: &str) -> Result<SocketAddr, String> {
 }
 
 /// Returns the name this program was invoked by, so that printed commands can be pasted.
-pub(super) fn program() -> String {
+pub(super) fn program_name() -> String {
     let name = std::env::args_os().next();
     name.map_or("headwater".to_owned(), |name| name.display().to_string())
 }
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn kafka_keeps_its_port_when_grpc_moves() {
+    fn kafka_port_stays_default_when_grpc_port_changes() {
         let client = "0.0.0.0:24000".parse().unwrap();
         assert_eq!(default_kafka(client).to_string(), "0.0.0.0:9092");
         assert_eq!(default_kafka(loopback(0)), loopback(0));

@@ -41,7 +41,7 @@ pub(crate) enum WaitCondition {
     /// The broker leads only partitions that no other broker can lead.
     Drained(i32),
     /// No reassignment is in progress.
-    Moved,
+    ReassignmentsDone,
     /// The broker has left the cluster.
     Removed(i32),
 }
@@ -73,7 +73,7 @@ pub(crate) async fn run_operation(
 
 async fn wait(session: &Session, admin: &Admin, until: WaitCondition) -> Result<(), Error> {
     let mut last_progress = String::new();
-    while let Some(mut progress) = until.remaining(admin).await? {
+    while let Some(mut progress) = until.remaining_work(admin).await? {
         for broker in admin.brokers().await? {
             // A broker that is being replaced is expected to be down.
             if broker.state() == BrokerState::Fenced && broker.duty() != BrokerDuty::Leaving {
@@ -130,14 +130,14 @@ async fn count_led_partitions(admin: &Admin, id: i32) -> Result<(usize, usize), 
 
 impl WaitCondition {
     /// Describes the remaining work. Returns `None` when the condition holds.
-    async fn remaining(self, admin: &Admin) -> Result<Option<String>, Error> {
+    async fn remaining_work(self, admin: &Admin) -> Result<Option<String>, Error> {
         match self {
             WaitCondition::Drained(id) => {
                 let (led, _) = count_led_partitions(admin, id).await?;
                 let text = || format!("broker {id} still leads {}", pluralize(led, "partition"));
                 Ok((led > 0).then(text))
             }
-            WaitCondition::Moved => {
+            WaitCondition::ReassignmentsDone => {
                 let moving = admin.cluster().await?.partitions_moving;
                 let text = || format!("{} to move", pluralize(moving, "partition"));
                 Ok((moving > 0).then(text))
@@ -191,12 +191,12 @@ impl From<Plan> for PlanView {
             leader_after: partition_move.leader_after,
         };
         let moves: Vec<MoveView> = plan.moves.into_iter().map(view).collect();
-        let brokers = changes(&moves);
+        let brokers = changes_per_broker(&moves);
         PlanView { moves, brokers }
     }
 }
 
-fn changes(moves: &[MoveView]) -> Vec<BrokerChangeView> {
+fn changes_per_broker(moves: &[MoveView]) -> Vec<BrokerChangeView> {
     let mut changes: BTreeMap<i32, BrokerChangeView> = BTreeMap::new();
     let mut count = |id: i32, change: fn(&mut BrokerChangeView) -> &mut usize| {
         let entry = changes.entry(id).or_default();

@@ -7,7 +7,7 @@ use headwater_client::types::GetQuorumResponse;
 use serde::Serialize;
 
 use super::operation::{format_brokers, format_leader};
-use crate::coverage::format_known;
+use crate::coverage::format_or_unknown;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns, key_values};
 use crate::session::Session;
@@ -33,7 +33,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 
 async fn status(args: OutputArgs, session: &Session) -> Outcome {
     let action = "ask the quorum";
-    let (admin, _, mut coverage) = session.reporter(action).await?;
+    let (admin, _, mut coverage) = session.connect_for_report(action).await?;
     let quorum = admin
         .quorum()
         .await
@@ -69,11 +69,11 @@ struct VoterView {
 impl QuorumView {
     fn new(quorum: &GetQuorumResponse, answered_by: i32) -> QuorumView {
         let voter = |broker_id: i32| {
-            let known = quorum.progress.iter().find(|it| it.broker_id == broker_id);
+            let voter_progress = quorum.progress.iter().find(|it| it.broker_id == broker_id);
             VoterView {
                 broker_id,
-                last_contact_ms: known.and_then(|it| it.last_contact_ms),
-                lag_entries: known.and_then(|it| it.lag_entries),
+                last_contact_ms: voter_progress.and_then(|it| it.last_contact_ms),
+                lag_entries: voter_progress.and_then(|it| it.lag_entries),
             }
         };
         let all: BTreeSet<&i32> = quorum.voters.iter().chain(&quorum.former_voters).collect();
@@ -105,8 +105,8 @@ impl Printable for QuorumView {
             let ago = |ms| format_duration(Duration::from_millis(ms));
             vec![
                 voter.broker_id.to_string(),
-                format_known(voter.last_contact_ms, ago),
-                format_known(voter.lag_entries, format_count),
+                format_or_unknown(voter.last_contact_ms, ago),
+                format_or_unknown(voter.lag_entries, format_count),
             ]
         };
         let header = ["voter", "last contact", "lag"];

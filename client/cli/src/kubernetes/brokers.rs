@@ -18,7 +18,7 @@ pub(crate) const KAFKA_PORT: u16 = 9092;
 pub(crate) const HTTP_PORT: u16 = 7680;
 
 /// Maximum time to wait for a ready pod. Chosen to be longer than a broker restart.
-pub(super) const POD_WAIT: Duration = Duration::from_secs(15);
+pub(super) const POD_WAIT_MAX: Duration = Duration::from_secs(15);
 /// Interval between polls for a ready pod.
 pub(super) const POD_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -69,7 +69,7 @@ impl Brokers {
         let pods = self.pods().await?;
         let ready = ready_pods(&pods, preferred);
         if ready.is_empty() {
-            Err(self.none_ready(&pods).into())
+            Err(self.no_ready_pod_failure(&pods).into())
         } else {
             Ok(ready)
         }
@@ -85,14 +85,14 @@ impl Brokers {
         timeout: Duration,
         on_wait: impl FnOnce(&Failure),
     ) -> Result<ReadyPod, ApiError> {
-        let deadline = Instant::now() + timeout.min(POD_WAIT);
+        let deadline = Instant::now() + timeout.min(POD_WAIT_MAX);
         let mut on_wait = Some(on_wait);
         loop {
             let pods = self.pods().await?;
             if let Some(pod) = ready_pods(&pods, None).into_iter().next() {
                 return Ok(pod);
             }
-            let failure = self.none_ready(&pods);
+            let failure = self.no_ready_pod_failure(&pods);
             if Instant::now() + POD_POLL_INTERVAL > deadline {
                 return Err(failure.into());
             }
@@ -103,7 +103,7 @@ impl Brokers {
         }
     }
 
-    fn none_ready(&self, pods: &[Pod]) -> Failure {
+    fn no_ready_pod_failure(&self, pods: &[Pod]) -> Failure {
         let states: Vec<_> = pods
             .iter()
             .map(|pod| format!("{} is {}", pod.name_any(), state(pod)))

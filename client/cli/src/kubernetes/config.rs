@@ -31,7 +31,7 @@ pub(super) async fn read(args: &KubeArgs) -> Outcome<(Config, Option<String>)> {
         context: Some(context.clone()),
         ..KubeConfigOptions::default()
     };
-    let named = named_proxy(&kubeconfig, &context);
+    let kubeconfig_proxy = kubeconfig_proxy_url(&kubeconfig, &context);
     let mut config = Config::from_custom_kubeconfig(kubeconfig, &options).await.map_err(|error| {
         let fix = match error {
             KubeconfigError::ParseNoProxy(_) => {
@@ -43,12 +43,14 @@ pub(super) async fn read(args: &KubeArgs) -> Outcome<(Config, Option<String>)> {
             .why(error_chain(&error))
             .fix(fix)
     })?;
-    proxy::configure(&mut config, named, |name| std::env::var(name).ok())?;
+    proxy::configure(&mut config, kubeconfig_proxy, |name| {
+        std::env::var(name).ok()
+    })?;
     Ok((config, Some(context)))
 }
 
 /// Returns the `proxy-url` of the context's cluster.
-fn named_proxy(kubeconfig: &Kubeconfig, context: &str) -> Option<String> {
+fn kubeconfig_proxy_url(kubeconfig: &Kubeconfig, context: &str) -> Option<String> {
     let mut contexts = kubeconfig.contexts.iter();
     let context = contexts.find(|known| known.name == context)?;
     let cluster = &context.context.as_ref()?.cluster;

@@ -79,19 +79,19 @@ impl PodConnection {
     pub(super) async fn relay(mut self, local: TcpStream) -> Result<(), String> {
         let (mut from_pod, mut to_pod) = split(&mut self.stream);
         let (mut from_local, mut to_local) = local.into_split();
-        let up = async {
+        let copy_to_pod = async {
             // On EOF or error alike, this direction is finished.
             let _ = copy(&mut from_local, &mut to_pod).await;
             let _ = to_pod.shutdown().await;
         };
-        let down = copy(&mut from_pod, &mut to_local);
-        tokio::pin!(up, down);
+        let copy_from_pod = copy(&mut from_pod, &mut to_local);
+        tokio::pin!(copy_to_pod, copy_from_pod);
         let outcome = tokio::select! {
-            _ = &mut down => return Ok(()),
-            () = &mut up => Ok(()),
+            _ = &mut copy_from_pod => return Ok(()),
+            () = &mut copy_to_pod => Ok(()),
             Some(why) = &mut self.error => Err(why.trim().to_owned()),
         };
-        let _ = timeout(LINGER, &mut down).await;
+        let _ = timeout(LINGER, &mut copy_from_pod).await;
         outcome
     }
 }

@@ -10,11 +10,11 @@ use crate::failure::{Exit, Failure};
 pub(crate) struct ApiError {
     pub(crate) failure: Failure,
     /// The object does not exist, or its kind is not installed.
-    pub(crate) missing: bool,
+    pub(crate) is_not_found: bool,
     /// The object was modified concurrently.
-    pub(crate) conflict: bool,
+    pub(crate) is_conflict: bool,
     /// The caller is not authenticated or not authorized, so a retry would fail too.
-    pub(crate) forbidden: bool,
+    pub(crate) is_forbidden: bool,
 }
 
 impl ApiError {
@@ -26,9 +26,9 @@ impl ApiError {
         };
         ApiError {
             failure: explain(action, error, server),
-            missing: code == 404,
-            conflict: code == 409,
-            forbidden: code == 401 || code == 403,
+            is_not_found: code == 404,
+            is_conflict: code == 409,
+            is_forbidden: code == 401 || code == 403,
         }
     }
 
@@ -48,9 +48,9 @@ impl From<Failure> for ApiError {
     fn from(failure: Failure) -> ApiError {
         ApiError {
             failure,
-            missing: false,
-            conflict: false,
-            forbidden: false,
+            is_not_found: false,
+            is_conflict: false,
+            is_forbidden: false,
         }
     }
 }
@@ -87,12 +87,12 @@ fn explain(action: &str, error: &kube::Error, server: &str) -> Failure {
         kube::Error::UpgradeConnection(cause) => {
             failure.why(format!("{server} opened no tunnel: {cause}"))
         }
-        kube::Error::Service(cause) => unreachable(cause.as_ref(), server),
-        error => unreachable(error, server),
+        kube::Error::Service(cause) => unreachable_failure(cause.as_ref(), server),
+        error => unreachable_failure(error, server),
     }
 }
 
-fn unreachable(cause: &dyn Error, server: &str) -> Failure {
+fn unreachable_failure(cause: &dyn Error, server: &str) -> Failure {
     Failure::new("cannot reach Kubernetes")
         .why(format!("{server}: {}", error_chain(cause)))
         .fix("check the API server and your network, or choose another context with --kube-context NAME")
@@ -137,7 +137,7 @@ mod tests {
             assert_eq!(api_error.failure.summary, "cannot list pods");
             assert!(api_error.failure.to_string().contains(fix), "{code}");
             assert_eq!(
-                (api_error.missing, api_error.conflict),
+                (api_error.is_not_found, api_error.is_conflict),
                 (code == 404, code == 409)
             );
         };

@@ -11,7 +11,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
 
-use super::brokers::{Brokers, CLIENT_PORT, POD_POLL_INTERVAL, POD_WAIT, ReadyPod};
+use super::brokers::{Brokers, CLIENT_PORT, POD_POLL_INTERVAL, POD_WAIT_MAX, ReadyPod};
 use super::{ApiError, PodConnection, in_one_line};
 use crate::failure::{Failure, Outcome};
 
@@ -23,7 +23,7 @@ const CONNECTIONS_MAX: usize = 256;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ForwardEvent {
     /// New connections now go to another pod.
-    Moved {
+    PodChanged {
         pod: String,
         /// Whether the pod replaces the previous one under the same name.
         replaced: bool,
@@ -40,19 +40,19 @@ pub(crate) enum ForwardEvent {
 
 /// A port forward. Dropping it stops the forwarding.
 #[derive(Debug)]
-pub(crate) struct Forward {
+pub(crate) struct PortForward {
     address: SocketAddr,
     task: JoinHandle<()>,
 }
 
-impl Forward {
+impl PortForward {
     /// Forwards a free local port to the gRPC port of a ready pod, initially `first`.
-    pub(crate) async fn to_clients(
+    pub(crate) async fn start_grpc(
         brokers: Brokers,
         first: ReadyPod,
         notify: impl EventHandler,
-    ) -> Outcome<Forward> {
-        Forward::start(brokers, free_port().await?, CLIENT_PORT, first, notify)
+    ) -> Outcome<PortForward> {
+        PortForward::start(brokers, bind_free_port().await?, CLIENT_PORT, first, notify)
     }
 
     /// Forwards connections from `listener` to `port` of a ready pod, initially `first`.
@@ -62,7 +62,7 @@ impl Forward {
         port: u16,
         first: ReadyPod,
         notify: impl EventHandler,
-    ) -> Outcome<Forward> {
+    ) -> Outcome<PortForward> {
         let address = listener
             .local_addr()
             .map_err(|error| Failure::new("cannot read the local port").why(error.to_string()))?;
@@ -74,7 +74,7 @@ impl Forward {
             notify: Box::new(notify),
         };
         let task = tokio::spawn(serve(listener, Arc::new(router)));
-        Ok(Forward { address, task })
+        Ok(PortForward { address, task })
     }
 
     pub(crate) fn address(&self) -> SocketAddr {
@@ -82,7 +82,7 @@ impl Forward {
     }
 }
 
-impl Drop for Forward {
+impl Drop for PortForward {
     fn drop(&mut self) {
         self.task.abort();
     }
@@ -96,7 +96,7 @@ impl ForwardEvent {
     /// Returns the error message, if the event is an error.
     pub(crate) fn error_message(&self) -> Option<String> {
         match self {
-            ForwardEvent::Moved { .. } => None,
+            ForwardEvent::PodChanged { .. } => None,
             ForwardEvent::Unreachable(why) => Some(format!("cannot forward a connection: {why}")),
             ForwardEvent::ConnectionLost { pod, why } => {
                 Some(format!("lost a connection to pod {pod}: {why}"))
@@ -106,7 +106,7 @@ impl ForwardEvent {
 }
 
 /// Listens on a free loopback port.
-pub(super) async fn free_port() -> Outcome<TcpListener> {
+pub(super) async fn bind_free_port() -> Outcome<TcpListener> {
     TcpListener::bind(("127.0.0.1", 0))
         .await
         .map_err(|error| Failure::new("cannot listen on a local port").why(error.to_string()))
@@ -133,7 +133,7 @@ async fn serve(listener: TcpListener, router: Arc<Router>) {
 async fn handle_connection(router: Arc<Router>, local: TcpStream) {
     // Failing to set `TCP_NODELAY` is harmless: it only slows down small requests.
     let _ = local.set_nodelay(true);
-    match router.tunnel().await {
+    match router.open_tunnel().await {
         Ok((pod, tunnel)) => {
             if let Err(why) = tunnel.relay(local).await {
                 router.report_error(ForwardEvent::ConnectionLost { pod, why });
@@ -154,26 +154,26 @@ struct Router {
 }
 
 impl Router {
-    /// Opens a tunnel to a ready pod and returns it with the pod's name. Waits up to `POD_WAIT` for
+    /// Opens a tunnel to a ready pod and returns it with the pod's name. Waits up to `POD_WAIT_MAX` for
     /// a ready pod.
-    async fn tunnel(&self) -> Outcome<(String, PodConnection)> {
-        let deadline = Instant::now() + POD_WAIT;
+    async fn open_tunnel(&self) -> Outcome<(String, PodConnection)> {
+        let deadline = Instant::now() + POD_WAIT_MAX;
         loop {
-            let api_error = match self.attempt().await {
+            let api_error = match self.try_ready_pods().await {
                 Ok(reached) => return Ok(reached),
                 Err(api_error) => api_error,
             };
-            if api_error.forbidden || Instant::now() + POD_POLL_INTERVAL > deadline {
+            if api_error.is_forbidden || Instant::now() + POD_POLL_INTERVAL > deadline {
                 return Err(api_error.failure);
             }
             sleep(POD_POLL_INTERVAL).await;
         }
     }
 
-    async fn attempt(&self) -> Result<(String, PodConnection), ApiError> {
+    async fn try_ready_pods(&self) -> Result<(String, PodConnection), ApiError> {
         let preferred = self.current().uid.clone();
         let ready = self.brokers.ready(Some(&preferred)).await?;
-        let mut last = None;
+        let mut last_error = None;
         for pod in &ready {
             let opened = match ready.len() {
                 1 => self.open(pod, self.port).await,
@@ -184,10 +184,10 @@ impl Router {
                     self.set_current(pod);
                     return Ok((pod.name.clone(), connection));
                 }
-                Err(api_error) => last = Some(api_error),
+                Err(api_error) => last_error = Some(api_error),
             }
         }
-        Err(last.expect("there was at least one ready pod"))
+        Err(last_error.expect("there was at least one ready pod"))
     }
 
     /// Opens a connection only if the broker responds. Kubernetes lists a dead or frozen broker as
@@ -213,7 +213,7 @@ impl Router {
                 .last_error
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner) = None;
-            (self.notify)(ForwardEvent::Moved {
+            (self.notify)(ForwardEvent::PodChanged {
                 pod: pod.name.clone(),
                 replaced: before.name == pod.name,
             });

@@ -161,7 +161,7 @@ impl Kubernetes {
         self.list("Clusters", namespace, &params)
             .await
             .map_err(|api_error| {
-                if api_error.missing {
+                if api_error.is_not_found {
                     Failure::new("Headwater is not installed in this Kubernetes cluster")
                     .exit(Exit::NotFound)
                     .why(format!("{} has no CRD clusters.headwater.dev", self.server))
@@ -205,15 +205,15 @@ fn select_cluster(
 }
 
 /// Returns the error for a Cluster that does not exist in the namespace.
-pub(crate) fn no_cluster(namespace: &str, name: Option<&str>, known: &[String]) -> Failure {
+pub(crate) fn no_cluster(namespace: &str, name: Option<&str>, cluster_names: &[String]) -> Failure {
     let summary = match name {
         Some(name) => format!("there is no Cluster {name} in namespace {namespace}"),
         None => format!("there is no Cluster in namespace {namespace}"),
     };
     let failure = Failure::new(summary).exit(Exit::NotFound);
-    let failure = match known {
+    let failure = match cluster_names {
         [] => failure,
-        known => failure.why(format!("its Clusters are {}", known.join(", "))),
+        cluster_names => failure.why(format!("its Clusters are {}", cluster_names.join(", "))),
     };
     failure.fix(
         "`headwater k8s status -A` shows the Clusters of all namespaces; -n selects a namespace",

@@ -14,7 +14,7 @@ use crate::failure::{Failure, Outcome};
 /// a loopback address.
 pub(super) fn configure(
     config: &mut Config,
-    named: Option<String>,
+    kubeconfig_proxy: Option<String>,
     variable: impl Fn(&str) -> Option<String>,
 ) -> Outcome {
     let variable = |name: &str| {
@@ -29,7 +29,7 @@ pub(super) fn configure(
         Some("http") => "HTTP_PROXY",
         _ => "HTTPS_PROXY",
     };
-    let (source, proxy) = match named.filter(|proxy| !proxy.is_empty()) {
+    let (source, proxy) = match kubeconfig_proxy.filter(|proxy| !proxy.is_empty()) {
         Some(proxy) => ("proxy-url of the kubeconfig", Some(proxy)),
         None if is_loopback(server.host().unwrap_or_default()) => (name, None),
         None => {
@@ -70,7 +70,11 @@ mod tests {
     use super::*;
 
     /// Returns the proxy for a server, given these environment variables.
-    fn proxy(server: &str, named: Option<&str>, variables: &[(&str, &str)]) -> Option<String> {
+    fn proxy(
+        server: &str,
+        kubeconfig_proxy: Option<&str>,
+        variables: &[(&str, &str)],
+    ) -> Option<String> {
         let mut config = Config::new(server.parse().unwrap());
         let variable = |name: &str| {
             variables
@@ -78,7 +82,7 @@ mod tests {
                 .find(|(known, _)| *known == name)
                 .map(|(_, value)| (*value).to_owned())
         };
-        configure(&mut config, named.map(str::to_owned), variable).unwrap();
+        configure(&mut config, kubeconfig_proxy.map(str::to_owned), variable).unwrap();
         config.proxy_url.map(|proxy| proxy.to_string())
     }
 

@@ -5,7 +5,7 @@ use headwater_client::{Admin, Client, Error};
 use super::Kubernetes;
 use super::brokers::CLIENT_PORT;
 use super::connection::PodConnection;
-use super::forward::free_port;
+use super::forward::bind_free_port;
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 
@@ -22,7 +22,7 @@ pub(crate) async fn call_broker<T>(
 ) -> Outcome<T> {
     let mut connection = PodConnection::open(kubernetes, namespace, pod, CLIENT_PORT).await?;
     connection.wait_for_broker().await?;
-    let listener = free_port().await?;
+    let listener = bind_free_port().await?;
     let config = session.client_config(&listener.local_addr()?.to_string());
     let relay = async move {
         let (local, _) = listener.accept().await.map_err(|error| error.to_string())?;

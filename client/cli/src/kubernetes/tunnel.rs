@@ -6,7 +6,7 @@ use tokio::sync::OnceCell;
 
 use super::Kubernetes;
 use super::brokers::{Brokers, ReadyPod};
-use super::forward::{Forward, ForwardEvent};
+use super::forward::{ForwardEvent, PortForward};
 use crate::failure::{Failure, Outcome};
 use crate::location::KubernetesCluster;
 use crate::session::Session;
@@ -14,7 +14,7 @@ use crate::session::Session;
 /// A local port forwarded to a Cluster. It opens on first use and stays open until the command
 /// exits.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tunnel(Arc<OnceCell<Forward>>);
+pub(crate) struct Tunnel(Arc<OnceCell<PortForward>>);
 
 impl Tunnel {
     /// Returns the local address, opening the tunnel if necessary.
@@ -28,7 +28,7 @@ impl Tunnel {
     }
 }
 
-async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<Forward> {
+async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<PortForward> {
     let brokers = Brokers {
         kubernetes: Kubernetes::connect(&cluster.args(), session.timeout).await?,
         namespace: cluster.namespace.clone(),
@@ -36,10 +36,10 @@ async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<Forward
     };
     let pod = ready_pod(&brokers, session).await?;
     let (ui, verbose) = (session.ui, session.verbose > 0);
-    Forward::to_clients(brokers, pod, move |event| {
+    PortForward::start_grpc(brokers, pod, move |event| {
         match (&event, event.error_message()) {
             (_, Some(message)) => ui.note(message),
-            (ForwardEvent::Moved { pod, .. }, None) if verbose => {
+            (ForwardEvent::PodChanged { pod, .. }, None) if verbose => {
                 ui.note(format!("switched to pod {pod}"));
             }
             _ => {}

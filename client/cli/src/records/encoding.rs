@@ -37,7 +37,7 @@ static SIGNATURES: [(&[u8], Signature); 8] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Charset {
     /// No decoding: bytes pass through unchanged.
-    Any,
+    Passthrough,
     /// JSON's encodings: UTF-8, or UTF-16 if every other byte is zero.
     Json,
     /// The encoding given with `--encoding`.
@@ -68,13 +68,13 @@ impl DecodingReader {
             (Some(Signature::Unsupported(what)), _) => {
                 return Err(io::Error::new(NOT_TEXT, format!("it is {what}, not text")));
             }
-            (Some(Signature::Encoding(marked)), Charset::Any) => {
+            (Some(Signature::Encoding(marked)), Charset::Passthrough) => {
                 Some(marked).filter(|it| *it != UTF_8)
             }
             (Some(Signature::Encoding(encoding)), _) | (None, Charset::Named(encoding)) => {
                 Some(encoding)
             }
-            (None, Charset::Any) => None,
+            (None, Charset::Passthrough) => None,
             (None, Charset::Json) => Some(match head[..] {
                 [0, _] => UTF_16BE,
                 [_, 0] => UTF_16LE,
@@ -201,7 +201,11 @@ mod tests {
     fn byte_order_mark_is_dropped() {
         let text = "é \u{1f600}, and more than sixteen bytes\r\n";
         let marked = format!("\u{feff}{text}");
-        for charset in [Charset::Any, Charset::Json, Charset::Named(WINDOWS_1252)] {
+        for charset in [
+            Charset::Passthrough,
+            Charset::Json,
+            Charset::Named(WINDOWS_1252),
+        ] {
             let files = [
                 marked.clone().into_bytes(),
                 utf16(&marked, u16::to_le_bytes),
@@ -216,11 +220,11 @@ mod tests {
     #[test]
     fn bytes_without_bom_pass_through_unless_an_encoding_is_given() {
         let bytes = b"Z\xfcrich\0\xff\n";
-        assert_eq!(decode(bytes, Charset::Any), Ok(bytes.to_vec()));
-        let named = Charset::Named(WINDOWS_1252);
-        assert_eq!(decode(b"Z\xfcrich", named), Ok("Zürich".into()));
+        assert_eq!(decode(bytes, Charset::Passthrough), Ok(bytes.to_vec()));
+        let kubeconfig_proxy = Charset::Named(WINDOWS_1252);
+        assert_eq!(decode(b"Z\xfcrich", kubeconfig_proxy), Ok("Zürich".into()));
         for short in [&b""[..], b"a", b"\xef", b"\xef\xbb", b"\xff", b"P", b"PK"] {
-            assert_eq!(decode(short, Charset::Any), Ok(short.to_vec()));
+            assert_eq!(decode(short, Charset::Passthrough), Ok(short.to_vec()));
         }
     }
 
@@ -248,7 +252,7 @@ mod tests {
             (b"\xff\xfea", "it is not UTF-16LE"),
         ];
         for (file, expected) in cases {
-            let got = decode(file, Charset::Any).unwrap_err();
+            let got = decode(file, Charset::Passthrough).unwrap_err();
             assert!(got.starts_with(expected), "{got}");
         }
     }

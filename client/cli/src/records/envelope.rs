@@ -51,23 +51,23 @@ impl<'de> Visitor<'de> for RecordVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<ParsedRecord, A::Error> {
         let (mut timestamp_ms, mut key, mut value) = (SetOnce(None), SetOnce(None), SetOnce(None));
-        let (mut headers, mut was_consumed) = (SetOnce(None), false);
+        let (mut headers, mut has_offset) = (SetOnce(None), false);
         while let Some(name) = map.next_key::<Cow<'de, str>>()? {
-            let known = FIELDS
+            let field_name = FIELDS
                 .iter()
                 .find(|field| field.eq_ignore_ascii_case(&name));
-            let known = *known.ok_or_else(|| A::Error::unknown_field(&name, FIELDS))?;
-            match known {
+            let field_name = *field_name.ok_or_else(|| A::Error::unknown_field(&name, FIELDS))?;
+            match field_name {
                 "timestamp_ms" | "timestamp" | "ts" => {
-                    timestamp_ms.set(known, timestamp(map.next_value()?)?)?;
+                    timestamp_ms.set(field_name, timestamp(map.next_value()?)?)?;
                 }
-                "key" => key.set(known, bytes(map.next_value()?)?)?,
-                "value" | "payload" => value.set(known, bytes(map.next_value()?)?)?,
-                "key_base64" => key.set(known, decode_base64(map.next_value()?)?)?,
-                "value_base64" => value.set(known, decode_base64(map.next_value()?)?)?,
-                "headers" => headers.set(known, map.next_value::<Headers>()?.0)?,
+                "key" => key.set(field_name, bytes(map.next_value()?)?)?,
+                "value" | "payload" => value.set(field_name, bytes(map.next_value()?)?)?,
+                "key_base64" => key.set(field_name, decode_base64(map.next_value()?)?)?,
+                "value_base64" => value.set(field_name, decode_base64(map.next_value()?)?)?,
+                "headers" => headers.set(field_name, map.next_value::<Headers>()?.0)?,
                 _ => {
-                    was_consumed |= known == "offset";
+                    has_offset |= field_name == "offset";
                     map.next_value::<IgnoredAny>()?;
                 }
             }
@@ -76,7 +76,7 @@ impl<'de> Visitor<'de> for RecordVisitor {
             Some((_, value)) => value,
             // rpk omits the `value` field for a null value. Its output is recognized by the
             // `offset` field.
-            None if was_consumed => None,
+            None if has_offset => None,
             None => {
                 let why = "it has no field `value` (null makes a record without value)";
                 return Err(A::Error::custom(why));
@@ -165,12 +165,12 @@ impl<'de> Visitor<'de> for HeadersVisitor {
         let mut headers = Vec::new();
         while let Some((name, raw)) = map.next_entry::<String, &RawValue>()? {
             // kcat can list all values of a name as an array.
-            let several = if raw.get().starts_with('[') {
+            let values = if raw.get().starts_with('[') {
                 serde_json::from_str(raw.get()).map_err(A::Error::custom)?
             } else {
                 vec![raw]
             };
-            for raw in several {
+            for raw in values {
                 let (name, value) = (name.clone(), bytes(raw)?);
                 headers.push(Header { name, value });
             }

@@ -294,11 +294,11 @@ mod tests {
             "{failed}"
         );
         assert!(failed.contains("--encoding"), "{failed}");
-        let named = ReadOptions {
+        let kubeconfig_proxy = ReadOptions {
             charset: super::super::encoding::Charset::Named(encoding_rs::WINDOWS_1252),
             ..ReadOptions::all(InputLayout::Ndjson)
         };
-        assert_eq!(read_all(named, file).values(), ["1", "Zürich"]);
+        assert_eq!(read_all(kubeconfig_proxy, file).values(), ["1", "Zürich"]);
     }
 
     #[test]

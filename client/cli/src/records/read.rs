@@ -49,7 +49,7 @@ pub(crate) trait Sink {
 
 /// The offsets to read from one partition. `end` is exclusive, or `u64::MAX` if unbounded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Range {
+struct PartitionRange {
     topic: String,
     partition: u32,
     start: u64,
@@ -90,25 +90,26 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
         topics,
         ..plan.clone()
     };
-    let merged = match plan.from {
+    let last_count = match plan.from {
         StartPosition::Last(count) if ranges.len() > 1 => Some(count),
         _ => None,
     };
-    let Some(count) = merged else {
+    let Some(count) = last_count else {
         return read_ranges(client, plan, ranges, sink).await;
     };
     // Read each partition's newest records up to its current end, then follow from there.
-    let (mut newest, mut rest) = (ranges.clone(), ranges);
-    newest
+    let (mut existing_ranges, mut follow_ranges) = (ranges.clone(), ranges);
+    existing_ranges
         .iter_mut()
         .for_each(|range| range.end = range.end.min(range.high_watermark));
-    rest.iter_mut()
+    follow_ranges
+        .iter_mut()
         .for_each(|range| range.start = range.start.max(range.high_watermark));
-    if let ControlFlow::Break(()) = read_newest(client, plan, newest, count, sink).await? {
+    if let ControlFlow::Break(()) = read_newest(client, plan, existing_ranges, count, sink).await? {
         return Ok(());
     }
     if plan.follow {
-        read_ranges(client, plan, rest, sink).await
+        read_ranges(client, plan, follow_ranges, sink).await
     } else {
         Ok(())
     }
@@ -119,16 +120,16 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
 async fn read_ranges(
     client: &Client,
     plan: &ReadPlan,
-    mut ranges: Vec<Range>,
+    mut ranges: Vec<PartitionRange>,
     sink: &mut impl Sink,
 ) -> Outcome {
     let Some(until_ms) = plan.follow_until_ms() else {
-        return stream(client, plan, &mut ranges, sink).await;
+        return stream_ranges(client, plan, &mut ranges, sink).await;
     };
     tokio::select! {
         biased;
         () = sleep_until_wall_clock(until_ms) => {}
-        outcome = stream(client, plan, &mut ranges, sink) => return outcome,
+        outcome = stream_ranges(client, plan, &mut ranges, sink) => return outcome,
     }
     // The end time has been reached, but records from just before it may not have been read yet.
     // Resolve the time to end offsets and read up to those.
@@ -147,23 +148,23 @@ async fn read_ranges(
         follow: false,
         ..plan.clone()
     };
-    stream(client, &bounded, &mut ranges, sink).await
+    stream_ranges(client, &bounded, &mut ranges, sink).await
 }
 
 /// Sleeps until a wall-clock time. Rechecks every minute, because the machine may be suspended or
 /// its clock changed.
 async fn sleep_until_wall_clock(time_ms: i64) {
-    while let Ok(left_ms) = u64::try_from(time_ms - Timestamp::now().as_millisecond())
-        && left_ms > 0
+    while let Ok(remaining_ms) = u64::try_from(time_ms - Timestamp::now().as_millisecond())
+        && remaining_ms > 0
     {
-        tokio::time::sleep(Duration::from_millis(left_ms.min(60_000))).await;
+        tokio::time::sleep(Duration::from_millis(remaining_ms.min(60_000))).await;
     }
 }
 
 async fn read_newest(
     client: &Client,
     plan: &ReadPlan,
-    mut ranges: Vec<Range>,
+    mut ranges: Vec<PartitionRange>,
     count: u64,
     sink: &mut impl Sink,
 ) -> Outcome<ControlFlow<()>> {
@@ -181,7 +182,7 @@ async fn read_newest(
         follow: false,
         ..plan.clone()
     };
-    stream(client, &bounded, &mut ranges, &mut buffered).await?;
+    stream_ranges(client, &bounded, &mut ranges, &mut buffered).await?;
     for record in buffered.newest(count as usize) {
         if let ControlFlow::Break(()) = sink.record(&record)? {
             return Ok(ControlFlow::Break(()));
@@ -250,15 +251,15 @@ impl Sink for RecordBuffer {
 }
 
 /// Reads the ranges, advancing their starts. Cancel-safe: it can be dropped and called again.
-async fn stream(
+async fn stream_ranges(
     client: &Client,
     plan: &ReadPlan,
-    ranges: &mut [Range],
+    ranges: &mut [PartitionRange],
     sink: &mut impl Sink,
 ) -> Outcome {
-    let failed = |error: Error| failure(plan, &error);
+    let failed = |error: Error| read_failure(plan, &error);
     let until_ms = plan.follow_until_ms().unwrap_or(i64::MAX);
-    let mut open = 0;
+    let mut unfinished_count = 0;
     let mut indexes = HashMap::new();
     let mut builder = client.consumer().until_latest(!plan.follow);
     if plan.follow && plan.partitions.is_empty() && plan.until.is_none() {
@@ -269,13 +270,13 @@ async fn stream(
     }
     for (index, range) in ranges.iter().enumerate() {
         if range.start < range.end {
-            open += 1;
+            unfinished_count += 1;
             let start = Position::Offset(range.start);
             builder = builder.partition(&range.topic, range.partition, start);
         }
         indexes.insert((range.topic.clone(), range.partition), index);
     }
-    if open == 0 {
+    if unfinished_count == 0 {
         return sink.flush();
     }
     let mut consumer: Consumer = builder.build().await.map_err(failed)?;
@@ -296,15 +297,15 @@ async fn stream(
         let index = indexes.get(&(batch.topic.to_string(), batch.partition));
         // A partition that was added after the read started has no entry in `ranges`, and is read
         // without an end offset.
-        let mut added = Range {
+        let mut new_partition_range = PartitionRange {
             topic: String::new(),
             partition: batch.partition,
             start: 0,
             end: u64::MAX,
             high_watermark: 0,
         };
-        let range = index.map_or(&mut added, |index| &mut ranges[*index]);
-        let was_open = range.start < range.end;
+        let range = index.map_or(&mut new_partition_range, |index| &mut ranges[*index]);
+        let was_unfinished = range.start < range.end;
         for record in &batch.records {
             if record.timestamp_ms >= until_ms {
                 range.end = range.end.min(record.offset);
@@ -318,9 +319,9 @@ async fn stream(
             range.start = record.offset + 1;
         }
         range.start = batch.next_offset.min(range.end);
-        if was_open && range.start == range.end {
-            open -= 1;
-            if open == 0 {
+        if was_unfinished && range.start == range.end {
+            unfinished_count -= 1;
+            if unfinished_count == 0 {
                 break;
             }
         }
@@ -337,7 +338,7 @@ struct OffsetResolver<'a> {
 
 impl OffsetResolver<'_> {
     /// Resolves the range to read from each partition.
-    async fn ranges(&self, plan: &ReadPlan) -> Outcome<Vec<Range>> {
+    async fn ranges(&self, plan: &ReadPlan) -> Outcome<Vec<PartitionRange>> {
         let earliest = self.offsets(Position::Earliest).await?;
         let latest = self.offsets(Position::Latest).await?;
         let starts = match plan.from {
@@ -361,14 +362,15 @@ impl OffsetResolver<'_> {
                 self.offsets(Position::Timestamp(timestamp_ms)).await?
             }
         };
-        let range =
-            |(((partition, start), end), high_watermark): (((&u32, u64), u64), u64)| Range {
+        let range = |(((partition, start), end), high_watermark): (((&u32, u64), u64), u64)| {
+            PartitionRange {
                 topic: self.topic.to_owned(),
                 partition: *partition,
                 start,
                 end,
                 high_watermark,
-            };
+            }
+        };
         Ok(self
             .partitions
             .iter()
@@ -419,7 +421,7 @@ impl OffsetResolver<'_> {
     }
 }
 
-fn failure(plan: &ReadPlan, error: &Error) -> Failure {
+fn read_failure(plan: &ReadPlan, error: &Error) -> Failure {
     let failure = Failure::from_client(&format!("read {}", plan.topics.join(", ")), error);
     match error {
         Error::DataLoss { .. } => failure.exit(Exit::Partial),

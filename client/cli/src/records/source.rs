@@ -40,7 +40,7 @@ impl ReadOptions {
     pub(crate) fn all(layout: InputLayout) -> ReadOptions {
         let charset = match layout {
             InputLayout::Ndjson | InputLayout::Json => Charset::Json,
-            InputLayout::Text { .. } | InputLayout::Raw => Charset::Any,
+            InputLayout::Text { .. } | InputLayout::Raw => Charset::Passthrough,
         };
         ReadOptions {
             layout,

@@ -19,7 +19,7 @@ impl LineFormat {
     /// Reads all lines. `is_inferred` is set if the user did not specify the text format.
     pub(super) fn read(&self, input: &mut Input<'_>, is_inferred: bool) -> Result<(), InputError> {
         let (mut text, mut line) = (Vec::new(), 0);
-        let (mut has_carriage_returns, mut is_plain) = (false, true);
+        let (mut has_carriage_returns, mut may_warn_about_encoding) = (false, true);
         while input.next_line(&mut text)? {
             line += 1;
             if line == 1 && is_inferred {
@@ -27,8 +27,8 @@ impl LineFormat {
                 warn_if_envelope(&text, input);
             }
             has_carriage_returns = line == 1 && text.contains(&b'\r');
-            if is_plain && let Some((what, encoding)) = encoding_hint(&text) {
-                is_plain = false;
+            if may_warn_about_encoding && let Some((what, encoding)) = encoding_hint(&text) {
+                may_warn_about_encoding = false;
                 input.note(&format!(
                     "line {line} {what}, and is stored as it is; if it is text, name its encoding, \
                      such as --encoding {encoding}"

@@ -12,11 +12,11 @@ use serde_json::Value;
 use tungstenite::protocol::Role;
 use tungstenite::{Message, WebSocket};
 
-use crate::support::{Run, finish, program};
+use crate::support::{Run, program, run_to_completion};
 
 /// A callback that returns the object at a request path. `None` gives a 404 response, as for an
 /// unknown kind. A JSON string is sent as plain text.
-type Objects = dyn Fn(&str) -> Option<Value> + Send + Sync;
+type ObjectLookup = dyn Fn(&str) -> Option<Value> + Send + Sync;
 
 /// The mock server, and a kubeconfig that points to it.
 pub(crate) struct MockApiServer {
@@ -25,7 +25,7 @@ pub(crate) struct MockApiServer {
 }
 
 struct State {
-    objects: Box<Objects>,
+    objects: Box<ObjectLookup>,
     requests: Mutex<Vec<String>>,
     /// The backend address of each `POD:PORT`.
     backends: Mutex<HashMap<String, SocketAddr>>,
@@ -44,7 +44,7 @@ impl MockApiServer {
             tunnels: Mutex::default(),
         });
         let shared = Arc::clone(&state);
-        let address = server(move |stream| shared.serve(stream));
+        let address = spawn_server(move |stream| shared.serve(stream));
         let dir = tempfile::tempdir().expect("a directory");
         let kubeconfig = format!(
             "current-context: here\n\
@@ -70,7 +70,7 @@ impl MockApiServer {
 
     /// Runs the CLI to completion.
     pub(crate) fn run(&self, args: &[&str]) -> Run {
-        finish(self.command().args(args))
+        run_to_completion(self.command().args(args))
     }
 
     /// Returns every request so far: method, path with query, and body.
@@ -79,7 +79,7 @@ impl MockApiServer {
     }
 
     /// Sets the backend of tunnels to `POD:PORT`. Tunnels to other targets are forbidden.
-    pub(crate) fn backend(&self, target: &str, address: SocketAddr) {
+    pub(crate) fn set_backend(&self, target: &str, address: SocketAddr) {
         let mut backends = self.state.backends.lock().expect("no panic");
         backends.insert(target.to_owned(), address);
     }
@@ -196,7 +196,7 @@ impl State {
 }
 
 /// Listens on a free loopback port, and serves each connection on a thread of its own.
-pub(crate) fn server(serve: impl Fn(TcpStream) + Clone + Send + 'static) -> SocketAddr {
+pub(crate) fn spawn_server(serve: impl Fn(TcpStream) + Clone + Send + 'static) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("it is bound");
     std::thread::spawn(move || {

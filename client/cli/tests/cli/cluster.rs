@@ -14,7 +14,7 @@ pub(crate) struct Cluster {
     stdout: BufReader<ChildStdout>,
     pub(crate) endpoint: String,
     /// Process ids of the brokers.
-    pub(crate) brokers: Vec<String>,
+    pub(crate) broker_pids: Vec<String>,
 }
 
 impl Cluster {
@@ -35,16 +35,18 @@ impl Cluster {
             child,
             stdout,
             endpoint: String::new(),
-            brokers: Vec::new(),
+            broker_pids: Vec::new(),
         };
         loop {
-            let line = cluster.line();
+            let line = cluster.read_line();
             if let Some((_, endpoint)) = line.split_once("export HEADWATER_ENDPOINT=") {
                 cluster.endpoint = endpoint.to_owned();
             }
             if line.contains("/broker-") {
                 let process = line.split_whitespace().nth(4);
-                cluster.brokers.push(process.expect("a column").to_owned());
+                cluster
+                    .broker_pids
+                    .push(process.expect("a column").to_owned());
             }
             if line.starts_with("Serving until Ctrl-C") {
                 return cluster;
@@ -58,7 +60,7 @@ impl Cluster {
         assert_eq!(self.child.wait().expect("it ends").code(), Some(0));
     }
 
-    pub(crate) fn line(&mut self) -> String {
+    pub(crate) fn read_line(&mut self) -> String {
         let mut line = String::new();
         let read = self.stdout.read_line(&mut line).expect("it can be read");
         assert_ne!(read, 0, "it has ended");
@@ -97,7 +99,7 @@ fn a_cluster_on_one_machine_survives_a_broker_and_stops_with_ctrl_c() {
     let dir = tempfile::tempdir().expect("a directory");
     choose_ports(dir.path(), 3);
     let mut cluster = Cluster::start(dir.path());
-    assert_eq!(cluster.brokers.len(), 3);
+    assert_eq!(cluster.broker_pids.len(), 3);
     let ids = cluster.run(&["cluster", "brokers", "-o", "name"]).exits(0);
     assert_eq!(ids.stdout, "1\n2\n3\n");
     let create = ["topic", "create", "t", "--partitions", "6"];
@@ -136,10 +138,10 @@ fn a_cluster_on_one_machine_survives_a_broker_and_stops_with_ctrl_c() {
     let produce = ["produce", "t", "--endpoint", &endpoint];
     run_with_input(&produce, lines.as_bytes()).exits(0);
     let killed = Command::new("kill")
-        .args(["-9", &cluster.brokers[0]])
+        .args(["-9", &cluster.broker_pids[0]])
         .status();
     assert!(killed.expect("there is a kill").success());
-    let line = cluster.line();
+    let line = cluster.read_line();
     assert!(
         line.contains("broker-1 has ended; the others keep running"),
         "{line}"

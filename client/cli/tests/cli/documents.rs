@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 
 use crate::broker::Broker;
 use crate::cluster::{Cluster, choose_ports};
-use crate::support::{finish, program, run};
+use crate::support::{program, run, run_to_completion};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -163,7 +163,7 @@ fn execute(page: &str, endpoint: &str) {
             .filter_map(|(name, value)| Some((name, value?)))
     };
     for command in commands {
-        let run = finish(
+        let run = run_to_completion(
             Command::new("/bin/sh")
                 .args(["-c", &command.text])
                 .env_clear()

@@ -5,10 +5,10 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::broker::Broker;
-use crate::support::{Run, finish, program, run};
+use crate::support::{Run, program, run, run_to_completion};
 
 /// Returns the CLI command, with `home` as its home directory and `work` as its working directory.
-fn at_home(home: &Path, work: &Path) -> Command {
+fn command_with_home(home: &Path, work: &Path) -> Command {
     let mut command = program();
     command.env("HOME", home).current_dir(work);
     command
@@ -17,8 +17,8 @@ fn at_home(home: &Path, work: &Path) -> Command {
 #[test]
 fn a_tilde_in_a_flag_or_a_variable_is_the_home_directory() {
     let [home, work] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let command = || at_home(home.path(), work.path());
-    finish(command().args([
+    let command = || command_with_home(home.path(), work.path());
+    run_to_completion(command().args([
         "quickstart",
         "--once",
         "--listen=127.0.0.1:0",
@@ -26,10 +26,10 @@ fn a_tilde_in_a_flag_or_a_variable_is_the_home_directory() {
     ]))
     .exits(0);
     assert!(home.path().join("data/identity").exists());
-    finish(command().args(["manual", "~/man"])).exits(0);
+    run_to_completion(command().args(["manual", "~/man"])).exits(0);
     assert!(home.path().join("man").exists());
     let add = ["context", "add", "a", "--endpoint", "127.0.0.1:1"];
-    finish(
+    run_to_completion(
         command()
             .env("HEADWATER_CONTEXTS", "~/contexts.yaml")
             .args(add),
@@ -43,7 +43,8 @@ fn a_tilde_in_a_flag_or_a_variable_is_the_home_directory() {
 fn existing_data_under_a_directory_named_tilde_is_still_found() {
     let [home, work] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     fs::create_dir_all(work.path().join("~/man")).unwrap();
-    finish(at_home(home.path(), work.path()).args(["manual", "~/man"])).exits(0);
+    run_to_completion(command_with_home(home.path(), work.path()).args(["manual", "~/man"]))
+        .exits(0);
     assert!(!home.path().join("man").exists());
 }
 
@@ -108,10 +109,10 @@ fn redundant_flags_are_accepted() {
 }
 
 /// Runs `command` with the path of a file that holds `content` as its last argument.
-fn with_file(command: &[&str], content: &[u8]) -> Run {
+fn run_with_file(command: &[&str], content: &[u8]) -> Run {
     let file = tempfile::NamedTempFile::new().unwrap();
     fs::write(&file, content).unwrap();
-    finish(program().args(command).arg(file.path()))
+    run_to_completion(program().args(command).arg(file.path()))
 }
 
 /// Returns variants of a text as editors, terminals and web pages might save it, with different
@@ -172,7 +173,7 @@ fn a_file_of_records_is_read_however_it_was_saved_or_rejected_with_its_line() {
 fn a_broker_configuration_is_read_however_it_was_saved() {
     for text in saved_variants("rack: zone-1 # Zürich\ntopics:\n  partitions: 17\n") {
         let print = ["cluster", "run-broker", "--print-config", "--config"];
-        let printed = with_file(&print, text.as_bytes()).exits(0).stdout;
+        let printed = run_with_file(&print, text.as_bytes()).exits(0).stdout;
         for setting in ["rack: zone-1", "partitions: 17"] {
             assert!(printed.contains(setting), "{text:?}: {printed}");
         }
@@ -182,7 +183,7 @@ fn a_broker_configuration_is_read_however_it_was_saved() {
 #[test]
 fn an_error_in_a_broker_configuration_names_the_pasted_character() {
     let rejected = |content: &[u8], reason: &str| {
-        with_file(&["cluster", "run-broker", "--config"], content)
+        run_with_file(&["cluster", "run-broker", "--config"], content)
             .exits(2)
             .stderr_contains(reason);
     };
@@ -223,7 +224,7 @@ fn a_contexts_file_is_explained_only_if_it_is_invalid() {
         fs::write(&file, text).unwrap();
         let mut command = program();
         command.env("HEADWATER_CONTEXTS", file.path());
-        finish(command.args(["context", "list", "-o", "name"]))
+        run_to_completion(command.args(["context", "list", "-o", "name"]))
     };
     list("contexts:\n\t- name: a\n")
         .exits(1)
@@ -237,12 +238,12 @@ fn a_contexts_file_is_explained_only_if_it_is_invalid() {
 #[cfg(feature = "kubernetes")]
 fn an_error_in_a_kubeconfig_names_the_pasted_character() {
     let content = b"```yaml\napiVersion: v1\n```\n";
-    with_file(&["k8s", "status", "--kubeconfig"], content)
+    run_with_file(&["k8s", "status", "--kubeconfig"], content)
         .exits(1)
         .stderr_contains("line 1 has a Markdown code fence");
     let home = tempfile::tempdir().unwrap();
     fs::write(home.path().join("kube"), content).unwrap();
-    let mut command = at_home(home.path(), home.path());
-    finish(command.env("KUBECONFIG", "~/kube").args(["k8s", "status"]))
+    let mut command = command_with_home(home.path(), home.path());
+    run_to_completion(command.env("KUBECONFIG", "~/kube").args(["k8s", "status"]))
         .stderr_contains("code fence");
 }

@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::api_server::{MockApiServer, server};
+use crate::api_server::{MockApiServer, spawn_server};
 #[cfg(feature = "embedded")]
 use crate::broker::Broker;
-use crate::support::{finish, program};
+use crate::support::{program, run_to_completion};
 
 pub(crate) fn list(items: &[Value]) -> Option<Value> {
     Some(json!({"apiVersion": "v1", "kind": "List", "metadata": {}, "items": items}))
@@ -43,7 +43,7 @@ pub(crate) fn cluster(name: &str) -> Value {
 pub(crate) const SHOP: &str = "/apis/headwater.dev/v1alpha1/namespaces/shop";
 
 /// Serves a mock Kubernetes cluster with one Cluster, one Topic and no pods.
-pub(crate) fn demo(path: &str) -> Option<Value> {
+pub(crate) fn demo_objects(path: &str) -> Option<Value> {
     let topic = json!({"clusterRef": {"name": "demo"}});
     match path {
         path if path == format!("{SHOP}/clusters") => list(&[cluster("demo")]),
@@ -56,7 +56,7 @@ pub(crate) fn demo(path: &str) -> Option<Value> {
 }
 
 /// Serves one Topic that is stuck in deletion, and one that is not being deleted.
-fn stuck(path: &str) -> Option<Value> {
+fn stuck_objects(path: &str) -> Option<Value> {
     let metadata = |name: &str, deleted: Option<&str>| {
         json!({
             "apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadata",
@@ -83,12 +83,12 @@ fn missing_kubeconfig_error_names_the_path() {
         &["k8s", "unstick"],
         &["context", "import", "demo"],
     ] {
-        finish(program().args(args))
+        run_to_completion(program().args(args))
             .exits(3)
             .stderr_contains("there is no /nonexistent/kubeconfig")
             .stderr_contains("--kubeconfig FILE");
     }
-    finish(program().args(["k8s", "status", "--kubeconfig", "/nonexistent/other"]))
+    run_to_completion(program().args(["k8s", "status", "--kubeconfig", "/nonexistent/other"]))
         .exits(3)
         .stderr_contains("cannot read the kubeconfig /nonexistent/other");
 }
@@ -113,7 +113,7 @@ fn conflicting_flags_are_rejected_before_any_request() {
 }
 
 /// Replaces the server URL in the kubeconfig and returns the old one.
-fn rename_server(api: &MockApiServer, url: &str) -> String {
+fn replace_server_url(api: &MockApiServer, url: &str) -> String {
     let text = std::fs::read_to_string(api.kubeconfig()).expect("it is there");
     let start = text.find("http://").expect("it has a server");
     let end = start + text[start..].find('\'').expect("it is quoted");
@@ -150,8 +150,8 @@ fn proxy(server: SocketAddr) -> (SocketAddr, Arc<Mutex<Vec<String>>>) {
 
 #[test]
 fn remote_api_server_is_reached_through_the_proxy() {
-    let api = MockApiServer::start(demo);
-    let server = rename_server(&api, "http://k8s.example:8080");
+    let api = MockApiServer::start(demo_objects);
+    let server = replace_server_url(&api, "http://k8s.example:8080");
     let address = server.trim_start_matches("http://");
     let (proxy, requests) = proxy(address.parse().expect("an address"));
     let tunnels = || std::mem::take(&mut *requests.lock().expect("no panic"));
@@ -159,7 +159,7 @@ fn remote_api_server_is_reached_through_the_proxy() {
         let mut command = api.command();
         command.env("HTTP_PROXY", format!("http://{proxy}"));
         command.env_remove("NO_PROXY").env_remove("no_proxy");
-        finish(command.args(["k8s", "status"])).exits(0)
+        run_to_completion(command.args(["k8s", "status"])).exits(0)
     };
     status();
     let requests = tunnels();
@@ -171,7 +171,7 @@ fn remote_api_server_is_reached_through_the_proxy() {
         "{requests:?}"
     );
     // As in kubectl, a local server bypasses the proxy.
-    rename_server(&api, &server);
+    replace_server_url(&api, &server);
     status();
     assert_eq!(tunnels(), Vec::<String>::new());
 }
@@ -179,7 +179,7 @@ fn remote_api_server_is_reached_through_the_proxy() {
 #[test]
 fn unreachable_api_server_is_named() {
     let api = MockApiServer::start(|_| None);
-    rename_server(&api, "http://127.0.0.1:1");
+    replace_server_url(&api, "http://127.0.0.1:1");
     let run = api.run(&["k8s", "status"]);
     let run = run
         .exits(1)
@@ -190,12 +190,12 @@ fn unreachable_api_server_is_named() {
 
 #[test]
 fn environment_proxy_is_not_used_for_loopback() {
-    let api = MockApiServer::start(demo);
+    let api = MockApiServer::start(demo_objects);
     let mut command = api.command();
     for name in ["HTTP_PROXY", "HTTPS_PROXY"] {
         command.env(name, "http://127.0.0.1:1");
     }
-    finish(command.args(["k8s", "status"])).exits(0);
+    run_to_completion(command.args(["k8s", "status"])).exits(0);
 }
 
 #[test]
@@ -210,7 +210,7 @@ fn missing_crd_error_names_the_chart() {
 
 #[test]
 fn status_shows_resources_and_read_errors() {
-    let api = MockApiServer::start(demo);
+    let api = MockApiServer::start(demo_objects);
     let run = api.run(&["k8s", "status"]).exits(0);
     for part in [
         "✓ Cluster shop/demo is Ready",
@@ -250,7 +250,7 @@ fn cluster_that_is_not_ready_causes_exit_code_1() {
 
 #[test]
 fn unstick_removes_only_our_finalizer_from_deleted_resources() {
-    let api = MockApiServer::start(stuck);
+    let api = MockApiServer::start(stuck_objects);
     let run = api.run(&["k8s", "unstick", "--dry-run"]).exits(0);
     assert!(
         run.stdout.contains("Topic shop/old, being deleted"),
@@ -276,7 +276,7 @@ fn unstick_removes_only_our_finalizer_from_deleted_resources() {
 
 #[test]
 fn an_imported_cluster_is_a_context() {
-    let api = MockApiServer::start(demo);
+    let api = MockApiServer::start(demo_objects);
     api.run(&["context", "import", "moon"]).exits(3);
     api.run(&["context", "import", "--name", "work"])
         .exits(0)
@@ -310,21 +310,21 @@ fn binary_acts_as_a_kubectl_plugin_under_that_name() {
         let link = dir.path().join(name);
         let program = Path::new(env!("CARGO_BIN_EXE_headwater"));
         std::os::unix::fs::symlink(program, &link).expect("a link");
-        let help = finish(Command::new(&link).args(["status", "--help"])).exits(0);
+        let help = run_to_completion(Command::new(&link).args(["status", "--help"])).exits(0);
         let usage = "Usage: kubectl headwater status [OPTIONS] [CLUSTER]";
         assert!(help.stdout.contains(usage), "{}", help.stdout);
-        finish(&mut Command::new(&link))
+        run_to_completion(&mut Command::new(&link))
             .exits(2)
             .stderr_contains("Usage: kubectl headwater");
         let mut command = Command::new(&link);
         command.env("KUBECONFIG", "/nonexistent/kubeconfig");
-        finish(command.env_remove("KUBERNETES_SERVICE_HOST").arg("status"))
+        run_to_completion(command.env_remove("KUBERNETES_SERVICE_HOST").arg("status"))
             .exits(3)
             .stderr_contains("there is no kubeconfig");
     }
 }
 
-/// A ready pod of Cluster `demo`.
+/// A ready pod of Cluster `demo_objects`.
 pub(crate) fn pod(name: &str) -> Value {
     let labels = json!({"app.kubernetes.io/instance": "demo"});
     json!({
@@ -334,16 +334,16 @@ pub(crate) fn pod(name: &str) -> Value {
 }
 
 /// Serves the same objects as `demo_objects`, plus one ready pod called `name`.
-fn with_pod(path: &str, name: &str) -> Option<Value> {
+fn demo_objects_with_pod(path: &str, name: &str) -> Option<Value> {
     match path {
         "/api/v1/namespaces/shop/pods" => list(&[pod(name)]),
-        path => demo(path),
+        path => demo_objects(path),
     }
 }
 
 /// Starts a server that echoes each line, prefixed with `name`.
 fn echo(name: &'static str) -> SocketAddr {
-    server(move |stream| {
+    spawn_server(move |stream| {
         for line in BufReader::new(&stream).lines().map_while(Result::ok) {
             if writeln!(&stream, "{name}: {line}").is_err() {
                 return;
@@ -370,7 +370,7 @@ impl LineClient {
         response.trim_end().to_owned()
     }
 
-    fn is_closed(mut self) -> bool {
+    fn is_closed(&mut self) -> bool {
         matches!(self.0.read(&mut [0; 1]), Ok(0))
     }
 }
@@ -379,9 +379,9 @@ impl LineClient {
 fn a_forwarded_port_outlives_its_pod_and_carries_many_connections() {
     static PODS: AtomicU32 = AtomicU32::new(0);
     let name = || ["demo-0", "demo-1"][PODS.load(Ordering::SeqCst) as usize];
-    let api = MockApiServer::start(move |path| with_pod(path, name()));
-    api.backend("demo-0:7650", echo("first"));
-    api.backend("demo-1:7650", echo("second"));
+    let api = MockApiServer::start(move |path| demo_objects_with_pod(path, name()));
+    api.set_backend("demo-0:7650", echo("first"));
+    api.set_backend("demo-1:7650", echo("second"));
     let mut command = api.command();
     command.args(["k8s", "port-forward", "--port", "0"]);
     let mut child = command.stderr(Stdio::piped()).spawn().expect("it starts");
@@ -406,7 +406,7 @@ fn a_forwarded_port_outlives_its_pod_and_carries_many_connections() {
     }
     PODS.store(1, Ordering::SeqCst);
     api.close_tunnels();
-    assert!(lines.into_iter().all(LineClient::is_closed));
+    assert!(lines.into_iter().all(|mut line| line.is_closed()));
     assert_eq!(LineClient::open(port).request("again"), "second: again");
     assert_eq!(next(), "forwarding to pod demo-1 of Cluster shop/demo now");
 
@@ -426,7 +426,7 @@ fn a_forwarded_port_outlives_its_pod_and_carries_many_connections() {
 fn a_forwarded_port_waits_for_a_broker_that_restarts() {
     static READY: AtomicBool = AtomicBool::new(false);
     let api = MockApiServer::start(|path| {
-        let mut response = with_pod(path, "demo-0")?;
+        let mut response = demo_objects_with_pod(path, "demo-0")?;
         let condition = response.pointer_mut("/items/0/status/conditions/0/status");
         if let Some(status) = condition.filter(|_| !READY.load(Ordering::SeqCst)) {
             *status = json!("False");
@@ -452,7 +452,7 @@ fn a_forwarded_port_waits_for_a_broker_that_restarts() {
 #[test]
 fn forbidden_tunnel_is_reported_immediately() {
     // A pod without a backend: the API server forbids the tunnel.
-    let api = MockApiServer::start(|path| with_pod(path, "demo-0"));
+    let api = MockApiServer::start(|path| demo_objects_with_pod(path, "demo-0"));
     let run = api.run(&["k8s", "status"]).exits(0);
     let part = "demo-0: cannot open a tunnel to pod demo-0";
     assert!(run.stdout.contains(part), "{}", run.stdout);
@@ -463,8 +463,8 @@ fn forbidden_tunnel_is_reported_immediately() {
 #[test]
 fn imported_context_opens_its_own_tunnel() {
     let broker = Broker::start();
-    let api = MockApiServer::start(|path| with_pod(path, "demo-0"));
-    api.backend("demo-0:7650", broker.endpoint.parse().expect("an address"));
+    let api = MockApiServer::start(|path| demo_objects_with_pod(path, "demo-0"));
+    api.set_backend("demo-0:7650", broker.endpoint.parse().expect("an address"));
     api.run(&["context", "import", "demo"]).exits(0);
     api.run(&["topic", "create", "orders"]).exits(0);
     let names = api.run(&["topic", "list", "-o", "name"]).exits(0);

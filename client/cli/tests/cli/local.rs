@@ -83,7 +83,7 @@ fn address_flags_apply_to_a_new_and_to_an_existing_cluster() {
 }
 
 #[test]
-fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
+fn single_broker_is_restarted_whether_running_or_killed() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().to_str().unwrap();
     let restart = |broker| {
@@ -115,7 +115,7 @@ fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
     restart("broker-1")
         .exits(0)
         .stderr_contains("broker-1 restarted");
-    assert!(cluster.line().contains("broker-1 restarted"));
+    assert!(cluster.read_line().contains("broker-1 restarted"));
 
     let signal = |signal, process: &str| {
         Command::new("kill")
@@ -123,9 +123,9 @@ fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
             .status()
             .unwrap()
     };
-    assert!(signal("-9", &cluster.brokers[1]).success());
-    assert!(cluster.line().contains("broker-2 has ended"));
-    let hint = cluster.line();
+    assert!(signal("-9", &cluster.broker_pids[1]).success());
+    assert!(cluster.read_line().contains("broker-2 has ended"));
+    let hint = cluster.read_line();
     assert!(
         hint.ends_with(&format!("cluster restart 2 --data-dir {path}")),
         "{hint}"
@@ -143,7 +143,7 @@ fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
         "kept\n"
     );
     assert!(
-        signal("-0", &cluster.brokers[2]).success(),
+        signal("-0", &cluster.broker_pids[2]).success(),
         "broker-3 kept its process"
     );
     cluster.stop();

@@ -6,7 +6,7 @@ use std::process::Stdio;
 use crate::broker::Broker;
 use crate::support::program;
 
-fn topic(broker: &Broker, partitions: &str) {
+fn create_topic(broker: &Broker, partitions: &str) {
     broker
         .run(&["topic", "create", "t", "--partitions", partitions])
         .exits(0);
@@ -39,7 +39,7 @@ fn a_rejected_record_is_named_and_exactly_those_before_it_are_stored() {
     };
     for partitions in ["1", "6"] {
         let broker = Broker::start();
-        topic(&broker, partitions);
+        create_topic(&broker, partitions);
         let produce = ["produce", "t", "--format", "ndjson"];
         broker
             .run_with_input(&produce, input(1500).as_bytes())
@@ -61,7 +61,7 @@ fn a_rejected_record_is_named_and_exactly_those_before_it_are_stored() {
 #[test]
 fn records_before_an_oversized_one_are_stored() {
     let broker = Broker::start();
-    topic(&broker, "6");
+    create_topic(&broker, "6");
     let mut input: Vec<u8> = (1..=100)
         .flat_map(|number| format!("{number}\n").into_bytes())
         .collect();
@@ -89,7 +89,7 @@ fn records_before_an_oversized_one_are_stored() {
 #[test]
 fn records_before_an_invalid_line_are_stored_and_reported() {
     let broker = Broker::start();
-    topic(&broker, "1");
+    create_topic(&broker, "1");
     let mut input = b"{\"value\":1}\n".repeat(5000);
     input.extend_from_slice(b"broken\n{\"value\":2}\n");
     broker
@@ -104,7 +104,7 @@ fn records_before_an_invalid_line_are_stored_and_reported() {
 #[test]
 fn json_file_is_not_split_into_lines() {
     let broker = Broker::start();
-    topic(&broker, "1");
+    create_topic(&broker, "1");
     let dir = tempfile::tempdir().expect("a directory");
     let file = |name: &str, text: &[u8]| {
         let path = dir.path().join(name);
@@ -133,7 +133,7 @@ fn json_file_is_not_split_into_lines() {
 #[test]
 fn windows_encodings_and_line_endings_are_decoded() {
     let broker = Broker::start();
-    topic(&broker, "1");
+    create_topic(&broker, "1");
     let utf16 = "\u{feff}id\tZürich\r\n".encode_utf16();
     let inputs: [(&[&str], Vec<u8>); 4] = [
         (&[], "\u{feff}id\tZürich\r\n".into()),
@@ -165,7 +165,7 @@ fn windows_encodings_and_line_endings_are_decoded() {
 #[test]
 fn complete_records_are_sent_before_waiting_for_more_input() {
     let broker = Broker::start();
-    topic(&broker, "1");
+    create_topic(&broker, "1");
     for format in ["text", "ndjson"] {
         let mut child = program()
             .args([
@@ -200,7 +200,7 @@ fn complete_records_are_sent_before_waiting_for_more_input() {
 #[test]
 fn timestamp_in_seconds_is_noted_before_the_input_ends() {
     let broker = Broker::start();
-    topic(&broker, "1");
+    create_topic(&broker, "1");
     let mut child = program()
         .args(["produce", "t", "--format", "ndjson", "--endpoint"])
         .arg(&broker.endpoint)
@@ -229,7 +229,7 @@ fn timestamp_in_seconds_is_noted_before_the_input_ends() {
 #[test]
 fn following_consumer_exits_when_stdout_closes() {
     let broker = Broker::start();
-    topic(&broker, "1");
+    create_topic(&broker, "1");
     broker.run_with_input(&["produce", "t"], b"a\n").exits(0);
     for command in [
         &["consume", "t", "-f"][..],
@@ -255,7 +255,7 @@ fn following_consumer_exits_when_stdout_closes() {
 #[test]
 fn following_consumer_waits_for_its_end_time() {
     let broker = Broker::start();
-    topic(&broker, "1");
+    create_topic(&broker, "1");
     broker.run_with_input(&["produce", "t"], b"a\n").exits(0);
     let consume = |until| {
         let mut command = program();

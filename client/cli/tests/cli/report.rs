@@ -8,9 +8,9 @@ use std::os::unix::fs::PermissionsExt as _;
 use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 
-use crate::api_server::{MockApiServer, server};
-use crate::kubernetes::{SHOP, cluster, demo, list, pod, resource};
-use crate::support::{Run, finish};
+use crate::api_server::{MockApiServer, spawn_server};
+use crate::kubernetes::{SHOP, cluster, demo_objects, list, pod, resource};
+use crate::support::{Run, run_to_completion};
 
 /// Serves a Cluster with credentials in many places. Each credential contains the word `hush`, so
 /// that a leak is easy to detect.
@@ -86,7 +86,7 @@ fn leaky_pod(name: &str) -> Value {
 /// Runs the command and unpacks the bundle.
 fn report(api: &MockApiServer, args: &[&str]) -> (Run, BTreeMap<String, String>) {
     let dir = tempfile::tempdir().unwrap();
-    let run = finish(
+    let run = run_to_completion(
         api.command()
             .current_dir(&dir)
             .args(["k8s", "report"])
@@ -118,7 +118,7 @@ fn assert_contains(files: &BTreeMap<String, String>, parts: &[(&str, &str)]) {
 #[test]
 fn bundle_has_diagnostics_and_no_credentials() {
     let api = MockApiServer::start(leaky_objects);
-    let metrics = server(|mut stream| {
+    let metrics = spawn_server(|mut stream| {
         BufReader::new(&stream)
             .lines()
             .map_while(Result::ok)
@@ -128,7 +128,7 @@ fn bundle_has_diagnostics_and_no_credentials() {
             .write_all(b"HTTP/1.0 200 OK\r\n\r\nheadwater_brokers 2\n")
             .unwrap();
     });
-    api.backend("demo-1:7680", metrics);
+    api.set_backend("demo-1:7680", metrics);
     let (_, files) = report(&api, &["--log-lines", "50"]);
     for (path, text) in &files {
         assert!(
@@ -176,7 +176,9 @@ fn bundle_has_diagnostics_and_no_credentials() {
 fn parts_that_cannot_be_read_are_noted() {
     let api = MockApiServer::start(|path| match path {
         path if path == format!("{SHOP}/clusters") => list(&[cluster("demo")]),
-        path if path == format!("{SHOP}/topics") => demo("/apis/headwater.dev/v1alpha1/topics"),
+        path if path == format!("{SHOP}/topics") => {
+            demo_objects("/apis/headwater.dev/v1alpha1/topics")
+        }
         "/api/v1/namespaces/shop/pods" => list(&[leaky_pod("demo-0")]),
         _ => None,
     });
@@ -196,7 +198,7 @@ fn parts_that_cannot_be_read_are_noted() {
 
 #[test]
 fn a_bundle_needs_a_cluster_and_replaces_no_file() {
-    let api = MockApiServer::start(demo);
+    let api = MockApiServer::start(demo_objects);
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("report.tar.gz");
     let run = |cluster| api.run(&["k8s", "report", cluster, "--file", path.to_str().unwrap()]);
@@ -214,7 +216,7 @@ fn a_bundle_needs_a_cluster_and_replaces_no_file() {
 fn metadata_comes_from_any_responsive_broker() {
     let broker = crate::broker::Broker::start();
     let api = MockApiServer::start(leaky_objects);
-    api.backend("demo-1:7650", broker.endpoint.parse().unwrap());
+    api.set_backend("demo-1:7650", broker.endpoint.parse().unwrap());
     let (_, files) = report(&api, &["--log-lines", "0"]);
     assert_contains(
         &files,

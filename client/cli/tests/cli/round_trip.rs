@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::broker::{Broker, interrupt, quickstart};
 use crate::port::free_port;
-use crate::support::{finish, program, run};
+use crate::support::{program, run, run_to_completion};
 
 const SAMPLE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -56,11 +56,11 @@ fn quickstart_loads_the_flights_and_keeps_them_across_a_restart() {
     }
     // The port and the directory are now in use.
     let other = tempfile::tempdir().expect("a directory");
-    finish(&mut quickstart(other.path(), &again.endpoint))
+    run_to_completion(&mut quickstart(other.path(), &again.endpoint))
         .exits(1)
         .stderr_contains("cannot listen on")
         .stderr_contains("--listen 127.0.0.1:0");
-    finish(&mut quickstart(again.dir(), "127.0.0.1:0"))
+    run_to_completion(&mut quickstart(again.dir(), "127.0.0.1:0"))
         .exits(1)
         .stderr_contains("in use")
         .stderr_contains("--dir");
@@ -69,7 +69,7 @@ fn quickstart_loads_the_flights_and_keeps_them_across_a_restart() {
 #[test]
 fn quickstart_once_exits_after_the_tour() {
     let dir = tempfile::tempdir().expect("a directory");
-    let run = finish(quickstart(dir.path(), "127.0.0.1:0").arg("--once")).exits(0);
+    let run = run_to_completion(quickstart(dir.path(), "127.0.0.1:0").arg("--once")).exits(0);
     assert!(run.stdout.contains("✓ stopped"), "{}", run.stdout);
     assert!(!run.stdout.contains("Serving on"), "{}", run.stdout);
 }

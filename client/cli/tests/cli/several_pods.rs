@@ -6,23 +6,23 @@ use std::process::{Child, Stdio};
 
 use serde_json::Value;
 
-use crate::api_server::{MockApiServer, server};
+use crate::api_server::{MockApiServer, spawn_server};
 use crate::broker::Broker;
-use crate::kubernetes::{demo, list, pod};
+use crate::kubernetes::{demo_objects, list, pod};
 
 fn three_pods(path: &str) -> Option<Value> {
     match path {
         "/api/v1/namespaces/shop/pods" => list(&["demo-0", "demo-1", "demo-2"].map(pod)),
-        path => demo(path),
+        path => demo_objects(path),
     }
 }
 
 /// Starts a mock API server on which `demo-0` is dead and the other pods forward to `broker`.
 fn with_a_dead_pod(broker: &Broker) -> MockApiServer {
     let api = MockApiServer::start(three_pods);
-    api.backend("demo-0:7650", server(drop));
-    api.backend("demo-1:7650", broker.endpoint.parse().unwrap());
-    api.backend("demo-2:7650", broker.endpoint.parse().unwrap());
+    api.set_backend("demo-0:7650", spawn_server(drop));
+    api.set_backend("demo-1:7650", broker.endpoint.parse().unwrap());
+    api.set_backend("demo-2:7650", broker.endpoint.parse().unwrap());
     api
 }
 
@@ -76,7 +76,7 @@ fn imported_context_skips_a_dead_pod_and_fails_over() {
     let mut lines = BufReader::new(tail.0.stdout.take().unwrap()).lines();
     assert!(lines.next().unwrap().unwrap().contains("before"));
 
-    api.backend("demo-1:7650", server(drop));
+    api.set_backend("demo-1:7650", spawn_server(drop));
     api.close_tunnels();
     produce(b"after\n");
     assert!(lines.next().unwrap().unwrap().contains("after"));
@@ -88,12 +88,13 @@ fn imported_context_skips_a_dead_pod_and_fails_over() {
 #[cfg(target_os = "linux")]
 #[test]
 fn kafka_port_fails_over_to_a_responsive_pod() {
-    let replying =
-        |text: &'static str| server(move |mut stream| stream.write_all(text.as_bytes()).unwrap());
+    let replying = |text: &'static str| {
+        spawn_server(move |mut stream| stream.write_all(text.as_bytes()).unwrap())
+    };
     let api = MockApiServer::start(three_pods);
     for pod in ["demo-0", "demo-1"] {
-        api.backend(&format!("{pod}:7650"), replying("settings"));
-        api.backend(&format!("{pod}:9092"), replying(pod));
+        api.set_backend(&format!("{pod}:7650"), replying("settings"));
+        api.set_backend(&format!("{pod}:9092"), replying(pod));
     }
     let [_, _, high, low] = std::process::id().to_be_bytes();
     let address = format!("127.92.{high}.{low}");
@@ -115,7 +116,7 @@ fn kafka_port_fails_over_to_a_responsive_pod() {
         std::io::read_to_string(stream).unwrap()
     };
     assert_eq!(response(), "demo-0");
-    api.backend("demo-0:7650", server(drop));
-    api.backend("demo-0:9092", server(drop));
+    api.set_backend("demo-0:7650", spawn_server(drop));
+    api.set_backend("demo-0:9092", spawn_server(drop));
     assert_eq!(response(), "demo-1");
 }

@@ -30,7 +30,7 @@ pub(crate) fn program() -> Command {
 
 /// Runs the CLI to completion.
 pub(crate) fn run(args: &[&str]) -> Run {
-    finish(program().args(args))
+    run_to_completion(program().args(args))
 }
 
 /// Runs the CLI to completion with `input` on stdin.
@@ -55,7 +55,7 @@ pub(crate) fn run_with_input(args: &[&str], input: &[u8]) -> Run {
 }
 
 /// Runs a prepared command to completion.
-pub(crate) fn finish(command: &mut Command) -> Run {
+pub(crate) fn run_to_completion(command: &mut Command) -> Run {
     Run::from(command.output().expect("the program starts"))
 }
 

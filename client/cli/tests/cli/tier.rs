@@ -16,18 +16,18 @@ use crate::support::{Run, run};
 
 /// A fake broker with one topic, `default/orders`, that is tiered by default.
 struct FakeBroker {
-    shared: Arc<Shared>,
+    shared: Arc<FakeState>,
     endpoint: String,
     _runtime: tokio::runtime::Runtime,
 }
 
-struct Shared {
+struct FakeState {
     has_tier: bool,
     /// The events that `VerifyTier` streams.
     events: Vec<Event>,
     /// The topic's explicit settings.
     config: Mutex<v1::TopicConfig>,
-    verified: Mutex<Vec<v1::VerifyTierRequest>>,
+    verify_requests: Mutex<Vec<v1::VerifyTierRequest>>,
 }
 
 impl FakeBroker {
@@ -37,11 +37,11 @@ impl FakeBroker {
             .block_on(TcpListener::bind("127.0.0.1:0"))
             .expect("a free port");
         let endpoint = listener.local_addr().expect("it is bound").to_string();
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(FakeState {
             has_tier,
             events,
             config: Mutex::default(),
-            verified: Mutex::default(),
+            verify_requests: Mutex::default(),
         });
         let served = tonic::transport::Server::builder()
             .add_service(ClusterServiceServer::from_arc(shared.clone()))
@@ -69,7 +69,7 @@ impl FakeBroker {
     }
 }
 
-impl Shared {
+impl FakeState {
     fn topic(&self, config: v1::TopicConfig) -> v1::Topic {
         v1::Topic {
             name: "default/orders".into(),
@@ -89,7 +89,7 @@ impl Shared {
 }
 
 #[tonic::async_trait]
-impl TierService for Shared {
+impl TierService for FakeState {
     async fn get_tier_status(
         &self,
         request: Request<v1::GetTierStatusRequest>,
@@ -120,7 +120,10 @@ impl TierService for Shared {
         &self,
         request: Request<v1::VerifyTierRequest>,
     ) -> Result<Response<Self::VerifyTierStream>, Status> {
-        let mut verified = self.verified.lock().expect("the lock is not poisoned");
+        let mut verified = self
+            .verify_requests
+            .lock()
+            .expect("the lock is not poisoned");
         verified.push(request.into_inner());
         let response = |event: &Event| {
             let event = Some(event.clone());
@@ -148,7 +151,7 @@ macro_rules! unimplemented_calls {
 }
 
 #[tonic::async_trait]
-impl TopicService for Shared {
+impl TopicService for FakeState {
     async fn get_topic(
         &self,
         _request: Request<v1::GetTopicRequest>,
@@ -187,7 +190,7 @@ impl TopicService for Shared {
 }
 
 #[tonic::async_trait]
-impl ClusterService for Shared {
+impl ClusterService for FakeState {
     async fn get_cluster(
         &self,
         _request: Request<v1::GetClusterRequest>,
@@ -259,7 +262,7 @@ fn verify_exits_with_0_if_intact_and_1_on_a_problem() {
     );
     let requests = intact
         .shared
-        .verified
+        .verify_requests
         .lock()
         .expect("the lock is not poisoned")
         .clone();

@@ -1,9 +1,9 @@
 //! Behaviour that needs no broker.
 
-use crate::support::{finish, program, run};
+use crate::support::{program, run, run_to_completion};
 
 #[test]
-fn usage_errors_exit_with_2_and_leave_stdout_alone() {
+fn usage_errors_exit_with_2_and_print_nothing_to_stdout() {
     let cases: [&[&str]; 19] = [
         &[],
         &["frobnicate"],
@@ -53,7 +53,8 @@ fn every_shell_gets_a_completion_script() {
 fn contexts_are_added_used_and_removed() {
     let dir = tempfile::tempdir().expect("a directory");
     let file = dir.path().join("config.yaml");
-    let headwater = |args: &[&str]| finish(program().env("HEADWATER_CONTEXTS", &file).args(args));
+    let headwater =
+        |args: &[&str]| run_to_completion(program().env("HEADWATER_CONTEXTS", &file).args(args));
     headwater(&["context", "add", "home"])
         .exits(2)
         .stderr_contains("--endpoint HOST:PORT");
@@ -103,12 +104,12 @@ fn contexts_are_added_used_and_removed() {
 fn the_command_line_wins_over_the_environment() {
     let mut command = program();
     command.env("HEADWATER_ENDPOINT", "127.0.0.1:1");
-    finish(command.args(["cluster", "info"]))
+    run_to_completion(command.args(["cluster", "info"]))
         .exits(1)
         .stderr_contains("127.0.0.1:1")
         .stderr_contains("HEADWATER_ENDPOINT");
     let flag = ["cluster", "info", "--endpoint", "127.0.0.1:2"];
-    finish(command.args(&flag[2..]))
+    run_to_completion(command.args(&flag[2..]))
         .exits(1)
         .stderr_contains("127.0.0.1:2")
         .stderr_contains("--endpoint");

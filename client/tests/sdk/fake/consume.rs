@@ -22,15 +22,20 @@ pub(crate) struct Consumer(pub(crate) Arc<Shared>, pub(crate) i32);
 type SubscribeResult = Result<v1::SubscribeResponse, Status>;
 
 /// Builds a status with Headwater's error details.
-pub(crate) fn status(code: Code, reason: &str, facts: &[(&str, &str)], retriable: bool) -> Status {
+pub(crate) fn status(
+    code: Code,
+    reason: &str,
+    metadata_pairs: &[(&str, &str)],
+    retriable: bool,
+) -> Status {
     let mut details = ErrorDetails::new();
-    let facts = facts
+    let metadata_pairs = metadata_pairs
         .iter()
         .map(|(name, value)| (name.to_string(), value.to_string()));
     details.set_error_info(
         reason,
         "headwater.dev",
-        facts.collect::<std::collections::HashMap<_, _>>(),
+        metadata_pairs.collect::<std::collections::HashMap<_, _>>(),
     );
     if retriable {
         details.set_retry_info(Some(Duration::from_millis(1)));
@@ -62,7 +67,7 @@ impl ConsumerService for Consumer {
         &self,
         request: Request<tonic::Streaming<v1::ConsumeRequest>>,
     ) -> Result<Response<Self::ConsumeStream>, Status> {
-        let id = super::direct_broker(&request, self.1);
+        let id = super::broker_id_if_direct(&request, self.1);
         let state = self.0.state();
         if id.is_some_and(|id| id != state.coordinator) {
             let address = &state.brokers[state.coordinator as usize - 1];
@@ -103,7 +108,7 @@ impl ConsumerService for Consumer {
         &self,
         request: Request<v1::SubscribeRequest>,
     ) -> Result<Response<Self::SubscribeStream>, Status> {
-        let id = super::direct_broker(&request, self.1);
+        let id = super::broker_id_if_direct(&request, self.1);
         let request = request.into_inner();
         let mut cursors = Vec::new();
         {
@@ -240,7 +245,7 @@ fn read(state: &mut State, id: Option<i32>, cursor: &mut Cursor) -> Option<Subsc
         ];
         return Some(Err(status(Code::DataLoss, "DATA_LOSS", &details, false)));
     }
-    let (batches, next_offset) = batches_at(log, cursor.offset, state.message_batches)?;
+    let (batches, next_offset) = batches_at(log, cursor.offset, state.batches_per_message_max)?;
     if let Some(fault) = state.subscribe_faults.pop_front()
         && fault.code() != Code::Ok
     {

@@ -84,7 +84,7 @@ pub(crate) struct State {
     pub(crate) subscribe_faults: VecDeque<tonic::Status>,
     pub(crate) subscriptions: Vec<v1::SubscribeRequest>,
     /// Maximum batches per subscription message.
-    pub(crate) message_batches: usize,
+    pub(crate) batches_per_message_max: usize,
 }
 
 pub(crate) struct Shared {
@@ -95,7 +95,7 @@ pub(crate) struct Shared {
 }
 
 /// Returns the broker's id if the request disables forwarding.
-pub(crate) fn direct_broker<T>(request: &tonic::Request<T>, id: i32) -> Option<i32> {
+pub(crate) fn broker_id_if_direct<T>(request: &tonic::Request<T>, id: i32) -> Option<i32> {
     request
         .metadata()
         .contains_key("headwater-direct")
@@ -165,7 +165,7 @@ impl FakeBroker {
             named_producers: HashMap::new(),
             subscribe_faults: VecDeque::new(),
             subscriptions: Vec::new(),
-            message_batches: 1,
+            batches_per_message_max: 1,
         };
         let shared = Arc::new(Shared {
             state: Mutex::new(state),
@@ -248,7 +248,7 @@ impl FakeBroker {
     /// Stops responding but keeps the connections open, like a suspended process or a lost node.
     pub(crate) async fn freeze(&self) {
         self.freeze.notify_one();
-        self.until("it is frozen", |state| state.frozen.contains(&self.id))
+        self.wait_until("it is frozen", |state| state.frozen.contains(&self.id))
             .await;
     }
 
@@ -280,10 +280,10 @@ impl FakeBroker {
     }
 
     /// Waits until `check` holds.
-    pub(crate) async fn until(&self, what: &str, check: impl Fn(&State) -> bool) {
+    pub(crate) async fn wait_until(&self, description: &str, check: impl Fn(&State) -> bool) {
         Wait::seconds(10)
             .every_ms(5)
-            .until(what, async || check(&self.state()))
+            .until(description, async || check(&self.state()))
             .await;
     }
 }

@@ -23,7 +23,7 @@ pub(crate) struct FakePartition {
 
 pub(crate) struct StoredBatch {
     base_sequence: i32,
-    records: u32,
+    record_count: u32,
     crc: u32,
     base_offset: u64,
 }
@@ -83,15 +83,15 @@ impl FakePartition {
     fn store(&mut self, batch: &Batch) -> Result<(u64, bool), v1::Error> {
         let (header, end) = (*batch.header(), self.end());
         if let Some(producer) = header.producer {
-            let known = self.producers.entry(producer.id).or_default();
-            let epoch = known.0;
+            let producer_state = self.producers.entry(producer.id).or_default();
+            let epoch = producer_state.0;
             if producer.epoch < epoch {
                 return Err(rejection("FENCED", false));
             }
             if producer.epoch > epoch {
-                *known = (producer.epoch, VecDeque::new());
+                *producer_state = (producer.epoch, VecDeque::new());
             }
-            let (_, stored) = known;
+            let (_, stored) = producer_state;
             for earlier in stored.iter() {
                 if earlier.base_sequence == producer.base_sequence {
                     if earlier.crc != header.crc {
@@ -102,7 +102,7 @@ impl FakePartition {
             }
             let expected = stored
                 .back()
-                .map(|last| last.base_sequence + last.records as i32);
+                .map(|last| last.base_sequence + last.record_count as i32);
             match expected {
                 None if producer.base_sequence != 0 => {
                     return Err(rejection("UNKNOWN_PRODUCER", false));
@@ -114,7 +114,7 @@ impl FakePartition {
             }
             stored.push_back(StoredBatch {
                 base_sequence: producer.base_sequence,
-                records: header.record_count,
+                record_count: header.record_count,
                 crc: header.crc,
                 base_offset: end,
             });

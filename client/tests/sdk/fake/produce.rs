@@ -54,7 +54,7 @@ impl ProducerService for Producer {
         &self,
         request: Request<v1::ProduceRequest>,
     ) -> Result<Response<v1::ProduceResponse>, Status> {
-        let id = super::direct_broker(&request, self.1);
+        let id = super::broker_id_if_direct(&request, self.1);
         let request = request.into_inner();
         let batch =
             Batch::verify(request.batch, 1 << 30).map_err(|e| Status::internal(e.to_string()))?;
@@ -86,7 +86,7 @@ impl ProducerService for Producer {
         request: Request<Streaming<v1::ProduceStreamRequest>>,
     ) -> Result<Response<Self::ProduceStreamStream>, Status> {
         let (sender, receiver) = mpsc::unbounded_channel();
-        let id = super::direct_broker(&request, self.1);
+        let id = super::broker_id_if_direct(&request, self.1);
         let shared = Arc::clone(&self.0);
         tokio::spawn(async move {
             let stream = {

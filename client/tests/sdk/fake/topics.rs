@@ -23,7 +23,7 @@ pub(crate) fn full_name(name: &str) -> String {
     }
 }
 
-fn lookup(log: &FakePartition, position: v1::Position) -> u64 {
+fn resolve_position(log: &FakePartition, position: v1::Position) -> u64 {
     let end = log.end();
     match position.position.expect("set") {
         Position::Offset(offset) => offset as u64,
@@ -99,14 +99,14 @@ impl TopicService for Topics {
         &self,
         request: Request<v1::ListOffsetsRequest>,
     ) -> Result<Response<v1::ListOffsetsResponse>, Status> {
-        let broker_id = super::direct_broker(&request, self.1);
+        let broker_id = super::broker_id_if_direct(&request, self.1);
         let request = request.into_inner();
         let state = self.0.state();
         let name = full_name(&request.topic);
         let topic = &state.topics[&name];
         let response = |query: v1::ListOffsetsPartition| v1::PartitionOffset {
             partition: query.partition,
-            offset: lookup(
+            offset: resolve_position(
                 &topic[query.partition as usize],
                 query.position.expect("set"),
             ) as i64,

@@ -13,34 +13,34 @@ use crate::bench::Bench;
 use crate::metrics::{Metric, Sample};
 use crate::process::usage;
 use crate::rounds::{Outcome, Rounds};
-use crate::systems::{Class, Headwater, Kafka, Nats, System, SystemKind};
+use crate::systems::{DurabilityClass, Headwater, Kafka, Nats, System, SystemKind};
 
 /// The HTTP/2 preface and an empty SETTINGS frame.
-const HTTP2: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
+const HTTP2_HANDSHAKE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 /// An ApiVersions v0 request without a client id.
-const KAFKA: &[u8] = &[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
-const NATS: &[u8] = b"CONNECT {\"verbose\":false}\r\nPING\r\n";
+const KAFKA_HANDSHAKE: &[u8] = &[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
+const NATS_HANDSHAKE: &[u8] = b"CONNECT {\"verbose\":false}\r\nPING\r\n";
 
 const SETTLE_TIME: Duration = Duration::from_secs(2);
 
 /// Measures each system on a dedicated server.
 pub(crate) fn connections(bench: &mut Bench, rounds: &mut Rounds) {
-    let count = bench.count(5_000);
-    let subject = |kind: SystemKind| kind.subject(Class::Unsynced);
+    let count = bench.scaled_count(5_000);
+    let subject = |kind: SystemKind| kind.subject(DurabilityClass::Unsynced);
     rounds.measure(subject(SystemKind::Headwater), || {
         let headwater = Headwater::start(BrokerOptions {
             settings: vec!["limits.connections_max=6000".to_owned()],
             ..BrokerOptions::default()
         });
-        measure_idle_connections(&headwater, headwater.port()?, HTTP2, count)
+        measure_idle_connections(&headwater, headwater.port()?, HTTP2_HANDSHAKE, count)
     });
     rounds.measure(subject(SystemKind::Kafka), || {
         let kafka = Kafka::start(bench.tools(), 1)?;
-        measure_idle_connections(&kafka, kafka.port(), KAFKA, count)
+        measure_idle_connections(&kafka, kafka.port(), KAFKA_HANDSHAKE, count)
     });
     rounds.measure(subject(SystemKind::Nats), || {
-        let nats = Nats::start(bench.tools(), Class::Unsynced)?;
-        measure_idle_connections(&nats, nats.port(), NATS, count)
+        let nats = Nats::start(bench.tools(), DurabilityClass::Unsynced)?;
+        measure_idle_connections(&nats, nats.port(), NATS_HANDSHAKE, count)
     });
 }
 

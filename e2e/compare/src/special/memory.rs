@@ -4,17 +4,17 @@ use crate::bench::Bench;
 use crate::metrics::{Metric, Sample};
 use crate::process::usage;
 use crate::rounds::Rounds;
-use crate::systems::{ALL_SYSTEMS, Class};
+use crate::systems::{ALL_SYSTEMS, DurabilityClass};
 use crate::work::{BULK, Work};
 
 /// Measures the shared servers after one more bulk produce and consume.
 pub(crate) fn memory(bench: &mut Bench, rounds: &mut Rounds) {
-    let class = Class::Unsynced;
+    let class = DurabilityClass::Unsynced;
     for kind in ALL_SYSTEMS {
-        bench.attempt(rounds, kind, class, |bench| {
+        bench.measure_or_reset(rounds, kind, class, |bench| {
             let work = bench.scaled(Work::Drain(BULK));
             bench.measure(kind, class, work)?;
-            let loaded = usage(&bench.started(kind, class)?.pids())?;
+            let loaded = usage(&bench.ensure_started(kind, class)?.pids())?;
             let sample = Sample::from([
                 (Metric::IdleMib, bench.idle_mib(kind)?),
                 (Metric::ResidentMib, loaded.resident_mib),

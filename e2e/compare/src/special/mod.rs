@@ -16,4 +16,4 @@ pub(crate) use restart::restart;
 pub(crate) use tier::{isolation, requests, tier, tier_s3};
 
 /// A function that measures all subjects of a scenario once.
-pub(crate) type Special = fn(&mut Bench, &mut Rounds);
+pub(crate) type ScenarioFn = fn(&mut Bench, &mut Rounds);

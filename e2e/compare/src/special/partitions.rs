@@ -9,7 +9,7 @@ use crate::bench::Bench;
 use crate::metrics::{Metric, Sample};
 use crate::process::{descriptors, usage};
 use crate::rounds::{Outcome, Rounds};
-use crate::systems::{Class, Headwater, Kafka, Nats, System};
+use crate::systems::{DurabilityClass, Headwater, Kafka, Nats, System};
 
 /// Time for a server to become idle before its memory is measured.
 const SETTLE_TIME: Duration = Duration::from_secs(2);
@@ -17,7 +17,7 @@ const SETTLE_TIME: Duration = Duration::from_secs(2);
 /// Measures Headwater with 10,000 partitions, the number that its documentation advertises. The
 /// other systems get 1,000, because they create partitions slowly.
 pub(crate) fn partitions(bench: &mut Bench, rounds: &mut Rounds) {
-    let (many, fewer) = (bench.count(10_000), bench.count(1_000));
+    let (many, fewer) = (bench.scaled_count(10_000), bench.scaled_count(1_000));
     rounds.measure(&format!("Headwater, {many} partitions"), || {
         measure_idle_partitions(&mut Headwater::start(BrokerOptions::default()), many)
     });
@@ -25,7 +25,7 @@ pub(crate) fn partitions(bench: &mut Bench, rounds: &mut Rounds) {
         measure_idle_partitions(&mut Kafka::start(bench.tools(), 1)?, fewer)
     });
     rounds.measure(&format!("NATS, {fewer} streams"), || {
-        let mut nats = Nats::start(bench.tools(), Class::Unsynced)?;
+        let mut nats = Nats::start(bench.tools(), DurabilityClass::Unsynced)?;
         nats.streams_for_partitions = true;
         measure_idle_partitions(&mut nats, fewer)
     });
@@ -35,19 +35,19 @@ fn measure_idle_partitions(system: &mut dyn System, count: u64) -> Outcome {
     sleep(SETTLE_TIME);
     let idle = usage(&system.pids())?;
     let partitions = u32::try_from(count)?;
-    system.create("many", partitions, Class::Unsynced)?;
+    system.create("many", partitions, DurabilityClass::Unsynced)?;
     sleep(SETTLE_TIME);
-    let created = usage(&system.pids())?;
-    let open = descriptors(&system.pids())?;
+    let with_partitions = usage(&system.pids())?;
+    let descriptor_count = descriptors(&system.pids())?;
     let after_stop = system.restart("many", false)?;
     let after_kill = system.restart("many", true)?;
-    let grown_mib = (created.resident_mib - idle.resident_mib).max(0.0);
+    let grown_mib = (with_partitions.resident_mib - idle.resident_mib).max(0.0);
     let bytes_per_partition = grown_mib * f64::from(1 << 20) / count as f64;
     let sample = Sample::from([
         (Metric::IdleMib, idle.resident_mib),
-        (Metric::ResidentMib, created.resident_mib),
+        (Metric::ResidentMib, with_partitions.resident_mib),
         (Metric::BytesPerPartition, bytes_per_partition),
-        (Metric::Descriptors, open as f64),
+        (Metric::Descriptors, descriptor_count as f64),
         (Metric::RestartAfterStopSeconds, after_stop.as_secs_f64()),
         (Metric::RestartAfterKillSeconds, after_kill.as_secs_f64()),
     ]);

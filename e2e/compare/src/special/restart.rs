@@ -3,15 +3,15 @@
 use crate::bench::Bench;
 use crate::metrics::{Metric, Sample};
 use crate::rounds::{Outcome, Rounds};
-use crate::systems::{ALL_SYSTEMS, Class, System, SystemKind};
+use crate::systems::{ALL_SYSTEMS, DurabilityClass, System, SystemKind};
 use crate::work::{BULK, Work};
 
 /// Measures each system on a dedicated server that holds 1 GiB. NATS runs only in the unsynced
 /// class, because writing 1 GiB with syncs takes it half an hour.
 pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
-    for class in [Class::Unsynced, Class::Fsynced] {
+    for class in [DurabilityClass::Unsynced, DurabilityClass::Fsynced] {
         for kind in ALL_SYSTEMS {
-            if (kind, class) != (SystemKind::Nats, Class::Fsynced) {
+            if (kind, class) != (SystemKind::Nats, DurabilityClass::Fsynced) {
                 rounds.measure(kind.subject(class), || {
                     measure_restart(bench, &mut *kind.start(bench.tools(), class)?, class)
                 });
@@ -24,7 +24,7 @@ pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
 /// would be mistaken for the topic's partition directories.
 const TOPIC: &str = "kept";
 
-fn measure_restart(bench: &Bench, system: &mut dyn System, class: Class) -> Outcome {
+fn measure_restart(bench: &Bench, system: &mut dyn System, class: DurabilityClass) -> Outcome {
     let Work::Bulk(bulk) = bench.scaled(Work::Bulk(BULK)) else {
         unreachable!("scaling changes counts only");
     };

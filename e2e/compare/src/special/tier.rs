@@ -49,7 +49,7 @@ pub(crate) fn tier_s3(bench: &mut Bench, rounds: &mut Rounds) {
     compare_with_floor(bench, rounds, || {
         let program = program.as_ref().map_err(|error| anyhow!("{error:#}"))?;
         // Each server starts with an empty bucket.
-        let server = Versitygw::run(program);
+        let server = Versitygw::start_from(program);
         move_to_load_cpu(server.pid())?;
         Ok(Some(server))
     });
@@ -67,7 +67,7 @@ fn compare_with_floor(
         rounds.measure(&subject(partitions), || {
             measure_tier(partitions, bytes, SEGMENT_BYTES, store()?.as_ref())
         });
-        let Some(floors) = bench.floors() else {
+        let Some(floors) = bench.floor_program() else {
             continue;
         };
         let mut over_a_socket = None;
@@ -106,7 +106,7 @@ pub(crate) fn requests(bench: &mut Bench, rounds: &mut Rounds) {
 /// from the tier.
 pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
     let bytes = (BYTES / bench.divisor()).max(8 * SEGMENT_BYTES);
-    let duration = format!("{}s", bench.count(8));
+    let duration = format!("{}s", bench.scaled_count(8));
     rounds.disable_memory_touching();
     let cold_and_hot = catch_panic(|| {
         let scratch = tempfile::tempdir()?;
@@ -177,12 +177,12 @@ fn measure_tier(
     let scratch = tempfile::tempdir()?;
     let headwater = start_with_backlog(scratch.path(), partitions, bytes, segment_bytes, server)?;
     // Measure from the start of the process, because uploads begin before the broker is ready.
-    let opened = Instant::now() - headwater.broker.started_in();
+    let opened = Instant::now() - headwater.broker.startup_time();
     let uploaded = wait_until_tiered(&headwater)?;
     let mib = |bytes: u64| bytes as f64 / f64::from(1 << 20);
     let upload_rate = mib(uploaded) / opened.elapsed().as_secs_f64();
     let writes = match server {
-        None => writes(&headwater),
+        None => broker_write_count(&headwater),
         Some(server) => s3_writes(server),
     };
     let writes = writes * (1_u64 << 30) as f64 / uploaded as f64;
@@ -237,8 +237,14 @@ fn start_with_backlog(
         Some(server) => {
             let directory = scratch.join("credentials");
             fs::create_dir(&directory)?;
-            fs::write(directory.join("access_key_id"), &server.root().access)?;
-            fs::write(directory.join("secret_access_key"), &server.root().secret)?;
+            fs::write(
+                directory.join("access_key_id"),
+                &server.root_account().access_key_id,
+            )?;
+            fs::write(
+                directory.join("secret_access_key"),
+                &server.root_account().secret_access_key,
+            )?;
             settings.push(format!("tier.url={}", server.url("compare")));
             settings.push(format!("tier.credentials_dir={}", directory.display()));
             // If the tier shares the broker's disk, local copies are deleted as early as possible.
@@ -308,15 +314,18 @@ fn run_floor(floors: &Path, at_once: u64, bytes: u64, server: Option<&Versitygw>
     if let Some(server) = server {
         floor
             .args(["--s3-endpoint", &server.endpoint(), "--s3-bucket", BUCKET])
-            .env("AWS_ACCESS_KEY_ID", &server.root().access)
-            .env("AWS_SECRET_ACCESS_KEY", &server.root().secret);
+            .env("AWS_ACCESS_KEY_ID", &server.root_account().access_key_id)
+            .env(
+                "AWS_SECRET_ACCESS_KEY",
+                &server.root_account().secret_access_key,
+            );
     }
     Ok(serde_json::from_str(&output(&mut floor)?)?)
 }
 
 /// Counts the write requests in the server's log.
 fn s3_writes(server: &Versitygw) -> f64 {
-    let requests = server.requests();
+    let requests = server.requested_operations();
     let writes = requests
         .iter()
         .filter(|request| S3_WRITES.contains(&request.as_str()));
@@ -324,7 +333,7 @@ fn s3_writes(server: &Versitygw) -> f64 {
 }
 
 /// Counts the objects and manifests that the broker wrote.
-fn writes(headwater: &Headwater) -> f64 {
+fn broker_write_count(headwater: &Headwater) -> f64 {
     let page = headwater.broker.http_get("/metrics").unwrap_or_default();
     let requests = |operation: &str| -> f64 {
         let name = format!("headwater_tier_requests_total{{operation=\"{operation}\"}}");

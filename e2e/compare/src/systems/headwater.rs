@@ -11,7 +11,7 @@ use headwater_e2e::{Broker, BrokerOptions, Program};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{Bulk, Class, LoadReport, Paced, Records, System};
+use super::{BulkLoad, DurabilityClass, LoadReport, PacedLoad, Records, System};
 use crate::process::{LOAD_TIMEOUT, SERVER_CPU, on_load_cpu, output};
 
 /// A running broker, optionally with the rest of its cluster.
@@ -64,7 +64,7 @@ impl Headwater {
     fn perf(&self, subcommand: &str, topic: &str, arguments: &[String]) -> Result<LoadReport> {
         let mut args = vec!["perf", subcommand, "--topic", topic];
         args.extend(arguments.iter().map(String::as_str));
-        report(&self.command(&args)?)
+        parse_perf_report(&self.command(&args)?)
     }
 
     /// Reads all records of a topic, then deletes it. The SDK verifies each batch's CRC.
@@ -104,10 +104,10 @@ impl System for Headwater {
         once(&self.broker).chain(others).map(Broker::pid).collect()
     }
 
-    fn create(&mut self, topic: &str, partitions: u32, class: Class) -> Result<()> {
+    fn create(&mut self, topic: &str, partitions: u32, class: DurabilityClass) -> Result<()> {
         let durability = match class {
-            Class::Unsynced | Class::Replicated => Durability::Replicated,
-            Class::Fsynced => Durability::Fsync,
+            DurabilityClass::Unsynced | DurabilityClass::Replicated => Durability::Replicated,
+            DurabilityClass::Fsynced => Durability::Fsync,
         };
         let config = TopicConfig {
             durability: Some(durability as i32),
@@ -120,7 +120,7 @@ impl System for Headwater {
         })
     }
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport> {
+    fn bulk(&mut self, topic: &str, bulk: &BulkLoad) -> Result<LoadReport> {
         let linger = format!("{}ms", bulk.linger_ms);
         let batch = format!("{}B", bulk.batch_bytes);
         let mut arguments = record_arguments(bulk.records);
@@ -138,7 +138,7 @@ impl System for Headwater {
         self.perf("produce", topic, &arguments)
     }
 
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport> {
+    fn paced(&mut self, topic: &str, paced: &PacedLoad) -> Result<LoadReport> {
         let warm_up_ms = paced.warm_up * 1000 / paced.per_second;
         self.perf(
             "e2e",
@@ -174,7 +174,7 @@ impl System for Headwater {
             self.broker.stop();
         }
         self.broker.restart();
-        Ok(self.broker.started_in())
+        Ok(self.broker.startup_time())
     }
 }
 
@@ -205,13 +205,13 @@ fn record_arguments(records: Records) -> Vec<String> {
 }
 
 /// Parses the report of `headwater perf`.
-fn report(report: &Value) -> Result<LoadReport> {
-    let latency = |name: &str| report["latency_us"][name].as_f64();
+fn parse_perf_report(parse_perf_report: &Value) -> Result<LoadReport> {
+    let latency = |name: &str| parse_perf_report["latency_us"][name].as_f64();
     Ok(LoadReport {
-        records: report["records"]
+        records: parse_perf_report["records"]
             .as_u64()
             .context("the report has no record count")?,
-        seconds: report["elapsed_s"]
+        seconds: parse_perf_report["elapsed_s"]
             .as_f64()
             .context("the report has no elapsed time")?,
         p50_us: latency("p50"),
@@ -230,7 +230,7 @@ mod tests {
             "setup": "acks all", "records": 1000, "bytes": 1024000, "elapsed_s": 0.5,
             "records_per_s": 2000.0, "mib_per_s": 1.95, "latency_us": {"samples": 63, "mean": 1.0,
             "p50": 2.5, "p90": 3.0, "p99": 4.5, "p999": 5.5, "p9999": 6.0, "max": 7.0}}"#;
-        let load_report = report(&serde_json::from_str(printed).unwrap()).unwrap();
+        let load_report = parse_perf_report(&serde_json::from_str(printed).unwrap()).unwrap();
         assert_eq!((load_report.records, load_report.seconds), (1000, 0.5));
         assert_eq!(
             (load_report.p50_us, load_report.p99_us, load_report.p999_us),

@@ -11,9 +11,10 @@ use headwater_e2e::{Process, free_port};
 use headwater_wait::Wait;
 use tempfile::TempDir;
 
-use super::{Bulk, Class, LoadReport, Paced, Records, System, parse_report};
+use super::{BulkLoad, DurabilityClass, LoadReport, PacedLoad, Records, System, parse_report};
 use crate::process::{
-    Hung, LOAD_TIMEOUT, on_load_cpu, on_server_cpu, output, start, terminate, wait_until_serving,
+    LOAD_TIMEOUT, ProcessTimeout, on_load_cpu, on_server_cpu, output, start, terminate,
+    wait_until_serving,
 };
 use crate::tools::Tools;
 
@@ -198,7 +199,7 @@ impl Kafka {
     /// error. That number includes all acknowledged records.
     fn with_progress(&self, error: Error, topic: &str, records: Records) -> Error {
         let count = || parse_report(&self.load_unpinned("count", topic, &[])?);
-        match error.is::<Hung>().then(count) {
+        match error.is::<ProcessTimeout>().then(count) {
             Some(Ok(LoadReport {
                 records: stored, ..
             })) => error.context(format!(
@@ -248,16 +249,16 @@ impl System for Kafka {
         self.processes.iter().map(Process::pid).collect()
     }
 
-    fn create(&mut self, topic: &str, partitions: u32, class: Class) -> Result<()> {
+    fn create(&mut self, topic: &str, partitions: u32, class: DurabilityClass) -> Result<()> {
         let mut arguments = vec![("partitions", u64::from(partitions))];
-        if class == Class::Fsynced {
+        if class == DurabilityClass::Fsynced {
             arguments.push(("flush-messages", 1));
         }
         self.load_unpinned("create", topic, &arguments).map(drop)
     }
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport> {
-        let Bulk {
+    fn bulk(&mut self, topic: &str, bulk: &BulkLoad) -> Result<LoadReport> {
+        let BulkLoad {
             records,
             batch_bytes,
             linger_ms,
@@ -273,7 +274,9 @@ impl System for Kafka {
         );
         let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
         let printed = self.tool("org.apache.kafka.tools.ProducerPerformance", &arguments);
-        producer_performance(&printed.map_err(|error| self.with_progress(error, topic, *records))?)
+        parse_producer_performance(
+            &printed.map_err(|error| self.with_progress(error, topic, *records))?,
+        )
     }
 
     fn drain(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
@@ -283,7 +286,9 @@ impl System for Kafka {
             records.count
         );
         let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
-        consumer_performance(&self.tool("org.apache.kafka.tools.ConsumerPerformance", &arguments)?)
+        parse_consumer_performance(
+            &self.tool("org.apache.kafka.tools.ConsumerPerformance", &arguments)?,
+        )
     }
 
     fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
@@ -295,7 +300,7 @@ impl System for Kafka {
         parse_report(&self.load("one-at-a-time", topic, &arguments)?)
     }
 
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport> {
+    fn paced(&mut self, topic: &str, paced: &PacedLoad) -> Result<LoadReport> {
         let mut arguments = paced.arguments();
         arguments.push(("linger-ms", paced.linger_ms));
         parse_report(&self.load("paced", topic, &arguments)?)
@@ -322,7 +327,7 @@ impl System for Kafka {
 /// Parses the last line of ProducerPerformance: `300000 records sent, 26922.731760 records/sec
 /// (26.29 MB/sec), 823.94 ms avg latency, 2234.00 ms max latency, 854 ms 50th, 1054 ms 95th, 1067
 /// ms 99th, 1080 ms 99.9th.`
-fn producer_performance(printed: &str) -> Result<LoadReport> {
+fn parse_producer_performance(printed: &str) -> Result<LoadReport> {
     let line = printed
         .lines()
         .rfind(|line| line.contains(" 99.9th"))
@@ -345,7 +350,7 @@ fn producer_performance(printed: &str) -> Result<LoadReport> {
 }
 
 /// Parses the comma-separated header and values that ConsumerPerformance prints.
-fn consumer_performance(printed: &str) -> Result<LoadReport> {
+fn parse_consumer_performance(printed: &str) -> Result<LoadReport> {
     let mut lines = printed.lines();
     let names = lines
         .find(|line| line.starts_with("start.time"))
@@ -380,13 +385,13 @@ mod tests {
 182159 records sent, 36315.6 records/sec (35.46 MB/sec), 848.7 ms avg latency, 1093.0 ms max latency.
 300000 records sent, 26922.731760 records/sec (26.29 MB/sec), 823.94 ms avg latency, 2234.00 ms max latency, 854 ms 50th, 1054 ms 95th, 1067 ms 99th, 1080 ms 99.9th.
 ";
-        let load_report = producer_performance(printed).unwrap();
+        let load_report = parse_producer_performance(printed).unwrap();
         assert_eq!(load_report.records, 300_000);
         assert!((load_report.seconds - 300_000.0 / 26_922.731_760).abs() < 1e-9);
         assert_eq!(load_report.p50_us, Some(854_000.0));
         assert_eq!(load_report.p99_us, Some(1_067_000.0));
         assert_eq!(load_report.p999_us, Some(1_080_000.0));
-        assert!(producer_performance("nothing").is_err());
+        assert!(parse_producer_performance("nothing").is_err());
     }
 
     #[test]
@@ -395,8 +400,8 @@ mod tests {
 start.time, end.time, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec
 2026-11-27 22:20:56:084, 2026-11-27 22:21:07:144, 292.9688, 26.4890, 300000, 27124.7740, 3667, 7393, 39.6279, 40578.9260
 ";
-        let load_report = consumer_performance(printed).unwrap();
+        let load_report = parse_consumer_performance(printed).unwrap();
         assert_eq!((load_report.records, load_report.seconds), (300_000, 7.393));
-        assert!(consumer_performance("start.time\n").is_err());
+        assert!(parse_consumer_performance("start.time\n").is_err());
     }
 }

@@ -18,7 +18,7 @@ pub(crate) use nats::Nats;
 
 /// The durability that an acknowledgement guarantees. Never compare results across classes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Class {
+pub(crate) enum DurabilityClass {
     /// In the page cache, and synced to disk later.
     Unsynced,
     /// Synced to disk.
@@ -41,41 +41,41 @@ pub(crate) enum SystemKind {
 pub(crate) const ALL_SYSTEMS: [SystemKind; 3] =
     [SystemKind::Headwater, SystemKind::Kafka, SystemKind::Nats];
 
-impl Class {
+impl DurabilityClass {
     /// Returns the systems that are measured in this class.
     pub(crate) fn systems(self) -> &'static [SystemKind] {
         match self {
-            Class::Unsynced | Class::Fsynced => &ALL_SYSTEMS,
-            Class::Replicated => &[SystemKind::Headwater, SystemKind::Kafka],
+            DurabilityClass::Unsynced | DurabilityClass::Fsynced => &ALL_SYSTEMS,
+            DurabilityClass::Replicated => &[SystemKind::Headwater, SystemKind::Kafka],
         }
     }
 }
 
 impl SystemKind {
     /// Returns the system's name in tables, for a class.
-    pub(crate) fn subject(self, class: Class) -> &'static str {
+    pub(crate) fn subject(self, class: DurabilityClass) -> &'static str {
         match (self, class) {
-            (SystemKind::Headwater, Class::Unsynced) => "Headwater, replicated",
-            (SystemKind::Headwater, Class::Fsynced) => "Headwater, fsync",
-            (SystemKind::Kafka, Class::Unsynced) => "Kafka",
-            (SystemKind::Kafka, Class::Fsynced) => "Kafka, flush.messages=1",
-            (SystemKind::Headwater, Class::Replicated) => "Headwater, 3 brokers",
-            (SystemKind::Kafka, Class::Replicated) => "Kafka, 3 brokers",
-            (SystemKind::Nats, Class::Unsynced) => "NATS",
-            (SystemKind::Nats, Class::Fsynced) => "NATS, sync_interval=always",
-            (SystemKind::Nats, Class::Replicated) => "NATS, 3 servers",
+            (SystemKind::Headwater, DurabilityClass::Unsynced) => "Headwater, replicated",
+            (SystemKind::Headwater, DurabilityClass::Fsynced) => "Headwater, fsync",
+            (SystemKind::Kafka, DurabilityClass::Unsynced) => "Kafka",
+            (SystemKind::Kafka, DurabilityClass::Fsynced) => "Kafka, flush.messages=1",
+            (SystemKind::Headwater, DurabilityClass::Replicated) => "Headwater, 3 brokers",
+            (SystemKind::Kafka, DurabilityClass::Replicated) => "Kafka, 3 brokers",
+            (SystemKind::Nats, DurabilityClass::Unsynced) => "NATS",
+            (SystemKind::Nats, DurabilityClass::Fsynced) => "NATS, sync_interval=always",
+            (SystemKind::Nats, DurabilityClass::Replicated) => "NATS, 3 servers",
         }
     }
 
     /// Starts a new, empty server of this system.
-    pub(crate) fn start(self, tools: &Tools, class: Class) -> Result<Box<dyn System>> {
+    pub(crate) fn start(self, tools: &Tools, class: DurabilityClass) -> Result<Box<dyn System>> {
         Ok(match self {
             SystemKind::Headwater => Box::new(match class {
-                Class::Replicated => Headwater::start_cluster(BROKERS),
+                DurabilityClass::Replicated => Headwater::start_cluster(BROKERS),
                 _ => Headwater::start(BrokerOptions::default()),
             }),
             SystemKind::Kafka => Box::new(match class {
-                Class::Replicated => Kafka::start(tools, BROKERS)?,
+                DurabilityClass::Replicated => Kafka::start(tools, BROKERS)?,
                 _ => Kafka::start(tools, 1)?,
             }),
             SystemKind::Nats => Box::new(Nats::start(tools, class)?),
@@ -108,7 +108,7 @@ impl Records {
 
 /// A load of batched records at maximum throughput.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Bulk {
+pub(crate) struct BulkLoad {
     pub(crate) records: Records,
     pub(crate) partitions: u32,
     pub(crate) batch_bytes: u64,
@@ -117,7 +117,7 @@ pub(crate) struct Bulk {
 
 /// A load at a fixed rate, with tailing readers.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Paced {
+pub(crate) struct PacedLoad {
     pub(crate) records: Records,
     pub(crate) per_second: u64,
     /// Number of warm-up records, which are not measured.
@@ -127,7 +127,7 @@ pub(crate) struct Paced {
     pub(crate) linger_ms: u64,
 }
 
-impl Paced {
+impl PacedLoad {
     /// Returns the arguments for another system's load generator.
     fn arguments(&self) -> Vec<(&'static str, u64)> {
         vec![
@@ -155,9 +155,9 @@ pub(crate) trait System {
     fn pids(&self) -> Vec<u32>;
 
     /// Creates a topic, or the closest equivalent.
-    fn create(&mut self, topic: &str, partitions: u32, class: Class) -> Result<()>;
+    fn create(&mut self, topic: &str, partitions: u32, class: DurabilityClass) -> Result<()>;
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport>;
+    fn bulk(&mut self, topic: &str, bulk: &BulkLoad) -> Result<LoadReport>;
 
     /// Reads from the start as fast as possible.
     fn drain(&mut self, topic: &str, records: Records) -> Result<LoadReport>;
@@ -167,7 +167,7 @@ pub(crate) trait System {
 
     /// Sends at a fixed rate. Latency is from a record's scheduled send time until a reader
     /// receives it.
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport>;
+    fn paced(&mut self, topic: &str, paced: &PacedLoad) -> Result<LoadReport>;
 
     /// Reads everything back and deletes the topic. Returns a description of what was verified.
     fn verify_and_delete(&mut self, topic: &str, records: Records) -> Result<&'static str>;

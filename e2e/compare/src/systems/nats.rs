@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use headwater_e2e::{Process, free_port};
 
-use super::{Bulk, Class, LoadReport, Paced, Records, System, parse_report};
+use super::{BulkLoad, DurabilityClass, LoadReport, PacedLoad, Records, System, parse_report};
 use crate::process::{on_load_cpu, on_server_cpu, output, serve, terminate};
 use crate::tools::Tools;
 
@@ -19,7 +19,7 @@ const IN_FLIGHT: &str = "500";
 /// One NATS server. The durability class applies to the whole server and cannot be set per stream.
 pub(crate) struct Nats {
     process: Process,
-    class: Class,
+    class: DurabilityClass,
     port: u16,
     directory: tempfile::TempDir,
     server: PathBuf,
@@ -30,13 +30,13 @@ pub(crate) struct Nats {
 }
 
 impl Nats {
-    pub(crate) fn start(tools: &Tools, class: Class) -> Result<Nats> {
+    pub(crate) fn start(tools: &Tools, class: DurabilityClass) -> Result<Nats> {
         let directory = tempfile::tempdir()?;
         let port = free_port();
         let sync_interval = match class {
             // The default.
-            Class::Unsynced | Class::Replicated => "2m",
-            Class::Fsynced => "always",
+            DurabilityClass::Unsynced | DurabilityClass::Replicated => "2m",
+            DurabilityClass::Fsynced => "always",
         };
         let store = directory.path().join("data");
         fs::write(
@@ -84,7 +84,7 @@ impl Nats {
             .args(["--msgs", &records.count.to_string()])
             .args(["--size", &records.bytes.to_string()])
             .args(extra_args);
-        bench_report(&output(&mut nats)?, records.count)
+        parse_bench_report(&output(&mut nats)?, records.count)
     }
 
     fn load(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
@@ -110,7 +110,7 @@ impl System for Nats {
     }
 
     /// A stream is one log, so partitions map to its subjects.
-    fn create(&mut self, topic: &str, partitions: u32, class: Class) -> Result<()> {
+    fn create(&mut self, topic: &str, partitions: u32, class: DurabilityClass) -> Result<()> {
         ensure!(class == self.class, "this server has another class");
         let streams = if self.streams_for_partitions {
             partitions
@@ -121,7 +121,7 @@ impl System for Nats {
             .map(drop)
     }
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport> {
+    fn bulk(&mut self, topic: &str, bulk: &BulkLoad) -> Result<LoadReport> {
         let max_subjects = bulk.partitions.to_string();
         let mut extra_args = vec!["--batch", IN_FLIGHT];
         if 1 < bulk.partitions {
@@ -143,7 +143,7 @@ impl System for Nats {
         self.bench(topic, &format!("pub sync {topic}"), records, &[])
     }
 
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport> {
+    fn paced(&mut self, topic: &str, paced: &PacedLoad) -> Result<LoadReport> {
         parse_report(&self.load("paced", topic, &paced.arguments())?)
     }
 
@@ -164,7 +164,7 @@ impl System for Nats {
 /// Parses the last line of `nats bench`: `NATS JetStream asynchronous publisher stats: 35,884
 /// msgs/sec ~ 35 MiB/sec ~ min: 4,365.12us ~ avg: 13,924.96us ~ max: 36,133.76us ~ P50: 13,426.66us
 /// ~ P90: 19,765.77us ~ P99: 29,707.41us ~ P99.9: 36,133.76us`. Consumers report no latencies.
-fn bench_report(printed: &str, records: u64) -> Result<LoadReport> {
+fn parse_bench_report(printed: &str, records: u64) -> Result<LoadReport> {
     let (_, stats) = printed
         .lines()
         .rev()
@@ -209,7 +209,7 @@ mod tests {
 NATS JetStream asynchronous publisher stats: 35,884 msgs/sec ~ 35 MiB/sec ~ min: 4,365.12us ~ avg: 13,924.96us ~ max: 36,133.76us ~ P50: 13,426.66us ~ P90: 19,765.77us ~ P99: 29,707.41us ~ P99.9: 36,133.76us
 
 ";
-        let load_report = bench_report(printed, 200_000).unwrap();
+        let load_report = parse_bench_report(printed, 200_000).unwrap();
         assert!((load_report.seconds - 200_000.0 / 35_884.0).abs() < 1e-9);
         assert_eq!(load_report.p50_us, Some(13_426.66));
         assert_eq!(load_report.p99_us, Some(29_707.41));
@@ -217,8 +217,8 @@ NATS JetStream asynchronous publisher stats: 35,884 msgs/sec ~ 35 MiB/sec ~ min:
 
         let reader =
             "NATS JetStream ordered ephemeral consumer stats: 58,810 msgs/sec ~ 57 MiB/sec\n";
-        let load_report = bench_report(reader, 58_810).unwrap();
+        let load_report = parse_bench_report(reader, 58_810).unwrap();
         assert_eq!((load_report.seconds, load_report.p50_us), (1.0, None));
-        assert!(bench_report("nothing", 1).is_err());
+        assert!(parse_bench_report("nothing", 1).is_err());
     }
 }

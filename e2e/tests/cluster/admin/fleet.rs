@@ -51,7 +51,7 @@ impl Fleet {
         for broker in brokers {
             fleet.add(broker).await;
         }
-        fleet.settled(|_| true).await;
+        fleet.wait_until_settled(|_| true).await;
         fleet
     }
 
@@ -90,7 +90,7 @@ impl Fleet {
 
     /// Waits until every broker reports that all brokers are live, all replicas are in sync, no
     /// reassignment is running, and `is_done` holds.
-    pub(crate) async fn settled(&self, is_done: impl Fn(&Metadata) -> bool) -> Metadata {
+    pub(crate) async fn wait_until_settled(&self, is_done: impl Fn(&Metadata) -> bool) -> Metadata {
         let mut last = Metadata::default();
         for (id, broker) in &self.brokers {
             let admin = broker.client().await.admin();
@@ -124,8 +124,8 @@ impl Fleet {
     }
 
     /// Waits until every broker has deleted the replicas that moved away from it.
-    pub(crate) async fn moved_replicas_deleted(&self) {
-        let metadata = self.settled(|_| true).await;
+    pub(crate) async fn wait_for_moved_replica_deletion(&self) {
+        let metadata = self.wait_until_settled(|_| true).await;
         for topic in &metadata.topics {
             for PartitionMetadata {
                 partition,

@@ -76,7 +76,7 @@ impl Operation {
                     .await
                     .unwrap();
             }
-            Operation::AwaitDeletion => fleet.moved_replicas_deleted().await,
+            Operation::AwaitDeletion => fleet.wait_for_moved_replica_deletion().await,
             Operation::Append(topic, count) => records.append(client, topic, count).await,
             Operation::Drain(id) => drop(admin.drain_broker(id, false).await.unwrap()),
             Operation::Undrain(id) => drop(admin.undrain_broker(id, false).await.unwrap()),
@@ -85,7 +85,7 @@ impl Operation {
                 admin.decommission_broker(id, false).await.unwrap();
                 // Keep the process running until the broker has left.
                 let _leaving = fleet.brokers.remove(&id);
-                fleet.settled(|_| true).await;
+                fleet.wait_until_settled(|_| true).await;
             }
             Operation::Restart(id) | Operation::Upgrade(id) => {
                 let status = fleet.broker(id).stop();
@@ -106,7 +106,9 @@ impl Operation {
                 fleet.broker(broker).restart();
             }
         }
-        fleet.settled(|metadata| self.is_done(metadata)).await;
+        fleet
+            .wait_until_settled(|metadata| self.is_done(metadata))
+            .await;
     }
 
     fn is_done(&self, metadata: &Metadata) -> bool {

@@ -7,7 +7,7 @@ use rand::{Rng as _, SeedableRng as _};
 
 use super::fleet::topic;
 use super::operation::Operation;
-use super::records::{IDLE, TOPICS};
+use super::records::{IDLE_TOPICS, TOPICS};
 
 /// Maximum replication factor. Also the number of brokers that a decommission must leave undrained.
 const REPLICAS_MAX: usize = 3;
@@ -37,8 +37,8 @@ pub(super) enum Goal {
 /// All goals, like a deck of cards: they are shuffled, and all are drawn before the next shuffle.
 /// Even a short run thus has every kind of operation.
 pub(super) const DECK: [Goal; 12] = [
-    Goal::RemoveFollower(IDLE[0]),
-    Goal::RemoveFollower(IDLE[1]),
+    Goal::RemoveFollower(IDLE_TOPICS[0]),
+    Goal::RemoveFollower(IDLE_TOPICS[1]),
     Goal::Move,
     Goal::Move,
     Goal::RaiseFactor,
@@ -66,7 +66,7 @@ impl Planner {
         }
     }
 
-    pub(super) fn draw(&mut self) {
+    pub(super) fn draw_goal(&mut self) {
         if self.deck.is_empty() {
             self.deck = DECK.to_vec();
             self.deck.shuffle(&mut self.rng);
@@ -76,7 +76,7 @@ impl Planner {
 
     /// Returns the next operation towards the current goal, which may be a prerequisite. Returns
     /// `None` once the goal is reached.
-    pub(super) fn next(&mut self, metadata: &Metadata) -> Option<Operation> {
+    pub(super) fn next_operation(&mut self, metadata: &Metadata) -> Option<Operation> {
         let goal = self.goal.take()?;
         let with_admin_state = |admin_state| -> Vec<i32> {
             metadata
@@ -91,7 +91,7 @@ impl Planner {
             with_admin_state(BrokerDuty::Drained),
         );
         eligible.shuffle(&mut self.rng);
-        let any = metadata.brokers.choose(&mut self.rng).unwrap().broker_id;
+        let random_broker = metadata.brokers.choose(&mut self.rng).unwrap().broker_id;
         let (name, partitions, _) = *TOPICS.choose(&mut self.rng).unwrap();
         let factor = topic(metadata, name).partitions[0].replicas.len();
         let add_broker = || {
@@ -124,7 +124,7 @@ impl Planner {
                 topic: name,
                 partition: self.rng.random_range(0..partitions as usize),
                 to: eligible[..factor].to_vec(),
-                kill: self.rng.random_ratio(1, 3).then_some(any),
+                kill: self.rng.random_ratio(1, 3).then_some(random_broker),
             },
             Goal::RaiseFactor if factor == REPLICAS_MAX => {
                 self.prerequisite(goal, Operation::SetReplicationFactor(name, 1))
@@ -140,23 +140,25 @@ impl Planner {
                 Operation::SetReplicationFactor(name, self.rng.random_range(1..factor))
             }
             Goal::Append => Operation::Append(
-                IDLE.choose(&mut self.rng).unwrap(),
+                IDLE_TOPICS.choose(&mut self.rng).unwrap(),
                 self.rng.random_range(1..200),
             ),
             Goal::DrainOrUndrain => drained
                 .first()
-                .map_or(Operation::Drain(any), |id| Operation::Undrain(*id)),
+                .map_or(Operation::Drain(random_broker), |id| {
+                    Operation::Undrain(*id)
+                }),
             Goal::Join if metadata.brokers.len() == BROKERS_MAX => {
-                self.prerequisite(goal, Operation::Decommission(any))
+                self.prerequisite(goal, Operation::Decommission(random_broker))
             }
             Goal::Join => Operation::Join,
             Goal::Decommission if eligible.len() <= REPLICAS_MAX => {
                 self.prerequisite(goal, add_broker())
             }
-            Goal::Decommission => Operation::Decommission(any),
-            Goal::Restart => Operation::Restart(any),
+            Goal::Decommission => Operation::Decommission(random_broker),
+            Goal::Restart => Operation::Restart(random_broker),
             Goal::Kill => Operation::Kill {
-                broker: any,
+                broker: random_broker,
                 until_fenced: self.rng.random(),
             },
         })

@@ -12,11 +12,15 @@ use tokio::sync::oneshot;
 use super::fleet::{Fleet, TIMEOUT};
 
 /// The topic that receives records during every operation.
-pub(crate) const BUSY: &str = "default/busy";
+pub(crate) const BUSY_TOPIC: &str = "default/busy";
 /// These topics receive records only from [`Records::append`].
-pub(crate) const IDLE: [&str; 2] = ["default/idle-pair", "default/idle-triple"];
+pub(crate) const IDLE_TOPICS: [&str; 2] = ["default/idle-pair", "default/idle-triple"];
 /// Name, partitions and initial replication factor.
-pub(crate) const TOPICS: [(&str, u32, i32); 3] = [(BUSY, 2, 3), (IDLE[0], 1, 2), (IDLE[1], 1, 3)];
+pub(crate) const TOPICS: [(&str, u32, i32); 3] = [
+    (BUSY_TOPIC, 2, 3),
+    (IDLE_TOPICS[0], 1, 2),
+    (IDLE_TOPICS[1], 1, 3),
+];
 /// Number of records initially written to each idle topic: enough that a new replica needs several
 /// fetches.
 pub(crate) const INITIAL_RECORDS: usize = 1_000;
@@ -28,7 +32,7 @@ const LOAD_PAUSE: Duration = Duration::from_millis(20);
 pub(crate) struct Records {
     histories: BTreeMap<&'static str, History>,
     /// Number of producers so far, used to make their values unique.
-    producers: usize,
+    producer_count: usize,
 }
 
 impl Records {
@@ -45,22 +49,22 @@ impl Records {
             client.admin().create_topic_as(topic, false).await.unwrap();
         }
         fleet
-            .settled(|metadata| metadata.topics.len() == TOPICS.len())
+            .wait_until_settled(|metadata| metadata.topics.len() == TOPICS.len())
             .await;
         let mut records = Records::default();
-        for topic in IDLE {
+        for topic in IDLE_TOPICS {
             records.append(&client, topic, INITIAL_RECORDS).await;
         }
         records
     }
 
     pub(crate) async fn append(&mut self, client: &Client, topic: &'static str, count: usize) {
-        self.producers += 1;
+        self.producer_count += 1;
         let has_more = move |sent| sent < count;
         let history = produce(
             client.clone(),
             topic,
-            self.producers,
+            self.producer_count,
             Duration::ZERO,
             has_more,
         );
@@ -76,20 +80,20 @@ impl Records {
         client: &Client,
         work: impl AsyncFnOnce(&mut Records),
     ) {
-        self.producers += 1;
+        self.producer_count += 1;
         let (running, stopped) = oneshot::channel::<()>();
-        let has_more = move |sent| sent < partitions(BUSY) || !running.is_closed();
+        let has_more = move |sent| sent < partition_count(BUSY_TOPIC) || !running.is_closed();
         let load = tokio::spawn(produce(
             client.clone(),
-            BUSY,
-            self.producers,
+            BUSY_TOPIC,
+            self.producer_count,
             LOAD_PAUSE,
             has_more,
         ));
         work(self).await;
         drop(stopped);
         self.histories
-            .entry(BUSY)
+            .entry(BUSY_TOPIC)
             .or_default()
             .merge(load.await.unwrap());
     }
@@ -113,7 +117,7 @@ impl Records {
     }
 }
 
-fn partitions(topic: &str) -> usize {
+fn partition_count(topic: &str) -> usize {
     TOPICS.iter().find(|(name, ..)| *name == topic).unwrap().1 as usize
 }
 
@@ -130,7 +134,7 @@ async fn produce(
     while has_more(deliveries.len()) {
         let value = Bytes::from(format!("{producer_number}-{}", deliveries.len()));
         let record = ProducerRecord::new(topic, value.clone())
-            .partition((deliveries.len() % partitions(topic)) as u32)
+            .partition((deliveries.len() % partition_count(topic)) as u32)
             .header("filling", vec![b'x'; PADDING_BYTES]);
         deliveries.push((value, producer.send(record).await.unwrap()));
         if !pause.is_zero() {
@@ -142,7 +146,7 @@ async fn produce(
         let stored = delivery
             .await
             .unwrap_or_else(|error| panic!("{value:?} for {topic} failed: {error}"));
-        history.acked(stored.partition, stored.offset.unwrap(), value);
+        history.record_acked(stored.partition, stored.offset.unwrap(), value);
     }
     history
 }

@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::classic_member::ClassicMember;
-use super::{FEATURE_LEVEL, feature_level_rises, feature_levels};
+use super::{FEATURE_LEVEL, feature_levels, wait_for_feature_level};
 use crate::admin::fleet::{Fleet, TIMEOUT, WAIT, topic};
 
 pub(super) const TOPIC: &str = "forwarded";
@@ -50,7 +50,9 @@ pub(super) async fn upgrade(released: PathBuf) {
         .create_topic(TOPIC, BROKERS as _, TopicConfig::default(), false)
         .await
         .unwrap();
-    fleet.settled(|metadata| !metadata.topics.is_empty()).await;
+    fleet
+        .wait_until_settled(|metadata| !metadata.topics.is_empty())
+        .await;
 
     let mut clients = Clients::default();
     for ((id, broker), kafka_port) in fleet.brokers.iter().zip(kafka_ports) {
@@ -66,7 +68,7 @@ pub(super) async fn upgrade(released: PathBuf) {
             clients.spawn(group.clone(), |rounds| rebalance(kafka_port, group, rounds));
         }
     }
-    clients.make_progress().await;
+    clients.wait_for_progress().await;
 
     for (id, program) in [
         (1, None),
@@ -84,10 +86,10 @@ pub(super) async fn upgrade(released: PathBuf) {
         broker.options_mut().program = program;
         broker.restart();
         spread_leaders(&fleet).await;
-        clients.make_progress().await;
+        clients.wait_for_progress().await;
     }
-    feature_level_rises(&fleet).await;
-    clients.make_progress().await;
+    wait_for_feature_level(&fleet).await;
+    clients.wait_for_progress().await;
 
     let history = clients.stop().await;
     let read = read_all(&fleet.broker(1).client().await, TOPIC).await;
@@ -118,12 +120,12 @@ fn group_per_coordinator(prefix: &str) -> Vec<String> {
 
 /// Waits until every broker leads a partition and coordinates groups. A restarted broker would otherwise receive no requests.
 async fn spread_leaders(fleet: &Fleet) {
-    fleet.settled(|_| true).await;
+    fleet.wait_until_settled(|_| true).await;
     let admin = fleet.brokers[&1].client().await.admin();
     WAIT.until("every broker is a leader and a coordinator", async || {
         let failed = |error: headwater_client::Error| error.to_string();
         admin.rebalance_partitions(false).await.map_err(failed)?;
-        let metadata = fleet.settled(|_| true).await;
+        let metadata = fleet.wait_until_settled(|_| true).await;
         let partitions = &topic(&metadata, &format!("default/{TOPIC}")).partitions;
         for (id, broker) in &fleet.brokers {
             let metrics = broker.http_get("/metrics").unwrap_or_default();
@@ -150,12 +152,12 @@ struct Clients {
 
 /// The handle through which a client task reports completed rounds to the test and learns when to
 /// stop.
-struct Rounds {
+struct RoundTracker {
     completed: Arc<AtomicUsize>,
     stopping: watch::Receiver<bool>,
 }
 
-impl Rounds {
+impl RoundTracker {
     /// Counts a round, and returns whether another one follows.
     async fn complete(&self) -> bool {
         self.completed.fetch_add(1, Ordering::Relaxed);
@@ -165,12 +167,12 @@ impl Rounds {
 }
 
 impl Clients {
-    fn spawn<F>(&mut self, name: String, client: impl FnOnce(Rounds) -> F)
+    fn spawn<F>(&mut self, name: String, client: impl FnOnce(RoundTracker) -> F)
     where
         F: Future<Output = History> + Send + 'static,
     {
         let completed = Arc::<AtomicUsize>::default();
-        let rounds = Rounds {
+        let rounds = RoundTracker {
             completed: completed.clone(),
             stopping: self.stopping.subscribe(),
         };
@@ -178,7 +180,7 @@ impl Clients {
             .push((name, completed, tokio::spawn(client(rounds))));
     }
 
-    async fn make_progress(&self) {
+    async fn wait_for_progress(&self) {
         let count = |completed: &AtomicUsize| completed.load(Ordering::Relaxed);
         let goals: Vec<_> = self
             .tasks
@@ -206,7 +208,7 @@ impl Clients {
 }
 
 /// Produces in rounds; each round writes one record to each partition.
-async fn produce(client: Client, broker: i32, rounds: Rounds) -> History {
+async fn produce(client: Client, broker: i32, rounds: RoundTracker) -> History {
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let mut history = History::default();
     loop {
@@ -214,7 +216,7 @@ async fn produce(client: Client, broker: i32, rounds: Rounds) -> History {
             let value = Bytes::from(format!("{broker}-{}", history.acked_count()));
             let record = ProducerRecord::new(TOPIC, value.clone()).partition(partition);
             let stored = producer.send(record).await.unwrap().await.unwrap();
-            history.acked(partition, stored.offset.unwrap(), value);
+            history.record_acked(partition, stored.offset.unwrap(), value);
         }
         if !rounds.complete().await {
             return history;
@@ -224,7 +226,7 @@ async fn produce(client: Client, broker: i32, rounds: Rounds) -> History {
 
 /// Consumes in rounds; each round reads a batch and commits. The member must keep its partitions,
 /// and receive each record once.
-async fn consume(client: Client, group: String, mut rounds: Rounds) -> History {
+async fn consume(client: Client, group: String, mut rounds: RoundTracker) -> History {
     let builder = client
         .group(group.clone())
         .topic(TOPIC)
@@ -255,7 +257,7 @@ async fn consume(client: Client, group: String, mut rounds: Rounds) -> History {
 }
 
 /// Rebalances in rounds; each round takes a classic group through one generation.
-async fn rebalance(port: u16, group: String, rounds: Rounds) -> History {
+async fn rebalance(port: u16, group: String, rounds: RoundTracker) -> History {
     let mut member = ClassicMember::new(port, group);
     loop {
         while let Err(error) = member.run_generation().await {

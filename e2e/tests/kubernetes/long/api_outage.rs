@@ -22,41 +22,45 @@ async fn failover_works_during_an_api_server_outage() {
     require_root();
     let mut outage = ApiOutage::from_env();
     let kube = Kubernetes::start().await;
-    let three = MultiBroker::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
+    let fixture =
+        MultiBroker::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
     // Connect through a node port, because a port-forward goes through the API server and would
     // break during the outage.
     let client = connect(&kube, &node_port(&kube, "outage").await).await;
-    let leader = process_of(&three.leader(&client).await);
-    let (pods, restarts) = (three.pod_uids().await, kube.operator_restarts().await);
+    let leader = process_of(&fixture.leader(&client).await);
+    let (pods, restarts) = (
+        fixture.pod_uids().await,
+        kube.operator_restart_count().await,
+    );
 
     outage.begin();
     let kill = async {
         tokio::time::sleep(HALF_OUTAGE).await;
         kill_process(leader, Signal::KILL).unwrap();
     };
-    let name = three.topic();
+    let name = fixture.topic();
     let ((history, gap), ()) = tokio::join!(produce_for(&client, &name, 2 * HALF_OUTAGE), kill);
     outage.end();
-    let back = Instant::now();
+    let outage_ended_at = Instant::now();
     kube.apply(NAMESPACE, &topic("after", "{clusterRef: {name: outage}}"))
         .await
         .unwrap();
-    kube.ready::<Topic>(NAMESPACE, "after").await;
-    kube.ready::<Cluster>(NAMESPACE, "outage").await;
+    kube.await_ready::<Topic>(NAMESPACE, "after").await;
+    kube.await_ready::<Cluster>(NAMESPACE, "outage").await;
     eprintln!(
         "longest gap in produce: {gap:.1?}; converged {:.1?} after the outage",
-        back.elapsed()
+        outage_ended_at.elapsed()
     );
 
     expect_intact(&client, &name, &history).await;
-    assert_eq!(three.pod_uids().await, pods, "a pod was replaced");
+    assert_eq!(fixture.pod_uids().await, pods, "a pod was replaced");
     assert_eq!(
-        kube.operator_restarts().await,
+        kube.operator_restart_count().await,
         restarts,
         "the operator process exited"
     );
-    pods_find_new_services(&kube).await;
-    three.discard().await;
+    await_new_services_reachable(&kube).await;
+    fixture.discard().await;
 }
 
 /// Produces records one at a time, round-robin over the partitions. Also returns the longest wait
@@ -69,7 +73,7 @@ async fn produce_for(client: &Client, topic: &str, time: Duration) -> (History, 
         let record = ProducerRecord::new(topic, value.clone()).partition(number % PARTITIONS);
         let stored = producer.send(record).await.unwrap().await.unwrap();
         gap = gap.max(sent.elapsed());
-        history.acked(stored.partition, stored.offset.unwrap(), value);
+        history.record_acked(stored.partition, stored.offset.unwrap(), value);
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     assert!(gap < HALF_OUTAGE / 2, "produce stalled for {gap:?}");
@@ -100,7 +104,7 @@ fn process_of(pod: &str) -> Pid {
 /// Waits until pods can reach a newly created Service, which later tests depend on. DNS and the
 /// nodes' proxies back off while the API server is down, and may learn of a new Service up to 90
 /// seconds after it returns.
-async fn pods_find_new_services(kube: &Kubernetes) {
+async fn await_new_services_reachable(kube: &Kubernetes) {
     let service = "{apiVersion: v1, kind: Service, metadata: {name: after-outage}, spec: \
                    {selector: {app.kubernetes.io/instance: outage}, ports: [{port: 7650}]}}";
     kube.apply(NAMESPACE, service).await.unwrap();

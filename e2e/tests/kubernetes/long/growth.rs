@@ -6,23 +6,23 @@ use k8s_openapi::api::core::v1::Secret;
 use serde_json::json;
 
 use crate::multi_broker::{MultiBroker, PARTITIONS};
-use crate::tier::QUICK;
+use crate::tier::FAST_TIERING_SPEC;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
 async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
     let kube = Kubernetes::start().await;
-    let storage = kube.object_storage().await;
+    let storage = kube.start_object_storage().await;
     kube.apply(NAMESPACE, &storage.secret("growth-key"))
         .await
         .unwrap();
     let spec = format!(
-        "{QUICK}, tier: {}",
+        "{FAST_TIERING_SPEC}, tier: {}",
         storage.tier("e2e/growth", "growth-key")
     );
     let growth = MultiBroker::start(&kube, "growth", &spec).await;
     growth
-        .change_topic(json!({"localRetention": {"size": "0"}}))
+        .patch_topic_and_await_ready(json!({"localRetention": {"size": "0"}}))
         .await;
     let forward = kube.forward("growth").await;
     let client = forward.client().await;
@@ -40,7 +40,7 @@ async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
             .then_some(())
     })
     .await;
-    let load = growth.load(&client);
+    let load = growth.start_load(&client);
 
     let first = growth.pod_uids().await.remove(0);
     growth.scale(&client, 3).await;
@@ -54,7 +54,7 @@ async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
     kube.await_condition(NAMESPACE, "growth", "recommends three replicas", recommends)
         .await;
     let grown = growth
-        .change_topic(json!({"replicationFactor": 3, "minInSyncReplicas": 2}))
+        .patch_topic_and_await_ready(json!({"replicationFactor": 3, "minInSyncReplicas": 2}))
         .await;
     let status = grown.status.unwrap();
     assert_eq!(
@@ -74,10 +74,10 @@ async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
     // only if it has recovered them from its peers and the tier.
     growth.lose_volume(0).await;
     growth
-        .change_topic(json!({"replicationFactor": 1, "minInSyncReplicas": null}))
+        .patch_topic_and_await_ready(json!({"replicationFactor": 1, "minInSyncReplicas": null}))
         .await;
     growth.scale(&client, 1).await;
-    growth.finish(&client, load).await;
+    growth.finish_load(&client, load).await;
     expect_intact(&client, &growth.topic(), &tiered).await;
     growth.discard().await;
     kube.discard_object_storage().await;

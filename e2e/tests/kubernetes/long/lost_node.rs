@@ -21,24 +21,24 @@ async fn a_broker_whose_volume_was_bound_by_a_csi_drivers_key_is_replaced() {
 
 async fn assert_broker_is_replaced(name: &'static str, key: &str) {
     let kube = Kubernetes::start_shared().await;
-    let three = MultiBroker::start(&kube, name, "replicas: 3").await;
+    let fixture = MultiBroker::start(&kube, name, "replicas: 3").await;
     let forward = kube.forward(name).await;
     let client = forward.client().await;
-    let load = three.load(&client);
-    let (lost, event) = simulate_lost_node(&three, key, "gone").await;
+    let load = fixture.start_load(&client);
+    let (lost, event) = simulate_lost_node(&fixture, key, "gone").await;
     assert_eq!(event, "Warning NodeLost");
-    three.await_replacement(&lost).await;
-    three.finish(&client, load).await;
-    three.discard().await;
+    fixture.await_replacement(&lost).await;
+    fixture.finish_load(&client, load).await;
+    fixture.discard().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn a_volume_in_a_zone_without_nodes_is_kept() {
     let kube = Kubernetes::start_shared().await;
-    let three = MultiBroker::start(&kube, "zonal", "replicas: 3").await;
+    let fixture = MultiBroker::start(&kube, "zonal", "replicas: 3").await;
     let (stranded, event) =
-        simulate_lost_node(&three, "topology.kubernetes.io/zone", "empty").await;
+        simulate_lost_node(&fixture, "topology.kubernetes.io/zone", "empty").await;
     assert_eq!(event, "Warning VolumeKept");
     // Wait until the broker is fenced. If the operator were going to abandon the volume, any
     // reconciliation from then on would do so.
@@ -51,13 +51,18 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     };
     kube.await_condition(NAMESPACE, "zonal", "has a fenced broker", is_fenced)
         .await;
-    three.patch(json!({"replaceAfterSeconds": 1})).await;
-    kube.not_ready_with_message::<Cluster>(NAMESPACE, "zonal", Reason::Unschedulable, "is kept")
-        .await;
+    fixture.patch(json!({"replaceAfterSeconds": 1})).await;
+    kube.await_not_ready_with_message::<Cluster>(
+        NAMESPACE,
+        "zonal",
+        Reason::Unschedulable,
+        "is kept",
+    )
+    .await;
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-zonal-1").await;
     assert_eq!(claim.metadata.uid, stranded.claim_uid);
     assert_eq!(claim.metadata.deletion_timestamp, None);
-    three.discard().await;
+    fixture.discard().await;
 }
 
 /// Simulates a lost node without deleting one, because the test cluster has only one. Binds a
@@ -65,12 +70,12 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
 /// on a nonexistent node named `gone`. Returns the broker's status, and the type and reason of the
 /// operator's event.
 async fn simulate_lost_node(
-    three: &MultiBroker<'_>,
+    fixture: &MultiBroker<'_>,
     key: &str,
     value: &str,
 ) -> (BrokerStatus, String) {
-    let MultiBroker { kube, name } = three;
-    let lost = three.brokers().await.swap_remove(1);
+    let MultiBroker { kube, name } = fixture;
+    let lost = fixture.brokers().await.swap_remove(1);
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, lost.claim.as_ref().unwrap()).await;
     let volume = claim.spec.unwrap().volume_name.unwrap();
     let term = json!({"matchExpressions": [{"key": key, "operator": "In", "values": [value]}]});
@@ -82,10 +87,10 @@ async fn simulate_lost_node(
         "--patch",
         &affinity.to_string(),
     ])
-    .text();
+    .expect_success();
     kube.delete::<Pod>(NAMESPACE, &lost.pod).await;
-    three.patch(json!({"replaceAfterSeconds": 0})).await;
-    kube.not_ready::<Cluster>(NAMESPACE, name, Reason::Unschedulable)
+    fixture.patch(json!({"replaceAfterSeconds": 0})).await;
+    kube.await_not_ready::<Cluster>(NAMESPACE, name, Reason::Unschedulable)
         .await;
 
     let node_patch = json!([
@@ -101,7 +106,8 @@ async fn simulate_lost_node(
     // status.
     let event = kube.eventually("the operator decides about the volume", async || {
         kubectl(&patch.split(' ').collect::<Vec<_>>());
-        let events = kubectl(&["get", "events", "-n", NAMESPACE, &of_cluster, output]).text();
+        let events =
+            kubectl(&["get", "events", "-n", NAMESPACE, &of_cluster, output]).expect_success();
         let is_decision = |line: &&str| line.ends_with("NodeLost") || line.ends_with("VolumeKept");
         events.lines().find(is_decision).map(str::to_owned)
     });

@@ -13,12 +13,12 @@ const NAME: &str = "rejected";
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
     let kube = Kubernetes::start().await;
-    let three = MultiBroker::start(&kube, NAME, "replicas: 3").await;
+    let fixture = MultiBroker::start(&kube, NAME, "replicas: 3").await;
     let forward = kube.forward(NAME).await;
     let client = forward.client().await;
-    let load = three.load(&client);
+    let load = fixture.start_load(&client);
     let configuration: ConfigMap = kube.get(NAMESPACE, NAME).await;
-    let untouched = uid(&kube.get::<Pod>(NAMESPACE, "rejected-0").await);
+    let first_pod_uid = uid(&kube.get::<Pod>(NAMESPACE, "rejected-0").await);
 
     let memory = json!({"resources": {"limits": {"memory": "128Mi"}}});
     // Only the API server validates label syntax.
@@ -35,37 +35,44 @@ async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
         // Add changes that would be valid on their own. They must not be applied either.
         edit["replicas"] = json!(4);
         edit["config"] = json!({"limits.connections_max": 500});
-        three.patch(edit).await;
-        kube.not_ready::<Cluster>(NAMESPACE, NAME, reason).await;
+        fixture.patch(edit).await;
+        kube.await_not_ready::<Cluster>(NAMESPACE, NAME, reason)
+            .await;
         if reason == Reason::InvalidConfiguration {
             kube.kill_operator().await;
         }
         kube.delete::<ConfigMap>(NAMESPACE, NAME).await;
-        let lost = three.brokers().await.swap_remove(2);
+        let lost = fixture.brokers().await.swap_remove(2);
         kube.delete::<PersistentVolumeClaim>(NAMESPACE, "data-rejected-2")
             .await;
         kube.delete::<Pod>(NAMESPACE, &lost.pod).await;
         kube.eventually("a new broker has all replicas", async || {
-            let partitions = client.admin().list_partitions(&three.topic()).await.ok()?;
+            let partitions = client
+                .admin()
+                .list_partitions(&fixture.topic())
+                .await
+                .ok()?;
             let mut in_sync = partitions.iter().map(|it| &it.in_sync_replicas);
-            let new = three.brokers().await.get(2)?.broker_id;
+            let new = fixture.brokers().await.get(2)?.broker_id;
             let new = new.filter(|new| Some(*new) > lost.broker_id)?;
             let is_synced = in_sync.all(|ids| ids.len() == 3 && ids.contains(&new));
             let has_left = client.admin().brokers().await.ok()?.len() == 3;
             (is_synced && has_left).then_some(())
         })
         .await;
-        let message = kube.not_ready::<Cluster>(NAMESPACE, NAME, reason).await;
+        let message = kube
+            .await_not_ready::<Cluster>(NAMESPACE, NAME, reason)
+            .await;
         eprintln!("{}: {message}", reason.as_str());
         let recreated: ConfigMap = kube.get(NAMESPACE, NAME).await;
         assert_eq!(recreated.data, configuration.data);
-        assert_eq!(three.pod_uids().await.len(), 3);
+        assert_eq!(fixture.pod_uids().await.len(), 3);
     }
 
-    three
-        .change(json!({"replicas": 3, "config": null, "tier": null}))
+    fixture
+        .patch_and_await_ready(json!({"replicas": 3, "config": null, "tier": null}))
         .await;
-    assert!(three.pod_uids().await.contains(&untouched));
-    three.finish(&client, load).await;
-    three.discard().await;
+    assert!(fixture.pod_uids().await.contains(&first_pod_uid));
+    fixture.finish_load(&client, load).await;
+    fixture.discard().await;
 }

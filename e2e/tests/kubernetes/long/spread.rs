@@ -9,14 +9,18 @@ use k8s_openapi::api::core::v1::Node;
 use kube::api::PostParams;
 use serde_json::json;
 
-const POOL: &str = "example.com/pool";
+const POOL_LABEL: &str = "example.com/pool";
 
 /// On drop, deletes a pool's Nodes and their pods, even after a failure.
-struct Pool(&'static str);
+struct NodePoolGuard(&'static str);
 
-impl Drop for Pool {
+impl Drop for NodePoolGuard {
     fn drop(&mut self) {
-        kubectl(&["delete", "nodes", &format!("--selector={POOL}={}", self.0)]);
+        kubectl(&[
+            "delete",
+            "nodes",
+            &format!("--selector={POOL_LABEL}={}", self.0),
+        ]);
         let pods = format!("--selector=app.kubernetes.io/instance={}", self.0);
         kubectl(&["delete", "pods", "-n", NAMESPACE, "--force", &pods]);
     }
@@ -29,24 +33,24 @@ async fn schedule(
     name: &'static str,
     nodes: &[(Option<&str>, &str)],
 ) -> (usize, Vec<String>) {
-    let _pool = Pool(name);
+    let _pool = NodePoolGuard(name);
     for (number, (zone, memory)) in nodes.iter().enumerate() {
         let host = format!("{name}-node-{number}");
-        let mut labels = json!({POOL: name, "kubernetes.io/hostname": host});
+        let mut labels = json!({POOL_LABEL: name, "kubernetes.io/hostname": host});
         if let Some(zone) = zone {
             labels["topology.kubernetes.io/zone"] = json!(zone);
         }
         let capacity = json!({"cpu": "64", "memory": memory, "pods": "100"});
         let node = json!({
             "metadata": {"name": host, "labels": labels},
-            "spec": {"taints": [{"key": POOL, "effect": "NoSchedule"}]},
+            "spec": {"taints": [{"key": POOL_LABEL, "effect": "NoSchedule"}]},
             "status": {"capacity": capacity, "allocatable": capacity},
         });
         let node: Node = serde_json::from_value(node).unwrap();
         let nodes = kube.cluster_api::<Node>();
         nodes.create(&PostParams::default(), &node).await.unwrap();
     }
-    let pod = json!({"nodeSelector": {POOL: name}, "tolerations": [{"operator": "Exists"}]});
+    let pod = json!({"nodeSelector": {POOL_LABEL: name}, "tolerations": [{"operator": "Exists"}]});
     let spec = json!({"replicas": 3, "storage": {"size": "1Gi"}, "pod": pod});
     let declared = cluster(name, &spec.to_string());
     kube.apply(NAMESPACE, &declared).await.unwrap();
@@ -74,12 +78,18 @@ async fn brokers_spread_over_nodes_and_a_shared_node_or_zone_is_reported() {
         );
     };
     // The first node is much larger, so scheduling by resources alone would put all pods on it.
-    let three = |zones: [Option<&'static str>; 3]| -> Vec<_> {
+    let three_nodes = |zones: [Option<&'static str>; 3]| -> Vec<_> {
         zones.into_iter().zip(["1Ti", "1Gi", "1Gi"]).collect()
     };
-    check("no-zones", &three([None; 3]), 3, &[]).await;
-    check("three-zones", &three(["a", "b", "c"].map(Some)), 3, &[]).await;
-    let mut one_zone = three([Some("a"); 3]);
+    check("no-zones", &three_nodes([None; 3]), 3, &[]).await;
+    check(
+        "three-zones",
+        &three_nodes(["a", "b", "c"].map(Some)),
+        3,
+        &[],
+    )
+    .await;
+    let mut one_zone = three_nodes([Some("a"); 3]);
     check("one-zone", &one_zone, 3, &[]).await;
     one_zone.push((Some("b"), "1Mi"));
     check("full-zone", &one_zone, 3, &["MAJORITY_IN_ONE_ZONE"]).await;

@@ -21,24 +21,26 @@ async fn a_cluster_of_the_earlier_chart_is_upgraded_and_grows_with_its_data() {
     let earlier = MultiBroker::start(&kube, "earlier", "replicas: 1").await;
     let forward = kube.forward("earlier").await;
     let client = forward.client().await;
-    let load = earlier.load(&client);
+    let load = earlier.start_load(&client);
     let pods = earlier.pod_uids().await;
 
     kube.install();
     earlier.patch(json!({"replicas": 3})).await;
-    kube.not_ready::<Cluster>(NAMESPACE, "earlier", Reason::VersionTooOld)
+    kube.await_not_ready::<Cluster>(NAMESPACE, "earlier", Reason::VersionTooOld)
         .await;
-    earlier.change(json!({"replicas": 1})).await;
+    earlier.patch_and_await_ready(json!({"replicas": 1})).await;
     earlier
-        .change_topic(json!({"retention": {"time": "30d"}}))
+        .patch_topic_and_await_ready(json!({"retention": {"time": "30d"}}))
         .await;
     assert_eq!(earlier.pod_uids().await, pods);
 
     earlier
-        .change(json!({"version": VERSION, "replicas": 3}))
+        .patch_and_await_ready(json!({"version": VERSION, "replicas": 3}))
         .await;
-    earlier.change_topic(json!({"replicationFactor": 3})).await;
-    earlier.finish(&client, load).await;
+    earlier
+        .patch_topic_and_await_ready(json!({"replicationFactor": 3}))
+        .await;
+    earlier.finish_load(&client, load).await;
     earlier.discard().await;
 }
 
@@ -48,14 +50,14 @@ async fn three_brokers_keep_their_image_until_a_version_rolls_them() {
     let kube = Kubernetes::start().await;
     // The same image has two tags, which stand in for two releases.
     kube.upgrade(&["--set", &format!("image.tag={VERSION}")])
-        .text();
-    let three = MultiBroker::start(&kube, "rolled", "replicas: 3").await;
+        .expect_success();
+    let fixture = MultiBroker::start(&kube, "rolled", "replicas: 3").await;
     let forward = kube.forward("rolled").await;
     let client = forward.client().await;
-    let load = three.load(&client);
-    let before = three.pod_uids().await;
-    let untouched = async || {
-        three
+    let load = fixture.start_load(&client);
+    let before = fixture.pod_uids().await;
+    let unrestarted_pod_count = async || {
+        fixture
             .pod_uids()
             .await
             .iter()
@@ -63,18 +65,24 @@ async fn three_brokers_keep_their_image_until_a_version_rolls_them() {
             .count()
     };
 
-    kube.upgrade(&[]).text();
-    three.change(json!({"replaceAfterSeconds": 600})).await;
-    assert_eq!(untouched().await, 3);
-    three
+    kube.upgrade(&[]).expect_success();
+    fixture
+        .patch_and_await_ready(json!({"replaceAfterSeconds": 600}))
+        .await;
+    assert_eq!(unrestarted_pod_count().await, 3);
+    fixture
         .patch(json!({"version": "no-such-version", "image": {"pullPolicy": "Never"}}))
         .await;
-    kube.not_ready::<Cluster>(NAMESPACE, "rolled", Reason::ImagePullFailed)
+    kube.await_not_ready::<Cluster>(NAMESPACE, "rolled", Reason::ImagePullFailed)
         .await;
-    three.change(json!({"version": null, "image": null})).await;
-    assert_eq!(untouched().await, 2);
-    three.change(json!({"version": VERSION})).await;
-    assert_eq!(untouched().await, 0);
-    three.finish(&client, load).await;
-    three.discard().await;
+    fixture
+        .patch_and_await_ready(json!({"version": null, "image": null}))
+        .await;
+    assert_eq!(unrestarted_pod_count().await, 2);
+    fixture
+        .patch_and_await_ready(json!({"version": VERSION}))
+        .await;
+    assert_eq!(unrestarted_pod_count().await, 0);
+    fixture.finish_load(&client, load).await;
+    fixture.discard().await;
 }

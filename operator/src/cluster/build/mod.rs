@@ -33,7 +33,7 @@ pub(super) const HOSTNAME_LABEL: &str = "kubernetes.io/hostname";
 /// Value of the `app.kubernetes.io/managed-by` label.
 const MANAGED_BY: &str = "headwater-operator";
 /// Name of the volume, and prefix of the claim's name.
-const VOLUME: &str = "data";
+const DATA_VOLUME: &str = "data";
 /// Key of the configuration file in the ConfigMap.
 const CONFIGURATION_FILE: &str = "broker.yaml";
 
@@ -52,7 +52,7 @@ pub(super) fn pod_names(cluster: &str) -> impl Iterator<Item = String> {
 
 /// Returns the name of the claim that the StatefulSet controller creates for a pod.
 pub(super) fn claim_name(pod: &str) -> String {
-    format!("{VOLUME}-{pod}")
+    format!("{DATA_VOLUME}-{pod}")
 }
 
 /// Returns the stable DNS address at which other brokers reach a pod.
@@ -115,7 +115,7 @@ fn label_selector(cluster: &str) -> LabelSelector {
 }
 
 /// Returns `None` for an empty map, so that it is omitted and not mistaken for drift.
-fn unless_empty<K, V>(map: BTreeMap<K, V>) -> Option<BTreeMap<K, V>> {
+fn none_if_empty<K, V>(map: BTreeMap<K, V>) -> Option<BTreeMap<K, V>> {
     (!map.is_empty()).then_some(map)
 }
 
@@ -140,7 +140,7 @@ fn service_account(cluster: &Cluster, valid: &ValidCluster) -> ServiceAccount {
     let pod = cluster.spec.pod.clone().unwrap_or_default();
     ServiceAccount {
         metadata: ObjectMeta {
-            annotations: unless_empty(pod.service_account_annotations),
+            annotations: none_if_empty(pod.service_account_annotations),
             ..metadata(cluster, &valid.name)
         },
         automount_service_account_token: Some(false),
@@ -159,12 +159,12 @@ fn config_map(cluster: &Cluster, valid: &ValidCluster) -> ConfigMap {
 
 /// Builds a PodDisruptionBudget that allows evictions until `max_unavailable` pods are unavailable.
 /// A pod that is not ready may always be evicted.
-pub(super) fn disruption_budget(cluster: &Cluster, unavailable: i32) -> PodDisruptionBudget {
+pub(super) fn disruption_budget(cluster: &Cluster, max_unavailable: i32) -> PodDisruptionBudget {
     let name = cluster.name_any();
     PodDisruptionBudget {
         metadata: metadata(cluster, &name),
         spec: Some(PodDisruptionBudgetSpec {
-            max_unavailable: Some(IntOrString::Int(unavailable)),
+            max_unavailable: Some(IntOrString::Int(max_unavailable)),
             selector: Some(label_selector(&name)),
             unhealthy_pod_eviction_policy: Some("AlwaysAllow".to_owned()),
             ..PodDisruptionBudgetSpec::default()
@@ -190,7 +190,7 @@ pub(super) fn internal_secret(cluster: &str, namespace: &str, secret: &str) -> S
 }
 
 /// Returns the configuration digest in a StatefulSet's pod template.
-pub(super) fn configuration_of(set: &StatefulSet) -> Option<&String> {
+pub(super) fn configuration_digest_of(set: &StatefulSet) -> Option<&String> {
     let metadata = set.spec.as_ref()?.template.metadata.as_ref()?;
     metadata
         .annotations
@@ -199,7 +199,7 @@ pub(super) fn configuration_of(set: &StatefulSet) -> Option<&String> {
 }
 
 /// Returns the memory limit in a StatefulSet's pod template.
-pub(super) fn memory_of(set: &StatefulSet) -> Option<&str> {
+pub(super) fn memory_limit_of(set: &StatefulSet) -> Option<&str> {
     let pod = set.spec.as_ref()?.template.spec.as_ref()?;
     let resources = pod.containers.first()?.resources.as_ref()?;
     let memory = resources.limits.as_ref()?.get("memory")?;

@@ -41,7 +41,7 @@ pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service
     };
     Service {
         metadata: ObjectMeta {
-            annotations: super::unless_empty(requested.annotations),
+            annotations: super::none_if_empty(requested.annotations),
             ..super::metadata(cluster, &valid.name)
         },
         spec: Some(ServiceSpec {

@@ -15,15 +15,15 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use sha2::{Digest as _, Sha256};
 
 use super::network::headless_name;
-use super::{CLIENT_PORT, CONFIGURATION_FILE, HTTP_PORT, INTERNAL_PORT, VOLUME, spread};
+use super::{CLIENT_PORT, CONFIGURATION_FILE, DATA_VOLUME, HTTP_PORT, INTERNAL_PORT, spread};
 use crate::cluster::validate::{SECRET_DIR, TIER_CREDENTIALS_DIR, VOLUME_DIR, ValidCluster};
 
 /// Mount path of the configuration.
 const CONFIGURATION_DIR: &str = "/etc/headwater/config";
 /// Name of the volume with the tier's credentials.
-const TIER_CREDENTIALS: &str = "tier-credentials";
+const TIER_CREDENTIALS_VOLUME: &str = "tier-credentials";
 /// UID and GID of the image's user.
-const USER: i64 = 65532;
+const USER_ID: i64 = 65532;
 /// Annotation with the configuration's digest, so that a configuration change also changes the pod
 /// template.
 pub(super) const CONFIGURATION_ANNOTATION: &str = "headwater.dev/configuration";
@@ -38,7 +38,7 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
         digest(&valid.configuration),
     );
     let image = cluster.spec.image.clone().unwrap_or_default();
-    let node_selector = super::unless_empty(requested.node_selector);
+    let node_selector = super::none_if_empty(requested.node_selector);
     let constraints = requested.topology_spread_constraints;
     let affinity = if constraints.is_none() && !valid.omits_anti_affinity {
         Some(spread::with_anti_affinity(requested.affinity, &valid.name))
@@ -60,7 +60,7 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
             enable_service_links: Some(false),
             security_context: Some(pod_security()),
             termination_grace_period_seconds: Some(valid.grace_seconds),
-            containers: vec![broker(valid, &image)],
+            containers: vec![broker_container(valid, &image)],
             image_pull_secrets: pull_secrets(&image),
             volumes: Some(volumes(valid)),
             node_selector,
@@ -73,7 +73,7 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
     }
 }
 
-fn broker(valid: &ValidCluster, image: &ImageSpec) -> Container {
+fn broker_container(valid: &ValidCluster, image: &ImageSpec) -> Container {
     let quantities = |amounts: &BTreeMap<String, String>| {
         let pairs = amounts.iter();
         Some(
@@ -144,9 +144,9 @@ fn broker(valid: &ValidCluster, image: &ImageSpec) -> Container {
 fn pod_security() -> PodSecurityContext {
     PodSecurityContext {
         run_as_non_root: Some(true),
-        run_as_user: Some(USER),
-        run_as_group: Some(USER),
-        fs_group: Some(USER),
+        run_as_user: Some(USER_ID),
+        run_as_group: Some(USER_ID),
+        fs_group: Some(USER_ID),
         // Avoids a recursive ownership change of a large volume on every start.
         fs_group_change_policy: Some("OnRootMismatch".to_owned()),
         seccomp_profile: Some(SeccompProfile {
@@ -159,12 +159,12 @@ fn pod_security() -> PodSecurityContext {
 
 fn volume_mounts(valid: &ValidCluster) -> Vec<VolumeMount> {
     let mut mounts = vec![
-        mount(VOLUME, VOLUME_DIR, false),
+        mount(DATA_VOLUME, VOLUME_DIR, false),
         mount("config", CONFIGURATION_DIR, true),
         mount("internal", SECRET_DIR, true),
     ];
     if valid.tier_secret.is_some() {
-        mounts.push(mount(TIER_CREDENTIALS, TIER_CREDENTIALS_DIR, true));
+        mounts.push(mount(TIER_CREDENTIALS_VOLUME, TIER_CREDENTIALS_DIR, true));
     }
     mounts
 }
@@ -196,7 +196,7 @@ fn volumes(valid: &ValidCluster) -> Vec<Volume> {
         },
     ];
     volumes.extend(valid.tier_secret.as_ref().map(|name| Volume {
-        name: TIER_CREDENTIALS.to_owned(),
+        name: TIER_CREDENTIALS_VOLUME.to_owned(),
         secret: Some(SecretVolumeSource {
             secret_name: Some(name.clone()),
             items: None,

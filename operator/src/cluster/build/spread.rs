@@ -28,11 +28,11 @@ pub(super) fn with_anti_affinity(affinity: Option<Affinity>, cluster: &str) -> A
     let preferred = &mut anti_affinity.preferred_during_scheduling_ignored_during_execution;
     preferred
         .get_or_insert_default()
-        .push(separate_nodes(cluster));
+        .push(separate_nodes_term(cluster));
     affinity
 }
 
-fn separate_nodes(cluster: &str) -> WeightedPodAffinityTerm {
+fn separate_nodes_term(cluster: &str) -> WeightedPodAffinityTerm {
     WeightedPodAffinityTerm {
         weight: 100,
         pod_affinity_term: PodAffinityTerm {
@@ -53,5 +53,5 @@ pub(in crate::cluster) fn predates_anti_affinity(pod: &PodSpec, cluster: &str) -
         .flat_map(|anti| &anti.preferred_during_scheduling_ignored_during_execution)
         .flatten();
     pod.topology_spread_constraints == Some(constraints(cluster))
-        && !preferred.any(|term| *term == separate_nodes(cluster))
+        && !preferred.any(|term| *term == separate_nodes_term(cluster))
 }

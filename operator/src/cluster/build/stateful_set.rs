@@ -14,7 +14,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::VOLUME;
+use super::DATA_VOLUME;
 use super::network::headless_name;
 use crate::cluster::validate::ValidCluster;
 
@@ -28,7 +28,7 @@ pub(in crate::cluster) fn stateful_set(
     StatefulSet {
         metadata: super::metadata(cluster, &valid.name),
         spec: Some(StatefulSetSpec {
-            replicas: Some(valid.pods),
+            replicas: Some(valid.pod_count),
             service_name: Some(headless_name(&valid.name)),
             selector: super::label_selector(&valid.name),
             pod_management_policy: Some("Parallel".to_owned()),
@@ -56,7 +56,7 @@ fn claim(cluster: &Cluster, valid: &ValidCluster, size: &str) -> PersistentVolum
     let request = ("storage".to_owned(), Quantity(size.to_owned()));
     PersistentVolumeClaim {
         metadata: ObjectMeta {
-            name: Some(VOLUME.to_owned()),
+            name: Some(DATA_VOLUME.to_owned()),
             labels: Some(super::labels(&valid.name)),
             ..ObjectMeta::default()
         },

@@ -5,21 +5,25 @@ use serde_json::json;
 
 use super::world::{World, claim_path};
 
-const THREE: &str = "demo-0=1@z0 demo-1=2@z1 demo-2=3@z2";
-const REPLACED: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
+const THREE_MEMBERS: &str = "demo-0=1@z0 demo-1=2@z1 demo-2=3@z2";
+const MEMBERS_AFTER_REPLACEMENT: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
 
 /// Crashes the operator after each possible number of calls, and checks that a new operator
 /// converges to `members`. Returns the final states, with that of the uninterrupted run last.
 async fn crash_at_every_call(start: World, members: &str) -> Vec<World> {
     let mut final_states = Vec::new();
-    for calls in 0.. {
+    for call_limit in 0.. {
         let mut world = start.clone();
-        let was_stopped = world.run_operator(calls).await;
-        assert_eq!(world.settle().await, "Ready", "stopped after {calls} calls");
-        assert_eq!(world.members(), members, "stopped after {calls} calls");
+        let was_stopped = world.run_operator(call_limit).await;
+        assert_eq!(
+            world.settle().await,
+            "Ready",
+            "stopped after {call_limit} calls"
+        );
+        assert_eq!(world.members(), members, "stopped after {call_limit} calls");
         assert!(
-            world.is_budget_open() && world.quorum.leaders_displaced == 0,
-            "stopped after {calls} calls"
+            world.budget_allows_eviction() && world.quorum.leaders_displaced == 0,
+            "stopped after {call_limit} calls"
         );
         final_states.push(world);
         if !was_stopped {
@@ -36,48 +40,48 @@ async fn crash_at_every_call(start: World, members: &str) -> Vec<World> {
 }
 
 #[tokio::test]
-async fn while_it_forms_a_cluster() {
-    crash_at_every_call(World::with_cluster(3), THREE).await;
+async fn recovers_from_a_crash_while_forming_a_cluster() {
+    crash_at_every_call(World::with_cluster(3), THREE_MEMBERS).await;
 }
 
 #[tokio::test]
-async fn while_one_broker_grows_to_three() {
+async fn recovers_from_a_crash_while_scaling_from_one_broker_to_three() {
     let mut world = World::ready(1).await;
-    world.change(json!({"replicas": 3}));
-    for end in crash_at_every_call(world, THREE).await {
-        assert_eq!(end.evicted, [""; 0]);
+    world.patch_spec(json!({"replicas": 3}));
+    for end in crash_at_every_call(world, THREE_MEMBERS).await {
+        assert_eq!(end.evicted_pods, [""; 0]);
     }
 }
 
 #[tokio::test]
-async fn while_five_brokers_shrink_to_three() {
+async fn recovers_from_a_crash_while_scaling_from_five_brokers_to_three() {
     let mut world = World::ready(5).await;
-    world.change(json!({"replicas": 3}));
-    for end in crash_at_every_call(world, THREE).await {
+    world.patch_spec(json!({"replicas": 3}));
+    for end in crash_at_every_call(world, THREE_MEMBERS).await {
         assert!(!end.objects.contains_key(&claim_path("demo-3")));
     }
 }
 
 #[tokio::test]
-async fn while_it_restarts_each_broker_once_and_the_quorums_leader_last() {
+async fn a_rolling_restart_evicts_each_broker_once_and_the_quorum_leader_last_despite_a_crash() {
     let mut world = World::ready(3).await;
     world.quorum.quorum_leader = Some(2);
-    world.change(json!({"version": "9.9.9"}));
-    for end in crash_at_every_call(world, THREE).await {
-        assert_eq!(end.evicted, ["demo-2", "demo-0", "demo-1"]);
+    world.patch_spec(json!({"version": "9.9.9"}));
+    for end in crash_at_every_call(world, THREE_MEMBERS).await {
+        assert_eq!(end.evicted_pods, ["demo-2", "demo-0", "demo-1"]);
     }
 }
 
 #[tokio::test]
-async fn while_it_replaces_a_lost_volume() {
+async fn recovers_from_a_crash_while_replacing_a_lost_volume() {
     let mut world = World::ready(3).await;
     world.lose_volume("demo-1");
-    crash_at_every_call(world, REPLACED).await;
+    crash_at_every_call(world, MEMBERS_AFTER_REPLACEMENT).await;
 }
 
 #[tokio::test]
-async fn while_it_replaces_a_lost_node() {
+async fn recovers_from_a_crash_while_replacing_a_lost_node() {
     let mut world = World::ready(3).await;
     world.lose_node("demo-1");
-    crash_at_every_call(world, REPLACED).await;
+    crash_at_every_call(world, MEMBERS_AFTER_REPLACEMENT).await;
 }

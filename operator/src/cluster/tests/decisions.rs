@@ -10,13 +10,13 @@ use crate::cluster::dereference::{InternalSecret, ObservedState};
 use crate::cluster::slot::Slot;
 use crate::cluster::{claims, identity, restart};
 
-const OURS: &str = "11111111-2222-4333-8444-555555555555";
-const OTHER: &str = "99999999-2222-4333-8444-555555555555";
+const CLUSTER_ID: &str = "11111111-2222-4333-8444-555555555555";
+const OTHER_CLUSTER_ID: &str = "99999999-2222-4333-8444-555555555555";
 
 fn secret(cluster_id: Option<&str>, formed: bool) -> InternalSecret {
     InternalSecret {
         secret: "a".repeat(64),
-        version: None,
+        resource_version: None,
         cluster_id: cluster_id.map(str::to_owned),
         formed,
     }
@@ -59,17 +59,17 @@ fn a_cluster_is_formed_only_on_an_empty_disk_and_after_its_uuid_is_stored() {
         identity::Step::GenerateId
     );
     let form = identity::Step::Form {
-        cluster_id: OURS.to_owned(),
+        cluster_id: CLUSTER_ID.to_owned(),
         storage_id: "disk".to_owned(),
     };
-    assert_eq!(plan(&secret(Some(OURS), false), &empty), form);
+    assert_eq!(plan(&secret(Some(CLUSTER_ID), false), &empty), form);
     assert_stalls(
         &secret(None, false),
         &broker(None, false),
         Reason::StorageLost,
     );
     assert_stalls(
-        &secret(Some(OURS), false),
+        &secret(Some(CLUSTER_ID), false),
         &broker(None, false),
         Reason::StorageLost,
     );
@@ -80,31 +80,31 @@ fn a_disk_that_belongs_to_a_cluster_is_adopted() {
     let adopt = |id: &str| identity::Step::Adopt {
         cluster_id: id.to_owned(),
     };
-    let formed_broker = broker(Some(OURS), false);
+    let formed_broker = broker(Some(CLUSTER_ID), false);
     assert_eq!(
         plan(&secret(None, false), &formed_broker),
-        adopt(OURS),
+        adopt(CLUSTER_ID),
         "the Secret was lost"
     );
     assert_eq!(
-        plan(&secret(Some(OURS), false), &formed_broker),
-        adopt(OURS),
+        plan(&secret(Some(CLUSTER_ID), false), &formed_broker),
+        adopt(CLUSTER_ID),
         "an operator crashed after forming the cluster"
     );
     assert_eq!(
-        plan(&secret(Some(OTHER), false), &formed_broker),
-        adopt(OURS),
+        plan(&secret(Some(OTHER_CLUSTER_ID), false), &formed_broker),
+        adopt(CLUSTER_ID),
         "never formed"
     );
     assert_eq!(
-        plan(&secret(Some(OURS), true), &formed_broker),
+        plan(&secret(Some(CLUSTER_ID), true), &formed_broker),
         identity::Step::Matches
     );
 }
 
 #[test]
 fn a_lost_or_foreign_disk_stalls_the_cluster() {
-    let formed = secret(Some(OURS), true);
+    let formed = secret(Some(CLUSTER_ID), true);
     assert_stalls(&formed, &broker(None, true), Reason::StorageLost);
     assert_stalls(
         &secret(None, true),
@@ -114,12 +114,12 @@ fn a_lost_or_foreign_disk_stalls_the_cluster() {
     assert_stalls(&formed, &broker(None, false), Reason::StorageLost);
     assert_stalls(
         &formed,
-        &broker(Some(OTHER), false),
+        &broker(Some(OTHER_CLUSTER_ID), false),
         Reason::ClusterIdMismatch,
     );
 }
 
-fn set(generation: i64, observed: i64, revision: &str) -> StatefulSet {
+fn stateful_set(generation: i64, observed: i64, revision: &str) -> StatefulSet {
     serde_json::from_value(json!({
         "metadata": {"name": "demo", "generation": generation},
         "spec": {"selector": {}, "serviceName": "x", "template": {}},
@@ -154,23 +154,26 @@ fn only_a_pod_with_an_outdated_template_is_evicted_by_its_uid() {
         pod: "demo-0".to_owned(),
         uid: "u".to_owned(),
         change: "a changed configuration or pod".to_owned(),
-        token_for: None,
+        token_broker_id: None,
     });
-    assert_eq!(plan(set(2, 2, "demo-2"), Some(&old)), evict);
+    assert_eq!(plan(stateful_set(2, 2, "demo-2"), Some(&old)), evict);
     assert_eq!(
-        plan(set(2, 2, "demo-1"), Some(&old)),
+        plan(stateful_set(2, 2, "demo-1"), Some(&old)),
         restart::Step::Nothing
     );
-    let unseen = plan(set(3, 2, "demo-1"), Some(&old));
+    let step_before_controller_sync = plan(stateful_set(3, 2, "demo-1"), Some(&old));
     assert!(
-        matches!(unseen, restart::Step::Hold(readiness) if readiness.reason() == Reason::Applying)
+        matches!(step_before_controller_sync, restart::Step::Hold(readiness) if readiness.reason() == Reason::Applying)
     );
-    assert_eq!(plan(set(2, 2, "demo-2"), None), restart::Step::Nothing);
+    assert_eq!(
+        plan(stateful_set(2, 2, "demo-2"), None),
+        restart::Step::Nothing
+    );
     let leaving = pod(json!({
         "name": "demo-0", "uid": "u", "deletionTimestamp": "2026-01-01T00:00:00Z",
     }));
     assert_eq!(
-        plan(set(2, 2, "demo-2"), Some(&leaving)),
+        plan(stateful_set(2, 2, "demo-2"), Some(&leaving)),
         restart::Step::Nothing
     );
 }

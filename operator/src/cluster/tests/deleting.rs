@@ -4,7 +4,7 @@ use headwater_crds::Cluster;
 use serde_json::{Value, json};
 
 use crate::cluster::{build, reconcile_once};
-use crate::fake::{Log, context, deleted_cluster};
+use crate::fake::{RequestLog, context, deleted_cluster};
 
 const CLUSTER: &str = "/apis/headwater.dev/v1alpha1/namespaces/headwater/clusters/demo";
 const NAMESPACE: &str = "/api/v1/namespaces/headwater";
@@ -13,9 +13,9 @@ const POD: &str = "/api/v1/namespaces/headwater/pods/demo-0";
 const CLAIM: &str = "/api/v1/namespaces/headwater/persistentvolumeclaims/data-demo-0";
 const SECRET: &str = "/api/v1/namespaces/headwater/secrets/demo-internal";
 
-fn object(name: &str, ours: bool, owner: Value) -> Value {
+fn object(name: &str, has_cluster_labels: bool, owner: Value) -> Value {
     let secret = build::internal_secret("demo", "headwater", "x");
-    let labels = if ours {
+    let labels = if has_cluster_labels {
         json!(secret.metadata.labels)
     } else {
         json!({"app": "theirs"})
@@ -33,7 +33,10 @@ fn owned_by(uid: &str) -> Value {
 }
 
 /// Reconciles a terminating Cluster once. `current` is the API server's current copy of it.
-async fn reconcile_deletion(current: Option<Cluster>, mut objects: Vec<(&str, Value)>) -> Log {
+async fn reconcile_deletion(
+    current: Option<Cluster>,
+    mut objects: Vec<(&str, Value)>,
+) -> RequestLog {
     objects.push((NAMESPACE, json!({"metadata": {"name": "headwater"}})));
     if let Some(current) = &current {
         objects.push((CLUSTER, serde_json::to_value(current).unwrap()));
@@ -46,11 +49,14 @@ async fn reconcile_deletion(current: Option<Cluster>, mut objects: Vec<(&str, Va
     log
 }
 
-fn cluster_objects(ours: bool, owner: &str) -> Vec<(&'static str, Value)> {
+fn cluster_objects(has_cluster_labels: bool, owner: &str) -> Vec<(&'static str, Value)> {
     vec![
-        (SET, object("demo", ours, owned_by(owner))),
-        (CLAIM, object("data-demo-0", ours, json!([]))),
-        (SECRET, object("demo-internal", ours, json!([]))),
+        (SET, object("demo", has_cluster_labels, owned_by(owner))),
+        (CLAIM, object("data-demo-0", has_cluster_labels, json!([]))),
+        (
+            SECRET,
+            object("demo-internal", has_cluster_labels, json!([])),
+        ),
     ]
 }
 

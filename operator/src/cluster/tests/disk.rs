@@ -26,7 +26,7 @@ fn claim(requested: &str, capacity: &str) -> PersistentVolumeClaim {
     .unwrap()
 }
 
-fn sized(size: &str) -> Cluster {
+fn cluster_with_size(size: &str) -> Cluster {
     let mut resource = cluster(MINIMAL);
     resource.metadata.namespace = Some("headwater".to_owned());
     resource.spec.storage.size = headwater_crds::Quantity(size.to_owned());
@@ -35,13 +35,13 @@ fn sized(size: &str) -> Cluster {
 
 /// Reconciles the disk once after the desired size changed from `before` to `size`. Returns the
 /// writes to the API server, and the readiness that an otherwise ready Cluster would report.
-async fn resized(
+async fn reconcile_resize(
     claim: PersistentVolumeClaim,
     before: &str,
     size: &str,
 ) -> (Vec<Value>, Readiness) {
     let (context, log) = context(vec![(CLAIM.to_owned(), json!(claim))]);
-    let earlier = sized(before);
+    let earlier = cluster_with_size(before);
     let observed = ObservedState {
         slots: vec![Slot {
             claim: Some(claim),
@@ -50,7 +50,7 @@ async fn resized(
         stateful_set: Some(build::stateful_set(&earlier, &valid(&earlier), before)),
         ..ObservedState::default()
     };
-    let disk = disk::resize(&context, &sized(size), &observed)
+    let disk = disk::resize(&context, &cluster_with_size(size), &observed)
         .await
         .unwrap();
     let writes = log.writes().into_iter().map(|(_, _, body)| body);
@@ -81,17 +81,17 @@ fn a_claim_is_resized_only_if_its_volume_is_too_small() {
             capacity: capacity(),
         },
     );
-    check("2Gi", "2Gi", "2048Mi", Step::Nothing);
+    check("2Gi", "2Gi", "2048Mi", Step::NoChange);
     // A volume larger than requested needs no resize. Storage providers round sizes up.
-    check("1Gi", "4Gi", "1Gi", Step::Nothing);
-    check("1Gi", "4Gi", "2Gi", Step::Nothing);
+    check("1Gi", "4Gi", "1Gi", Step::NoChange);
+    check("1Gi", "4Gi", "2Gi", Step::NoChange);
     // The claim was expanded externally.
-    check("9Gi", "1Gi", "1Gi", Step::Nothing);
+    check("9Gi", "1Gi", "1Gi", Step::NoChange);
     let capacity = capacity();
     check("9Gi", "1Gi", "2Gi", Step::Expanding { capacity });
     let unbound = json!({"spec": {"resources": {"requests": {"storage": "1Gi"}}}, "status": {}});
     let unbound = serde_json::from_value(unbound).unwrap();
-    assert_eq!(claims::plan(&unbound, None, "2Gi"), Step::Nothing);
+    assert_eq!(claims::plan(&unbound, None, "2Gi"), Step::NoChange);
 }
 
 #[tokio::test]
@@ -99,19 +99,20 @@ async fn an_unfinished_expansion_is_rolled_back() {
     // Lower the request to a size above the capacity, then to the capacity itself. In the second
     // case the request is one byte more, because Kubernetes requires it to exceed the capacity.
     for (size, requested) in [("300Gi", "300Gi"), ("200Gi", "214748364801")] {
-        let (writes, readiness) = resized(claim("20Ti", "200Gi"), "20Ti", size).await;
+        let (writes, readiness) = reconcile_resize(claim("20Ti", "200Gi"), "20Ti", size).await;
         let storage = &writes[0]["spec"]["resources"]["requests"]["storage"];
         assert_eq!((writes.len(), storage), (1, &json!(requested)));
         let ready = matches!(readiness, Readiness::Ready { .. });
         assert_eq!(ready, size == "200Gi", "{readiness:?}");
     }
-    let (writes, readiness) = resized(claim("214748364801", "200Gi"), "200Gi", "200Gi").await;
+    let (writes, readiness) =
+        reconcile_resize(claim("214748364801", "200Gi"), "200Gi", "200Gi").await;
     assert!(writes.is_empty() && readiness.message() == "serves");
 }
 
 #[tokio::test]
 async fn an_oversized_volume_is_kept_and_does_not_block_readiness() {
-    let (writes, readiness) = resized(claim("2Gi", "2Gi"), "2Gi", "1Gi").await;
+    let (writes, readiness) = reconcile_resize(claim("2Gi", "2Gi"), "2Gi", "1Gi").await;
     assert!(writes.is_empty(), "{writes:?}");
     assert!(matches!(readiness, Readiness::Ready { .. }));
     let message = "serves; claim data-demo-0 keeps its 2Gi because volumes cannot shrink";
@@ -130,13 +131,13 @@ async fn an_infeasible_expansion_stalls_the_cluster() {
     let condition =
         json!([{"type": "ControllerResizeError", "status": "True", "message": "over quota"}]);
     status.conditions = serde_json::from_value(condition).unwrap();
-    let (writes, _) = resized(infeasible.clone(), "200Gi", "300Gi").await;
+    let (writes, _) = reconcile_resize(infeasible.clone(), "200Gi", "300Gi").await;
     assert_eq!(
         writes.len(),
         1,
         "the infeasible request is lowered to a feasible size"
     );
-    let (writes, readiness) = resized(infeasible, "20Ti", "20Ti").await;
+    let (writes, readiness) = reconcile_resize(infeasible, "20Ti", "20Ti").await;
     assert!(writes.is_empty(), "{writes:?}");
     assert_eq!(readiness.reason(), Reason::ClaimNotResizable);
     assert!(matches!(readiness, Readiness::Stalled { .. }));
@@ -152,7 +153,7 @@ async fn an_infeasible_expansion_stalls_the_cluster() {
 #[test]
 fn the_storage_class_is_checked_against_the_bound_volume() {
     let validate_class = |class: Option<&str>, claim: Option<PersistentVolumeClaim>| {
-        let mut resource = sized("1Gi");
+        let mut resource = cluster_with_size("1Gi");
         resource.spec.storage.class_name = class.map(str::to_owned);
         let observed = ObservedState {
             slots: vec![Slot {
@@ -197,7 +198,7 @@ async fn only_an_unprovisioned_claim_is_recreated() {
     assert!(claims::is_unprovisioned(&unprovisioned) && !claims::is_unprovisioned(&restored));
 
     let (context, log) = context(vec![(CLAIM.to_owned(), json!(unprovisioned))]);
-    disk::delete_if_unchanged(&context, &sized("1Gi"), &unprovisioned)
+    disk::delete_if_unchanged(&context, &cluster_with_size("1Gi"), &unprovisioned)
         .await
         .unwrap();
     let writes = log.writes();

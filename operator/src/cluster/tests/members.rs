@@ -15,30 +15,30 @@ async fn assert_settles_with_same_members(world: &mut World, reason: &str) {
 #[tokio::test]
 async fn a_broken_version_stops_one_broker_and_can_be_rolled_back() {
     let mut world = World::ready(3).await;
-    world.change(json!({"version": "broken"}));
+    world.patch_spec(json!({"version": "broken"}));
     assert_settles_with_same_members(&mut world, "ImagePullFailed").await;
-    assert!(!world.is_budget_open());
+    assert!(!world.budget_allows_eviction());
     // While the first broker is down, a second broker's container restarts, so the quorum is lost.
     let status = world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"].take();
     assert_settles_with_same_members(&mut world, "QuorumLost").await;
     world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"] = status;
-    world.change(json!({"version": null}));
+    world.patch_spec(json!({"version": null}));
     assert_settles_with_same_members(&mut world, "Ready").await;
-    assert_eq!(world.evicted, ["demo-2", "demo-2"]);
+    assert_eq!(world.evicted_pods, ["demo-2", "demo-2"]);
 }
 
 #[tokio::test]
 async fn a_rollout_waits_for_replicas_and_can_be_paused() {
     let mut world = World::ready(3).await;
-    world.is_stuck = true;
-    world.change(json!({"version": "9.9.9"}));
+    world.is_replication_stuck = true;
+    world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "Restarting").await;
-    assert!(!world.is_budget_open());
-    world.is_stuck = false;
-    world.change(json!({"paused": true}));
+    assert!(!world.budget_allows_eviction());
+    world.is_replication_stuck = false;
+    world.patch_spec(json!({"paused": true}));
     assert_settles_with_same_members(&mut world, "Paused").await;
-    assert!(world.is_budget_open());
-    assert_eq!(world.evicted, ["demo-2"]);
+    assert!(world.budget_allows_eviction());
+    assert_eq!(world.evicted_pods, ["demo-2"]);
 }
 
 #[tokio::test]
@@ -52,12 +52,12 @@ async fn an_unused_disruption_token_is_returned() {
 #[tokio::test]
 async fn a_scale_in_is_cancelled_by_restoring_the_replica_count() {
     let mut world = World::ready(4).await;
-    world.is_stuck = true;
-    world.change(json!({"replicas": 3}));
+    world.is_replication_stuck = true;
+    world.patch_spec(json!({"replicas": 3}));
     assert_eq!(world.settle().await, "Scaling");
     assert_eq!(world.cluster().status.unwrap().balanced_over, None);
-    world.is_stuck = false;
-    world.change(json!({"replicas": 4}));
+    world.is_replication_stuck = false;
+    world.patch_spec(json!({"replicas": 4}));
     assert_settles_with_same_members(&mut world, "Ready").await;
 }
 
@@ -73,9 +73,9 @@ async fn a_removed_broker_that_is_still_desired_gets_an_empty_volume() {
 #[tokio::test]
 async fn a_last_replica_is_never_abandoned() {
     let mut ready = World::ready(3).await;
-    ready.has_last_copies = true;
+    ready.holds_last_replicas = true;
     let [mut smaller, mut volume, mut node] = [(); 3].map(|()| ready.clone());
-    smaller.change(json!({"replicas": 1}));
+    smaller.patch_spec(json!({"replicas": 1}));
     assert_settles_with_same_members(&mut smaller, "ScaleInRefused").await;
     volume.lose_volume("demo-0");
     assert_settles_with_same_members(&mut volume, "StorageLost").await;
@@ -87,12 +87,12 @@ async fn a_last_replica_is_never_abandoned() {
 #[tokio::test]
 async fn no_claim_is_deleted_early_or_while_two_nodes_are_gone() {
     let mut world = World::ready(5).await;
-    world.change(json!({"replaceAfterSeconds": i64::MAX}));
+    world.patch_spec(json!({"replaceAfterSeconds": i64::MAX}));
     world.lose_node("demo-1");
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
     world.lose_node("demo-2");
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
-    world.change(json!({"replaceAfterSeconds": 0}));
+    world.patch_spec(json!({"replaceAfterSeconds": 0}));
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
 }
 
@@ -102,10 +102,10 @@ async fn a_zonal_volume_is_kept_and_a_local_one_is_abandoned_with_a_warning() {
     let mut local = zonal.clone();
     zonal.lose_zone("demo-1");
     assert_settles_with_same_members(&mut zonal, "Unschedulable").await;
-    assert_eq!(Vec::from_iter(zonal.warnings), ["VolumeKept"]);
+    assert_eq!(Vec::from_iter(zonal.warning_reasons), ["VolumeKept"]);
     local.lose_node("demo-1");
     assert_eq!(local.settle().await, "Ready");
-    assert_eq!(Vec::from_iter(local.warnings), ["NodeLost"]);
+    assert_eq!(Vec::from_iter(local.warning_reasons), ["NodeLost"]);
 }
 
 #[tokio::test]
@@ -114,7 +114,7 @@ async fn without_a_quorum_nothing_is_formed_joined_or_removed() {
     world.lose_volume("demo-0");
     world.lose_volume("demo-1");
     assert_settles_with_same_members(&mut world, "QuorumLost").await;
-    world.change(json!({"replicas": 1}));
+    world.patch_spec(json!({"replicas": 1}));
     assert_settles_with_same_members(&mut world, "QuorumLost").await;
 }
 
@@ -123,10 +123,10 @@ async fn a_pod_whose_claim_was_deleted_is_not_restarted() {
     let mut world = World::ready(3).await;
     world.terminate(&claim_path("demo-2"));
     assert_settles_with_same_members(&mut world, "ClaimTerminating").await;
-    assert!(!world.is_budget_open());
-    world.change(json!({"version": "9.9.9"}));
+    assert!(!world.budget_allows_eviction());
+    world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "ClaimTerminating").await;
-    assert_eq!(world.evicted, [""; 0]);
+    assert_eq!(world.evicted_pods, [""; 0]);
 }
 
 #[tokio::test]
@@ -143,11 +143,11 @@ async fn a_volume_restored_after_its_replacement_is_kept() {
 #[tokio::test]
 async fn a_new_pod_without_a_node_blocks_neither_drains_nor_restarts() {
     let mut world = World::ready(3).await;
-    world.nodes = Some(3);
-    world.change(json!({"replicas": 4}));
+    world.schedulable_pod_limit = Some(3);
+    world.patch_spec(json!({"replicas": 4}));
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
-    assert!(world.is_budget_open());
-    world.change(json!({"version": "9.9.9"}));
+    assert!(world.budget_allows_eviction());
+    world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
-    assert_eq!(world.evicted, ["demo-3", "demo-2", "demo-1", "demo-0"]);
+    assert_eq!(world.evicted_pods, ["demo-3", "demo-2", "demo-1", "demo-0"]);
 }

@@ -28,7 +28,7 @@ fn container(state: Value, last: Value) -> Value {
     }]})
 }
 
-fn check(slot: &Slot, reason: Reason, words: &[&str]) {
+fn assert_blocker(slot: &Slot, reason: Reason, words: &[&str]) {
     let readiness = blocker(slot).unwrap();
     assert!(
         matches!(readiness, Readiness::Reconciling { .. }),
@@ -49,7 +49,7 @@ fn an_unschedulable_pod_reports_the_cause_and_the_remedy() {
     let status = json!({"conditions": [{
         "type": "PodScheduled", "status": "False", "message": "0/1 nodes: Insufficient memory",
     }]});
-    check(
+    assert_blocker(
         &slot_with(status, None),
         Reason::Unschedulable,
         &["Insufficient memory", "spec.resources"],
@@ -60,7 +60,7 @@ fn an_unschedulable_pod_reports_the_cause_and_the_remedy() {
 fn an_image_pull_failure_names_the_image() {
     let waiting = json!({"waiting": {"reason": "ImagePullBackOff", "message": "not found"}});
     let slot = slot_with(container(waiting, json!({})), None);
-    check(&slot, Reason::ImagePullFailed, &["hw:1", "spec.image"]);
+    assert_blocker(&slot, Reason::ImagePullFailed, &["hw:1", "spec.image"]);
 }
 
 #[test]
@@ -69,20 +69,20 @@ fn a_crashing_broker_has_its_last_log_line_in_the_condition() {
     let terminated = json!({"terminated": {"exitCode": 2, "message": log}});
     let waiting = json!({"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}});
     let looping = slot_with(container(waiting, terminated.clone()), None);
-    check(
+    assert_blocker(
         &looping,
         Reason::BrokerFailing,
         &["exited with code 2", "64 MiB is too small"],
     );
     let just_exited = slot_with(container(terminated, json!({})), None);
-    check(
+    assert_blocker(
         &just_exited,
         Reason::BrokerFailing,
         &["64 MiB is too small"],
     );
     let killed = json!({"terminated": {"exitCode": 137, "reason": "OOMKilled"}});
     let killed = slot_with(container(killed, json!({})), None);
-    check(
+    assert_blocker(
         &killed,
         Reason::BrokerFailing,
         &["spec.resources.limits.memory"],
@@ -92,7 +92,7 @@ fn a_crashing_broker_has_its_last_log_line_in_the_condition() {
 #[test]
 fn a_broker_that_exited_cleanly_is_reported_as_starting() {
     let terminated = json!({"terminated": {"exitCode": 0}});
-    check(
+    assert_blocker(
         &slot_with(container(terminated, json!({})), None),
         Reason::BrokerNotReady,
         &["is starting"],
@@ -103,30 +103,30 @@ fn a_broker_that_exited_cleanly_is_reported_as_starting() {
 fn a_broker_that_is_not_ready_reports_its_state() {
     let running = || container(json!({"running": {}}), json!({}));
     let in_state = |state| slot_with(running(), Some(state));
-    check(
+    assert_blocker(
         &in_state(BrokerState::Unformed),
         Reason::Forming,
         &["form or join a cluster"],
     );
-    check(
+    assert_blocker(
         &in_state(BrokerState::Opening),
         Reason::BrokerNotReady,
         &["is opening its log"],
     );
-    check(
+    assert_blocker(
         &in_state(BrokerState::Draining),
         Reason::BrokerNotReady,
         &["stopping"],
     );
-    check(
+    assert_blocker(
         &in_state(BrokerState::Serving),
         Reason::BrokerNotReady,
         &["readiness probe"],
     );
     let mut unreachable = slot_with(running(), None);
     unreachable.describe_error = Some(BrokerError::Unreachable("no route".to_owned()));
-    check(&unreachable, Reason::BrokerNotReady, &["no route"]);
-    check(&Slot::default(), Reason::BrokerNotReady, &["StatefulSet"]);
+    assert_blocker(&unreachable, Reason::BrokerNotReady, &["no route"]);
+    assert_blocker(&Slot::default(), Reason::BrokerNotReady, &["StatefulSet"]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::world::{CLUSTER, SET, World, pod_path};
 
-const REPLACED: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
+const MEMBERS_AFTER_REPLACEMENT: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
 const CONFIG_MAP: &str = "/api/v1/namespaces/headwater/configmaps/demo";
 
 fn unknown_setting() -> Value {
@@ -30,8 +30,8 @@ async fn rejected_worlds() -> Vec<(World, &'static str)> {
         (json!({"tier": tier}), "TierCredentialsMissing"),
     ] {
         let mut world = ready.clone();
-        world.change(edit);
-        world.change(json!({"replicas": 1, "replaceAfterSeconds": i64::MAX}));
+        world.patch_spec(edit);
+        world.patch_spec(json!({"replicas": 1, "replaceAfterSeconds": i64::MAX}));
         assert_eq!(world.settle().await, reason);
         assert_eq!(world.objects[CONFIG_MAP], ready.objects[CONFIG_MAP]);
         assert_eq!(world.objects[SET], ready.objects[SET]);
@@ -47,8 +47,8 @@ async fn a_lost_volume_or_node_is_replaced() {
             let mut world = rejected.clone();
             fault(&mut world, "demo-1");
             assert_eq!(world.settle().await, reason);
-            assert_eq!(world.members(), REPLACED, "{reason}");
-            assert!(world.is_budget_open());
+            assert_eq!(world.members(), MEMBERS_AFTER_REPLACEMENT, "{reason}");
+            assert!(world.budget_allows_eviction());
         }
     }
 }
@@ -70,7 +70,7 @@ async fn a_lost_volume_is_replaced_without_a_record_of_the_last_valid_spec() {
         world.objects.get_mut(CLUSTER).unwrap()["status"]["lastValidSpec"].take();
         world.lose_volume("demo-1");
         assert_eq!(world.settle().await, reason);
-        assert_eq!(world.members(), REPLACED, "{reason}");
+        assert_eq!(world.members(), MEMBERS_AFTER_REPLACEMENT, "{reason}");
     }
 }
 
@@ -81,23 +81,23 @@ async fn a_lost_volume_is_replaced_after_the_tiers_secret_was_deleted() {
     let secret = json!({"data": {"credential.json": "e30="}});
     world.objects.insert(SECRET.to_owned(), secret);
     let tier = json!({"backend": "gcs", "bucket": "b", "credentialsSecret": {"name": "key"}});
-    world.change(json!({"tier": tier}));
+    world.patch_spec(json!({"tier": tier}));
     assert_eq!(world.settle().await, "Ready");
     world.objects.remove(SECRET);
     world.lose_volume("demo-1");
     assert_eq!(world.settle().await, "TierCredentialsMissing");
-    assert_eq!(world.members(), REPLACED);
+    assert_eq!(world.members(), MEMBERS_AFTER_REPLACEMENT);
 }
 
 #[tokio::test]
 async fn a_rejected_configuration_is_not_applied_while_the_only_broker_restarts() {
     let mut world = World::ready(1).await;
     let before = world.objects[CONFIG_MAP].clone();
-    world.change(unknown_setting());
+    world.patch_spec(unknown_setting());
     assert_eq!(world.settle().await, "InvalidConfiguration");
     world.objects.remove(&pod_path("demo-0"));
     assert_eq!(world.settle().await, "InvalidConfiguration");
     assert_eq!(world.objects[CONFIG_MAP], before);
-    world.change(json!({"config": {}}));
+    world.patch_spec(json!({"config": {}}));
     assert_eq!(world.settle().await, "Ready");
 }

@@ -159,7 +159,7 @@ fn the_status_keeps_the_bucket_that_is_in_use() {
         bucket: Some("s3://logs".to_owned()),
         ..observed_state()
     };
-    let paused = Outcome::of(crate::cluster::validate::paused());
+    let paused = Outcome::from_readiness(crate::cluster::validate::paused_readiness());
     let status = status(&ClusterStatus::default(), &resource, &paused, &observed);
     assert_eq!(status.tier.as_deref(), Some("s3://logs"));
 }

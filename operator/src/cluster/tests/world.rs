@@ -32,20 +32,20 @@ pub(super) struct World {
     /// The quorum's metadata. A broker's storage id is the UID of its claim.
     pub(super) quorum: GetMembersResponse,
     /// Evicted pods, in order.
-    pub(super) evicted: Vec<String>,
+    pub(super) evicted_pods: Vec<String>,
     /// Reasons of the `Warning` events.
-    pub(super) warnings: BTreeSet<String>,
+    pub(super) warning_reasons: BTreeSet<String>,
     /// Whether the quorum rejects removing a broker because it holds the last replica of a
     /// partition.
-    pub(super) has_last_copies: bool,
+    pub(super) holds_last_replicas: bool,
     /// Whether replicas fail to catch up.
-    pub(super) is_stuck: bool,
+    pub(super) is_replication_stuck: bool,
     /// Number of pods that can be scheduled, if limited.
-    pub(super) nodes: Option<u64>,
+    pub(super) schedulable_pod_limit: Option<u64>,
     cluster_id: Option<String>,
     /// UIDs of the claims whose volumes no node can mount.
-    stranded: BTreeSet<String>,
-    uids: u32,
+    stranded_claim_uids: BTreeSet<String>,
+    last_uid: u32,
 }
 
 /// The operator's connection to the world. It can simulate a crash in the middle of a
@@ -61,13 +61,13 @@ struct Connection {
 impl Connection {
     fn call<T: Send + 'static>(
         &self,
-        writes: bool,
+        is_write: bool,
         action: impl FnOnce(&mut World) -> T,
     ) -> BoxFuture<'static, T> {
         let response = action(&mut self.world.lock().unwrap());
         // Reads are not crash points by default, because a crash after a read leaves the same state
         // as a crash after the preceding write.
-        let is_counted = writes || std::env::var_os("HEADWATER_EXHAUSTIVE").is_some();
+        let is_counted = is_write || std::env::var_os("HEADWATER_EXHAUSTIVE").is_some();
         let mut remaining = self.calls_remaining.lock().unwrap();
         if is_counted && *remaining == 0 {
             self.stopped.notify_one();
@@ -85,7 +85,7 @@ impl World {
         let mut declared = cluster(MINIMAL);
         declared.metadata.namespace = Some("headwater".to_owned());
         world.objects.insert(CLUSTER.to_owned(), json!(declared));
-        world.change(json!({"replicas": replicas}));
+        world.patch_spec(json!({"replicas": replicas}));
         world
     }
 
@@ -96,7 +96,7 @@ impl World {
     }
 
     /// Patches the Cluster's spec.
-    pub(super) fn change(&mut self, spec: Value) {
+    pub(super) fn patch_spec(&mut self, spec: Value) {
         let cluster = self.objects.get_mut(CLUSTER).unwrap();
         merge(&mut cluster["spec"], spec);
         let generation = &mut cluster["metadata"]["generation"];
@@ -158,9 +158,9 @@ impl World {
     }
 
     /// Returns whether the disruption budget allows evicting a broker.
-    pub(super) fn is_budget_open(&self) -> bool {
+    pub(super) fn budget_allows_eviction(&self) -> bool {
         let pending = self
-            .nodes
+            .schedulable_pod_limit
             .map_or(0, |nodes| self.cluster().spec.replicas as u64 - nodes);
         self.objects[BUDGET]["spec"]["maxUnavailable"] == 1 + pending
     }

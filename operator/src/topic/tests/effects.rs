@@ -8,10 +8,10 @@ use headwater_proto::internal::v1 as internal;
 use headwater_proto::v1;
 use uuid::Uuid;
 
-use super::{actual, observed_state, topic, valid};
+use super::{actual_topic, observed_state, topic, valid};
 use crate::brokers::{BrokerEndpoint, BrokerError, Brokers, ResponseFuture};
 use crate::context::{Context, Settings};
-use crate::fake::{Log, server, unexpected_call};
+use crate::fake::{RequestLog, server, unexpected_call};
 use crate::metrics::Metrics;
 use crate::topic::converge;
 use crate::topic::validate::validate;
@@ -31,17 +31,17 @@ fn effective(config: v1::TopicConfig) -> v1::TopicConfig {
 }
 
 /// A broker with the topic `shop/orders`, which has only default settings.
-struct Fake {
-    log: Log,
+struct FakeBrokers {
+    log: RequestLog,
     /// The events that had been published when the update was requested.
     events_at_update: Mutex<Option<Vec<[String; 3]>>>,
 }
 
-impl Fake {
+impl FakeBrokers {
     fn topic_with(config: v1::TopicConfig) -> v1::Topic {
         v1::Topic {
             effective_config: Some(effective(config)),
-            ..actual(config)
+            ..actual_topic(config)
         }
     }
 }
@@ -50,16 +50,20 @@ fn respond<T: Send + 'static>(value: T) -> ResponseFuture<T> {
     async { Ok(value) }.boxed()
 }
 
-impl Brokers for Fake {
-    fn describe(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse> {
+impl Brokers for FakeBrokers {
+    fn describe_broker(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse> {
         unexpected_call()
     }
 
-    fn form(&self, _: &BrokerEndpoint, _: Uuid, _: String) -> ResponseFuture<i32> {
+    fn form_cluster(&self, _: &BrokerEndpoint, _: Uuid, _: String) -> ResponseFuture<i32> {
         unexpected_call()
     }
 
-    fn join(&self, _: &BrokerEndpoint, _: internal::JoinClusterRequest) -> ResponseFuture<()> {
+    fn join_cluster(
+        &self,
+        _: &BrokerEndpoint,
+        _: internal::JoinClusterRequest,
+    ) -> ResponseFuture<()> {
         unexpected_call()
     }
 
@@ -80,7 +84,7 @@ impl Brokers for Fake {
     }
 
     fn topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<v1::Topic>> {
-        respond(Some(Fake::topic_with(v1::TopicConfig::default())))
+        respond(Some(FakeBrokers::topic_with(v1::TopicConfig::default())))
     }
 
     fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> ResponseFuture<v1::Topic> {
@@ -103,7 +107,7 @@ impl Brokers for Fake {
             topic.revision, 41,
             "the update targets the announced revision"
         );
-        respond(Fake::topic_with(topic.config.unwrap()))
+        respond(FakeBrokers::topic_with(topic.config.unwrap()))
     }
 
     fn dry_run_update_topic(
@@ -112,7 +116,7 @@ impl Brokers for Fake {
         topic: v1::Topic,
         _: Vec<String>,
     ) -> ResponseFuture<v1::Topic> {
-        respond(Fake::topic_with(topic.config.unwrap()))
+        respond(FakeBrokers::topic_with(topic.config.unwrap()))
     }
 
     fn delete_topic(&self, _: &BrokerEndpoint, _: String, _: String) -> ResponseFuture<bool> {
@@ -140,7 +144,7 @@ impl Brokers for Fake {
 async fn events_before_update(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
     let (client, log) = server(Vec::new());
     let events = Mutex::new(None);
-    let brokers = Arc::new(Fake {
+    let brokers = Arc::new(FakeBrokers {
         log,
         events_at_update: events,
     });
@@ -164,7 +168,7 @@ async fn events_before_update(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
         .collect()
 }
 
-async fn check(spec: &str, type_: &str, words: &[&str]) {
+async fn assert_one_event(spec: &str, type_: &str, words: &[&str]) {
     let events = events_before_update(&format!("  partitions: 6\n{spec}"), true).await;
     let [[actual_type, note]] = events.as_slice() else {
         panic!("one event, not {events:?}");
@@ -177,13 +181,13 @@ async fn check(spec: &str, type_: &str, words: &[&str]) {
 
 #[tokio::test]
 async fn the_effect_on_records_is_published_before_the_update() {
-    check(
+    assert_one_event(
         "  tiering: false\n",
         "Warning",
         &["nothing more is uploaded"],
     )
     .await;
-    check(
+    assert_one_event(
         "  localRetention: {time: 1h}\n",
         "Normal",
         &[
@@ -192,19 +196,19 @@ async fn the_effect_on_records_is_published_before_the_update() {
         ],
     )
     .await;
-    check(
+    assert_one_event(
         "  localRetention: {time: forever, size: 5Gi}\n",
         "Normal",
         &["while a partition takes more than 5Gi on a disk"],
     )
     .await;
-    check(
+    assert_one_event(
         "  retention: {time: 2d}\n",
         "Warning",
         &["deleted 2d after they were appended"],
     )
     .await;
-    check(
+    assert_one_event(
         "  tiering: false\n  retention: {size: 1Gi}\n",
         "Warning",
         &[

@@ -2,7 +2,7 @@
 
 use headwater_proto::v1;
 
-use super::{actual, cluster, observed_state, topic};
+use super::{actual_topic, cluster, observed_state, topic};
 use crate::context::ClusterLookup;
 use crate::topic::plan::{self, Step};
 use crate::topic::replicas::{applicable_now, plan};
@@ -23,7 +23,7 @@ fn topic_with_replicas(
     in_sync: i32,
     size_bytes: i64,
 ) -> (v1::Topic, Vec<v1::Partition>) {
-    let mut topic = actual(v1::TopicConfig::default());
+    let mut topic = actual_topic(v1::TopicConfig::default());
     topic.replication_factor = replicas;
     topic
         .effective_config
@@ -40,7 +40,7 @@ fn topic_with_replicas(
 }
 
 #[test]
-fn the_plan_comes_first_then_the_replicas_then_the_minimum() {
+fn the_plan_is_published_first_then_replicas_are_added_then_the_minimum_isr_is_raised() {
     let valid = valid("  replicationFactor: 3\n  minInSyncReplicas: 2\n");
     let mut published = None;
     let mut reconcile = |(topic, partitions): (v1::Topic, Vec<_>)| {

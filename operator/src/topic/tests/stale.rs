@@ -12,7 +12,7 @@ use crate::topic::{Error, reconcile_once, report_error};
 const PATH: &str = "/apis/headwater.dev/v1alpha1/namespaces/shop/topics/orders";
 
 /// Returns a Topic resource that is bound to a topic.
-fn with_topic() -> Topic {
+fn bound_topic() -> Topic {
     let status = TopicStatus {
         topic_id: Some("id".to_owned()),
         ..TopicStatus::default()
@@ -27,7 +27,7 @@ fn with_topic() -> Topic {
 async fn a_deleted_or_recreated_resource_is_not_reconciled() {
     let mut another = topic("");
     another.metadata.uid = Some("b".to_owned());
-    for (stored, acts) in [
+    for (stored, expects_write) in [
         (None, false),
         (Some(another), false),
         (Some(topic("")), true),
@@ -37,7 +37,7 @@ async fn a_deleted_or_recreated_resource_is_not_reconciled() {
         reconcile_once(&topic(""), &context).await.unwrap();
         // Any reconciliation is visible as a status write, which reports that the Cluster's
         // namespace is not managed.
-        assert_eq!(!log.writes().is_empty(), acts);
+        assert_eq!(!log.writes().is_empty(), expects_write);
     }
 }
 
@@ -55,7 +55,7 @@ async fn a_new_topic_of_an_unmanaged_cluster_is_left_to_other_operators() {
 
 #[tokio::test]
 async fn reporting_an_error_keeps_the_topic_id() {
-    let (context, log) = context(vec![(PATH.to_owned(), json!(with_topic()))]);
+    let (context, log) = context(vec![(PATH.to_owned(), json!(bound_topic()))]);
     report_error(&topic(""), &context, &Error::Timeout)
         .await
         .unwrap();

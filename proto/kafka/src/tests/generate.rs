@@ -4,7 +4,7 @@ use bytes::Bytes;
 use bytes_utils::Str;
 
 use crate::ApiKey;
-use crate::error::{CodecError, Problem};
+use crate::error::{CodecError, CodecErrorKind};
 use crate::wire::{Field, Tagged, Wire};
 
 /// Fills a message with values drawn from random bytes. Once the bytes run out, fields keep their
@@ -74,7 +74,7 @@ impl Wire for Generator<'_> {
         Ok(())
     }
 
-    fn error(&self, problem: Problem) -> CodecError {
+    fn error(&self, problem: CodecErrorKind) -> CodecError {
         unreachable!("generated values are valid: {problem}")
     }
 }

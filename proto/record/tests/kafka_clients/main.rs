@@ -52,7 +52,7 @@ fn batches_of_the_java_client_decode_to_what_it_wrote() {
         let records = batch
             .records(DECODED_BYTES_MAX)
             .unwrap_or_else(|error| panic!("{}: {error}", expected.file));
-        let wanted: Vec<StoredRecord> = vectors
+        let expected_records: Vec<StoredRecord> = vectors
             .records_named(&expected.records)
             .into_iter()
             .zip(0..)
@@ -66,7 +66,7 @@ fn batches_of_the_java_client_decode_to_what_it_wrote() {
                 }
             })
             .collect();
-        assert_eq!(records, wanted, "{}", expected.file);
+        assert_eq!(records, expected_records, "{}", expected.file);
     }
 }
 

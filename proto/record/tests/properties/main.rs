@@ -11,7 +11,7 @@ use strategy::{batch_of, codec, producer, records};
 
 const DECODED_BYTES_MAX: usize = 1 << 20;
 
-fn read(batch: &Batch) -> Vec<Record> {
+fn decode_records(batch: &Batch) -> Vec<Record> {
     let stored = batch
         .records(DECODED_BYTES_MAX)
         .expect("an own batch decodes");
@@ -46,7 +46,7 @@ proptest! {
         prop_assert_eq!(header.end_offset(), base_offset.plus(records.len() as u64));
         let latest = records.iter().map(|record| record.timestamp_ms).max();
         prop_assert_eq!(Some(header.max_timestamp_ms), latest);
-        prop_assert_eq!(read(&batch), records);
+        prop_assert_eq!(decode_records(&batch), records);
     }
 
     #[test]

@@ -103,6 +103,6 @@ proptest! {
         let batch = Batch::verify(Bytes::from(bytes), usize::MAX).expect("it verifies");
         prop_assert_eq!(batch.header().producer, producer);
         prop_assert_eq!(batch.header().leader_epoch.0, 5);
-        prop_assert_eq!(crate::read(&batch), records);
+        prop_assert_eq!(crate::decode_records(&batch), records);
     }
 }

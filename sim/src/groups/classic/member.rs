@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use headwater_core::group::classic::{
-    Caller, GenerationId, Join, Joined, LeavingMember, Protocol, Request as Ask, Response as Said,
-    Sync,
+    Caller, GenerationId, JoinRequest, JoinResponse, LeavingMember, Protocol, Request as Ask,
+    Response as Said, SyncRequest,
 };
 use headwater_core::group::{
     Client, CommittedOffset, InstanceId, MemberId, Progress, Rejection, Request, Response,
@@ -26,7 +26,7 @@ enum Step {
     /// Commit the current positions, and join.
     Join,
     /// Request the assignment and, as leader, assign the partitions.
-    Sync(Box<Joined>),
+    Sync(Box<JoinResponse>),
     /// Fetch the committed offsets of the assigned partitions.
     Fetch(Vec<PartitionKey>),
     /// Read, commit and send heartbeats.
@@ -176,7 +176,7 @@ impl Simulation {
             "client"
         };
         let topics = self.classic.groups[member.group].topics.clone();
-        let join = Join {
+        let join = JoinRequest {
             member: member.id.clone(),
             instance: member.instance.clone(),
             client: Client::default(),
@@ -197,7 +197,7 @@ impl Simulation {
         self.ask_classic(place, Question::Join, request);
     }
 
-    fn sync_classic(&mut self, place: usize, joined: &Joined) {
+    fn sync_classic(&mut self, place: usize, joined: &JoinResponse) {
         let member = &self.classic.members[place];
         let topics = &self.classic.groups[member.group].topics;
         let leads = joined.leader == joined.member && !joined.skip_assignment;
@@ -214,7 +214,7 @@ impl Simulation {
             self.classic.members[place].divided = Some(partitions);
         }
         let member = &self.classic.members[place];
-        let sync = Sync {
+        let sync = SyncRequest {
             caller: member.caller(joined.member.clone()),
             protocol_type: None,
             protocol: None,

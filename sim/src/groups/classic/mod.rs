@@ -87,7 +87,7 @@ impl Simulation {
             let is_settled = summary.as_ref().is_some_and(|summary| {
                 summary.state == GroupState::Stable
                     && summary.kind == GroupKind::Classic
-                    && summary.members == alive.len()
+                    && summary.member_count == alive.len()
             });
             if !is_settled {
                 let text = format!(

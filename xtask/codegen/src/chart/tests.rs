@@ -34,7 +34,7 @@ fn templates() -> String {
 }
 
 /// Returns the run of `allowed` characters after each occurrence of `prefix`.
-fn words(text: &str, prefix: &str, allowed: fn(char) -> bool) -> BTreeSet<String> {
+fn words_after(text: &str, prefix: &str, allowed: fn(char) -> bool) -> BTreeSet<String> {
     let found = text.split(prefix).skip(1);
     let word = |rest: &str| rest.chars().take_while(|c| allowed(*c)).collect();
     found.map(word).collect()
@@ -111,7 +111,7 @@ fn a_misspelt_value_is_rejected() {
 
 #[test]
 fn templates_use_every_value_and_no_other() {
-    let used = words(&templates(), ".Values.", |c| {
+    let used = words_after(&templates(), ".Values.", |c| {
         c.is_ascii_alphanumeric() || c == '.'
     });
     let schema = schema();
@@ -119,8 +119,8 @@ fn templates_use_every_value_and_no_other() {
         .into_iter()
         .map(|(path, _)| path)
         .collect();
-    let dead: Vec<_> = known.difference(&used).collect();
-    assert!(dead.is_empty(), "no template uses {dead:?}");
+    let unused: Vec<_> = known.difference(&used).collect();
+    assert!(unused.is_empty(), "no template uses {unused:?}");
     let is_section = |path: &str| {
         known
             .iter()
@@ -136,9 +136,9 @@ fn templates_use_every_value_and_no_other() {
 #[test]
 fn the_operator_knows_every_variable_that_the_chart_sets() {
     let variable = |c: char| c.is_ascii_uppercase() || c == '_';
-    let set = words(&templates(), "\"HEADWATER_", variable);
+    let set = words_after(&templates(), "\"HEADWATER_", variable);
     let arguments = crate::repository().join("operator/src/args.rs");
-    let known = words(
+    let known = words_after(
         &fs::read_to_string(arguments).unwrap(),
         "\"HEADWATER_",
         variable,

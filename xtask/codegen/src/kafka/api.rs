@@ -7,16 +7,16 @@ use super::Api;
 
 /// Returns the module's source code.
 pub(super) fn module(apis: &[Api]) -> String {
-    let each = |line: &dyn Fn(&Api) -> String| apis.iter().map(line).collect::<String>();
+    let for_each_api = |line: &dyn Fn(&Api) -> String| apis.iter().map(line).collect::<String>();
     let mut code = String::from(
         "//! Messages of the protocol, a module for each API. Made by `cargo xtask codegen` from Kafka's definitions.\n\n",
     );
-    code += &each(&|api| format!("pub mod {};", api.module()));
+    code += &for_each_api(&|api| format!("pub mod {};", api.module()));
     for name in super::CONSUMER_PROTOCOL {
         code += &format!("pub mod {};", super::snake_case(name));
     }
     code += "\n\nuse std::ops::RangeInclusive;\n\n";
-    code += &each(&|api| {
+    code += &for_each_api(&|api| {
         let module = api.module();
         format!(
             "pub use {module}::{{{}, {}}};",
@@ -25,13 +25,13 @@ pub(super) fn module(apis: &[Api]) -> String {
     });
     code += "\n\nuse crate::error::CodecError;\nuse crate::wire::{Field, Wire, read};\n\n";
 
-    let variants = each(&|api| format!("{} = {},", api.name, api.request.api_key));
-    let keys = each(&|api| format!("ApiKey::{},", api.name));
-    let versions = each(&|api| {
+    let variants = for_each_api(&|api| format!("{} = {},", api.name, api.request.api_key));
+    let keys = for_each_api(&|api| format!("ApiKey::{},", api.name));
+    let versions = for_each_api(&|api| {
         let (first, last) = (api.versions.first, api.versions.last);
         format!("ApiKey::{} => {first}..={last},", api.name)
     });
-    let flexible = each(&|api| {
+    let flexible = for_each_api(&|api| {
         let flexible = api.request.flexible_versions;
         if flexible.is_empty() {
             format!("ApiKey::{} => false,", api.name)
@@ -67,7 +67,7 @@ pub(super) fn module(apis: &[Api]) -> String {
         ("Request", "The body of a request."),
         ("Response", "The body of a response."),
     ] {
-        let variants = each(&|api| format!("{0}({0}{name}),", api.name));
+        let variants = for_each_api(&|api| format!("{0}({0}{name}),", api.name));
         let _ = write!(
             code,
             "/// {about}
@@ -76,8 +76,9 @@ pub(super) fn module(apis: &[Api]) -> String {
         );
     }
 
-    let reads = each(&|api| format!("ApiKey::{0} => Request::{0}(read(wire)?),", api.name));
-    let fields = each(&|api| format!("Response::{0}(body) => (ApiKey::{0}, body),", api.name));
+    let reads = for_each_api(&|api| format!("ApiKey::{0} => Request::{0}(read(wire)?),", api.name));
+    let fields =
+        for_each_api(&|api| format!("Response::{0}(body) => (ApiKey::{0}, body),", api.name));
     let _ = write!(
         code,
         "impl Request {{

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use anyhow::{Result, bail};
 
 use super::definition::{Definition, Field, Versions};
-use super::{comment, snake_case};
+use super::{doc_comment, snake_case};
 
 /// Returns the module's source code.
 pub(super) fn module(versions: Versions, definitions: &[&Definition]) -> Result<String> {
@@ -52,34 +52,34 @@ fn write_struct(
     name: &str,
     about: &str,
     fields: &[Field],
-    present: Versions,
+    struct_versions: Versions,
 ) -> Result<()> {
     let has_defaults = fields.iter().any(|field| field.default().is_some());
     let default = if has_defaults { "" } else { ", Default" };
     writeln!(
         code,
         "{}#[derive(Debug, Clone, PartialEq{default})]",
-        comment(about)
+        doc_comment(about)
     )?;
     writeln!(code, "pub struct {name} {{")?;
     for field in fields {
         let about = format!(
             "{} {}",
             field.about,
-            describe_versions(field.versions, present)
+            describe_versions(field.versions, struct_versions)
         );
         let (name, rust_type) = (snake_case(&field.name), rust_type(field)?);
-        writeln!(code, "{}pub {name}: {rust_type},", comment(&about))?;
+        writeln!(code, "{}pub {name}: {rust_type},", doc_comment(&about))?;
     }
     writeln!(code, "}}\n")?;
     if has_defaults {
         write_default_impl(code, name, fields)?;
     }
-    write_field_impl(code, name, fields, present)?;
+    write_field_impl(code, name, fields, struct_versions)?;
     for field in fields.iter().filter(|field| !field.fields.is_empty()) {
         write_struct(
             code,
-            element(field),
+            element_type(field),
             &field.about,
             &field.fields,
             field.versions,
@@ -107,18 +107,18 @@ fn write_field_impl(
     code: &mut String,
     name: &str,
     fields: &[Field],
-    present: Versions,
+    struct_versions: Versions,
 ) -> Result<()> {
     let mut body = String::new();
-    let mut open = None;
+    let mut open_condition = None;
     for field in fields.iter().filter(|field| field.tag.is_none()) {
-        let condition = condition(field.versions, present);
-        if open != condition {
-            body += if open.is_some() { "}\n" } else { "" };
+        let condition = condition(field.versions, struct_versions);
+        if open_condition != condition {
+            body += if open_condition.is_some() { "}\n" } else { "" };
             if let Some(condition) = &condition {
                 writeln!(body, "if {condition} {{")?;
             }
-            open = condition;
+            open_condition = condition;
         }
         let name = snake_case(&field.name);
         let nullable = field.nullable_versions;
@@ -129,7 +129,7 @@ fn write_field_impl(
         }
         writeln!(body, "wire.field({name:?}, &mut self.{name})?;")?;
     }
-    body += if open.is_some() { "}\n" } else { "" };
+    body += if open_condition.is_some() { "}\n" } else { "" };
 
     writeln!(code, "impl Field for {name} {{")?;
     writeln!(
@@ -164,9 +164,9 @@ fn write_tagged_fields(code: &mut String, fields: &[Field]) -> Result<()> {
 }
 
 /// Returns the version check for a field, or `None` if it exists in all versions of its struct.
-fn condition(versions: Versions, present: Versions) -> Option<String> {
+fn condition(versions: Versions, struct_versions: Versions) -> Option<String> {
     let Versions { first, last } = versions;
-    match (first == present.first, last == present.last) {
+    match (first == struct_versions.first, last == struct_versions.last) {
         (true, true) => None,
         (false, true) => Some(format!("version >= {first}")),
         (true, false) => Some(format!("version <= {last}")),
@@ -174,9 +174,9 @@ fn condition(versions: Versions, present: Versions) -> Option<String> {
     }
 }
 
-fn describe_versions(versions: Versions, present: Versions) -> String {
+fn describe_versions(versions: Versions, struct_versions: Versions) -> String {
     let Versions { first, last } = versions;
-    match (first == present.first, last == present.last) {
+    match (first == struct_versions.first, last == struct_versions.last) {
         (true, true) => String::new(),
         (false, true) => format!("From version {first} on."),
         (true, false) => format!("Up to version {last}."),
@@ -185,7 +185,7 @@ fn describe_versions(versions: Versions, present: Versions) -> String {
 }
 
 fn rust_type(field: &Field) -> Result<String> {
-    let element = match element(field) {
+    let element = match element_type(field) {
         "bool" => "bool",
         "int8" => "i8",
         "int16" => "i16",
@@ -209,6 +209,6 @@ fn rust_type(field: &Field) -> Result<String> {
 }
 
 /// Returns the type of a field, or its element type if it is an array.
-fn element(field: &Field) -> &str {
+fn element_type(field: &Field) -> &str {
     field.kind.strip_prefix("[]").unwrap_or(&field.kind)
 }

@@ -107,12 +107,12 @@ impl AssignmentBuilder<'_> {
     /// the current owner. The most loaded owners are tried first. Returns `false` if there is no
     /// such move.
     fn move_one(&mut self) -> bool {
-        let least = self.by_load.first().map_or(0, |(load, _)| *load);
+        let min_load = self.by_load.first().map_or(0, |(load, _)| *load);
         let candidates = self
             .by_load
             .iter()
             .rev()
-            .take_while(|(load, _)| least + 1 < *load);
+            .take_while(|(load, _)| min_load + 1 < *load);
         let mut moves = candidates.flat_map(|&(load, from)| {
             let member_state = self.members.get(&from).into_iter();
             member_state

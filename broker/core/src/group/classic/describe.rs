@@ -17,7 +17,7 @@ impl ClassicGroup {
         };
         GroupSummary {
             state,
-            members: self.members.len(),
+            member_count: self.members.len(),
             empty_since_ms: None,
             classic_protocol: Some(ClassicProtocol {
                 protocol_type: self.protocol_type.clone(),
@@ -32,17 +32,17 @@ impl ClassicGroup {
             .iter()
             .map(|(id, member)| MemberDescription {
                 id: id.clone(),
-                instance: member.profile.instance.clone(),
-                client: member.profile.client.clone(),
-                subscription: member.profile.subscription.clone(),
-                session_timeout_ms: member.profile.session_timeout_ms,
-                rebalance_timeout_ms: member.profile.rebalance_timeout_ms,
+                instance: member.info.instance.clone(),
+                client: member.info.client.clone(),
+                subscription: member.info.subscription.clone(),
+                session_timeout_ms: member.info.session_timeout_ms,
+                rebalance_timeout_ms: member.info.rebalance_timeout_ms,
                 epoch: self.epoch,
-                assigned: member.assigned.partitions.clone(),
+                assigned: member.assignment.partitions.clone(),
                 revoking: Vec::new(),
                 classic: Some(ClassicPayloads {
                     metadata: member.metadata(&self.protocol),
-                    assignment: member.assigned.bytes.clone(),
+                    assignment: member.assignment.bytes.clone(),
                 }),
             })
             .collect()

@@ -23,15 +23,15 @@ pub(in crate::group) struct Generation {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::group) struct GenerationMember {
-    pub(in crate::group) profile: MemberProfile,
+    pub(in crate::group) info: MemberInfo,
     /// The member's metadata for the generation's protocol.
     pub(in crate::group) metadata: Bytes,
-    pub(in crate::group) assigned: MemberAssignment,
+    pub(in crate::group) assignment: MemberAssignment,
 }
 
 /// The properties of a member that do not depend on the selected assignment protocol.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::group) struct MemberProfile {
+pub(in crate::group) struct MemberInfo {
     pub(in crate::group) instance: Option<InstanceId>,
     pub(in crate::group) client: Client,
     pub(in crate::group) session_timeout_ms: u32,
@@ -46,15 +46,13 @@ impl Generation {
     /// Approximate memory use. The encoded form is smaller.
     pub(in crate::group) fn bytes(&self) -> usize {
         let members = self.members.values().map(|member_state| {
-            member_state.profile.bytes()
-                + member_state.metadata.len()
-                + member_state.assigned.size()
+            member_state.info.bytes() + member_state.metadata.len() + member_state.assignment.size()
         });
         self.protocol_type.len() + self.protocol.len() + members.sum::<usize>()
     }
 }
 
-impl MemberProfile {
+impl MemberInfo {
     /// Approximate memory use of a member, excluding its metadata and assignment.
     pub(super) fn bytes(&self) -> usize {
         let instance = self.instance.as_ref();

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use super::generation::{Generation, GenerationMember, MemberProfile};
-use super::messages::{Join, Joined, JoinedMember, MemberAssignment, Protocol, Synced};
+use super::generation::{Generation, GenerationMember, MemberInfo};
+use super::messages::{
+    JoinRequest, JoinResponse, JoinedMember, MemberAssignment, Protocol, SyncResponse,
+};
 use crate::group::key::{GroupEpoch, InstanceId, MemberId};
 use crate::names::TopicName;
 use crate::replica::Ticket;
@@ -47,9 +49,9 @@ pub(in crate::group) struct ClassicGroup {
 
 #[derive(Debug)]
 pub(in crate::group) struct Member {
-    pub(super) profile: MemberProfile,
+    pub(super) info: MemberInfo,
     pub(super) protocols: Vec<Protocol>,
-    pub(super) assigned: MemberAssignment,
+    pub(super) assignment: MemberAssignment,
     /// The member's pending join or sync request.
     pub(super) pending_request: Option<Ticket>,
     /// Whether the member id has been sent to the client.
@@ -68,11 +70,11 @@ const REBALANCE_TIMEOUT_MIN_MS: u32 = 1_000;
 const PENDING_MEMBER_BYTES: usize = 160;
 
 impl Member {
-    pub(super) fn new(join: Join, now_ms: u64) -> Member {
+    pub(super) fn new(join: JoinRequest, now_ms: u64) -> Member {
         Member {
-            profile: profile(&join),
+            info: member_info(&join),
             protocols: join.protocols,
-            assigned: MemberAssignment::default(),
+            assignment: MemberAssignment::default(),
             pending_request: None,
             id_delivered: false,
             last_heartbeat_ms: now_ms,
@@ -81,11 +83,11 @@ impl Member {
     }
 
     /// Updates the member from a new join request.
-    pub(super) fn update(&mut self, join: Join, now_ms: u64) {
+    pub(super) fn update(&mut self, join: JoinRequest, now_ms: u64) {
         // As in Kafka, a static member stays static if it joins again without its instance id.
-        let instance = self.profile.instance.take();
-        self.profile = profile(&join);
-        self.profile.instance = join.instance.or(instance);
+        let instance = self.info.instance.take();
+        self.info = member_info(&join);
+        self.info.instance = join.instance.or(instance);
         self.protocols = join.protocols;
         self.last_heartbeat_ms = now_ms;
     }
@@ -110,7 +112,7 @@ impl Member {
         if self.pending_request.is_some() {
             return None;
         }
-        let timeout_ms = u64::from(self.profile.session_timeout_ms);
+        let timeout_ms = u64::from(self.info.session_timeout_ms);
         let session_end_ms = self.last_heartbeat_ms.max(sessions_start_ms) + timeout_ms;
         Some(session_end_ms.min(self.evict_at_ms.unwrap_or(u64::MAX)))
     }
@@ -120,7 +122,7 @@ impl Member {
     pub(super) fn metadata_bytes(&self) -> usize {
         let protocols = self.protocols.iter();
         let longest = protocols.map(|protocol| protocol.metadata.len()).max();
-        self.profile.bytes() + longest.unwrap_or_default()
+        self.info.bytes() + longest.unwrap_or_default()
     }
 
     /// Approximate memory use.
@@ -129,12 +131,12 @@ impl Member {
             .protocols
             .iter()
             .map(|protocol| protocol.name.len() + protocol.metadata.len());
-        self.profile.bytes() + protocols.sum::<usize>() + self.assigned.size()
+        self.info.bytes() + protocols.sum::<usize>() + self.assignment.size()
     }
 }
 
-fn profile(join: &Join) -> MemberProfile {
-    MemberProfile {
+fn member_info(join: &JoinRequest) -> MemberInfo {
+    MemberInfo {
         instance: join.instance.clone(),
         client: join.client.clone().truncated(),
         session_timeout_ms: join.session_timeout_ms,
@@ -154,12 +156,12 @@ impl ClassicGroup {
     ) -> ClassicGroup {
         let member = |(id, member_state): (&MemberId, &GenerationMember)| {
             let member = Member {
-                profile: member_state.profile.clone(),
+                info: member_state.info.clone(),
                 protocols: vec![Protocol {
                     name: persisted.protocol.clone(),
                     metadata: member_state.metadata.clone(),
                 }],
-                assigned: member_state.assigned.clone(),
+                assignment: member_state.assignment.clone(),
                 pending_request: None,
                 id_delivered: true,
                 last_heartbeat_ms: now_ms,
@@ -190,9 +192,9 @@ impl ClassicGroup {
     pub(super) fn generation(&self) -> Generation {
         let member_state = |(id, member): (&MemberId, &Member)| {
             let member_state = GenerationMember {
-                profile: member.profile.clone(),
+                info: member.info.clone(),
                 metadata: member.metadata(&self.protocol),
-                assigned: member.assigned.clone(),
+                assignment: member.assignment.clone(),
             };
             (id.clone(), member_state)
         };
@@ -209,7 +211,7 @@ impl ClassicGroup {
         self.leader.as_ref().expect("a generation has a leader")
     }
 
-    pub(super) fn leads(&self, id: &MemberId) -> bool {
+    pub(super) fn is_leader(&self, id: &MemberId) -> bool {
         self.leader.as_ref() == Some(id)
     }
 
@@ -219,8 +221,9 @@ impl ClassicGroup {
     }
 
     /// Returns the static member with this instance id.
-    pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
-        let has_instance = |member: &Member| member.profile.instance.as_ref() == Some(instance);
+    pub(super) fn find_static_member(&self, find_static_member: &InstanceId) -> Option<&MemberId> {
+        let has_instance =
+            |member: &Member| member.info.instance.as_ref() == Some(find_static_member);
         self.members
             .iter()
             .find(|(_, member)| has_instance(member))
@@ -268,7 +271,7 @@ impl ClassicGroup {
     pub(super) fn elect_leader(&mut self) -> bool {
         let members = self.members.iter();
         let mut joined = members.filter(|(_, member)| member.pending_request.is_some());
-        let previous = joined.clone().find(|(id, _)| self.leads(id));
+        let previous = joined.clone().find(|(id, _)| self.is_leader(id));
         let elected = previous.or_else(|| joined.next()).map(|(id, _)| id.clone());
         self.leader = elected;
         self.leader.is_some()
@@ -278,7 +281,7 @@ impl ClassicGroup {
     pub(super) fn rebalance_timeout_ms(&self) -> u64 {
         self.members
             .values()
-            .map(|member| member.profile.rebalance_timeout_ms)
+            .map(|member| member.info.rebalance_timeout_ms)
             .max()
             .unwrap_or_default()
             .max(REBALANCE_TIMEOUT_MIN_MS)
@@ -310,15 +313,15 @@ impl ClassicGroup {
     }
 
     /// Builds the join response for a member of the current generation.
-    pub(super) fn join_response(&self, id: &MemberId) -> Joined {
-        Joined {
+    pub(super) fn join_response(&self, id: &MemberId) -> JoinResponse {
+        JoinResponse {
             member: id.clone(),
             generation: self.epoch.into(),
             protocol_type: self.protocol_type.clone(),
             protocol: self.protocol.clone(),
             leader: self.leader().clone(),
             skip_assignment: false,
-            members: if self.leads(id) {
+            members: if self.is_leader(id) {
                 self.joined_members()
             } else {
                 Vec::new()
@@ -331,15 +334,15 @@ impl ClassicGroup {
             .iter()
             .map(|(id, member)| JoinedMember {
                 id: id.clone(),
-                instance: member.profile.instance.clone(),
+                instance: member.info.instance.clone(),
                 metadata: member.metadata(&self.protocol),
             })
             .collect()
     }
 
     /// Builds the sync response for an assignment.
-    pub(super) fn sync_response(&self, assigned: &MemberAssignment) -> Synced {
-        Synced {
+    pub(super) fn sync_response(&self, assigned: &MemberAssignment) -> SyncResponse {
+        SyncResponse {
             protocol_type: self.protocol_type.clone(),
             protocol: self.protocol.clone(),
             assignment: assigned.bytes.clone(),
@@ -349,7 +352,7 @@ impl ClassicGroup {
     pub(in crate::group) fn subscribed_topics(&self) -> BTreeSet<&TopicName> {
         self.members
             .values()
-            .flat_map(|member| member.profile.subscription.topics())
+            .flat_map(|member| member.info.subscription.topics())
             .collect()
     }
 

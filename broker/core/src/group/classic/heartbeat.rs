@@ -46,7 +46,7 @@ impl Coordinator {
     ) -> Result<Response, Rejection> {
         self.check_storage()?;
         let mut group = self.classic.take(key);
-        let members = group.members.len();
+        let member_count_before = group.members.len();
         let results: Vec<_> = leavers
             .into_iter()
             .map(|leaver| {
@@ -59,12 +59,12 @@ impl Coordinator {
                 Ok(())
             })
             .collect();
-        if group.members.len() < members {
+        if group.members.len() < member_count_before {
             self.prepare_rebalance(key, &mut group);
         }
         self.try_complete_join(key, &mut group);
         self.classic.put(key, group);
-        self.arm(key);
+        self.schedule_timer(key);
         Ok(Response::Left(results))
     }
 }
@@ -78,7 +78,7 @@ impl ClassicGroup {
     ) -> Result<MemberId, Rejection> {
         let (id, instance) = match leaving_member {
             LeavingMember::Instance(instance) => {
-                let current = self.instance(&instance).cloned();
+                let current = self.find_static_member(&instance).cloned();
                 let group = key.clone();
                 return current.ok_or(Rejection::UnknownInstance { group, instance });
             }
@@ -86,7 +86,7 @@ impl ClassicGroup {
         };
         let current = instance
             .as_ref()
-            .and_then(|instance| self.instance(instance));
+            .and_then(|instance| self.find_static_member(instance));
         match (&instance, current) {
             (Some(instance), Some(current)) if *current != id => {
                 Err(fenced_instance(instance, current))

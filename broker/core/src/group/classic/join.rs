@@ -1,7 +1,7 @@
 //! Joining a classic group.
 
 use super::group::{ClassicGroup, Member, Phase};
-use super::messages::{Join, Response};
+use super::messages::{JoinRequest, Response};
 use crate::group::coordinator::Coordinator;
 use crate::group::key::{GroupKey, InstanceId, MemberId};
 use crate::group::limits::{
@@ -16,7 +16,7 @@ use crate::replica::Ticket;
 /// Classification of a join request by the member's identity.
 enum JoinKind {
     New,
-    Known(MemberId),
+    Rejoin(MemberId),
     /// The new member replaces the given static member, which has the same instance id.
     Replaces(MemberId),
 }
@@ -26,7 +26,7 @@ impl Coordinator {
     pub(super) fn join_classic(
         &mut self,
         key: &GroupKey,
-        join: Join,
+        join: JoinRequest,
         new_id: MemberId,
         ticket: Ticket,
     ) -> Result<Option<Response>, Rejection> {
@@ -42,12 +42,12 @@ impl Coordinator {
         let mut group = self.classic.take(key);
         let response = self.join_group(key, &mut group, join, new_id, ticket);
         self.classic.put(key, group);
-        self.arm(key);
+        self.schedule_timer(key);
         response
     }
 
     /// Creates a classic group, or converts an empty group into one.
-    fn ensure_classic(&mut self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
+    fn ensure_classic(&mut self, key: &GroupKey, join: &JoinRequest) -> Result<(), Rejection> {
         let existing = self.groups.get(key);
         if existing.is_some_and(|group| !group.members.is_empty()) {
             return Err(Rejection::GroupKindMismatch { group: key.clone() });
@@ -71,14 +71,14 @@ impl Coordinator {
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
-        join: Join,
+        join: JoinRequest,
         new_id: MemberId,
         ticket: Ticket,
     ) -> Result<Option<Response>, Rejection> {
         let kind = group.classify_join(key, &join)?;
         let existing_id = match &kind {
             JoinKind::New => None,
-            JoinKind::Known(id) | JoinKind::Replaces(id) => Some(id),
+            JoinKind::Rejoin(id) | JoinKind::Replaces(id) => Some(id),
         };
         group.check_protocols(key, &join, existing_id)?;
         self.check_size(group, &join, existing_id)?;
@@ -101,7 +101,7 @@ impl Coordinator {
                 }
                 self.add_classic_member(key, group, id, join, ticket);
             }
-            JoinKind::Known(id) => {
+            JoinKind::Rejoin(id) => {
                 let member = group.members.get(&id).expect("the member exists");
                 let same_protocols = member.protocols == join.protocols;
                 let has_missed_response = match group.phase {
@@ -109,7 +109,7 @@ impl Coordinator {
                     Phase::Completing => same_protocols,
                     // In a stable group, the leader rejoins to trigger a new assignment after
                     // topics have changed. Its join is therefore never treated as a retry.
-                    Phase::Stable => same_protocols && !group.leads(&id),
+                    Phase::Stable => same_protocols && !group.is_leader(&id),
                 };
                 if has_missed_response {
                     let member = group.members.get_mut(&id).expect("the member exists");
@@ -131,18 +131,18 @@ impl Coordinator {
     fn check_size(
         &self,
         group: &ClassicGroup,
-        join: &Join,
+        join: &JoinRequest,
         existing_id: Option<&MemberId>,
     ) -> Result<(), Rejection> {
-        let new = Member::new(join.clone(), 0);
-        let bytes = group.metadata_bytes(existing_id) + new.metadata_bytes();
+        let new_member = Member::new(join.clone(), 0);
+        let bytes = group.metadata_bytes(existing_id) + new_member.metadata_bytes();
         if bytes > CLASSIC_METADATA_BYTES_MAX {
             return Err(Rejection::MetadataTooLarge { bytes });
         }
         let existing = existing_id.and_then(|id| group.members.get(id));
         match existing {
             None => self.check_growth(),
-            Some(existing) if existing.bytes() < new.bytes() => self.check_rejoin(),
+            Some(existing) if existing.bytes() < new_member.bytes() => self.check_rejoin(),
             Some(_) => Ok(()),
         }
     }
@@ -153,7 +153,7 @@ impl Coordinator {
         key: &GroupKey,
         group: &mut ClassicGroup,
         id: MemberId,
-        join: Join,
+        join: JoinRequest,
         ticket: Ticket,
     ) {
         let now_ms = self.context.now.monotonic_ms;
@@ -189,7 +189,7 @@ impl Coordinator {
         key: &GroupKey,
         group: &mut ClassicGroup,
         id: MemberId,
-        join: Join,
+        join: JoinRequest,
         ticket: Ticket,
     ) {
         let now_ms = self.context.now.monotonic_ms;
@@ -206,14 +206,14 @@ impl Coordinator {
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
-        old: MemberId,
+        old_id: MemberId,
         id: MemberId,
-        join: Join,
+        join: JoinRequest,
         ticket: Ticket,
     ) -> Option<Response> {
         let now_ms = self.context.now.monotonic_ms;
         let can_skip_assignment = join.can_skip_assignment;
-        let mut member = group.members.remove(&old).expect("the member exists");
+        let mut member = group.members.remove(&old_id).expect("the member exists");
         if let Some(pending_ticket) = member.pending_request.take() {
             let instance = join
                 .instance
@@ -223,13 +223,13 @@ impl Coordinator {
             let fenced = Rejection::FencedInstance { instance, current };
             self.complete_request(key, pending_ticket, Err(fenced));
         }
-        let same_subscription = member.profile.subscription == join.subscription;
+        let same_subscription = member.info.subscription == join.subscription;
         member.update(join, now_ms);
         member.id_delivered = true;
         member.evict_at_ms = None;
         group.members.insert(id.clone(), member);
-        let leads = group.leads(&old);
-        if leads {
+        let is_leader = group.is_leader(&old_id);
+        if is_leader {
             group.leader = Some(id.clone());
         }
         if group.phase == Phase::Stable
@@ -238,12 +238,12 @@ impl Coordinator {
         {
             self.write(key, Change::Generation(Box::new(group.generation())));
             let mut joined = group.join_response(&id);
-            joined.skip_assignment = leads && can_skip_assignment;
-            if leads && !can_skip_assignment {
+            joined.skip_assignment = is_leader && can_skip_assignment;
+            if is_leader && !can_skip_assignment {
                 // The leader must not compute a new assignment, but this client does not understand
                 // `skip_assignment`. Report the old member id as the leader, so that the client
                 // acts as a follower.
-                joined.leader = old;
+                joined.leader = old_id;
                 joined.members.clear();
             }
             return Some(Response::Joined(Box::new(joined)));
@@ -273,24 +273,24 @@ impl Coordinator {
 }
 
 impl ClassicGroup {
-    fn classify_join(&self, key: &GroupKey, join: &Join) -> Result<JoinKind, Rejection> {
+    fn classify_join(&self, key: &GroupKey, join: &JoinRequest) -> Result<JoinKind, Rejection> {
         let same_instance = join
             .instance
             .as_ref()
-            .and_then(|instance| Some((instance, self.instance(instance)?)));
+            .and_then(|instance| Some((instance, self.find_static_member(instance)?)));
         match (&join.member, same_instance) {
             (None, None) => Ok(JoinKind::New),
             (None, Some((_, current))) => Ok(JoinKind::Replaces(current.clone())),
             (Some(id), Some((instance, current))) => {
                 if id == current {
-                    Ok(JoinKind::Known(id.clone()))
+                    Ok(JoinKind::Rejoin(id.clone()))
                 } else {
                     Err(fenced_instance(instance, current))
                 }
             }
             (Some(id), None) if self.pending_members.contains_key(id) => Ok(JoinKind::New),
             (Some(id), None) if join.instance.is_none() && self.members.contains_key(id) => {
-                Ok(JoinKind::Known(id.clone()))
+                Ok(JoinKind::Rejoin(id.clone()))
             }
             (Some(id), None) => Err(unknown_member(key, id)),
         }
@@ -300,7 +300,7 @@ impl ClassicGroup {
     fn check_protocols(
         &self,
         key: &GroupKey,
-        join: &Join,
+        join: &JoinRequest,
         existing_id: Option<&MemberId>,
     ) -> Result<(), Rejection> {
         if self.members.is_empty()
@@ -323,7 +323,7 @@ pub fn check_session_timeout(timeout_ms: u32) -> Result<(), Rejection> {
     check_timeout("session_timeout_ms", timeout_ms, &SESSION_TIMEOUT_MS)
 }
 
-fn check_protocol_list(join: &Join) -> Result<(), Rejection> {
+fn check_protocol_list(join: &JoinRequest) -> Result<(), Rejection> {
     let count = join.protocols.len();
     if join.protocol_type.is_empty() || count == 0 {
         return Err(Rejection::NoProtocol);

@@ -24,13 +24,13 @@ pub enum Request {
     /// Joins or rejoins the group. The [`Response::Joined`] response is sent once all members have
     /// joined, which may take minutes.
     Join {
-        join: Box<Join>,
+        join: Box<JoinRequest>,
         /// A newly generated member id, which is assigned to the member if it needs one.
         new_id: MemberId,
     },
     /// Fetches the member's assignment. The leader also submits all assignments. The
     /// [`Response::Synced`] response is sent once the leader has done so.
-    Sync(Box<Sync>),
+    Sync(Box<SyncRequest>),
     /// The response is [`Response::Done`].
     Heartbeat(Caller),
     /// Removes members from the group. The response is [`Response::Left`].
@@ -44,7 +44,7 @@ pub enum Request {
 
 /// See [`Request::Join`].
 #[derive(Clone, Debug)]
-pub struct Join {
+pub struct JoinRequest {
     /// `None` until the coordinator has assigned an id.
     pub member: Option<MemberId>,
     /// Instance id of a static member. The joining member replaces any existing member with the
@@ -89,7 +89,7 @@ pub struct Caller {
 
 /// See [`Request::Sync`].
 #[derive(Clone, Debug)]
-pub struct Sync {
+pub struct SyncRequest {
     pub caller: Caller,
     /// The [`Joined::protocol_type`] that the member expects.
     pub protocol_type: Option<String>,
@@ -126,8 +126,8 @@ pub enum LeavingMember {
 pub enum Response {
     /// The member must rejoin with this id.
     MemberIdRequired(MemberId),
-    Joined(Box<Joined>),
-    Synced(Synced),
+    Joined(Box<JoinResponse>),
+    Synced(SyncResponse),
     Done,
     /// One result per leaving member, in request order.
     Left(Vec<Result<(), Rejection>>),
@@ -137,7 +137,7 @@ pub enum Response {
 
 /// The response to a successful join.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Joined {
+pub struct JoinResponse {
     pub member: MemberId,
     pub generation: GenerationId,
     pub protocol_type: String,
@@ -162,7 +162,7 @@ pub struct JoinedMember {
 
 /// The response to a successful sync.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Synced {
+pub struct SyncResponse {
     pub protocol_type: String,
     /// The selected assignment protocol.
     pub protocol: String,

@@ -32,12 +32,12 @@ mod sync;
 
 pub(super) use generation::Generation;
 #[cfg(test)]
-pub(super) use generation::{GenerationMember, MemberProfile};
+pub(super) use generation::{GenerationMember, MemberInfo};
 pub(super) use group::ClassicGroup;
 pub(super) use groups::ClassicGroups;
 pub use join::check_session_timeout;
 pub use messages::{
-    Caller, GenerationId, Join, Joined, JoinedMember, LeavingMember, MemberAssignment, Protocol,
-    Request, Response, Sync, Synced,
+    Caller, GenerationId, JoinRequest, JoinResponse, JoinedMember, LeavingMember, MemberAssignment,
+    Protocol, Request, Response, SyncRequest, SyncResponse,
 };
 pub(super) use record::{generation_message, read_generation};

@@ -61,9 +61,9 @@ impl Coordinator {
             return;
         }
         // Static members are kept until their session times out.
-        group.members.retain(|_, member| {
-            member.pending_request.is_some() || member.profile.instance.is_some()
-        });
+        group
+            .members
+            .retain(|_, member| member.pending_request.is_some() || member.info.instance.is_some());
         if group.members.is_empty() {
             self.mark_classic_empty(key, group);
         } else if group.elect_leader() {
@@ -118,12 +118,12 @@ impl Coordinator {
         group
             .pending_members
             .retain(|_, deadline_ms| *deadline_ms > now_ms);
-        let members = group.members.len();
+        let member_count_before = group.members.len();
         group.members.retain(|_, member| {
             let expires_at_ms = member.expires_at_ms(sessions_start_ms);
             expires_at_ms.is_none_or(|expires_at_ms| expires_at_ms > now_ms)
         });
-        if group.members.len() < members {
+        if group.members.len() < member_count_before {
             self.prepare_rebalance(key, &mut group);
         }
         self.try_complete_join(key, &mut group);
@@ -145,6 +145,6 @@ impl Coordinator {
             }
         }
         self.classic.put(&key, group);
-        self.arm(&key);
+        self.schedule_timer(&key);
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
-use super::generation::{Generation, GenerationMember, MemberProfile};
+use super::generation::{Generation, GenerationMember, MemberInfo};
 use super::messages::MemberAssignment;
 use crate::group::key::{InstanceId, MemberId};
 use crate::group::record::{epoch, invalid_key, read_topics, topic_id};
@@ -27,7 +27,7 @@ pub(in crate::group) fn generation_message(generation: &Generation) -> pb::Gener
 
 fn member_message((id, member_state): (&MemberId, &GenerationMember)) -> pb::ClassicMember {
     let mut partitions: BTreeMap<Uuid, Vec<u32>> = BTreeMap::new();
-    for partition in &member_state.assigned.partitions {
+    for partition in &member_state.assignment.partitions {
         let indexes = partitions.entry(partition.topic).or_default();
         indexes.push(partition.index);
     }
@@ -36,7 +36,7 @@ fn member_message((id, member_state): (&MemberId, &GenerationMember)) -> pb::Cla
         topic: topic.as_bytes().to_vec(),
         partitions,
     });
-    let profile = &member_state.profile;
+    let profile = &member_state.info;
     let topics = profile.subscription.topics().iter();
     pb::ClassicMember {
         id: id.to_string(),
@@ -47,7 +47,7 @@ fn member_message((id, member_state): (&MemberId, &GenerationMember)) -> pb::Cla
         session_timeout_ms: profile.session_timeout_ms,
         rebalance_timeout_ms: profile.rebalance_timeout_ms,
         metadata: member_state.metadata.clone(),
-        assignment: member_state.assigned.bytes.clone(),
+        assignment: member_state.assignment.bytes.clone(),
         partitions: partitions.collect(),
     }
 }
@@ -79,7 +79,7 @@ fn read_member(message: pb::ClassicMember) -> Result<(MemberId, GenerationMember
         partitions.extend(keys.map(|index| topic.partition(PartitionIdx(index))));
     }
     let instance = message.instance_id.as_deref().map(InstanceId::new);
-    let profile = MemberProfile {
+    let profile = MemberInfo {
         instance: instance.transpose().map_err(invalid_key)?,
         client: Client {
             id: message.client_id,
@@ -91,9 +91,9 @@ fn read_member(message: pb::ClassicMember) -> Result<(MemberId, GenerationMember
             .map_err(|error| WireError::Malformed(error.to_string()))?,
     };
     let member_state = GenerationMember {
-        profile,
+        info: profile,
         metadata: message.metadata,
-        assigned: MemberAssignment {
+        assignment: MemberAssignment {
             bytes: message.assignment,
             partitions,
         },

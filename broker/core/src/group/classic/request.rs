@@ -21,10 +21,9 @@ impl Coordinator {
             Request::Sync(sync) => self.sync_classic(key, *sync, ticket),
             Request::Heartbeat(caller) => self.heartbeat_classic(key, &caller).map(Some),
             Request::Leave(leavers) => self.leave_classic(key, leavers).map(Some),
-            Request::Commit {
-                caller: by,
-                offsets,
-            } => self.commit_classic(key, &by, offsets).map(Some),
+            Request::Commit { caller, offsets } => {
+                self.commit_classic(key, &caller, offsets).map(Some)
+            }
         };
         Ok(response?.map(messages::Response::Classic))
     }
@@ -34,7 +33,7 @@ impl ClassicGroup {
     /// Rejects a caller that is not a member or has the wrong generation.
     pub(super) fn check_caller(&self, key: &GroupKey, caller: &Caller) -> Result<(), Rejection> {
         if let Some(instance) = &caller.instance {
-            match self.instance(instance) {
+            match self.find_static_member(instance) {
                 Some(current) if *current != caller.member => {
                     return Err(fenced_instance(instance, current));
                 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::group::{ClassicGroup, Phase};
 use super::join::unknown_member;
-use super::messages::{MemberAssignment, Response, Sync};
+use super::messages::{MemberAssignment, Response, SyncRequest};
 use crate::group::coordinator::Coordinator;
 use crate::group::key::{GroupKey, MemberId};
 use crate::group::limits::CLASSIC_ASSIGNMENTS_BYTES_MAX;
@@ -17,7 +17,7 @@ impl Coordinator {
     pub(super) fn sync_classic(
         &mut self,
         key: &GroupKey,
-        sync: Sync,
+        sync: SyncRequest,
         ticket: Ticket,
     ) -> Result<Option<Response>, Rejection> {
         self.check_storage()?;
@@ -27,7 +27,7 @@ impl Coordinator {
         let mut group = self.classic.take(key);
         let response = self.sync_group(key, &mut group, sync, ticket);
         self.classic.put(key, group);
-        self.arm(key);
+        self.schedule_timer(key);
         response
     }
 
@@ -35,7 +35,7 @@ impl Coordinator {
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
-        sync: Sync,
+        sync: SyncRequest,
         ticket: Ticket,
     ) -> Result<Option<Response>, Rejection> {
         group.check_caller(key, &sync.caller)?;
@@ -47,16 +47,16 @@ impl Coordinator {
                 self.record_sync(group, id);
                 let member = group.members.get(id).expect("the caller was validated");
                 Ok(Some(Response::Synced(
-                    group.sync_response(&member.assigned),
+                    group.sync_response(&member.assignment),
                 )))
             }
-            Phase::Completing if group.leads(id) => {
+            Phase::Completing if group.is_leader(id) => {
                 check_assignments(&sync.assignments)?;
                 self.record_sync(group, id);
                 self.apply_classic_assignments(key, group, sync.assignments);
                 let member = group.members.get(id).expect("the caller was validated");
                 Ok(Some(Response::Synced(
-                    group.sync_response(&member.assigned),
+                    group.sync_response(&member.assignment),
                 )))
             }
             Phase::Completing => {
@@ -85,12 +85,12 @@ impl Coordinator {
         let mut assignments: BTreeMap<_, _> = assignments.into_iter().collect();
         let mut waiting = Vec::new();
         for (id, member) in &mut group.members {
-            member.assigned = assignments.remove(id).unwrap_or_default();
-            member.assigned.partitions.sort();
-            member.assigned.partitions.dedup();
+            member.assignment = assignments.remove(id).unwrap_or_default();
+            member.assignment.partitions.sort();
+            member.assignment.partitions.dedup();
             if let Some(ticket) = member.pending_request.take() {
                 member.last_heartbeat_ms = now_ms;
-                waiting.push((ticket, member.assigned.clone()));
+                waiting.push((ticket, member.assignment.clone()));
             }
         }
         group.phase = Phase::Stable;
@@ -103,7 +103,7 @@ impl Coordinator {
 }
 
 impl ClassicGroup {
-    fn check_protocol(&self, key: &GroupKey, sync: &Sync) -> Result<(), Rejection> {
+    fn check_protocol(&self, key: &GroupKey, sync: &SyncRequest) -> Result<(), Rejection> {
         let matches_actual = |requested: &Option<String>, actual: &String| {
             requested.as_ref().is_none_or(|it| it == actual)
         };

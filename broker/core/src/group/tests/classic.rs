@@ -9,7 +9,8 @@ mod timeouts;
 use bytes::Bytes;
 
 use crate::group::classic::{
-    self, Caller, Join, Joined, LeavingMember, MemberAssignment, Protocol, Sync, Synced,
+    self, Caller, JoinRequest, JoinResponse, LeavingMember, MemberAssignment, Protocol,
+    SyncRequest, SyncResponse,
 };
 use crate::group::testing::{Harness, name, partition};
 use crate::group::*;
@@ -19,8 +20,8 @@ use crate::replica::Ticket;
 const GROUP: &str = "billing";
 
 /// A join request from a Kafka client that supports the `range` assignor.
-pub(super) fn join(client: &str) -> Join {
-    Join {
+pub(super) fn join(client: &str) -> JoinRequest {
+    JoinRequest {
         member: None,
         instance: None,
         client: Client {
@@ -46,7 +47,7 @@ fn protocols(names: &[&str]) -> Vec<Protocol> {
 }
 
 /// The caller identity of a member that has joined.
-fn caller(joined: &Joined) -> Caller {
+fn caller(joined: &JoinResponse) -> Caller {
     Caller {
         member: joined.member.clone(),
         instance: None,
@@ -80,24 +81,28 @@ impl Harness {
         }))
     }
 
-    fn join_classic(&mut self, join: Join) -> Ticket {
+    fn join_classic(&mut self, join: JoinRequest) -> Ticket {
         let name = join
             .instance
             .as_ref()
             .map_or(join.client.id.as_str(), |it| it.as_str());
-        let new_id = MemberId::new(&format!("{name}-{}", self.tickets)).unwrap();
+        let new_id = MemberId::new(&format!("{name}-{}", self.last_ticket)).unwrap();
         let join = Box::new(join);
         self.send_classic(classic::Request::Join { join, new_id })
     }
 
-    fn expect_joined(&mut self, ticket: Ticket) -> Joined {
+    fn expect_joined(&mut self, ticket: Ticket) -> JoinResponse {
         match self.take_classic_response(ticket) {
             Some(Ok(classic::Response::Joined(joined))) => *joined,
             other => panic!("{other:?}"),
         }
     }
 
-    fn sync(&mut self, joined: &Joined, assignments: &[(&Joined, &'static str)]) -> Ticket {
+    fn sync(
+        &mut self,
+        joined: &JoinResponse,
+        assignments: &[(&JoinResponse, &'static str)],
+    ) -> Ticket {
         let assignments = assignments.iter().map(|(to, text)| {
             let assigned = MemberAssignment {
                 bytes: Bytes::from_static(text.as_bytes()),
@@ -105,7 +110,7 @@ impl Harness {
             };
             (to.member.clone(), assigned)
         });
-        self.send_classic(classic::Request::Sync(Box::new(Sync {
+        self.send_classic(classic::Request::Sync(Box::new(SyncRequest {
             caller: caller(joined),
             protocol_type: Some(joined.protocol_type.clone()),
             protocol: None,
@@ -113,7 +118,7 @@ impl Harness {
         })))
     }
 
-    fn expect_synced(&mut self, ticket: Ticket) -> Synced {
+    fn expect_synced(&mut self, ticket: Ticket) -> SyncResponse {
         match self.take_classic_response(ticket) {
             Some(Ok(classic::Response::Synced(synced))) => synced,
             other => panic!("{other:?}"),
@@ -138,11 +143,11 @@ impl Harness {
     }
 
     /// Forms a stable group of two members: the leader and one other.
-    fn stable_pair(&mut self) -> [Joined; 2] {
+    fn stable_pair(&mut self) -> [JoinResponse; 2] {
         self.stable_pair_of(join("a"), join("b"))
     }
 
-    fn stable_pair_of(&mut self, first: Join, second: Join) -> [Joined; 2] {
+    fn stable_pair_of(&mut self, first: JoinRequest, second: JoinRequest) -> [JoinResponse; 2] {
         let tickets = [self.join_classic(first), self.join_classic(second)];
         self.advance(3_000);
         let [leader, other] = tickets.map(|ticket| self.expect_joined(ticket));

@@ -29,12 +29,15 @@ fn a_partition_moves_only_after_its_owner_releases_it() {
     let mut harness = Harness::new(&[("orders", 4)]);
     let mut first = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
     assert_eq!(first.assigned.len(), 4);
-    assert!(!first.heartbeat(&mut harness), "the assignment is unchanged");
+    assert!(
+        !first.heartbeat(&mut harness),
+        "the assignment is unchanged"
+    );
 
     let mut second = Consumer::join(&mut harness, GROUP, join("b", &["orders"]));
     assert_eq!(second.assigned, []);
     assert!(
-        harness.assigned.contains(&"a".to_owned()),
+        harness.notified_members.contains(&"a".to_owned()),
         "the member is notified"
     );
     assert_eq!(
@@ -54,7 +57,10 @@ fn a_partition_moves_only_after_its_owner_releases_it() {
         "the first has the revocation but may still be consuming"
     );
 
-    assert!(!first.heartbeat(&mut harness), "this heartbeat acknowledges the revocation");
+    assert!(
+        !first.heartbeat(&mut harness),
+        "this heartbeat acknowledges the revocation"
+    );
     assert!(second.heartbeat(&mut harness));
     assert_eq!(
         (
@@ -113,7 +119,11 @@ fn partitions_of_departed_and_expired_members_are_reassigned() {
         harness.advance(1_000);
         first.heartbeat(&mut harness);
     }
-    assert_eq!(first.assigned.len(), 3, "the other member's session has one second left");
+    assert_eq!(
+        first.assigned.len(),
+        3,
+        "the other member's session has one second left"
+    );
     harness.advance(1_000);
     assert!(first.heartbeat(&mut harness));
     assert_eq!(first.assigned.len(), 6);
@@ -361,20 +371,22 @@ fn a_rejected_join_reports_the_reason() {
             .request(GROUP, Request::Join(Box::new(join)))
             .unwrap_err()
     };
-    let quick = rejected(Join {
+    let short_session_error = rejected(Join {
         session_timeout_ms: 999,
         ..join("a", &["orders"])
     });
     assert!(
-        quick.to_string().contains("choose 1000 to 1800000"),
-        "{quick}"
+        short_session_error
+            .to_string()
+            .contains("choose 1000 to 1800000"),
+        "{short_session_error}"
     );
-    let slow = rejected(Join {
+    let long_rebalance_error = rejected(Join {
         rebalance_timeout_ms: 3_600_001,
         ..join("a", &["orders"])
     });
     assert!(matches!(
-        slow,
+        long_rebalance_error,
         Rejection::InvalidTimeout {
             field: std::borrow::Cow::Borrowed("rebalance_timeout_ms"),
             ..

@@ -5,7 +5,7 @@ use crate::group::*;
 
 const LIMIT_BYTES: usize = 1 << 20;
 
-fn bench() -> Harness {
+fn new_harness() -> Harness {
     let config = GroupConfig {
         state_bytes_max: LIMIT_BYTES,
         ..GroupConfig::default()
@@ -13,8 +13,8 @@ fn bench() -> Harness {
     Harness::with_config(&[("orders", 1_000)], config)
 }
 
-fn set_other_bytes(bench: &mut Harness, other_bytes: usize) {
-    bench.coordinator.set_memory_context(MemoryContext {
+fn set_other_bytes(harness: &mut Harness, other_bytes: usize) {
+    harness.coordinator.set_memory_context(MemoryContext {
         other_bytes,
         is_restoring: false,
     });
@@ -22,7 +22,7 @@ fn set_other_bytes(bench: &mut Harness, other_bytes: usize) {
 
 /// Returns whether each offset was stored.
 fn commit(
-    bench: &mut Harness,
+    harness: &mut Harness,
     group: &str,
     partitions: impl IntoIterator<Item = u32>,
 ) -> Result<Vec<bool>, Rejection> {
@@ -30,7 +30,7 @@ fn commit(
         .into_iter()
         .map(|index| (partition(1, index), offset(1)))
         .collect();
-    match bench.request(
+    match harness.request(
         group,
         Request::Commit {
             caller: None,
@@ -44,48 +44,51 @@ fn commit(
 
 #[test]
 fn new_groups_are_rejected_before_existing_ones_stop_growing() {
-    let mut bench = bench();
-    commit(&mut bench, "old", 0..500).unwrap();
-    set_other_bytes(&mut bench, LIMIT_BYTES / 4 * 3);
-    let error = commit(&mut bench, "new", [0]).unwrap_err().to_string();
+    let mut harness = new_harness();
+    commit(&mut harness, "old", 0..500).unwrap();
+    set_other_bytes(&mut harness, LIMIT_BYTES / 4 * 3);
+    let error = commit(&mut harness, "new", [0]).unwrap_err().to_string();
     assert!(
         error.ends_with("beyond 786432; delete unused groups, or raise memory.limit_bytes"),
         "{error}"
     );
-    assert_eq!(commit(&mut bench, "old", [500]), Ok(vec![true]));
+    assert_eq!(commit(&mut harness, "old", [500]), Ok(vec![true]));
 
-    set_other_bytes(&mut bench, LIMIT_BYTES);
-    assert_eq!(commit(&mut bench, "old", [0, 501]), Ok(vec![true, false]));
-    set_other_bytes(&mut bench, 0);
-    assert_eq!(commit(&mut bench, "new", [0]), Ok(vec![true]));
+    set_other_bytes(&mut harness, LIMIT_BYTES);
+    assert_eq!(commit(&mut harness, "old", [0, 501]), Ok(vec![true, false]));
+    set_other_bytes(&mut harness, 0);
+    assert_eq!(commit(&mut harness, "new", [0]), Ok(vec![true]));
 }
 
 #[test]
-fn groups_stored_above_the_limit_load_commit_and_take_a_member() {
-    let mut bench = bench();
-    bench.config.state_bytes_max = LIMIT_BYTES / 16;
-    commit(&mut bench, "old", 0..1_000).unwrap();
-    bench.restart();
-    assert!(bench.coordinator.memory_bytes() > bench.config.state_bytes_max);
+fn groups_stored_above_the_limit_still_load_and_accept_commits_and_one_member() {
+    let mut harness = new_harness();
+    harness.config.state_bytes_max = LIMIT_BYTES / 16;
+    commit(&mut harness, "old", 0..1_000).unwrap();
+    harness.restart();
+    assert!(harness.coordinator.memory_bytes() > harness.config.state_bytes_max);
 
-    assert_eq!(commit(&mut bench, "old", 0..1_000), Ok(vec![true; 1_000]));
-    assert!(commit(&mut bench, "new", [0]).is_err());
-    let member = Consumer::join(&mut bench, "old", join("first", &["orders"]));
+    assert_eq!(commit(&mut harness, "old", 0..1_000), Ok(vec![true; 1_000]));
+    assert!(commit(&mut harness, "new", [0]).is_err());
+    let member = Consumer::join(&mut harness, "old", join("first", &["orders"]));
     assert_eq!(member.assigned.len(), 1_000);
     let second = Request::Join(Box::new(join("second", &["orders"])));
-    let rejected = bench.request("old", second);
-    assert!(matches!(rejected, Err(Rejection::TooManyGroups { .. })));
+    let rejected = harness.request("old", second);
+    assert!(matches!(
+        rejected,
+        Err(Rejection::MemoryLimitExceeded { .. })
+    ));
 }
 
 #[test]
 fn restored_groups_count_as_stored() {
-    let mut bench = bench();
-    bench.coordinator.set_memory_context(MemoryContext {
+    let mut harness = new_harness();
+    harness.coordinator.set_memory_context(MemoryContext {
         other_bytes: LIMIT_BYTES,
         is_restoring: true,
     });
-    assert_eq!(commit(&mut bench, "old", 0..500), Ok(vec![true; 500]));
-    set_other_bytes(&mut bench, LIMIT_BYTES);
-    assert_eq!(commit(&mut bench, "old", [500]), Ok(vec![true]));
-    assert!(commit(&mut bench, "new", [0]).is_err());
+    assert_eq!(commit(&mut harness, "old", 0..500), Ok(vec![true; 500]));
+    set_other_bytes(&mut harness, LIMIT_BYTES);
+    assert_eq!(commit(&mut harness, "old", [500]), Ok(vec![true]));
+    assert!(commit(&mut harness, "new", [0]).is_err());
 }

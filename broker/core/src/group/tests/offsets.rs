@@ -19,7 +19,7 @@ fn progress(harness: &mut Harness, partition: PartitionKey) -> Progress {
     }
 }
 
-fn commit_outside(
+fn commit_as_non_member(
     harness: &mut Harness,
     partition: PartitionKey,
     position: u64,
@@ -49,15 +49,9 @@ fn a_member_commits_only_its_own_partitions() {
         (foreign, offset(9)),
         (partition(1, 2), offset(1)),
     ];
-    let by = Some(first.caller.clone());
+    let caller = Some(first.caller.clone());
     let response = harness
-        .request(
-            GROUP,
-            Request::Commit {
-                caller: by,
-                offsets,
-            },
-        )
+        .request(GROUP, Request::Commit { caller, offsets })
         .unwrap();
     let Response::Partitions(results) = response else {
         panic!("{response:?}");
@@ -95,12 +89,12 @@ fn a_regained_partition_rejects_commits_from_an_earlier_epoch() {
         progress(&mut harness, moved),
         Progress::Committed(offset(100))
     );
-    let stayed = before
+    let unmoved_partition = before
         .assigned
         .iter()
         .find(|partition| **partition != moved)
         .unwrap();
-    before.commit(&mut harness, *stayed, 50).unwrap();
+    before.commit(&mut harness, *unmoved_partition, 50).unwrap();
     first.commit(&mut harness, moved, 101).unwrap();
 }
 
@@ -158,7 +152,7 @@ fn a_recreated_topic_starts_without_offsets() {
     consumer.commit(&mut harness, partition(1, 0), 70).unwrap();
     let again = TopicInfo {
         id: topic_id(9),
-        partitions: 1,
+        partition_count: 1,
     };
     harness.set_topology(Topology::new([(name("orders"), again)]));
     assert!(consumer.heartbeat(&mut harness));
@@ -181,13 +175,13 @@ fn a_recreated_topic_starts_without_offsets() {
 #[test]
 fn non_members_change_offsets_only_while_the_group_is_empty() {
     let mut harness = Harness::new(&[("orders", 2)]);
-    commit_outside(&mut harness, partition(1, 1), 40).unwrap();
+    commit_as_non_member(&mut harness, partition(1, 1), 40).unwrap();
     let consumer = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
     assert_eq!(
         progress(&mut harness, partition(1, 1)),
         Progress::Committed(offset(40))
     );
-    let rejected = commit_outside(&mut harness, partition(1, 1), 41).unwrap_err();
+    let rejected = commit_as_non_member(&mut harness, partition(1, 1), 41).unwrap_err();
     assert!(
         matches!(rejected, Rejection::GroupNotEmpty { members: 1, .. }),
         "{rejected}"
@@ -206,7 +200,7 @@ fn non_members_change_offsets_only_while_the_group_is_empty() {
     harness
         .request(GROUP, Request::Leave(consumer.caller))
         .unwrap();
-    commit_outside(&mut harness, partition(1, 0), 41).unwrap();
+    commit_as_non_member(&mut harness, partition(1, 0), 41).unwrap();
     assert_eq!(
         harness.request(GROUP, delete),
         Ok(Response::Partitions(vec![Ok(())]))
@@ -242,7 +236,7 @@ fn offsets_expire_a_week_after_the_last_member_or_commit() {
         .request(GROUP, Request::Leave(consumer.caller))
         .unwrap();
     wait(&mut harness, 6);
-    commit_outside(&mut harness, partition(1, 0), 71).unwrap();
+    commit_as_non_member(&mut harness, partition(1, 0), 71).unwrap();
     harness.restart();
     wait(&mut harness, 6);
     assert_eq!(

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 
-use crate::group::classic::{Generation, GenerationMember, MemberAssignment, MemberProfile};
+use crate::group::classic::{Generation, GenerationMember, MemberAssignment, MemberInfo};
 use crate::group::record::{decode, encode};
 use crate::group::state::{Change, Membership, Ownership};
 use crate::group::testing::{key, name, offset, partition, topic_id};
@@ -58,7 +58,7 @@ fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> 
     let id = || MemberId::new("m").unwrap();
     let partitions = partitions.into_iter();
     let generation_member = GenerationMember {
-        profile: MemberProfile {
+        info: MemberInfo {
             instance: Some(InstanceId::new("pod-0").unwrap()),
             client: Client {
                 id: "billing".to_owned(),
@@ -69,7 +69,7 @@ fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> 
             subscription: Subscription::from_topics(vec![name("orders")]).unwrap(),
         },
         metadata: bytes.clone().into(),
-        assigned: MemberAssignment {
+        assignment: MemberAssignment {
             bytes: bytes.into(),
             partitions: partitions.map(|(topic, at)| partition(topic, at)).collect(),
         },
@@ -185,9 +185,9 @@ fn a_record_of_a_newer_version_is_not_skipped() {
     assert!(
         matches!(
             newer,
-            WireError::Newer {
+            WireError::UnsupportedVersion {
                 found: 2,
-                known: 1,
+                supported_max: 1,
                 ..
             }
         ),

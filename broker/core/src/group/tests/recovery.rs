@@ -10,7 +10,7 @@ use crate::group::*;
 const GROUP: &str = "billing";
 
 /// Generates group traffic of every kind.
-fn traffic(harness: &mut Harness) {
+fn generate_traffic(harness: &mut Harness) {
     let mut members: Vec<Consumer> = Vec::new();
     for round in 0..30_u64 {
         match round % 5 {
@@ -84,15 +84,9 @@ fn abandoning_rejects_all_held_responses() {
     let mut harness = Harness::new(&[("orders", 2)]);
     let consumer = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
     harness.commits_paused = true;
-    let by = Some(consumer.caller.clone());
+    let caller = Some(consumer.caller.clone());
     let offsets = vec![(partition(1, 0), offset(3))];
-    let commit = harness.send(
-        GROUP,
-        Request::Commit {
-            caller: by,
-            offsets,
-        },
-    );
+    let commit = harness.send(GROUP, Request::Commit { caller, offsets });
     let empty = Coordinator::new(
         harness.config,
         Replay::new(Offset::ZERO),
@@ -134,7 +128,7 @@ fn replay_matches_the_coordinator_at_every_step() {
     harness.verify_rewrites = true;
     let starts: BTreeSet<_> = (0..5)
         .map(|_| {
-            traffic(&mut harness);
+            generate_traffic(&mut harness);
             harness.log_start
         })
         .collect();
@@ -160,7 +154,7 @@ fn replay_matches_the_coordinator_at_every_step() {
 #[test]
 fn every_log_prefix_has_one_owner_per_partition() {
     let mut harness = Harness::new(&[("orders", 9), ("bills", 3)]);
-    traffic(&mut harness);
+    generate_traffic(&mut harness);
     let records: Vec<_> = harness
         .log
         .iter()
@@ -219,38 +213,32 @@ fn the_log_size_stays_bounded() {
     };
     let mut harness = Harness::with_config(&[("orders", 100)], config);
     let consumer = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
-    let mut longest = 0;
+    let mut max_log_bytes = 0;
     for round in 0..600 {
         let offsets = (0..100)
             .map(|index| (partition(1, index), offset(round)))
             .collect();
-        let by = Some(consumer.caller.clone());
+        let caller = Some(consumer.caller.clone());
         harness
-            .request(
-                GROUP,
-                Request::Commit {
-                    caller: by,
-                    offsets,
-                },
-            )
+            .request(GROUP, Request::Commit { caller, offsets })
             .unwrap();
-        longest = longest.max(harness.coordinator.outbox.log_bytes());
+        max_log_bytes = max_log_bytes.max(harness.coordinator.outbox.log_bytes());
         let end = harness.log_start;
         harness
             .log
             .retain(|batch| batch.header().end_offset() > end);
     }
-    let groups = harness.coordinator.groups.bytes() as u64;
+    let groups_bytes = harness.coordinator.groups.bytes() as u64;
     assert!(harness.log_start > Offset::ZERO);
-    let least = config.rewrite_threshold_bytes;
+    let threshold_bytes = config.rewrite_threshold_bytes;
     assert!(
-        (least..least + 5 * groups + 10_000).contains(&longest),
-        "{longest}, {groups}"
+        (threshold_bytes..threshold_bytes + 5 * groups_bytes + 10_000).contains(&max_log_bytes),
+        "{max_log_bytes}, {groups_bytes}"
     );
-    let read = harness.replay(harness.log_start);
-    assert!(read.log_bytes <= longest);
+    let replay = harness.replay(harness.log_start);
+    assert!(replay.log_bytes <= max_log_bytes);
     assert_eq!(
-        persistent_state(&read.groups),
+        persistent_state(&replay.groups),
         persistent_state(&harness.coordinator.groups)
     );
 }
@@ -296,7 +284,7 @@ fn groups_stay_within_the_memory_limit() {
         .find_map(|number| harness.request(&format!("g{number}"), join("m")).err())
         .expect("there is a bound");
     assert!(
-        matches!(rejected, Rejection::TooManyGroups { .. }),
+        matches!(rejected, Rejection::MemoryLimitExceeded { .. }),
         "{rejected}"
     );
     assert!(harness.coordinator.groups.bytes() < 22_000);

@@ -3,7 +3,7 @@
 use headwater_log::{crc32c, crc32c_append};
 use prost::Message as _;
 
-use super::State;
+use super::IdentityState;
 use crate::ids::{BrokerId, ClusterId, IncarnationId, StorageId};
 use crate::limits::{BOOT_ID_BYTES_MAX, INCARNATIONS_MAX};
 use crate::pb::metadata as pb;
@@ -19,7 +19,7 @@ const MAGIC: &[u8; 8] = b"HWIDENTY";
 /// A failure to decode the identity file.
 pub(super) enum FileError {
     /// Written by a newer version.
-    Newer {
+    UnsupportedVersion {
         version: u32,
     },
     Damaged {
@@ -28,7 +28,7 @@ pub(super) enum FileError {
     },
 }
 
-pub(super) fn encode(state: &State) -> Vec<u8> {
+pub(super) fn encode(state: &IdentityState) -> Vec<u8> {
     let message = pb::Identity {
         storage: state.storage.0.into(),
         cluster: state
@@ -38,7 +38,7 @@ pub(super) fn encode(state: &State) -> Vec<u8> {
         boot_id: state.boot_id.clone(),
         incarnations: state.incarnations.iter().map(|id| id.0.into()).collect(),
         last_write_time_ms: state.last_wall_ms,
-        clean_shutdown: state.clean,
+        clean_shutdown: state.clean_shutdown,
     };
     let message = message.encode_to_vec();
     let len = u32::try_from(message.len()).expect("an identity's parts are bounded");
@@ -52,28 +52,30 @@ pub(super) fn encode(state: &State) -> Vec<u8> {
     bytes
 }
 
-pub(super) fn decode(bytes: &[u8]) -> Result<State, FileError> {
+pub(super) fn decode(bytes: &[u8]) -> Result<IdentityState, FileError> {
     let damaged = |position, detail: &str| FileError::Damaged {
         position,
         detail: detail.into(),
     };
     let truncated = || damaged(bytes.len(), "the file is truncated");
-    let (covered, rest) = bytes
+    let (header_without_crc, rest) = bytes
         .split_at_checked(HEADER_BYTES - 4)
         .ok_or_else(truncated)?;
     let (crc, message) = rest.split_first_chunk::<4>().ok_or_else(truncated)?;
-    let (magic, rest) = covered.split_first_chunk::<8>().ok_or_else(truncated)?;
+    let (magic, rest) = header_without_crc
+        .split_first_chunk::<8>()
+        .ok_or_else(truncated)?;
     let (version, len) = rest.split_first_chunk::<4>().ok_or_else(truncated)?;
     if magic != MAGIC {
         return Err(damaged(0, "the file is not an identity file"));
     }
-    let computed = crc32c_append(crc32c(covered), message);
+    let computed = crc32c_append(crc32c(header_without_crc), message);
     if computed != u32::from_le_bytes(*crc) {
         return Err(damaged(HEADER_BYTES - 4, "its CRC-32C differs"));
     }
     let version = u32::from_le_bytes(*version);
     if version > FORMAT_VERSION {
-        return Err(FileError::Newer { version });
+        return Err(FileError::UnsupportedVersion { version });
     }
     if len != (message.len() as u32).to_le_bytes() {
         return Err(damaged(bytes.len(), "its length differs"));
@@ -81,7 +83,7 @@ pub(super) fn decode(bytes: &[u8]) -> Result<State, FileError> {
     read_message(message).map_err(|detail| damaged(HEADER_BYTES, &detail))
 }
 
-fn read_message(bytes: &[u8]) -> Result<State, String> {
+fn read_message(bytes: &[u8]) -> Result<IdentityState, String> {
     let message = pb::Identity::decode(bytes).map_err(|error| error.to_string())?;
     let incarnation = |id: &Vec<u8>| IncarnationId::from_slice(id).ok_or("bad incarnation id");
     if message.incarnations.len() > INCARNATIONS_MAX {
@@ -94,7 +96,7 @@ fn read_message(bytes: &[u8]) -> Result<State, String> {
         [] => None,
         id => Some(ClusterId::from_slice(id).ok_or("bad cluster id")?),
     };
-    Ok(State {
+    Ok(IdentityState {
         storage: StorageId::from_slice(&message.storage).ok_or("bad storage id")?,
         cluster,
         broker: (message.broker != 0).then_some(BrokerId(message.broker)),
@@ -105,7 +107,7 @@ fn read_message(bytes: &[u8]) -> Result<State, String> {
             .map(incarnation)
             .collect::<Result<_, _>>()?,
         last_wall_ms: message.last_write_time_ms,
-        clean: message.clean_shutdown,
+        clean_shutdown: message.clean_shutdown,
     })
 }
 
@@ -116,15 +118,15 @@ mod tests {
     use crate::metadata::testing::{CLUSTER, STORAGE, incarnation};
 
     #[test]
-    fn an_identity_keeps_its_bytes() {
-        let state = State {
+    fn identity_encoding_matches_golden_bytes() {
+        let state = IdentityState {
             storage: STORAGE,
             cluster: Some(CLUSTER),
             broker: Some(BrokerId(3)),
             boot_id: "boot".into(),
             incarnations: vec![incarnation(7), incarnation(8)],
             last_wall_ms: Some(0),
-            clean: true,
+            clean_shutdown: true,
         };
         check(
             "metadata.Identity",

@@ -28,26 +28,26 @@ fn open(disk: &SimDisk) -> Identity {
     open_at(disk, BOOT).unwrap()
 }
 
-fn new(disk: &SimDisk) -> Identity {
+fn new_identity(disk: &SimDisk) -> Identity {
     Identity::open(Arc::new(disk.clone()), STORAGE, BOOT).unwrap()
 }
 
 /// Creates the identity of a data directory in which broker 1 is running under incarnation 1.
-fn running(disk: &SimDisk) -> Identity {
-    let mut identity = new(disk);
+fn running_identity(disk: &SimDisk) -> Identity {
+    let mut identity = new_identity(disk);
     identity.bind_cluster(CLUSTER).unwrap();
     identity.begin_incarnation(id(1), 1_000).unwrap();
-    identity.confirm(id(1), BrokerId(1)).unwrap();
+    identity.confirm_registration(id(1), BrokerId(1)).unwrap();
     identity
 }
 
 /// The startup state without the wall time.
 fn startup_flags(identity: &Identity) -> (bool, bool, bool, Option<&str>) {
     let StartupState {
-        created,
-        clean,
-        rebooted,
-        poisoned,
+        newly_created: created,
+        clean_shutdown: clean,
+        host_rebooted: rebooted,
+        poison_reason: poisoned,
         ..
     } = identity.startup_state();
     (*created, *clean, *rebooted, poisoned.as_deref())
@@ -56,7 +56,7 @@ fn startup_flags(identity: &Identity) -> (bool, bool, bool, Option<&str>) {
 #[test]
 fn an_empty_directory_gets_a_durable_identity() {
     let disk = SimDisk::new(1);
-    let identity = new(&disk);
+    let identity = new_identity(&disk);
     assert_eq!(startup_flags(&identity), (true, false, false, None));
     assert_eq!(
         (identity.storage(), identity.cluster(), identity.broker()),
@@ -70,7 +70,7 @@ fn an_empty_directory_gets_a_durable_identity() {
 #[test]
 fn a_registered_broker_knows_all_its_ids() {
     let disk = SimDisk::new(1);
-    drop(running(&disk));
+    drop(running_identity(&disk));
     let identity = open(&disk.crash(Survival::Nothing));
     let ids = (identity.storage(), identity.cluster(), identity.broker());
     assert_eq!(ids, (STORAGE, Some(CLUSTER), Some(BrokerId(1))));
@@ -80,7 +80,7 @@ fn a_registered_broker_knows_all_its_ids() {
 #[test]
 fn a_directory_is_formed_once() {
     let disk = SimDisk::new(1);
-    let mut identity = running(&disk);
+    let mut identity = running_identity(&disk);
     identity.bind_cluster(CLUSTER).unwrap();
     let error = identity
         .bind_cluster(ClusterId(STORAGE.0))
@@ -93,12 +93,12 @@ fn a_directory_is_formed_once() {
 }
 
 #[test]
-fn a_directory_stays_with_its_broker() {
+fn confirming_a_different_broker_id_fails() {
     let disk = SimDisk::new(1);
-    let mut identity = running(&disk);
+    let mut identity = running_identity(&disk);
     identity.begin_incarnation(id(2), 0).unwrap();
     let error = identity
-        .confirm(id(2), BrokerId(2))
+        .confirm_registration(id(2), BrokerId(2))
         .unwrap_err()
         .to_string();
     let expected = format!(
@@ -111,7 +111,7 @@ fn a_directory_stays_with_its_broker() {
 #[test]
 fn a_stop_is_clean_until_the_next_incarnation() {
     let disk = SimDisk::new(1);
-    running(&disk).mark_clean(2_000).unwrap();
+    running_identity(&disk).mark_clean(2_000).unwrap();
     let disk = disk.crash(Survival::Nothing);
     let mut identity = open(&disk);
     assert_eq!(startup_flags(&identity), (false, true, false, None));
@@ -126,7 +126,7 @@ fn a_stop_is_clean_until_the_next_incarnation() {
 #[test]
 fn incarnations_are_kept_until_one_is_confirmed() {
     let disk = SimDisk::new(1);
-    let mut identity = running(&disk);
+    let mut identity = running_identity(&disk);
     assert_eq!(identity.incarnations(), [id(1)]);
     identity.begin_incarnation(id(2), 0).unwrap();
     let disk = disk.crash(Survival::Nothing);
@@ -134,7 +134,7 @@ fn incarnations_are_kept_until_one_is_confirmed() {
     identity.begin_incarnation(id(3), 0).unwrap();
     identity.begin_incarnation(id(4), 0).unwrap();
     assert_eq!(identity.incarnations(), [id(1), id(2), id(3), id(4)]);
-    identity.confirm(id(3), BrokerId(1)).unwrap();
+    identity.confirm_registration(id(3), BrokerId(1)).unwrap();
     assert_eq!(
         open(&disk.crash(Survival::Nothing)).incarnations(),
         [id(3), id(4)]
@@ -144,7 +144,7 @@ fn incarnations_are_kept_until_one_is_confirmed() {
 #[test]
 fn a_broker_starts_however_long_the_quorum_was_lost() {
     let disk = SimDisk::new(1);
-    let mut identity = running(&disk);
+    let mut identity = running_identity(&disk);
     for number in 2..INCARNATIONS_MAX as u128 + 10 {
         identity.begin_incarnation(id(number), 0).unwrap();
     }
@@ -160,7 +160,7 @@ fn a_broker_starts_however_long_the_quorum_was_lost() {
 #[test]
 fn starts_that_fail_after_registration_do_not_exhaust_incarnations() {
     let disk = SimDisk::new(1);
-    drop(running(&disk));
+    drop(running_identity(&disk));
     let other = "1b4c0b1e-0000-4000-8000-000000000002";
     let starts = 2 * INCARNATIONS_MAX as u128;
     for number in 2..starts {
@@ -172,7 +172,7 @@ fn starts_that_fail_after_registration_do_not_exhaust_incarnations() {
     assert!(identity.incarnations().contains(&id(starts - 1)));
     assert!(identity.incarnations().len() <= 3);
     assert!(
-        identity.startup_state().rebooted,
+        identity.startup_state().host_rebooted,
         "the startup state is kept"
     );
 }
@@ -180,7 +180,7 @@ fn starts_that_fail_after_registration_do_not_exhaust_incarnations() {
 #[test]
 fn a_reboot_is_reported_until_a_registration_is_confirmed() {
     let disk = SimDisk::new(1);
-    drop(running(&disk));
+    drop(running_identity(&disk));
     let other = "1b4c0b1e-0000-4000-8000-000000000002";
     for number in 2..4 {
         let mut identity = open_at(&disk, other).unwrap();
@@ -188,10 +188,10 @@ fn a_reboot_is_reported_until_a_registration_is_confirmed() {
         identity.begin_incarnation(id(number), 0).unwrap();
     }
     let mut identity = open_at(&disk, other).unwrap();
-    identity.confirm(id(3), BrokerId(1)).unwrap();
-    assert!(!open_at(&disk, other).unwrap().startup_state().rebooted);
+    identity.confirm_registration(id(3), BrokerId(1)).unwrap();
+    assert!(!open_at(&disk, other).unwrap().startup_state().host_rebooted);
     assert!(
-        open_at(&disk, "").unwrap().startup_state().rebooted,
+        open_at(&disk, "").unwrap().startup_state().host_rebooted,
         "a host without a boot id may have rebooted"
     );
 }
@@ -199,7 +199,7 @@ fn a_reboot_is_reported_until_a_registration_is_confirmed() {
 #[test]
 fn poison_is_reported_until_a_registration_is_confirmed() {
     let disk = SimDisk::new(1);
-    let mut identity = running(&disk);
+    let mut identity = running_identity(&disk);
     Identity::poison(&disk, "sync topics/x: EIO").unwrap();
     Identity::poison(&disk, "a later one").unwrap();
     let crashed = disk.crash(Survival::Nothing);
@@ -208,11 +208,11 @@ fn poison_is_reported_until_a_registration_is_confirmed() {
         assert_eq!(startup_flags(&open(&crashed)), expected);
     }
     identity.begin_incarnation(id(2), 0).unwrap();
-    identity.confirm(id(2), BrokerId(1)).unwrap();
+    identity.confirm_registration(id(2), BrokerId(1)).unwrap();
     assert_eq!(
         open(&disk.crash(Survival::Nothing))
             .startup_state()
-            .poisoned,
+            .poison_reason,
         None
     );
 }
@@ -220,20 +220,20 @@ fn poison_is_reported_until_a_registration_is_confirmed() {
 #[test]
 fn a_long_reason_is_truncated() {
     let disk = SimDisk::new(1);
-    drop(running(&disk));
+    drop(running_identity(&disk));
     Identity::poison(&disk, &"x".repeat(5_000)).unwrap();
-    let poisoned = open(&disk).startup_state().poisoned.clone().unwrap();
+    let poisoned = open(&disk).startup_state().poison_reason.clone().unwrap();
     assert_eq!(poisoned.len(), POISON_REASON_BYTES_MAX);
 }
 
 /// Asserts that opening fails with an error that names the file.
-fn assert_open_fails(disk: &SimDisk, about: &str) -> String {
+fn assert_open_fails(disk: &SimDisk, case: &str) -> String {
     let before = disk.files();
     let error = open_at(disk, BOOT)
         .err()
-        .unwrap_or_else(|| panic!("{about}: it was opened"));
+        .unwrap_or_else(|| panic!("{case}: it was opened"));
     let MetadataError::Damaged { path, .. } = &error else {
-        panic!("{about}: {error}");
+        panic!("{case}: {error}");
     };
     assert_eq!(path, Path::new(FILE));
     assert_eq!(disk.files(), before, "a failed open changes no file");
@@ -243,7 +243,7 @@ fn assert_open_fails(disk: &SimDisk, about: &str) -> String {
 #[test]
 fn any_flipped_bit_or_missing_byte_prevents_startup() {
     let disk = SimDisk::new(1);
-    drop(running(&disk));
+    drop(running_identity(&disk));
     for byte in 0..disk.read(Path::new(FILE)).unwrap().len() as u64 {
         for bit in 0..8 {
             let damaged = disk.snapshot();
@@ -277,7 +277,7 @@ fn a_missing_identity_next_to_data_prevents_startup() {
 #[test]
 fn a_newer_version_stops_with_an_error() {
     let disk = SimDisk::new(1);
-    drop(running(&disk));
+    drop(running_identity(&disk));
     let mut bytes = disk.read(Path::new(FILE)).unwrap();
     bytes[8] = 2;
     let crc = crc32c_append(crc32c(&bytes[..16]), &bytes[20..]);
@@ -294,12 +294,12 @@ fn power_loss_at_any_call_leaves_the_old_or_new_identity() {
     let steps: [Step; 5] = [
         |identity| identity.bind_cluster(CLUSTER).unwrap(),
         |identity| identity.begin_incarnation(id(1), 1).unwrap(),
-        |identity| identity.confirm(id(1), BrokerId(1)).unwrap(),
+        |identity| identity.confirm_registration(id(1), BrokerId(1)).unwrap(),
         |identity| identity.mark_clean(2).unwrap(),
         |identity| identity.begin_incarnation(id(2), 3).unwrap(),
     ];
     let disk = SimDisk::new(5);
-    let mut identity = new(&disk);
+    let mut identity = new_identity(&disk);
     disk.record_snapshots();
     for (number, step) in steps.into_iter().enumerate() {
         let before = identity.state.clone();
@@ -328,12 +328,12 @@ fn power_loss_at_any_call_leaves_the_old_or_new_identity() {
 fn power_loss_during_creation_leaves_an_empty_directory_or_the_identity() {
     let disk = SimDisk::new(5);
     disk.record_snapshots();
-    drop(new(&disk));
+    drop(new_identity(&disk));
     for image in disk.take_snapshots() {
         for seed in 0..8 {
             let opened = open(&image.crash(Survival::Seeded(seed)));
             assert_eq!(
-                opened.startup_state().created,
+                opened.startup_state().newly_created,
                 opened.storage() != STORAGE,
                 "seed {seed}"
             );
@@ -345,7 +345,7 @@ fn power_loss_during_creation_leaves_an_empty_directory_or_the_identity() {
 fn a_failed_write_does_not_change_the_state() {
     for op in [SimOp::Write, SimOp::Sync, SimOp::Rename, SimOp::SyncDir] {
         let disk = SimDisk::new(1);
-        let mut identity = running(&disk);
+        let mut identity = running_identity(&disk);
         let fault = disk.inject(Fault::once(op));
         assert!(identity.begin_incarnation(id(2), 0).is_err());
         assert_eq!(disk.trigger_count(fault), 1, "{op:?}");
@@ -371,9 +371,9 @@ fn nothing_is_retried_after_a_failed_sync() {
     ];
     for (op, full, is_fatal) in failing {
         let disk = SimDisk::new(1);
-        let mut identity = running(&disk);
+        let mut identity = running_identity(&disk);
         let fault = Fault::once(op);
-        disk.inject(if full { fault.full() } else { fault });
+        disk.inject(if full { fault.disk_full() } else { fault });
         let error = identity.begin_incarnation(id(2), 0).unwrap_err();
         assert_eq!(error.is_fatal(), is_fatal, "{op:?} {full:?}: {error}");
         let again = identity.begin_incarnation(id(3), 0);
@@ -383,6 +383,10 @@ fn nothing_is_retried_after_a_failed_sync() {
             again.unwrap();
         }
         let clean = identity.mark_clean(0);
-        assert_eq!(clean.is_err(), is_fatal, "{op:?}: a clean shutdown must not be recorded after a fatal error");
+        assert_eq!(
+            clean.is_err(),
+            is_fatal,
+            "{op:?}: a clean shutdown must not be recorded after a fatal error"
+        );
     }
 }

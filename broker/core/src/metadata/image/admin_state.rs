@@ -59,7 +59,11 @@ impl Image {
     }
 
     pub(super) fn retire_broker(&mut self, broker: BrokerId) -> Result<Applied, Rejected> {
-        if self.retired.values().any(|retired| *retired == broker) {
+        if self
+            .retired_brokers
+            .values()
+            .any(|retired| *retired == broker)
+        {
             return Ok(Applied::NoChange);
         }
         let existing = self
@@ -77,7 +81,7 @@ impl Image {
                 "the broker still holds replicas or is not leaving; decommission it first";
             return Err(invalid("broker", &broker.to_string(), allowed));
         }
-        self.retired.insert(existing.storage, broker);
+        self.retired_brokers.insert(existing.storage, broker);
         self.brokers.remove(&broker);
         self.return_disruption_token(broker);
         // A retired broker no longer needs to confirm topic deletions.

@@ -44,7 +44,7 @@ impl Image {
     /// Creates `count` partitions with the given replicas. The length of each assignment must equal
     /// one of `factors`, which holds the topic's replication factor and the replica count of its
     /// first partition.
-    pub(super) fn assign(
+    pub(super) fn create_assigned_partitions(
         &self,
         assignments: &[Vec<BrokerId>],
         count: u32,

@@ -11,7 +11,7 @@ use crate::limits::{
     ADDRESS_BYTES_MAX, BROKER_PARTITIONS_MAX, BROKERS_MAX, INCARNATIONS_MAX, LISTENERS_MAX,
     NODE_NAME_BYTES_MAX, VERSION_BYTES_MAX,
 };
-use crate::metadata::applied::{Applied, Registered};
+use crate::metadata::applied::{Applied, BrokerRegistration};
 use crate::metadata::command::{
     ConfirmIncarnation, LostWrites, OPERATOR_LEVEL, REPLICAS_LEVEL, RegisterBroker,
 };
@@ -23,7 +23,7 @@ impl Image {
     pub(super) fn register_broker(
         &mut self,
         register: &RegisterBroker,
-    ) -> Result<Registered, Rejected> {
+    ) -> Result<BrokerRegistration, Rejected> {
         let Some(&incarnation) = register.incarnations.last() else {
             return Err(invalid(
                 "incarnations",
@@ -31,7 +31,7 @@ impl Image {
                 "include the incarnation of this start",
             ));
         };
-        if let Some(broker) = self.retired(register.storage) {
+        if let Some(broker) = self.retired_broker_id(register.storage) {
             return Err(Rejected::BrokerRetired { broker });
         }
         self.check_registration(register)?;
@@ -46,7 +46,7 @@ impl Image {
                 if !keeps_rack {
                     broker.rack.clone_from(&register.rack);
                 }
-                return Ok(Registered {
+                return Ok(BrokerRegistration {
                     broker: broker.id,
                     epoch: broker.epoch,
                     rolled_back: false,
@@ -78,15 +78,15 @@ impl Image {
                 .map(|broker| broker.admin_state)
                 .unwrap_or_default(),
             impairment: existing.and_then(|broker| broker.impairment),
-            replicas: existing.map_or(0, |broker| broker.replicas),
+            replica_count: existing.map_or(0, |broker| broker.replica_count),
         };
         let is_first = self.brokers.is_empty();
         self.brokers.insert(id, broker);
         if is_first {
-            self.assign_orphans(id);
+            self.assign_restored_partitions(id);
         }
-        self.next_broker = self.next_broker.max(BrokerId(id.0 + 1));
-        let led = if self.feature_level >= REPLICAS_LEVEL && self.brokers.len() > 1 {
+        self.next_broker_id = self.next_broker_id.max(BrokerId(id.0 + 1));
+        let led_partitions = if self.feature_level >= REPLICAS_LEVEL && self.brokers.len() > 1 {
             let lost_writes = if rolled_back {
                 LostWrites::Any
             } else {
@@ -99,11 +99,11 @@ impl Image {
         } else {
             self.raise_leader_epochs(id)
         };
-        Ok(Registered {
+        Ok(BrokerRegistration {
             broker: id,
             epoch,
             rolled_back,
-            led_partitions: led,
+            led_partitions,
         })
     }
 
@@ -168,7 +168,7 @@ impl Image {
 
     /// Validates a broker with an unknown data directory and returns the id it gets.
     fn check_new_broker(&self, register: &RegisterBroker) -> Result<BrokerId, Rejected> {
-        if self.brokers.len() + self.retired.len() >= BROKERS_MAX {
+        if self.brokers.len() + self.retired_brokers.len() >= BROKERS_MAX {
             return Err(Rejected::LimitExceeded {
                 what: "brokers",
                 limit: BROKERS_MAX as u64,
@@ -180,18 +180,18 @@ impl Image {
                 if self.brokers.is_empty() && cluster.first_storage != register.storage =>
             {
                 let (storage, first) = (register.storage, cluster.first_storage);
-                Err(Rejected::NotTheFirstStorage { storage, first })
+                Err(Rejected::BootstrapStorageMismatch { storage, first })
             }
             _ => {
-                self.check_orphans()?;
-                Ok(self.next_broker)
+                self.check_unassigned_partitions_fit()?;
+                Ok(self.next_broker_id)
             }
         }
     }
 
     /// Checks that the first broker to register can hold all partitions that have no replicas yet.
     /// Only an image restored from a tier has such partitions, see [`Image::restored`].
-    fn check_orphans(&self) -> Result<(), Rejected> {
+    fn check_unassigned_partitions_fit(&self) -> Result<(), Rejected> {
         let partitions = self.all_topics().map(|topic| topic.partitions.len());
         if self.brokers.is_empty() && partitions.sum::<usize>() > BROKER_PARTITIONS_MAX {
             return Err(Rejected::LimitExceeded {
@@ -205,8 +205,8 @@ impl Image {
 
     /// Assigns the partitions without replicas, which only a restored image has, to the first
     /// broker.
-    fn assign_orphans(&mut self, broker: BrokerId) {
-        let mut assigned = 0;
+    fn assign_restored_partitions(&mut self, broker: BrokerId) {
+        let mut assigned_count = 0;
         for topic in self.all_topics_mut() {
             if topic
                 .partitions
@@ -220,11 +220,11 @@ impl Image {
                 partition.replicas = vec![broker];
                 partition.leader = Some(broker);
                 partition.isr = vec![broker];
-                assigned += 1;
+                assigned_count += 1;
             }
         }
         if let Some(broker) = self.brokers.get_mut(&broker) {
-            broker.replicas += assigned;
+            broker.replica_count += assigned_count;
         }
     }
 

@@ -77,21 +77,21 @@ impl Image {
     /// stop.
     fn partition_at_risk(&self, is_stopping: impl Fn(&BrokerId) -> bool) -> Option<String> {
         self.all_topics().find_map(|topic| {
-            let needed = |partition: &Partition| {
+            let required_isr_size = |partition: &Partition| {
                 let replicas = if self.feature_level >= KAFKA_LEVEL {
                     partition.final_replicas().len()
                 } else {
-                    topic.replicas()
+                    topic.final_replica_count()
                 };
                 (topic.min_in_sync() as usize).min(replicas.saturating_sub(1))
             };
             let mut partitions = topic.partitions.iter().enumerate();
             let (index, partition) = partitions.find(|(_, partition)| {
-                partition.isr.len() <= needed(partition) && partition.isr.iter().any(&is_stopping)
+                partition.isr.len() <= required_isr_size(partition) && partition.isr.iter().any(&is_stopping)
             })?;
-            let needed = needed(partition);
+            let required_isr_size = required_isr_size(partition);
             Some(format!(
-                "partition {}/{index} would have too few in-sync replicas (minimum {needed})",
+                "partition {}/{index} would have too few in-sync replicas (minimum {required_isr_size})",
                 topic.name
             ))
         })

@@ -47,7 +47,9 @@ impl Image {
 
     /// Returns the partitions whose preferred replica could be the leader but is not, excluding
     /// those being reassigned.
-    pub fn displaced_leaders(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
+    pub fn partitions_with_non_preferred_leader(
+        &self,
+    ) -> impl Iterator<Item = (PartitionKey, &Partition)> {
         let live = self.live_brokers();
         self.all_partitions().filter(move |(_, partition)| {
             partition.moving_to.is_empty() && !partition.has_preferred_leader(&live)
@@ -190,29 +192,29 @@ impl Partition {
     /// A drained or impaired broker leads only if no other can.
     pub(super) fn elect(&mut self, live: &LiveBrokers, settings: ElectionSettings) {
         self.restart_isr_if_stuck(live, settings);
-        let best = |candidates: &[BrokerId]| self.best_candidate(candidates, live);
-        let complete_replica = best(&self.isr).or_else(|| best(&self.eligible));
-        let leader =
-            complete_replica.or_else(|| best(&self.longest_logs(live, settings.durability)));
-        let may_stay = |leader: &BrokerId| {
+        let best_of = |candidates: &[BrokerId]| self.best_candidate(candidates, live);
+        let complete_replica = best_of(&self.isr).or_else(|| best_of(&self.eligible));
+        let leader = complete_replica
+            .or_else(|| best_of(&self.replicas_with_longest_log(live, settings.durability)));
+        let may_remain_leader = |leader: &BrokerId| {
             let is_outranked =
                 complete_replica.is_some_and(|id| live.rank(id) < live.rank(*leader));
             live.contains(*leader) && self.isr.contains(leader) && !is_outranked
         };
-        let retained_leader = self.leader.filter(may_stay);
+        let retained_leader = self.leader.filter(may_remain_leader);
         if let Some(leader) = leader {
             let mut members = self.isr.clone();
             members.retain(|member| live.contains(*member));
             if members.is_empty() {
                 members.push(leader);
             }
-            self.set_in_sync(members, settings.min_in_sync);
+            self.set_isr(members, settings.min_in_sync);
         }
         let leader = retained_leader.or(leader);
         if self.set_leader(leader)
             && let Some(leader) = leader
         {
-            live.add_leadership(leader);
+            live.increment_leader_count(leader);
             if complete_replica.is_none() {
                 self.loss_epoch = self.leader_epoch;
             }
@@ -238,7 +240,7 @@ impl Partition {
             .copied()
             .enumerate()
             .filter(|(_, id)| live.contains(*id) && candidates.contains(id))
-            .min_by_key(|(position, id)| (live.rank(*id), *position > 0, live.leaderships(*id)))
+            .min_by_key(|(position, id)| (live.rank(*id), *position > 0, live.leader_count(*id)))
             .map(|(_, id)| id)
     }
 
@@ -279,7 +281,7 @@ impl Partition {
     }
 
     /// Transfers leadership to another in-sync replica, if there is one.
-    pub(super) fn elect_other(&mut self, live: &LiveBrokers) {
+    pub(super) fn elect_other_in_sync_replica(&mut self, live: &LiveBrokers) {
         let others = self.isr.iter().copied();
         let candidates = others.filter(|id| Some(*id) != self.leader && live.contains(*id));
         if let Some(other) = candidates.min_by_key(|id| live.rank(*id)) {
@@ -293,7 +295,11 @@ impl Partition {
     /// The result is empty until every awaited replica has reported its log end. It is also empty
     /// with durability `fsync`: there, losing committed records implies a disk fault, so an
     /// operator must choose the leader.
-    fn longest_logs(&self, live: &LiveBrokers, durability: Durability) -> Vec<BrokerId> {
+    fn replicas_with_longest_log(
+        &self,
+        live: &LiveBrokers,
+        durability: Durability,
+    ) -> Vec<BrokerId> {
         let any_complete = !self.isr.is_empty() || !self.eligible.is_empty();
         // Also wait for live replicas that were not in sync: they may hold more records than the
         // in-sync replicas kept after their loss.
@@ -322,11 +328,7 @@ impl Partition {
     /// While the ISR is below its minimum size, nothing can be committed. Replicas that leave the
     /// ISR in that state therefore still have all committed records and become eligible for
     /// leadership, and those already eligible remain so.
-    pub(in crate::metadata) fn set_in_sync(
-        &mut self,
-        mut members: Vec<BrokerId>,
-        min_in_sync: u32,
-    ) {
+    pub(in crate::metadata) fn set_isr(&mut self, mut members: Vec<BrokerId>, min_in_sync: u32) {
         members.sort();
         let mut eligible = std::mem::take(&mut self.eligible);
         if members.len() < min_in_sync as usize {

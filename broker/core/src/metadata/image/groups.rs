@@ -32,12 +32,12 @@ impl Image {
         }
         self.check_new_id(create.id)?;
         let replication_factor = self.replication_factor(None)?;
-        let partitions = self.place(0, GROUPS_TOPIC_PARTITIONS, replication_factor)?;
+        let partitions = self.place_partitions(0, GROUPS_TOPIC_PARTITIONS, replication_factor)?;
         self.adjust_replica_counts(replica_brokers(&partitions), usize::saturating_add);
         self.groups_topic = Some(Arc::new(Topic {
             id: create.id,
             name: TopicName::groups_topic(),
-            config: config(if self.feature_level >= REPLICAS_LEVEL {
+            config: groups_topic_config(if self.feature_level >= REPLICAS_LEVEL {
                 None
             } else {
                 // Tolerate one missing replica, if there is more than one.
@@ -61,7 +61,7 @@ impl Image {
         let Ok(replication_factor) = self.replication_factor(None) else {
             return;
         };
-        if replication_factor as usize <= topic.replicas() {
+        if replication_factor as usize <= topic.final_replica_count() {
             return;
         }
         if let Ok(plan) = self.plan_replicas(&topic.partitions, replication_factor) {
@@ -78,7 +78,7 @@ impl Image {
 /// Returns the configuration of the groups topic. Every setting is explicit, so that changes to the
 /// topic defaults do not affect it. Only the minimum ISR may stay unset, because the topic defaults
 /// do not include it.
-fn config(min_in_sync_replicas: Option<u32>) -> TopicConfig {
+fn groups_topic_config(min_in_sync_replicas: Option<u32>) -> TopicConfig {
     const HOUR_MS: u64 = 60 * 60 * 1_000;
     TopicConfig {
         // No retention: the coordinator itself deletes old records once it has rewritten the state

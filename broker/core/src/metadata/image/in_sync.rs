@@ -10,15 +10,12 @@ use super::live::LiveBrokers;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX;
 use crate::metadata::entities::Partition;
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRejected, InSyncResults};
+use crate::metadata::in_sync::{AlterIsr, IsrChange, IsrChangeRejected, IsrChangeResults};
 use crate::metadata::rejected::Rejected;
 use crate::metadata::topic_config::Durability;
 
 impl Image {
-    pub(super) fn change_in_sync(
-        &mut self,
-        change: &ChangeInSync,
-    ) -> Result<InSyncResults, Rejected> {
+    pub(super) fn alter_isr(&mut self, change: &AlterIsr) -> Result<IsrChangeResults, Rejected> {
         if change.changes.len() > IN_SYNC_CHANGES_PER_COMMAND_MAX {
             return Err(Rejected::LimitExceeded {
                 what: "ISR changes in one command",
@@ -37,48 +34,52 @@ impl Image {
                 Err(reason) => rejected.push((item.partition, reason)),
             }
         }
-        let has_moved = |key: &PartitionKey| {
+        let is_move_caught_up = |key: &PartitionKey| {
             self.partition(*key)
                 .is_some_and(Partition::is_move_caught_up)
         };
-        if changed.iter().any(has_moved) {
+        if changed.iter().any(is_move_caught_up) {
             self.advance_moves();
         }
-        Ok(InSyncResults { changed, rejected })
+        Ok(IsrChangeResults { changed, rejected })
     }
 
     fn validate_isr_change(
         &self,
         leader: BrokerId,
-        change: &InSyncChange,
-    ) -> Result<(), InSyncRejected> {
+        change: &IsrChange,
+    ) -> Result<(), IsrChangeRejected> {
         let Some(partition) = self.partition(change.partition) else {
-            return Err(InSyncRejected::TopicDeleted);
+            return Err(IsrChangeRejected::TopicDeleted);
         };
         if partition.leader != Some(leader) {
-            return Err(InSyncRejected::NotLeader);
+            return Err(IsrChangeRejected::NotLeader);
         }
         if partition.leader_epoch != change.leader_epoch {
             let current = partition.leader_epoch;
-            return Err(InSyncRejected::StaleLeaderEpoch { current });
+            return Err(IsrChangeRejected::StaleLeaderEpoch { current });
         }
         if partition.epoch != change.partition_epoch {
             let current = partition.epoch;
-            return Err(InSyncRejected::StalePartitionEpoch { current });
+            return Err(IsrChangeRejected::StalePartitionEpoch { current });
         }
-        for member in change.in_sync.iter().chain(&change.resign_in_favor_of) {
+        for member in change
+            .in_sync_followers
+            .iter()
+            .chain(&change.resign_in_favor_of)
+        {
             let broker = member.broker;
             if !partition.replicas.contains(&broker) {
-                return Err(InSyncRejected::NotReplica { broker });
+                return Err(IsrChangeRejected::NotReplica { broker });
             }
             let registered = self.brokers.get(&broker);
             if registered
                 .is_none_or(|registered| registered.fenced || registered.epoch != member.epoch)
             {
-                return Err(InSyncRejected::NotLive { broker });
+                return Err(IsrChangeRejected::NotLive { broker });
             }
             if partition.offline.contains(&broker) {
-                return Err(InSyncRejected::Offline { broker });
+                return Err(IsrChangeRejected::Offline { broker });
             }
         }
         Ok(())
@@ -87,7 +88,7 @@ impl Image {
     fn apply_isr_change(
         &mut self,
         leader: BrokerId,
-        change: &InSyncChange,
+        change: &IsrChange,
         live: &LiveBrokers,
         durability: Durability,
     ) {
@@ -96,7 +97,11 @@ impl Image {
             .topic_mut(TopicId(topic))
             .expect("the change was validated");
         let topic = Arc::make_mut(topic);
-        let mut members: Vec<_> = change.in_sync.iter().map(|member| member.broker).collect();
+        let mut members: Vec<_> = change
+            .in_sync_followers
+            .iter()
+            .map(|member| member.broker)
+            .collect();
         members.push(leader);
         members.sort();
         members.dedup();
@@ -108,7 +113,7 @@ impl Image {
         match change.resign_in_favor_of {
             Some(follower) => partition.resign(leader, follower.broker),
             None => {
-                partition.set_in_sync(members, settings.min_in_sync);
+                partition.set_isr(members, settings.min_in_sync);
                 partition.last_known.clear();
             }
         }

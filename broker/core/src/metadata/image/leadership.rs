@@ -94,10 +94,11 @@ impl Partition {
         let Some(leader) = self.leader else {
             return;
         };
-        let mut removable = self.isr.len().saturating_sub(min_in_sync as usize);
+        let mut removable_count = self.isr.len().saturating_sub(min_in_sync as usize);
         self.isr.retain(|id| {
-            let is_removed = removable > 0 && *id != leader && live.rank(*id) == Rank::Impaired;
-            removable -= usize::from(is_removed);
+            let is_removed =
+                removable_count > 0 && *id != leader && live.rank(*id) == Rank::Impaired;
+            removable_count -= usize::from(is_removed);
             !is_removed
         });
     }
@@ -118,7 +119,7 @@ impl Partition {
         }
         let successor = self.best_candidate(&self.eligible, live);
         if let Some(successor) = successor.filter(|id| live.rank(*id) < Rank::Impaired) {
-            self.set_in_sync(vec![successor], settings.min_in_sync);
+            self.set_isr(vec![successor], settings.min_in_sync);
         }
     }
 }

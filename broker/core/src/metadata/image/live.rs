@@ -16,7 +16,7 @@ struct LiveBroker {
     rank: Rank,
     impairment: Option<Impairment>,
     /// Number of partitions that the broker leads, or `None` if the election ignores load.
-    leaderships: Cell<Option<usize>>,
+    leader_count: Cell<Option<usize>>,
 }
 
 /// Election priority, best first. A leader yields to any in-sync replica of a better rank.
@@ -44,7 +44,7 @@ impl Image {
             let live = LiveBroker {
                 rank: rank(broker),
                 impairment: broker.impairment,
-                leaderships: Cell::new(None),
+                leader_count: Cell::new(None),
             };
             (broker.id, live)
         };
@@ -59,11 +59,11 @@ impl Image {
         let live = self.live_brokers();
         if self.feature_level >= SAFETY_LEVEL {
             for broker in live.0.values() {
-                broker.leaderships.set(Some(0));
+                broker.leader_count.set(Some(0));
             }
             let partitions = self.all_topics().flat_map(|topic| &topic.partitions);
             for leader in partitions.filter_map(|partition| partition.leader) {
-                live.add_leadership(leader);
+                live.increment_leader_count(leader);
             }
         }
         live
@@ -88,13 +88,13 @@ impl LiveBrokers {
         self.0.get(&broker)?.impairment
     }
 
-    pub(super) fn leaderships(&self, broker: BrokerId) -> Option<usize> {
-        self.0.get(&broker)?.leaderships.get()
+    pub(super) fn leader_count(&self, broker: BrokerId) -> Option<usize> {
+        self.0.get(&broker)?.leader_count.get()
     }
 
-    pub(super) fn add_leadership(&self, broker: BrokerId) {
+    pub(super) fn increment_leader_count(&self, broker: BrokerId) {
         if let Some(live) = self.0.get(&broker) {
-            live.leaderships.update(|count| Some(count? + 1));
+            live.leader_count.update(|count| Some(count? + 1));
         }
     }
 }

@@ -17,7 +17,7 @@ impl Image {
     /// Returns the partitions that wait for this broker's log end.
     pub fn awaited_log_ends(&self, broker: BrokerId) -> impl Iterator<Item = PartitionKey> {
         self.all_partitions()
-            .filter(move |(_, partition)| partition.awaits_end_of(broker))
+            .filter(move |(_, partition)| partition.awaits_log_end_from(broker))
             .map(|(key, _)| key)
     }
 
@@ -36,7 +36,7 @@ impl Image {
         let mut applied = Applied::NoChange;
         for &(key, end) in &report.ends {
             let existing = self.partition(key);
-            if !existing.is_some_and(|partition| partition.awaits_end_of(broker)) {
+            if !existing.is_some_and(|partition| partition.awaits_log_end_from(broker)) {
                 continue;
             }
             let topic = self.topic_mut(TopicId(key.topic));
@@ -56,7 +56,7 @@ impl Image {
 }
 
 impl Partition {
-    fn awaits_end_of(&self, broker: BrokerId) -> bool {
+    fn awaits_log_end_from(&self, broker: BrokerId) -> bool {
         let is_awaited = match self.last_known.get(&broker) {
             Some(end) => end.is_none(),
             None => self.isr.is_empty() && self.replicas.contains(&broker),

@@ -31,10 +31,10 @@ impl Image {
             if item.replicas.is_empty() {
                 partition.cancel_move();
             } else {
-                partition.set_target(item.replicas.clone(), level);
+                partition.set_move_target(item.replicas.clone(), level);
             }
             if partition.moving_to == partition.replicas && partition.has_preferred_leader(&live) {
-                partition.set_target(Vec::new(), level);
+                partition.set_move_target(Vec::new(), level);
             }
         }
         self.update_groups_replication_factor();
@@ -60,15 +60,15 @@ impl Image {
             };
             // Use the partition's actual replica count, because a restored topic has fewer replicas
             // than its replication factor.
-            let wanted = current.final_replicas().len();
+            let required_count = current.final_replicas().len();
             let tracks_broker_count = self.groups_topic() == Some(topic.id)
                 && replicas.len() == self.replication_factor(None)? as usize;
             let given = || format!("{replicas:?}", replicas = raw_ids(replicas));
             let distinct: BTreeSet<&BrokerId> = replicas.iter().collect();
-            let count_matches = replicas.len() == wanted || tracks_broker_count;
+            let count_matches = replicas.len() == required_count || tracks_broker_count;
             if distinct.len() != replicas.len() || !count_matches {
                 let allowed = format!(
-                    "name {wanted} different brokers, one for each replica of {}",
+                    "name {required_count} different brokers, one for each replica of {}",
                     topic.name
                 );
                 return Err(invalid("replicas", &given(), &allowed));
@@ -85,7 +85,10 @@ impl Image {
                 }
                 let added = added.entry(*new).or_default();
                 *added += 1;
-                let replica_count = self.brokers.get(new).map_or(0, |broker| broker.replicas);
+                let replica_count = self
+                    .brokers
+                    .get(new)
+                    .map_or(0, |broker| broker.replica_count);
                 if replica_count + *added > BROKER_PARTITIONS_MAX {
                     return Err(too_many_partitions());
                 }
@@ -98,7 +101,7 @@ impl Image {
     /// limit.
     fn update_groups_replication_factor(&mut self) {
         if let Some(topic) = self.groups_topic.as_mut().map(Arc::make_mut) {
-            topic.replication_factor = topic.replicas() as u32;
+            topic.replication_factor = topic.final_replica_count() as u32;
             topic.default_min_in_sync_is_two &= topic.replication_factor > 2;
         }
     }
@@ -110,7 +113,7 @@ impl Image {
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let mut catching_up: BTreeMap<BrokerId, usize> = BTreeMap::new();
         let moving = self.all_topics().flat_map(|topic| &topic.partitions);
-        for id in moving.flat_map(Partition::catching_up) {
+        for id in moving.flat_map(Partition::catching_up_replicas) {
             *catching_up.entry(id).or_default() += 1;
         }
         let raises_epoch = self.feature_level >= SAFETY_LEVEL;
@@ -129,26 +132,26 @@ impl Image {
                 .iter_mut()
                 .filter(|partition| can_advance(partition))
             {
-                let new: Vec<BrokerId> = partition.new_replicas().collect();
+                let new_replicas: Vec<BrokerId> = partition.new_replicas().collect();
                 let has_capacity = |id| {
                     catching_up
                         .get(id)
                         .is_none_or(|n| *n < REPLICAS_CATCHING_UP_MAX)
                 };
-                if !new.iter().all(has_capacity) {
+                if !new_replicas.iter().all(has_capacity) {
                     continue;
                 }
-                for id in &new {
+                for id in &new_replicas {
                     *catching_up.entry(*id).or_default() += 1;
                 }
                 partition.change(|partition| {
-                    partition.replicas.extend(&new);
+                    partition.replicas.extend(&new_replicas);
                     // Bump the leader epoch when replicas are added. This makes the leader discard
                     // any progress it recorded for an earlier replica on the same broker.
-                    partition.leader_epoch.0 += u32::from(raises_epoch && !new.is_empty());
+                    partition.leader_epoch.0 += u32::from(raises_epoch && !new_replicas.is_empty());
                     removed.extend(partition.complete_move(&live, settings));
                 });
-                added.extend(new);
+                added.extend(new_replicas);
             }
         }
         self.adjust_replica_counts(added, usize::saturating_add);
@@ -204,7 +207,7 @@ impl Image {
 
 impl Partition {
     /// Starts or redirects a reassignment. An empty target ends it with the current replicas.
-    pub(super) fn set_target(&mut self, replicas: Vec<BrokerId>, feature_level: u32) {
+    pub(super) fn set_move_target(&mut self, replicas: Vec<BrokerId>, feature_level: u32) {
         if replicas.is_empty() {
             self.moving_from.clear();
         } else if self.moving_to.is_empty() && feature_level >= KAFKA_LEVEL {
@@ -226,7 +229,7 @@ impl Partition {
     }
 
     /// Returns the added target replicas that are not yet in sync.
-    fn catching_up(&self) -> impl Iterator<Item = BrokerId> {
+    fn catching_up_replicas(&self) -> impl Iterator<Item = BrokerId> {
         self.moving_to
             .iter()
             .copied()
@@ -266,21 +269,21 @@ impl Partition {
     /// same size as the old target. Replicas that have all committed records are preferred, and
     /// among equals the original replicas.
     pub(super) fn cancel_move(&mut self) {
-        let wanted = self.moving_to.len();
-        if wanted == 0 {
+        let target_count = self.moving_to.len();
+        if target_count == 0 {
             return;
         }
         let is_complete = |id: &BrokerId| self.isr.contains(id) || self.eligible.contains(id);
         let mut kept = self.replicas.clone();
         kept.sort_by_key(|id| !is_complete(id));
-        kept.truncate(wanted);
+        kept.truncate(target_count);
         self.moving_to.clone_from(&self.replicas);
         self.moving_to.retain(|id| kept.contains(id));
     }
 }
 
-pub(super) fn check_command_size(partitions: usize) -> Result<(), Rejected> {
-    if partitions <= MOVES_PER_COMMAND_MAX {
+pub(super) fn check_command_size(partition_count: usize) -> Result<(), Rejected> {
+    if partition_count <= MOVES_PER_COMMAND_MAX {
         return Ok(());
     }
     Err(Rejected::LimitExceeded {

@@ -65,7 +65,7 @@ impl Image {
     /// The starting broker depends on the number of topics, so that the leaders of small topics do
     /// not pile up on one broker. Each pass over the brokers picks different followers, so that
     /// when a broker stops, the partitions it led are spread over all the others.
-    pub(super) fn place(
+    pub(super) fn place_partitions(
         &self,
         first: u32,
         end: u32,
@@ -77,20 +77,21 @@ impl Image {
             let (requested, brokers) = (replication_factor, brokers.len());
             return Err(Rejected::NotEnoughBrokers { requested, brokers });
         }
-        let (count, topics) = (brokers.len(), self.topics.len());
+        let (broker_count, topic_count) = (brokers.len(), self.topics.len());
         let rotates_followers =
-            self.feature_level >= SAFETY_LEVEL && (replication_factor as usize) < count;
+            self.feature_level >= SAFETY_LEVEL && (replication_factor as usize) < broker_count;
         let place = |index: u32| {
-            let start = topics + index as usize;
+            let start = topic_count + index as usize;
             let shift = if rotates_followers {
-                topics / count + index as usize / count
+                topic_count / broker_count + index as usize / broker_count
             } else {
                 0
             };
-            let distances = (0..count - 1).map(|step| 1 + (shift + step) % (count - 1));
+            let distances =
+                (0..broker_count - 1).map(|step| 1 + (shift + step) % (broker_count - 1));
             let order = std::iter::once(0)
                 .chain(distances)
-                .filter_map(|distance| brokers.get((start + distance) % count));
+                .filter_map(|distance| brokers.get((start + distance) % broker_count));
             let mut replicas: Vec<BrokerId> = Vec::new();
             for _ in 0..replication_factor {
                 let candidates = order.clone().copied().filter(|id| !replicas.contains(id));
@@ -136,7 +137,7 @@ impl Image {
         for broker in self.brokers.values() {
             let has_replica = |partition: &&Partition| partition.replicas.contains(&broker.id);
             let added = placed.iter().filter(has_replica).count();
-            if broker.replicas + added > BROKER_PARTITIONS_MAX {
+            if broker.replica_count + added > BROKER_PARTITIONS_MAX {
                 return Err(too_many_partitions());
             }
         }
@@ -151,7 +152,7 @@ impl Image {
     ) {
         for id in brokers {
             if let Some(broker) = self.brokers.get_mut(&id) {
-                broker.replicas = change(broker.replicas, 1);
+                broker.replica_count = change(broker.replica_count, 1);
             }
         }
     }
@@ -164,21 +165,21 @@ impl Image {
         partitions: &[Partition],
         replication_factor: u32,
     ) -> Result<Vec<Vec<BrokerId>>, Rejected> {
-        let wanted = replication_factor as usize;
+        let target_count = replication_factor as usize;
         let hosts = self.placement_candidates(replication_factor).into_iter();
         let mut replica_counts: BTreeMap<BrokerId, usize> = hosts
-            .filter_map(|id| Some((id, self.brokers.get(&id)?.replicas)))
+            .filter_map(|id| Some((id, self.brokers.get(&id)?.replica_count)))
             .collect();
         let (racks, live) = (self.racks(), self.live_brokers());
         let is_up = |id: BrokerId| self.feature_level < SAFETY_LEVEL || live.contains(id);
         let mut plan = Vec::with_capacity(partitions.len());
         for partition in partitions {
             let mut replicas = partition.final_replicas().to_vec();
-            while replicas.len() > wanted {
+            while replicas.len() > target_count {
                 let position = partition.least_needed_position(&replicas, is_up);
                 replicas.remove(position);
             }
-            while replicas.len() < wanted {
+            while replicas.len() < target_count {
                 let Some(id) = racks.best_host(&replica_counts, &replicas) else {
                     let (requested, brokers) =
                         (replication_factor, self.remaining_brokers().count());
@@ -214,7 +215,7 @@ impl Image {
             } else {
                 replicas
             };
-            partition.set_target(target, level);
+            partition.set_move_target(target, level);
         }
         self.advance_moves();
     }
@@ -232,9 +233,9 @@ impl Partition {
             let may_lead = self.eligible.contains(id) || self.last_known.contains_key(id);
             (leads, self.isr.contains(id), may_lead, is_up(*id))
         };
-        let last_first = replicas.iter().enumerate().rev();
-        let least = last_first.min_by_key(|(_, id)| priority(id));
-        let (position, _) = least.expect("there are more replicas than wanted");
+        let reversed = replicas.iter().enumerate().rev();
+        let least_needed = reversed.min_by_key(|(_, id)| priority(id));
+        let (position, _) = least_needed.expect("there are more replicas than wanted");
         position
     }
 }

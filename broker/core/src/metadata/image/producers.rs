@@ -22,7 +22,7 @@ impl Image {
             let allowed = format!("give 1 to {PRODUCER_ID_BLOCK_MAX}");
             return Err(invalid("count", &count.to_string(), &allowed));
         }
-        let first = self.next_producer;
+        let first = self.next_producer_id;
         Ok(first..self.take_producer_ids(count)?)
     }
 
@@ -42,7 +42,7 @@ impl Image {
             // second case the previous producer is not fenced, because it has a different id. This
             // happens once in 32,768 initialisations of a name.
             _ => {
-                let id = self.next_producer;
+                let id = self.next_producer_id;
                 self.take_producer_ids(1)?;
                 (id, 0)
             }
@@ -87,14 +87,14 @@ impl Image {
 
     /// Reserves `count` ids and returns the exclusive end of the range.
     fn take_producer_ids(&mut self, count: u32) -> Result<ProducerId, Rejected> {
-        let Some(next) = self.next_producer.0.checked_add(i64::from(count)) else {
+        let Some(next) = self.next_producer_id.0.checked_add(i64::from(count)) else {
             return Err(Rejected::LimitExceeded {
                 what: "producer ids",
                 limit: i64::MAX as u64,
                 remedy: "use another cluster; ids of producers are never reused",
             });
         };
-        self.next_producer = ProducerId(next);
-        Ok(self.next_producer)
+        self.next_producer_id = ProducerId(next);
+        Ok(self.next_producer_id)
     }
 }

@@ -19,7 +19,7 @@ impl Image {
     /// Validates one entry of [`crate::metadata::Command::ReassignPartitions`], and returns its target replicas.
     pub fn check_reassignment(&self, item: &ReplicaMove) -> Result<Vec<BrokerId>, Rejected> {
         let id = TopicId(item.partition.topic);
-        let topic = self.names.get(&id).and_then(|name| self.topic(name));
+        let topic = self.topic_names.get(&id).and_then(|name| self.topic(name));
         let partition = self.partition(item.partition);
         let (topic, partition) = topic.zip(partition).ok_or(Rejected::TopicNotFound { id })?;
         let target = if item.replicas.is_empty() {
@@ -51,7 +51,7 @@ impl Image {
             targets.insert(item.partition, self.check_reassignment(item)?);
         }
         let mut replica_counts: BTreeMap<BrokerId, usize> =
-            self.brokers().map(|it| (it.id, it.replicas)).collect();
+            self.brokers().map(|it| (it.id, it.replica_count)).collect();
         for (key, target) in &targets {
             let partition = self
                 .partition(*key)
@@ -79,9 +79,9 @@ impl Image {
             partition.change(|partition| {
                 if is_reordering {
                     partition.replicas = target;
-                    partition.set_target(Vec::new(), level);
+                    partition.set_move_target(Vec::new(), level);
                 } else {
-                    partition.set_target(target, level)
+                    partition.set_move_target(target, level)
                 }
             });
         }
@@ -114,7 +114,7 @@ impl Partition {
     /// Returns the move in progress, if it adds or removes a replica.
     pub fn reassignment(&self) -> Option<Reassignment> {
         // If the original replicas were not recorded, treat the out-of-sync ones as new.
-        let origin = if self.moving_from.is_empty() {
+        let original_replicas = if self.moving_from.is_empty() {
             &self.isr
         } else {
             &self.moving_from
@@ -125,7 +125,7 @@ impl Partition {
             ids.sort();
             ids
         };
-        let adding = difference(&self.moving_to, origin);
+        let adding = difference(&self.moving_to, original_replicas);
         let removing = difference(&self.replicas, self.final_replicas());
         (!adding.is_empty() || !removing.is_empty()).then_some(Reassignment { adding, removing })
     }

@@ -15,11 +15,11 @@ impl Image {
     /// The lost majority may have committed changes that this image does not contain, so every
     /// counter is advanced past any value that they could have used. Named producers are dropped,
     /// because their epochs may have been bumped by such changes.
-    pub fn recovered(mut self, survivor: BrokerId) -> Result<Image, Rejected> {
-        let mut replicas = 0;
+    pub fn into_recovered(mut self, survivor: BrokerId) -> Result<Image, Rejected> {
+        let mut replica_count = 0;
         for topic in self.all_topics_mut().map(Arc::make_mut) {
             topic.default_min_in_sync_is_two = false;
-            replicas += topic.partitions.len();
+            replica_count += topic.partitions.len();
             for partition in &mut topic.partitions {
                 partition.replicas = vec![survivor];
                 partition.moving_to.clear();
@@ -34,21 +34,27 @@ impl Image {
             .brokers
             .get_mut(&survivor)
             .ok_or(Rejected::BrokerNotFound { broker: survivor })?;
-        (surviving.admin_state, surviving.fenced, surviving.replicas) =
-            (AdminState::Active, false, replicas);
-        let mut lost = Vec::new();
+        (
+            surviving.admin_state,
+            surviving.fenced,
+            surviving.replica_count,
+        ) = (AdminState::Active, false, replica_count);
+        let mut lost_brokers = Vec::new();
         for broker in self.brokers.values_mut().filter(|it| it.id != survivor) {
             broker.admin_state = AdminState::Leaving;
-            lost.push(broker.id);
+            lost_brokers.push(broker.id);
         }
-        for broker in lost {
+        for broker in lost_brokers {
             self.retire_broker(broker)?;
         }
         self.disruption_token = None;
         self.named_producers = Arc::default();
         self.revision.0 += RECOVERY_GAP;
-        self.next_producer.0 = self.next_producer.0.saturating_add_unsigned(RECOVERY_GAP);
-        self.next_broker.0 += RECOVERY_BROKER_ID_GAP;
+        self.next_producer_id.0 = self
+            .next_producer_id
+            .0
+            .saturating_add_unsigned(RECOVERY_GAP);
+        self.next_broker_id.0 += RECOVERY_BROKER_ID_GAP;
         self.first_leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
         Ok(self)
     }

@@ -11,7 +11,7 @@ use crate::limits::REPLICA_REPORTS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
 use crate::metadata::command::REPAIR_LEVEL;
 use crate::metadata::rejected::Rejected;
-use crate::metadata::repair::{Condition, Repair, ReportReplicas};
+use crate::metadata::repair::{RepairAction, ReplicaHealth, ReportReplicas};
 
 /// Number of other replicas that must be in sync before a damaged replica is discarded. If the
 /// partition has fewer other replicas, all of them must be in sync.
@@ -25,16 +25,16 @@ impl Image {
     /// until enough other replicas are in sync. Until then, it yields leadership whenever another
     /// replica is catching up, because that replica may need to fetch the damaged range from the
     /// leader.
-    pub fn repair(
+    pub fn next_repair_step(
         &self,
         key: PartitionKey,
         broker: BrokerId,
-        condition: Condition,
-    ) -> Option<Repair> {
+        condition: ReplicaHealth,
+    ) -> Option<RepairAction> {
         let partition = self.partition(key)?;
         let is_offline = partition.offline.contains(&broker);
-        if condition == Condition::Healthy {
-            return is_offline.then_some(Repair::BringOnline);
+        if condition == ReplicaHealth::Healthy {
+            return is_offline.then_some(RepairAction::BringOnline);
         }
         let is_too_old = |level| level < REPAIR_LEVEL;
         if !partition.replicas.contains(&broker)
@@ -48,12 +48,13 @@ impl Image {
                 |id| id != broker && is_live(id) && !partition.offline.contains(&id);
             brokers.iter().filter(|id| is_usable_peer(**id)).count()
         };
-        let in_sync = count_usable_peers(&partition.isr);
-        if condition == Condition::Unopened {
-            let has_successor = in_sync + count_usable_peers(&partition.eligible) > 0;
-            return (has_successor && !is_offline).then_some(Repair::TakeOffline);
+        let in_sync_peer_count = count_usable_peers(&partition.isr);
+        if condition == ReplicaHealth::OpenFailed {
+            let has_successor = in_sync_peer_count + count_usable_peers(&partition.eligible) > 0;
+            return (has_successor && !is_offline).then_some(RepairAction::TakeOffline);
         }
-        let is_replaced = in_sync >= (partition.replicas.len() - 1).clamp(1, COPIES_BEFORE_DISCARD);
+        let has_enough_copies =
+            in_sync_peer_count >= (partition.replicas.len() - 1).clamp(1, COPIES_BEFORE_DISCARD);
         let is_healthy = |id| {
             self.broker(id)
                 .is_some_and(|registered| !registered.is_impaired())
@@ -64,12 +65,14 @@ impl Image {
             .filter(|id| !partition.isr.contains(id));
         let any_catching_up =
             out_of_sync.any(|id| is_healthy(*id) && count_usable_peers(&[*id]) > 0);
-        let can_yield = partition.leader == Some(broker) && in_sync > 0;
-        match (is_offline, is_replaced) {
-            (false, false) => (can_yield && any_catching_up).then_some(Repair::YieldLeadership),
-            (false, true) => Some(Repair::TakeOffline),
-            (true, true) => Some(Repair::Discard),
-            (true, false) => Some(Repair::BringOnline),
+        let can_yield = partition.leader == Some(broker) && in_sync_peer_count > 0;
+        match (is_offline, has_enough_copies) {
+            (false, false) => {
+                (can_yield && any_catching_up).then_some(RepairAction::YieldLeadership)
+            }
+            (false, true) => Some(RepairAction::TakeOffline),
+            (true, true) => Some(RepairAction::Discard),
+            (true, false) => Some(RepairAction::BringOnline),
         }
     }
 
@@ -88,8 +91,8 @@ impl Image {
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let mut applied = Applied::NoChange;
         for &(key, condition) in &report.conditions {
-            let step = self.repair(key, broker, condition);
-            let Some(step) = step.filter(|step| *step != Repair::Discard) else {
+            let step = self.next_repair_step(key, broker, condition);
+            let Some(step) = step.filter(|step| *step != RepairAction::Discard) else {
                 continue;
             };
             let topic = self.topic_mut(TopicId(key.topic));
@@ -99,21 +102,21 @@ impl Image {
             partition
                 .expect("the partition exists")
                 .change(|partition| match step {
-                    Repair::YieldLeadership => partition.elect_other(&live),
-                    Repair::TakeOffline => {
+                    RepairAction::YieldLeadership => partition.elect_other_in_sync_replica(&live),
+                    RepairAction::TakeOffline => {
                         partition.offline.push(broker);
                         partition.offline.sort();
                         partition.isr.retain(|id| *id != broker);
                         partition.eligible.retain(|id| *id != broker);
                         partition.elect(&live, settings);
                     }
-                    Repair::BringOnline => {
+                    RepairAction::BringOnline => {
                         partition.offline.retain(|id| *id != broker);
                         // The replica may have been discarded and rebuilt, so bump the leader epoch
                         // to make the leader forget the progress that it recorded for the replica.
                         partition.leader_epoch.0 += 1;
                     }
-                    Repair::Discard => {}
+                    RepairAction::Discard => {}
                 });
             applied = Applied::ReplicasReported;
         }

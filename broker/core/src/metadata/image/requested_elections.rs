@@ -8,22 +8,26 @@ use super::Image;
 use super::moves::check_command_size;
 use crate::ids::{BrokerId, TopicId};
 use crate::metadata::applied::Applied;
-use crate::metadata::election::{ElectLeaders, Election, ElectionKind};
+use crate::metadata::election::{ElectLeaders, ElectionKind, ElectionOutcome};
 use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Returns the result that an election would have now, or `None` if the partition does not
     /// exist.
-    pub fn election(&self, key: PartitionKey, kind: ElectionKind) -> Option<Election> {
+    pub fn evaluate_election(
+        &self,
+        key: PartitionKey,
+        kind: ElectionKind,
+    ) -> Option<ElectionOutcome> {
         let min_in_sync = self.topic_by_id(TopicId(key.topic))?.min_in_sync();
         let (partition, live) = (self.partition(key)?, self.live_brokers());
         let mut candidates = partition.replicas.iter().copied();
         let winner = match (kind, partition.leader) {
-            (ElectionKind::Unclean, Some(_)) => return Some(Election::NotNeeded),
+            (ElectionKind::Unclean, Some(_)) => return Some(ElectionOutcome::NotNeeded),
             (ElectionKind::Preferred, Some(leader))
                 if partition.replicas.first() == Some(&leader) =>
             {
-                return Some(Election::NotNeeded);
+                return Some(ElectionOutcome::NotNeeded);
             }
             (ElectionKind::Preferred, _) => {
                 candidates.find(|id| partition.should_return_to(*id, &live, min_in_sync))
@@ -38,7 +42,7 @@ impl Image {
                     .min_by_key(penalty)
             }
         };
-        Some(winner.map_or(Election::NoCandidate, Election::Winner))
+        Some(winner.map_or(ElectionOutcome::NoCandidate, ElectionOutcome::Winner))
     }
 
     pub(super) fn elect_leaders(&mut self, elect: &ElectLeaders) -> Result<Applied, Rejected> {
@@ -46,7 +50,8 @@ impl Image {
         let live = self.live_brokers();
         let mut applied = Applied::NoChange;
         for &key in &elect.partitions {
-            let Some(Election::Winner(winner)) = self.election(key, elect.kind) else {
+            let Some(ElectionOutcome::Winner(winner)) = self.evaluate_election(key, elect.kind)
+            else {
                 continue;
             };
             let partition = self

@@ -49,15 +49,15 @@ impl Image {
             feature_level: FEATURE_LEVEL,
             cluster: Some(cluster),
             brokers: BTreeMap::new(),
-            retired: BTreeMap::new(),
+            retired_brokers: BTreeMap::new(),
             topics: topics.collect(),
             groups_topic: None,
             topic_defaults: None,
-            names: snapshot.names,
+            topic_names: snapshot.topic_names,
             deleted_topics: BTreeMap::new(),
             named_producers: Arc::default(),
-            next_broker: snapshot.next_broker,
-            next_producer: snapshot.next_producer.max(next_producer_min),
+            next_broker_id: snapshot.next_broker_id,
+            next_producer_id: snapshot.next_producer_id.max(next_producer_min),
             first_leader_epoch: snapshot.first_leader_epoch,
             restored_from,
             disruption_token: None,
@@ -87,20 +87,20 @@ impl Image {
             partition.last_known.clear();
         }
         self.revision = self.revision.max(topic.revision);
-        self.names.insert(topic.id, topic.name.clone());
+        self.topic_names.insert(topic.id, topic.name.clone());
         self.topics.insert(topic.name.clone(), Arc::new(topic));
         same_name
     }
 
     /// The id that the next producer gets.
-    pub fn next_producer(&self) -> ProducerId {
-        self.next_producer
+    pub fn next_producer_id(&self) -> ProducerId {
+        self.next_producer_id
     }
 
     /// Removes a topic without leaving a deleted-topic marker. This bypasses the metadata log, so
     /// use it only before a metadata backend owns the image.
     pub fn remove_topic(&mut self, id: TopicId) {
-        if let Some(name) = self.names.remove(&id) {
+        if let Some(name) = self.topic_names.remove(&id) {
             self.topics.remove(&name);
         }
     }

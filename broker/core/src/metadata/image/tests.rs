@@ -19,10 +19,11 @@ use headwater_record::LeaderEpoch;
 use super::*;
 use crate::ids::{BrokerEpoch, ClusterId};
 use crate::limits::TOPIC_PARTITIONS_MAX;
-use crate::metadata::applied::Registered;
+use crate::metadata::applied::BrokerRegistration;
 use crate::metadata::command::{ConfirmIncarnation, CreateTopic, DeleteTopic, UpdateTopic};
 use crate::metadata::testing::{
-    CLUSTER, STORAGE, cluster, create, form, incarnation, name, register, registration, topic_id,
+    CLUSTER, STORAGE, cluster, create, form_cluster, incarnation, name, register, registration,
+    topic_id,
 };
 use crate::metadata::topic_config::Retention;
 
@@ -48,7 +49,7 @@ fn update(image: &Image, topic: &str, change: impl FnOnce(&mut UpdateTopic)) -> 
     let mut update = UpdateTopic {
         id: topic.id,
         expected_revision: topic.revision,
-        partitions: None,
+        partition_count: None,
         replication_factor: None,
         assignments: Vec::new(),
         config: topic.config.clone(),
@@ -67,8 +68,8 @@ fn nothing_is_accepted_before_the_cluster_is_formed() {
 #[test]
 fn forming_is_idempotent_and_rejects_another_cluster() {
     let mut image = Image::default();
-    assert_eq!(image.apply(&form()), Ok(Applied::ClusterFormed));
-    assert_eq!(image.apply(&form()), Ok(Applied::NoChange));
+    assert_eq!(image.apply(&form_cluster()), Ok(Applied::ClusterFormed));
+    assert_eq!(image.apply(&form_cluster()), Ok(Applied::NoChange));
     assert_eq!(image.revision(), Revision(1));
     let other = FormCluster {
         cluster: ClusterId(STORAGE.0),
@@ -86,12 +87,12 @@ fn forming_is_idempotent_and_rejects_another_cluster() {
 #[test]
 fn the_first_broker_is_the_one_that_the_cluster_was_formed_with() {
     let mut image = Image::default();
-    image.apply(&form()).unwrap();
+    image.apply(&form_cluster()).unwrap();
     let error = image.apply(&register(2, &[1])).unwrap_err();
     assert_eq!(error.reason().name(), "NOT_THE_FIRST_STORAGE");
     let applied = image.apply(&register(1, &[1])).unwrap();
     let (broker, epoch) = (BrokerId(1), BrokerEpoch(2));
-    let expected = Applied::BrokerRegistered(Registered {
+    let expected = Applied::BrokerRegistered(BrokerRegistration {
         broker,
         epoch,
         rolled_back: false,
@@ -104,7 +105,7 @@ fn the_first_broker_is_the_one_that_the_cluster_was_formed_with() {
 fn registering_raises_the_epoch_of_every_partition_that_the_broker_leads() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 3);
-    let Applied::BrokerRegistered(Registered {
+    let Applied::BrokerRegistered(BrokerRegistration {
         broker,
         epoch,
         rolled_back,
@@ -139,13 +140,13 @@ fn registering_raises_the_epoch_of_every_partition_that_the_broker_leads() {
 }
 
 #[test]
-fn the_same_incarnation_again_changes_nothing() {
+fn registering_the_same_incarnation_again_changes_nothing() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 1);
     let before = image.topic(&name("orders")).cloned();
     let applied = image.apply(&register(1, &[1])).unwrap();
     let (broker, epoch) = (BrokerId(1), BrokerEpoch(2));
-    let expected = Applied::BrokerRegistered(Registered {
+    let expected = Applied::BrokerRegistered(BrokerRegistration {
         broker,
         epoch,
         rolled_back: false,
@@ -171,13 +172,13 @@ fn a_disk_without_the_recorded_incarnation_counts_as_rolled_back() {
     );
     let message = "broker 1 is registered under epoch 2, not 1";
     assert_rejected(&image, confirm(8, 1), "BROKER_EPOCH_STALE", message);
-    for (known, expected) in [(&[7, 8][..], false), (&[1, 8][..], true)] {
+    for (incarnations_on_disk, expected) in [(&[7, 8][..], false), (&[1, 8][..], true)] {
         let mut image = image.clone();
-        let applied = image.apply(&register(1, known)).unwrap();
-        let Applied::BrokerRegistered(Registered { rolled_back, .. }) = applied else {
+        let applied = image.apply(&register(1, incarnations_on_disk)).unwrap();
+        let Applied::BrokerRegistered(BrokerRegistration { rolled_back, .. }) = applied else {
             panic!("expected a broker registration");
         };
-        assert_eq!(rolled_back, expected, "{known:?}");
+        assert_eq!(rolled_back, expected, "{incarnations_on_disk:?}");
     }
 }
 
@@ -200,21 +201,25 @@ fn a_node_name_belongs_to_one_data_directory() {
 fn repeating_a_registration_updates_only_the_addresses() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 1);
-    let at = |port: u16| [("client".to_owned(), format!("broker-1.example.com:{port}"))].into();
+    let addresses_with_port =
+        |port: u16| [("client".to_owned(), format!("broker-1.example.com:{port}"))].into();
     let mut register = registration(1, &[1, 2]);
-    register.addresses = at(7650);
+    register.addresses = addresses_with_port(7650);
     image.apply(&register.clone().into()).unwrap();
-    assert_eq!(image.broker(BrokerId(1)).unwrap().addresses, at(7650));
+    assert_eq!(
+        image.broker(BrokerId(1)).unwrap().addresses,
+        addresses_with_port(7650)
+    );
 
     let mut expected = image.clone();
-    register.addresses = at(7750);
+    register.addresses = addresses_with_port(7750);
     let applied = image.apply(&register.into()).unwrap();
     let Applied::BrokerRegistered(registered) = applied else {
         panic!("expected a broker registration");
     };
     assert_eq!(registered.led_partitions, []);
     expected.revision = image.revision;
-    expected.brokers.get_mut(&BrokerId(1)).unwrap().addresses = at(7750);
+    expected.brokers.get_mut(&BrokerId(1)).unwrap().addresses = addresses_with_port(7750);
     assert_eq!(image, expected);
 }
 
@@ -348,7 +353,7 @@ fn an_invalid_topic_is_rejected_with_the_reason() {
 }
 
 #[test]
-fn a_broker_takes_a_bounded_number_of_partitions() {
+fn the_number_of_partitions_per_broker_is_limited() {
     let mut image = cluster(1);
     for number in 1..=10 {
         create_topic(
@@ -380,14 +385,14 @@ fn one_update_adds_partitions_and_changes_settings() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 2);
     let grow = update(&image, "orders", |update| {
-        update.partitions = Some(5);
+        update.partition_count = Some(5);
         update.config.retention_ms = Some(Retention::Bounded(1_000));
     });
     let applied = image.apply(&grow).unwrap();
     let expected = Applied::TopicUpdated {
         id: topic_id(1),
         config_changed: true,
-        added: 2..5,
+        added_partitions: 2..5,
     };
     assert_eq!(applied, expected);
     let topic = image.topic(&name("orders")).unwrap();
@@ -396,13 +401,13 @@ fn one_update_adds_partitions_and_changes_settings() {
         (5, image.revision())
     );
     assert_eq!(topic.config.retention_ms, Some(Retention::Bounded(1_000)));
-    assert_eq!(image.broker(BrokerId(1)).unwrap().replicas, 5);
+    assert_eq!(image.broker(BrokerId(1)).unwrap().replica_count, 5);
 
     let message = "revision is 4, the request expects 3; read it again and retry";
     assert_rejected(&image, grow, "REVISION_MISMATCH", message);
     let same = update(&image, "orders", |_| {});
     assert_eq!(image.apply(&same), Ok(Applied::NoChange));
-    let shrink = update(&image, "orders", |update| update.partitions = Some(4));
+    let shrink = update(&image, "orders", |update| update.partition_count = Some(4));
     let message = "the topic has 5 partitions and cannot shrink to 4; create another topic and \
                    move the records";
     assert_rejected(&image, shrink, "PARTITIONS_SHRINK", message);
@@ -423,7 +428,7 @@ fn a_deleted_topic_is_tracked_until_every_broker_has_confirmed() {
     });
     let deleted = Applied::TopicDeleted {
         id: topic_id(1),
-        partitions: 2,
+        partition_count: 2,
     };
     assert_eq!(image.apply(&delete), Ok(deleted));
     assert_eq!(image.topic(&name("orders")), None);
@@ -441,7 +446,11 @@ fn a_deleted_topic_is_tracked_until_every_broker_has_confirmed() {
         id: topic_id(1),
         broker: BrokerId(broker),
     };
-    let confirmed = |last| Ok(Applied::TopicDeletionConfirmed { last });
+    let confirmed = |last| {
+        Ok(Applied::TopicDeletionConfirmed {
+            was_last_confirmation: last,
+        })
+    };
     assert_eq!(image.apply(&confirm(1)), confirmed(false));
     assert_eq!(image.apply(&confirm(1)), Ok(Applied::NoChange));
     assert_eq!(image.deleted_topics().count(), 1);

@@ -64,7 +64,7 @@ impl Image {
         &mut self,
         defaults: &TopicDefaults,
     ) -> Result<Applied, Rejected> {
-        check_partition_count(defaults.partitions)?;
+        check_partition_count(defaults.partition_count)?;
         defaults.config.validate(REPLICATION_FACTOR_MAX)?;
         if self.topic_defaults.as_ref() == Some(defaults) {
             return Ok(Applied::NoChange);
@@ -76,7 +76,7 @@ impl Image {
     pub(super) fn create_topic(&mut self, create: &CreateTopic) -> Result<Applied, Rejected> {
         self.check_new_topic(create)?;
         self.check_kafka_values(create.id, &create.config)?;
-        check_partition_count(create.partitions)?;
+        check_partition_count(create.partition_count)?;
         let replication_factor = match create.assignments.first() {
             Some(first) => self
                 .check_assignment(first, &[])
@@ -85,11 +85,11 @@ impl Image {
         };
         create.config.validate(replication_factor)?;
         let partitions = if create.assignments.is_empty() {
-            self.place(0, create.partitions, replication_factor)?
+            self.place_partitions(0, create.partition_count, replication_factor)?
         } else {
-            self.assign(
+            self.create_assigned_partitions(
                 &create.assignments,
-                create.partitions,
+                create.partition_count,
                 [replication_factor; 2],
             )?
         };
@@ -104,7 +104,7 @@ impl Image {
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),
         };
-        self.names.insert(create.id, create.name.clone());
+        self.topic_names.insert(create.id, create.name.clone());
         self.topics.insert(create.name.clone(), Arc::new(topic));
         Ok(Applied::TopicCreated { id: create.id })
     }
@@ -123,7 +123,7 @@ impl Image {
             );
             return Err(invalid("name", create.name.as_str(), &allowed));
         }
-        let other = create.name.collides_with(&create.default_namespace);
+        let other = create.name.colliding_name(&create.default_namespace);
         if let Some(other) = other.filter(|other| self.topics.contains_key(other)) {
             return Err(Rejected::TopicNameCollides {
                 name: create.name.clone(),
@@ -169,13 +169,13 @@ impl Image {
         let UpdateTopic {
             id,
             expected_revision: expected,
-            partitions,
+            partition_count: partitions,
             replication_factor: requested_factor,
             assignments,
             config,
         } = update;
         let name = self
-            .names
+            .topic_names
             .get(id)
             .ok_or(Rejected::TopicNotFound { id: *id })?
             .clone();
@@ -199,7 +199,7 @@ impl Image {
         let config_changed = topic.config != *config;
         // The two values can differ: a restored topic has fewer replicas than its replication
         // factor.
-        let factors = [topic.replication_factor, topic.replicas() as u32];
+        let factors = [topic.replication_factor, topic.final_replica_count() as u32];
         let factor_changed = requested_factor.is_some_and(|requested| {
             if self.feature_level >= KAFKA_LEVEL {
                 !topic.has_replication_factor(requested)
@@ -212,11 +212,11 @@ impl Image {
         }
         let added = if !assignments.is_empty() {
             let factors = requested_factor.map_or(factors, |requested| [requested; 2]);
-            self.assign(assignments, requested - current, factors)?
+            self.create_assigned_partitions(assignments, requested - current, factors)?
         } else if requested == current && self.feature_level >= SAFETY_LEVEL {
             Vec::new()
         } else {
-            self.place(current, requested, replication_factor)?
+            self.place_partitions(current, requested, replication_factor)?
         };
         if factor_changed {
             let plan = self.plan_replicas(&topic.partitions, replication_factor)?;
@@ -237,14 +237,14 @@ impl Image {
         Ok(Applied::TopicUpdated {
             id: *id,
             config_changed,
-            added: current..requested,
+            added_partitions: current..requested,
         })
     }
 
     pub(super) fn delete_topic(&mut self, delete: &DeleteTopic) -> Result<Applied, Rejected> {
         let id = delete.id;
         let name = self
-            .names
+            .topic_names
             .get(&id)
             .ok_or(Rejected::TopicNotFound { id })?
             .clone();
@@ -254,7 +254,7 @@ impl Image {
             .topics
             .remove(&name)
             .expect("the id index matches the topics");
-        self.names.remove(&id);
+        self.topic_names.remove(&id);
         self.adjust_replica_counts(replica_brokers(&topic.partitions), usize::saturating_sub);
         // Queued moves may have been waiting for this topic's replicas to catch up.
         self.advance_moves();
@@ -263,8 +263,8 @@ impl Image {
                 .partitions
                 .iter()
                 .map(|partition| partition.leader_epoch);
-            let last = epochs.max().unwrap_or_default().0.min(COUNTER_MAX / 2);
-            self.first_leader_epoch = self.first_leader_epoch.max(LeaderEpoch(last + 1));
+            let last_epoch = epochs.max().unwrap_or_default().0.min(COUNTER_MAX / 2);
+            self.first_leader_epoch = self.first_leader_epoch.max(LeaderEpoch(last_epoch + 1));
         }
         let replicas = topic
             .partitions
@@ -274,17 +274,20 @@ impl Image {
         let partitions = topic.partitions.len() as u32;
         let deleted = DeletedTopic {
             name,
-            partitions,
-            brokers,
+            partition_count: partitions,
+            pending_brokers: brokers,
             tiered: delete.tiered || !heads.is_empty(),
             heads,
         };
         self.deleted_topics.insert(id, deleted);
         self.drop_if_confirmed(id);
-        Ok(Applied::TopicDeleted { id, partitions })
+        Ok(Applied::TopicDeleted {
+            id,
+            partition_count: partitions,
+        })
     }
 
-    fn check_deleted_topic_limits(&self, heads: usize) -> Result<(), Rejected> {
+    fn check_deleted_topic_limits(&self, head_count: usize) -> Result<(), Rejected> {
         if self.deleted_topics.len() >= DELETED_TOPICS_MAX {
             return Err(Rejected::LimitExceeded {
                 what: "topics whose deletion is still in progress",
@@ -299,7 +302,7 @@ impl Image {
                 .values()
                 .map(|deleted| deleted.heads.len())
         };
-        if heads > 0 && head_counts().sum::<usize>() + heads > DELETED_TOPIC_HEADS_MAX {
+        if head_count > 0 && head_counts().sum::<usize>() + head_count > DELETED_TOPIC_HEADS_MAX {
             return Err(Rejected::LimitExceeded {
                 what: "partitions of deleted topics that are in the tier",
                 limit: DELETED_TOPIC_HEADS_MAX as u64,
@@ -322,7 +325,7 @@ impl Image {
         let Some(deleted) = self.deleted_topics.get_mut(&id) else {
             return Applied::NoChange;
         };
-        if !deleted.brokers.remove(&broker) {
+        if !deleted.pending_brokers.remove(&broker) {
             return Applied::NoChange;
         }
         self.drop_if_confirmed(id)
@@ -330,12 +333,15 @@ impl Image {
 
     /// Drops the deleted-topic marker once all brokers and the tier have confirmed.
     pub(super) fn drop_if_confirmed(&mut self, id: TopicId) -> Applied {
-        let is_confirmed = |deleted: &DeletedTopic| deleted.brokers.is_empty() && !deleted.tiered;
+        let is_confirmed =
+            |deleted: &DeletedTopic| deleted.pending_brokers.is_empty() && !deleted.tiered;
         let last = self.deleted_topics.get(&id).is_some_and(is_confirmed);
         if last {
             self.deleted_topics.remove(&id);
         }
-        Applied::TopicDeletionConfirmed { last }
+        Applied::TopicDeletionConfirmed {
+            was_last_confirmation: last,
+        }
     }
 }
 

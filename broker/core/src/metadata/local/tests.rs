@@ -12,7 +12,8 @@ use crate::ids::{BrokerId, PartitionIdx};
 use crate::metadata::command::DeleteTopic;
 use crate::metadata::log::{FRAME_HEADER_BYTES, LOG, LOG_NEW, MARK, REMEDY, push_frame};
 use crate::metadata::testing::{
-    allocate, create, form, init_producer, level_1, level_2, register, registration, topic_id,
+    allocate_producer_ids, create, form_cluster, init_producer, level_1, level_2, register,
+    registration, topic_id,
 };
 use crate::metadata::tier::{CommitTierHeads, TierHead, TierHeadCommit, TierHeadResults};
 use crate::metadata::wire::encode_image;
@@ -26,7 +27,7 @@ fn open(disk: &SimDisk) -> Result<LocalBackend, MetadataError> {
 /// Returns typical commands for a new broker: form the cluster, register, create `topics` topics,
 /// and register again after a restart.
 fn commands(topics: u128) -> Vec<Command> {
-    let mut commands = vec![form(), register(1, &[1])];
+    let mut commands = vec![form_cluster(), register(1, &[1])];
     for number in 1..=topics {
         commands.push(Command::CreateTopic(create(
             &format!("t{number}"),
@@ -70,7 +71,7 @@ fn assert_recovers(disk: &SimDisk, image: &Image) -> MetadataReport {
     let again = open(disk).unwrap();
     assert_eq!(again.image().as_ref(), image);
     let clean_report = MetadataReport {
-        replayed: again.report().replayed,
+        replayed_commands: again.report().replayed_commands,
         ..MetadataReport::default()
     };
     assert_eq!(again.report(), &clean_report, "the repair is durable");
@@ -81,14 +82,14 @@ fn assert_recovers(disk: &SimDisk, image: &Image) -> MetadataReport {
 fn accepted_commands_survive_a_restart() {
     let disk = SimDisk::new(1);
     let backend = open(&disk).unwrap();
-    assert!(backend.report().created);
+    assert!(backend.report().newly_created);
     drop(backend);
     let image = populated(&disk, 3).image().clone();
     let report = assert_recovers(&disk.crash(Survival::Nothing), &image);
     assert_eq!(
         report,
         MetadataReport {
-            replayed: 6,
+            replayed_commands: 6,
             ..MetadataReport::default()
         }
     );
@@ -99,7 +100,7 @@ fn rejected_and_no_op_commands_are_not_recorded() {
     let disk = SimDisk::new(1);
     let mut backend = populated(&disk, 1);
     let before = log(&disk);
-    assert_eq!(backend.propose(form()).unwrap(), Applied::NoChange);
+    assert_eq!(backend.propose(form_cluster()).unwrap(), Applied::NoChange);
     let rejected = backend
         .propose(Command::CreateTopic(create("t1", 9, 1)))
         .unwrap_err();
@@ -114,11 +115,12 @@ fn rejected_and_no_op_commands_are_not_recorded() {
 fn commands_proposed_together_are_validated_separately() {
     let disk = SimDisk::new(1);
     let mut backend = open(&disk).unwrap();
-    let twice = [commands(2), vec![Command::CreateTopic(create("t1", 9, 1))]].concat();
-    let before = disk.ops();
-    let responses = backend.propose_all(&twice).unwrap();
+    let commands_with_duplicate =
+        [commands(2), vec![Command::CreateTopic(create("t1", 9, 1))]].concat();
+    let before = disk.call_count();
+    let responses = backend.propose_all(&commands_with_duplicate).unwrap();
     assert_eq!(
-        disk.ops() - before,
+        disk.call_count() - before,
         4,
         "one write and one sync of the log, and of the mark"
     );
@@ -130,11 +132,11 @@ fn commands_proposed_together_are_validated_separately() {
 /// Proposes commands and simulates a power failure after every disk operation. The recovered state
 /// must be a prefix of the proposals that includes everything acknowledged. Returns the number of
 /// crash images checked.
-fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize {
+fn check_power_loss_at_every_disk_operation(topics: u128, compact_bytes: u64) -> usize {
     let disk = SimDisk::new(7);
     disk.record_snapshots();
     let mut backend = open(&disk).unwrap();
-    backend.log.compact_bytes = compact_bytes;
+    backend.log.compaction_threshold_bytes = compact_bytes;
     let mut prefixes = vec![encode_image(&Image::default())];
     let mut images = 0;
     let mut check = |taken: Vec<SimDisk>, acknowledged: usize, prefixes: &[Vec<u8>]| {
@@ -162,7 +164,7 @@ fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize 
     for command in commands(topics) {
         let acknowledged = prefixes.len() - 1;
         backend.propose(command).unwrap();
-        backend.log.compact_bytes = compact_bytes;
+        backend.log.compaction_threshold_bytes = compact_bytes;
         prefixes.push(encode_image(backend.image()));
         check(disk.take_snapshots(), acknowledged, &prefixes);
         check(vec![disk.snapshot()], acknowledged + 1, &prefixes);
@@ -172,13 +174,13 @@ fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize 
 
 #[test]
 fn power_loss_at_any_call_loses_nothing_that_was_acknowledged() {
-    let images = survives_power_loss_at_every_call(4, u64::MAX);
+    let images = check_power_loss_at_every_disk_operation(4, u64::MAX);
     assert!(images > 200, "{images}");
 }
 
 #[test]
 fn power_loss_at_any_call_of_a_compaction_loses_nothing_that_was_acknowledged() {
-    let images = survives_power_loss_at_every_call(4, 0);
+    let images = check_power_loss_at_every_disk_operation(4, 0);
     assert!(images > 500, "{images}");
 }
 
@@ -215,7 +217,7 @@ fn level_1_metadata_is_usable_and_can_be_raised() {
     let error = backend.propose(tiered.clone()).unwrap_err();
     assert!(matches!(
         error,
-        MetadataError::Rejected(Rejected::FeatureLevel {
+        MetadataError::Rejected(Rejected::FeatureLevelTooLow {
             needed: 2,
             current: 1
         })
@@ -300,7 +302,7 @@ fn new_metadata_starts_with_the_given_image_and_never_overwrites() {
     let disk = SimDisk::new(1);
     let image = level_1();
     let backend = LocalBackend::create_with(Arc::new(disk.clone()), image.clone()).unwrap();
-    assert!(backend.report().created);
+    assert!(backend.report().newly_created);
     drop(backend);
     assert_recovers(&disk.crash(Survival::Nothing), &image);
     let before = disk.files();
@@ -385,13 +387,13 @@ fn damage_to_one_slot_of_the_mark_changes_nothing() {
     let disk = SimDisk::new(1);
     let image = populated(&disk, 2).image().clone();
     let mark = disk.read(Path::new(MARK)).unwrap();
-    let mut lost = 0;
+    let mut slot_lost_count = 0;
     for byte in 0..mark.len() as u64 {
         let damaged = disk.snapshot();
         damaged.corrupt(Path::new(MARK), byte, (byte % 8) as u8);
-        lost += u64::from(assert_recovers(&damaged, &image).mark_slot_lost);
+        slot_lost_count += u64::from(assert_recovers(&damaged, &image).mark_slot_lost);
     }
-    assert_eq!(lost, 80, "each byte of both slots counts");
+    assert_eq!(slot_lost_count, 80, "each byte of both slots counts");
     // A crash during a slot write leaves that slot torn.
     for len in 0..mark.len() as u64 {
         let damaged = disk.snapshot();
@@ -424,7 +426,7 @@ fn a_torn_write_above_the_mark_is_truncated_and_reported() {
     let image = populated(&disk, 1).image().clone();
     let intact = log(&disk);
     let mut next = Vec::new();
-    let message = encode_command(&allocate(7));
+    let message = encode_command(&allocate_producer_ids(7));
     push_frame(&mut next, image.next_revision().0, &message);
     for len in 1..next.len() {
         let torn = disk.snapshot();
@@ -448,7 +450,7 @@ fn a_torn_write_above_the_mark_is_truncated_and_reported() {
     // A complete but unacknowledged entry may be kept.
     disk.put(Path::new(LOG), &[intact, next].concat());
     let mut with_next = Image::clone(&image);
-    with_next.apply(&allocate(7)).unwrap();
+    with_next.apply(&allocate_producer_ids(7)).unwrap();
     assert_recovers(&disk, &with_next);
 }
 
@@ -476,7 +478,7 @@ fn a_full_disk_rejects_commands_until_there_is_space() {
     let disk = SimDisk::new(1);
     let mut backend = populated(&disk, 1);
     let before = backend.image().clone();
-    let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG).full());
+    let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG).disk_full());
     let command = Command::CreateTopic(create("t2", 2, 3));
     let error = backend.propose(command.clone()).unwrap_err();
     assert!(error.is_full(), "{error}");
@@ -518,20 +520,20 @@ fn compaction_keeps_the_image_and_waits_while_the_disk_is_full() {
     // Reopen the log. Faults are matched by path, and the simulated disk still knows a newly
     // created log by the temporary name that it was opened under.
     let mut backend = open(&disk).unwrap();
-    backend.log.compact_bytes = 0;
-    let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG_NEW).full());
-    backend.propose(allocate(1)).unwrap();
+    backend.log.compaction_threshold_bytes = 0;
+    let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG_NEW).disk_full());
+    backend.propose(allocate_producer_ids(1)).unwrap();
     assert_eq!((disk.trigger_count(fault), backend.log.generation), (1, 1));
     assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 
     let long = log(&disk).len();
-    backend.log.compact_bytes = 0;
-    backend.propose(allocate(1)).unwrap();
+    backend.log.compaction_threshold_bytes = 0;
+    backend.propose(allocate_producer_ids(1)).unwrap();
     assert_eq!(backend.log.generation, 2);
     assert!(log(&disk).len() < long);
-    backend.propose(allocate(1)).unwrap();
+    backend.propose(allocate_producer_ids(1)).unwrap();
     let report = assert_recovers(&disk.crash(Survival::Nothing), backend.image());
-    assert_eq!(report.replayed, 1);
+    assert_eq!(report.replayed_commands, 1);
 }
 
 #[test]
@@ -542,15 +544,15 @@ fn a_failed_compaction_loses_nothing_but_stops_the_backend() {
         // Reopen the log. Faults are matched by path, and the simulated disk still knows a newly
         // created log by the temporary name that it was opened under.
         let mut backend = open(&disk).unwrap();
-        backend.log.compact_bytes = 0;
+        backend.log.compaction_threshold_bytes = 0;
         let fault = match op {
             SimOp::Sync => Fault::once(op).on_path(LOG_NEW),
             _ => Fault::once(op),
         };
         let fault = disk.inject(fault);
-        backend.propose(allocate(1)).unwrap();
+        backend.propose(allocate_producer_ids(1)).unwrap();
         assert_eq!(disk.trigger_count(fault), 1, "{op:?}");
-        let more = backend.propose(allocate(1));
+        let more = backend.propose(allocate_producer_ids(1));
         assert!(matches!(more, Err(MetadataError::Failed)));
         for survival in [Survival::Nothing, Survival::Everything] {
             assert_recovers(&disk.crash(survival), backend.image());

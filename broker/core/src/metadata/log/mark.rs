@@ -29,9 +29,9 @@ pub(crate) struct SyncMark {
 /// The result of reading the mark file.
 pub(crate) enum MarkState {
     /// There is no file, or neither slot can be read.
-    None,
+    Missing,
     /// The newest readable slot.
-    Some {
+    Found {
         mark: SyncMark,
         /// The other slot cannot be read.
         slot_lost: bool,
@@ -69,20 +69,20 @@ impl MarkFile {
                 generation: 0,
                 end: 0,
             };
-            return Ok((MarkFile { file, path, mark }, MarkState::None));
+            return Ok((MarkFile { file, path, mark }, MarkState::Missing));
         };
         if version > FORMAT_VERSION {
-            return Err(MetadataError::Newer {
+            return Err(MetadataError::UnsupportedVersion {
                 path: path.to_owned(),
-                what: "format",
-                found: version.into(),
-                known: FORMAT_VERSION.into(),
+                version_kind: "format",
+                found_version: version.into(),
+                max_supported_version: FORMAT_VERSION.into(),
             });
         }
         let slot_lost = slots.iter().any(Option::is_none);
         Ok((
             MarkFile { file, path, mark },
-            MarkState::Some { mark, slot_lost },
+            MarkState::Found { mark, slot_lost },
         ))
     }
 

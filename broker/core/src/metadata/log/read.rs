@@ -45,12 +45,12 @@ impl Entry<'_> {
 }
 
 /// Returns the error for a log written by a newer version.
-pub(crate) fn newer(what: &'static str, found: u64, known: u64) -> MetadataError {
-    MetadataError::Newer {
+pub(crate) fn unsupported_version(what: &'static str, found: u64, known: u64) -> MetadataError {
+    MetadataError::UnsupportedVersion {
         path: LOG.into(),
-        what,
-        found,
-        known,
+        version_kind: what,
+        found_version: found,
+        max_supported_version: known,
     }
 }
 
@@ -70,7 +70,7 @@ pub(super) fn read<'a>(
     let (version, generation) = read_header(bytes).map_err(|detail| damage(0, detail))?;
     let known = Format::NEWEST as u32;
     let format = Format::from_version(version)
-        .ok_or_else(|| newer("format", version.into(), known.into()))?;
+        .ok_or_else(|| unsupported_version("format", version.into(), known.into()))?;
     let first = bytes.get(FILE_HEADER_BYTES..).unwrap_or_default();
     let frame = read_frame(first, IMAGE_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES)
         .map_err(|detail| damage(FILE_HEADER_BYTES, detail))?;

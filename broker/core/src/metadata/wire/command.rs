@@ -2,7 +2,7 @@
 
 use prost::{Message as _, UnknownEnumValue};
 
-use super::duty::{duty_number, read_duty};
+use super::admin_state::{admin_state_number, read_admin_state};
 use super::impairment::{impairment_number, read_impairment};
 use super::{WireError, id, malformed, producer_name, topic_name};
 use crate::ids::{BrokerEpoch, BrokerId, ClusterId, IncarnationId, Revision, StorageId, TopicId};
@@ -42,7 +42,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
             id: create.id.0.into(),
             name: create.name.to_string(),
             default_namespace: create.default_namespace.clone(),
-            partitions: create.partitions,
+            partitions: create.partition_count,
             replication_factor: create.replication_factor,
             assignments: create.assignments.iter().map(Into::into).collect(),
             config: Some((&create.config).into()),
@@ -51,7 +51,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::UpdateTopic(update) => Body::UpdateTopic(pb::UpdateTopic {
             id: update.id.0.into(),
             expected_revision: update.expected_revision.0,
-            partitions: update.partitions,
+            partitions: update.partition_count,
             config: Some((&update.config).into()),
             replication_factor: update.replication_factor,
             assignments: update.assignments.iter().map(Into::into).collect(),
@@ -92,7 +92,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         }),
         Command::FenceBroker(broker) => Body::FenceBroker(broker.into()),
         Command::UnfenceBroker(broker) => Body::UnfenceBroker(broker.into()),
-        Command::ChangeInSync(change) => Body::AlterIsr(change.into()),
+        Command::AlterIsr(change) => Body::AlterIsr(change.into()),
         Command::ReportLogEnds(report) => Body::ReportLogEnds(report.into()),
         Command::ReportReplicas(report) => Body::ReportReplicas(report.into()),
         Command::SetImpairment { broker, impairment } => Body::SetImpairment(pb::SetImpairment {
@@ -122,10 +122,10 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         }
         Command::SetAdminState {
             broker,
-            admin_state: duty,
+            admin_state,
         } => Body::SetAdminState(pb::SetAdminState {
             broker: broker.0,
-            admin_state: duty_number(*duty),
+            admin_state: admin_state_number(*admin_state),
         }),
     };
     pb::Command {
@@ -142,10 +142,10 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
     } = pb::Command::decode(bytes)?;
     if feature_level > FEATURE_LEVEL {
         let (found, known) = (feature_level.into(), FEATURE_LEVEL.into());
-        return Err(WireError::Newer {
+        return Err(WireError::UnsupportedVersion {
             what: "feature level",
             found,
-            known,
+            supported_max: known,
         });
     }
     let body = body.ok_or_else(|| WireError::Malformed("the command is unknown".to_owned()))?;
@@ -194,7 +194,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
                 id: id("topic id", &create.id, TopicId::from_slice)?,
                 name: topic_name(&create.name)?,
                 default_namespace: create.default_namespace,
-                partitions: create.partitions,
+                partition_count: create.partitions,
                 replication_factor: create.replication_factor,
                 assignments: create
                     .assignments
@@ -208,7 +208,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         Body::UpdateTopic(update) => Command::UpdateTopic(UpdateTopic {
             id: id("topic id", &update.id, TopicId::from_slice)?,
             expected_revision: Revision(update.expected_revision),
-            partitions: update.partitions,
+            partition_count: update.partitions,
             replication_factor: update.replication_factor,
             assignments: update
                 .assignments
@@ -247,7 +247,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         }),
         Body::FenceBroker(broker) => Command::FenceBroker(broker.read()),
         Body::UnfenceBroker(broker) => Command::UnfenceBroker(broker.read()),
-        Body::AlterIsr(change) => Command::ChangeInSync(change.read()?),
+        Body::AlterIsr(change) => Command::AlterIsr(change.read()?),
         Body::ReportLogEnds(report) => Command::ReportLogEnds(report.read()?),
         Body::ReportReplicas(report) => Command::ReportReplicas(report.read()?),
         Body::SetImpairment(set) => Command::SetImpairment {
@@ -278,7 +278,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         },
         Body::SetAdminState(set) => Command::SetAdminState {
             broker: BrokerId(set.broker),
-            admin_state: read_duty(set.admin_state)?,
+            admin_state: read_admin_state(set.admin_state)?,
         },
     })
 }

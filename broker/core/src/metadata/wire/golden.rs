@@ -22,12 +22,13 @@ use crate::metadata::entities::{
 };
 use crate::metadata::image::Image;
 use crate::metadata::impairment::Impairment;
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
+use crate::metadata::in_sync::{AlterIsr, IsrChange};
 use crate::metadata::log_ends::ReportLogEnds;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::repair::{Condition, ReportReplicas};
+use crate::metadata::repair::{ReplicaHealth, ReportReplicas};
 use crate::metadata::testing::{
-    CLUSTER, STORAGE, allocate, form, incarnation, init_producer, name, topic_id,
+    CLUSTER, STORAGE, allocate_producer_ids, form_cluster, incarnation, init_producer, name,
+    topic_id,
 };
 use crate::metadata::tier::{CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit};
 use crate::metadata::topic_config::{CleanupPolicy, Durability, Retention, TopicConfig};
@@ -88,7 +89,7 @@ fn config() -> TopicConfig {
 
 fn topic_defaults() -> TopicDefaults {
     TopicDefaults {
-        partitions: 6,
+        partition_count: 6,
         config: config(),
     }
 }
@@ -109,7 +110,7 @@ fn broker(id: u32) -> Broker {
         fenced: true,
         admin_state: AdminState::Leaving,
         impairment: Some(Impairment::Recovering),
-        replicas: 0,
+        replica_count: 0,
     }
 }
 
@@ -130,7 +131,7 @@ fn registration(lost_writes: LostWrites) -> Command {
 fn broker_commands() -> Vec<Command> {
     let (broker, rack) = (BROKER, "zone-a".to_owned());
     let mut commands = vec![
-        form(),
+        form_cluster(),
         Command::ConfirmIncarnation(ConfirmIncarnation {
             broker,
             epoch: PEER.epoch,
@@ -148,15 +149,15 @@ fn broker_commands() -> Vec<Command> {
             time_ms: TIME_MS,
         },
         Command::ReturnDisruptionToken { broker },
-        allocate(1_000),
+        allocate_producer_ids(1_000),
         init_producer("till", TIME_MS),
     ];
     let lost_writes = [LostWrites::None, LostWrites::Unsynced, LostWrites::Any];
     commands.extend(lost_writes.map(registration));
     let admin_states = [AdminState::Active, AdminState::Drained, AdminState::Leaving];
-    commands.extend(admin_states.map(|duty| Command::SetAdminState {
+    commands.extend(admin_states.map(|admin_state| Command::SetAdminState {
         broker,
-        admin_state: duty,
+        admin_state,
     }));
     let impairments = [
         None,
@@ -179,7 +180,7 @@ fn topic_commands() -> Vec<Command> {
             id,
             name: name("orders"),
             default_namespace: "default".into(),
-            partitions: 2,
+            partition_count: 2,
             replication_factor: Some(3),
             assignments: vec![ids(&[3, 1]), ids(&[2, 3])],
             config: config(),
@@ -188,7 +189,7 @@ fn topic_commands() -> Vec<Command> {
         Command::UpdateTopic(UpdateTopic {
             id,
             expected_revision: Revision(40),
-            partitions: Some(4),
+            partition_count: Some(4),
             replication_factor: Some(0),
             assignments: vec![ids(&[3, 1])],
             config: config(),
@@ -212,7 +213,11 @@ fn partition_commands() -> Vec<Command> {
             replicas: ids(&[3, 1]),
         }],
     };
-    let conditions = [Condition::Healthy, Condition::Damaged, Condition::Unopened];
+    let conditions = [
+        ReplicaHealth::Healthy,
+        ReplicaHealth::Damaged,
+        ReplicaHealth::OpenFailed,
+    ];
     vec![
         Command::CommitTierHeads(CommitTierHeads {
             broker,
@@ -222,13 +227,13 @@ fn partition_commands() -> Vec<Command> {
                 head: tier_head(),
             }],
         }),
-        Command::ChangeInSync(ChangeInSync {
+        Command::AlterIsr(AlterIsr {
             broker,
-            changes: vec![InSyncChange {
+            changes: vec![IsrChange {
                 partition,
                 leader_epoch: LeaderEpoch(6),
                 partition_epoch: 7,
-                in_sync: vec![PEER, PEER],
+                in_sync_followers: vec![PEER, PEER],
                 resign_in_favor_of: Some(PEER),
             }],
         }),
@@ -280,8 +285,8 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
 fn image() -> Image {
     let tombstone = DeletedTopic {
         name: name("gone"),
-        partitions: 4,
-        brokers: [BrokerId(1), BrokerId(3)].into(),
+        partition_count: 4,
+        pending_brokers: [BrokerId(1), BrokerId(3)].into(),
         tiered: true,
         heads: [(3, tier_head())].into(),
     };
@@ -299,15 +304,15 @@ fn image() -> Image {
             first_storage: STORAGE,
         }),
         brokers: (1..=3).map(|id| (BrokerId(id), broker(id))).collect(),
-        retired: [(STORAGE, BrokerId(4))].into(),
+        retired_brokers: [(STORAGE, BrokerId(4))].into(),
         topics: [(name("orders"), topic(1, name("orders")))].into(),
         groups_topic: Some(topic(2, TopicName::groups_topic())),
         topic_defaults: Some(topic_defaults()),
-        names: [(topic_id(1), name("orders"))].into(),
+        topic_names: [(topic_id(1), name("orders"))].into(),
         deleted_topics: [(topic_id(3), tombstone)].into(),
         named_producers: Arc::new([(producer_name, producer)].into()),
-        next_broker: BrokerId(5),
-        next_producer: ProducerId(1_000),
+        next_broker_id: BrokerId(5),
+        next_producer_id: ProducerId(1_000),
         first_leader_epoch: LeaderEpoch(13),
         restored_from: Some(RestoredFrom {
             cluster: ClusterId(Uuid::from_u128(0xC2)),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use prost::Message as _;
 
-use super::duty::{duty_number, read_duty};
+use super::admin_state::{admin_state_number, read_admin_state};
 use super::impairment::{impairment_number, read_impairment};
 use super::{WireError, id, malformed, producer_name, topic_name};
 use headwater_record::LeaderEpoch;
@@ -45,7 +45,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         feature_level_max: broker.feature_level_max,
         addresses: broker.addresses.clone(),
         fenced: broker.fenced,
-        admin_state: duty_number(broker.admin_state),
+        admin_state: admin_state_number(broker.admin_state),
         rack: broker.rack.clone(),
         impairment: impairment_number(broker.impairment),
     };
@@ -58,7 +58,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         }),
         brokers: image.brokers().map(broker).collect(),
         retired: image
-            .retired
+            .retired_brokers
             .iter()
             .map(|(storage, broker)| pb::RetiredBroker {
                 broker: broker.0,
@@ -77,8 +77,8 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
                 last_used_ms: producer.last_used_ms,
             })
             .collect(),
-        next_broker: image.next_broker.0,
-        next_producer: image.next_producer.0,
+        next_broker: image.next_broker_id.0,
+        next_producer: image.next_producer_id.0,
         first_leader_epoch: image.first_leader_epoch.0,
         restored_from: image.restored_from.map(|from| pb::RestoreSource {
             cluster: from.cluster.0.into(),
@@ -98,10 +98,10 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     let message = pb::Image::decode(bytes)?;
     if message.feature_level > FEATURE_LEVEL {
         let (found, known) = (message.feature_level.into(), FEATURE_LEVEL.into());
-        return Err(WireError::Newer {
+        return Err(WireError::UnsupportedVersion {
             what: "feature level",
             found,
-            known,
+            supported_max: known,
         });
     }
     // Reject counters that are so large that they could overflow when incremented, see
@@ -120,18 +120,18 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
         feature_level: message.feature_level,
         cluster: message.cluster.as_ref().map(read_cluster).transpose()?,
         brokers: BTreeMap::new(),
-        retired: BTreeMap::new(),
+        retired_brokers: BTreeMap::new(),
         topics: BTreeMap::new(),
         groups_topic: None,
         topic_defaults: message
             .topic_defaults
             .map(pb::TopicDefaults::read)
             .transpose()?,
-        names: BTreeMap::new(),
+        topic_names: BTreeMap::new(),
         deleted_topics: BTreeMap::new(),
         named_producers: Arc::default(),
-        next_broker: BrokerId(message.next_broker),
-        next_producer: ProducerId(message.next_producer),
+        next_broker_id: BrokerId(message.next_broker),
+        next_producer_id: ProducerId(message.next_producer),
         first_leader_epoch: LeaderEpoch(message.first_leader_epoch),
         disruption_token: message.disruption_token.map(|token| DisruptionToken {
             broker: BrokerId(token.broker),
@@ -145,19 +145,25 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     };
     for broker in message.brokers {
         let broker = read_broker(broker)?;
-        if broker.id >= image.next_broker || image.brokers.insert(broker.id, broker).is_some() {
-            return Err(malformed("broker id", "duplicate, or not below the next broker id"));
+        if broker.id >= image.next_broker_id || image.brokers.insert(broker.id, broker).is_some() {
+            return Err(malformed(
+                "broker id",
+                "duplicate, or not below the next broker id",
+            ));
         }
     }
     for pb::RetiredBroker { broker, storage } in message.retired {
         let storage = id("storage id", &storage, StorageId::from_slice)?;
-        image.retired.insert(storage, BrokerId(broker));
+        image.retired_brokers.insert(storage, BrokerId(broker));
     }
     for topic in message.topics {
         let name = topic_name(&topic.name)?;
         let topic = topic.read(name, &mut image.brokers)?;
-        let twice = image.names.insert(topic.id, topic.name.clone()).is_some();
-        if twice
+        let is_duplicate_id = image
+            .topic_names
+            .insert(topic.id, topic.name.clone())
+            .is_some();
+        if is_duplicate_id
             | image
                 .topics
                 .insert(topic.name.clone(), Arc::new(topic))
@@ -168,14 +174,14 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     }
     if let Some(topic) = message.groups_topic {
         let topic = topic.read(TopicName::groups_topic(), &mut image.brokers)?;
-        if image.names.contains_key(&topic.id) {
+        if image.topic_names.contains_key(&topic.id) {
             return Err(malformed("topic", "a duplicate"));
         }
         image.groups_topic = Some(Arc::new(topic));
     }
-    for tombstone in message.deletion_markers {
-        let (id, tombstone) = tombstone.read()?;
-        image.deleted_topics.insert(id, tombstone);
+    for deletion_marker in message.deletion_markers {
+        let (id, deletion_marker) = deletion_marker.read()?;
+        image.deleted_topics.insert(id, deletion_marker);
     }
     let mut named_producers = BTreeMap::new();
     for named in message.named_producers {
@@ -221,9 +227,9 @@ fn read_broker(message: pb::Broker) -> Result<Broker, WireError> {
         feature_level_max: message.feature_level_max,
         addresses: message.addresses,
         fenced: message.fenced,
-        admin_state: read_duty(message.admin_state)?,
+        admin_state: read_admin_state(message.admin_state)?,
         rack: message.rack,
         impairment: read_impairment(message.impairment)?,
-        replicas: 0,
+        replica_count: 0,
     })
 }

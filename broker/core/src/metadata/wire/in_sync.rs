@@ -4,7 +4,7 @@ use headwater_record::LeaderEpoch;
 
 use super::{WireError, id};
 use crate::ids::{BrokerEpoch, BrokerId, PartitionIdx, Peer, TopicId};
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
+use crate::metadata::in_sync::{AlterIsr, IsrChange};
 use crate::pb::metadata as pb;
 
 impl From<&Peer> for pb::BrokerRegistration {
@@ -25,8 +25,8 @@ impl pb::BrokerRegistration {
     }
 }
 
-impl From<&ChangeInSync> for pb::AlterIsr {
-    fn from(change: &ChangeInSync) -> pb::AlterIsr {
+impl From<&AlterIsr> for pb::AlterIsr {
+    fn from(change: &AlterIsr) -> pb::AlterIsr {
         pb::AlterIsr {
             broker: change.broker.0,
             changes: change.changes.iter().map(Into::into).collect(),
@@ -35,36 +35,36 @@ impl From<&ChangeInSync> for pb::AlterIsr {
 }
 
 impl pb::AlterIsr {
-    pub(super) fn read(self) -> Result<ChangeInSync, WireError> {
+    pub(super) fn read(self) -> Result<AlterIsr, WireError> {
         let changes = self.changes.into_iter().map(pb::IsrChange::read);
-        Ok(ChangeInSync {
+        Ok(AlterIsr {
             broker: BrokerId(self.broker),
             changes: changes.collect::<Result<_, _>>()?,
         })
     }
 }
 
-impl From<&InSyncChange> for pb::IsrChange {
-    fn from(change: &InSyncChange) -> pb::IsrChange {
+impl From<&IsrChange> for pb::IsrChange {
+    fn from(change: &IsrChange) -> pb::IsrChange {
         pb::IsrChange {
             topic: change.partition.topic.into(),
             partition: change.partition.index,
             leader_epoch: change.leader_epoch.0,
             partition_epoch: change.partition_epoch,
-            followers: change.in_sync.iter().map(Into::into).collect(),
+            followers: change.in_sync_followers.iter().map(Into::into).collect(),
             successor: change.resign_in_favor_of.as_ref().map(Into::into),
         }
     }
 }
 
 impl pb::IsrChange {
-    fn read(self) -> Result<InSyncChange, WireError> {
+    fn read(self) -> Result<IsrChange, WireError> {
         let topic = id("topic id", &self.topic, TopicId::from_slice)?;
-        Ok(InSyncChange {
+        Ok(IsrChange {
             partition: topic.partition(PartitionIdx(self.partition)),
             leader_epoch: LeaderEpoch(self.leader_epoch),
             partition_epoch: self.partition_epoch,
-            in_sync: self
+            in_sync_followers: self
                 .followers
                 .into_iter()
                 .map(pb::BrokerRegistration::read)

@@ -4,7 +4,7 @@ use prost::UnknownEnumValue;
 
 use super::{WireError, id, malformed};
 use crate::ids::{PartitionIdx, TopicId};
-use crate::metadata::repair::{Condition, ReportReplicas};
+use crate::metadata::repair::{ReplicaHealth, ReportReplicas};
 use crate::pb::metadata as pb;
 
 impl From<&ReportReplicas> for pb::ReportReplicas {
@@ -16,9 +16,9 @@ impl From<&ReportReplicas> for pb::ReportReplicas {
                 topic: key.topic.into(),
                 partition: key.index,
                 health: match condition {
-                    Condition::Healthy => pb::ReplicaHealth::Healthy.into(),
-                    Condition::Damaged => pb::ReplicaHealth::Damaged.into(),
-                    Condition::Unopened => pb::ReplicaHealth::OpenFailed.into(),
+                    ReplicaHealth::Healthy => pb::ReplicaHealth::Healthy.into(),
+                    ReplicaHealth::Damaged => pb::ReplicaHealth::Damaged.into(),
+                    ReplicaHealth::OpenFailed => pb::ReplicaHealth::OpenFailed.into(),
                 },
             });
         pb::ReportReplicas {
@@ -33,9 +33,9 @@ impl pb::ReportReplicas {
         let conditions = self.replicas.into_iter().map(|item| {
             let topic = id("topic id", &item.topic, TopicId::from_slice)?;
             let condition = match item.health.try_into() {
-                Ok(pb::ReplicaHealth::Healthy) => Condition::Healthy,
-                Ok(pb::ReplicaHealth::Damaged) => Condition::Damaged,
-                Ok(pb::ReplicaHealth::OpenFailed) => Condition::Unopened,
+                Ok(pb::ReplicaHealth::Healthy) => ReplicaHealth::Healthy,
+                Ok(pb::ReplicaHealth::Damaged) => ReplicaHealth::Damaged,
+                Ok(pb::ReplicaHealth::OpenFailed) => ReplicaHealth::OpenFailed,
                 Err(UnknownEnumValue(other)) => {
                     return Err(malformed("condition of a replica", other));
                 }

@@ -17,13 +17,13 @@ use crate::metadata::command::{
 use crate::metadata::election::{ElectLeaders, ElectionKind};
 use crate::metadata::entities::{AdminState, LogEnd, TopicDefaults};
 use crate::metadata::image::Image;
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
+use crate::metadata::in_sync::{AlterIsr, IsrChange};
 use crate::metadata::log_ends::ReportLogEnds;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::repair::{Condition, ReportReplicas};
+use crate::metadata::repair::{ReplicaHealth, ReportReplicas};
 use crate::metadata::testing::{
-    CLUSTER, LEVEL_1, LEVEL_2, LEVEL_3, allocate, cluster, create, form, from_hex, incarnation,
-    init_producer, level_1, level_2, registration, topic_defaults, topic_id,
+    CLUSTER, LEVEL_1, LEVEL_2, LEVEL_3, allocate_producer_ids, cluster, create, form_cluster,
+    from_hex, incarnation, init_producer, level_1, level_2, registration, topic_defaults, topic_id,
 };
 use crate::metadata::tier::{CommitTierHeads, RestoredFrom, TierHeadCommit};
 use crate::metadata::{Durability, Retention};
@@ -123,17 +123,17 @@ fn assignments() -> impl Strategy<Value = Vec<Vec<BrokerId>>> {
     prop_oneof![Just(Vec::new()), proptest::collection::vec(replicas, 1..3)]
 }
 
-fn in_sync_change() -> impl Strategy<Value = InSyncChange> {
+fn in_sync_change() -> impl Strategy<Value = IsrChange> {
     let member = (1..4_u32, 1..20_u64).prop_map(|(broker, epoch)| peer(broker, epoch));
     let epochs = (0..3_u32, 0..4_u32);
     let in_sync = proptest::collection::vec(member, 0..3);
     (0..5_u128, 0..3_u32, epochs, in_sync).prop_map(
-        |(topic, index, (leader_epoch, partition_epoch), in_sync)| InSyncChange {
+        |(topic, index, (leader_epoch, partition_epoch), in_sync)| IsrChange {
             resign_in_favor_of: None,
             partition: topic_id(topic).partition(PartitionIdx(index)),
             leader_epoch: LeaderEpoch(leader_epoch),
             partition_epoch,
-            in_sync,
+            in_sync_followers: in_sync,
         },
     )
 }
@@ -151,8 +151,12 @@ fn log_end() -> impl Strategy<Value = (PartitionKey, LogEnd)> {
     )
 }
 
-fn condition() -> impl Strategy<Value = (PartitionKey, Condition)> {
-    let conditions = [Condition::Healthy, Condition::Damaged, Condition::Unopened];
+fn condition() -> impl Strategy<Value = (PartitionKey, ReplicaHealth)> {
+    let conditions = [
+        ReplicaHealth::Healthy,
+        ReplicaHealth::Damaged,
+        ReplicaHealth::OpenFailed,
+    ];
     (log_end(), proptest::sample::select(conditions.to_vec()))
         .prop_map(|((key, _), condition)| (key, condition))
 }
@@ -173,7 +177,7 @@ fn addresses() -> impl Strategy<Value = BTreeMap<String, String>> {
 fn command() -> impl Strategy<Value = Command> {
     let topics = 0..5_u128;
     prop_oneof![
-        1 => Just(form()),
+        1 => Just(form_cluster()),
         3 => (1..4_u32, 1..20_u64).prop_map(|(broker, epoch)| Command::FenceBroker(peer(broker, epoch))),
         3 => (1..4_u32, 1..20_u64).prop_map(|(broker, epoch)| Command::UnfenceBroker(peer(broker, epoch))),
         2 => (1..4_u32, prop_oneof![Just(AdminState::Active), Just(AdminState::Drained), Just(AdminState::Leaving)])
@@ -198,7 +202,7 @@ fn command() -> impl Strategy<Value = Command> {
             Command::CreateTopic(CreateTopic { assignments, ..topic })
         }),
         6 => (1..4_u32, proptest::collection::vec(in_sync_change(), 0..8)).prop_map(
-            |(broker, changes)| Command::ChangeInSync(ChangeInSync {
+            |(broker, changes)| Command::AlterIsr(AlterIsr {
                 broker: BrokerId(broker),
                 changes,
             })
@@ -238,7 +242,7 @@ fn command() -> impl Strategy<Value = Command> {
                 assignments,
                 id: topic_id(number),
                 expected_revision: Revision(revision),
-                partitions,
+                partition_count: partitions,
                 replication_factor,
                 config,
             })
@@ -258,9 +262,9 @@ fn command() -> impl Strategy<Value = Command> {
         2 => (topics, 1..4_u32).prop_map(|(number, broker)| {
             Command::ConfirmTopicDeleted { id: topic_id(number), broker: BrokerId(broker) }
         }),
-        1 => (0..2_000_u32).prop_map(allocate),
+        1 => (0..2_000_u32).prop_map(allocate_producer_ids),
         1 => (1..3_u32, config()).prop_map(|(partitions, config)| {
-            Command::SetTopicDefaults(TopicDefaults { partitions, config })
+            Command::SetTopicDefaults(TopicDefaults { partition_count: partitions, config })
         }),
         1 => (0..9_u128).prop_map(|id| Command::CreateGroupsTopic(CreateGroupsTopic {
             id: topic_id(id),
@@ -311,14 +315,14 @@ proptest! {
     #[test]
     fn decoding_a_damaged_image_never_panics(
         commands in proptest::collection::vec(command(), 0..40),
-        at in any::<prop::sample::Index>(),
+        position in any::<prop::sample::Index>(),
         byte in any::<u8>(),
     ) {
         let mut image = cluster(3);
         apply_all(&mut image, &commands);
         let mut bytes = encode_image(&image);
-        let at = at.index(bytes.len());
-        bytes[at] = byte;
+        let position = position.index(bytes.len());
+        bytes[position] = byte;
         if let Ok(mut read) = decode_image(&bytes) {
             apply_all(&mut read, &commands);
         }
@@ -327,7 +331,7 @@ proptest! {
 
 /// An envelope as a later version may write it.
 #[derive(Clone, PartialEq, prost::Message)]
-struct LaterEnvelope {
+struct FutureEnvelope {
     #[prost(uint32, tag = "1")]
     feature_level: u32,
     #[prost(bytes = "vec", tag = "900")]
@@ -336,22 +340,22 @@ struct LaterEnvelope {
 
 #[test]
 fn a_command_of_a_higher_feature_level_is_never_skipped() {
-    let later = LaterEnvelope {
+    let later = FutureEnvelope {
         feature_level: 9,
         body: vec![1],
     }
     .encode_to_vec();
-    let newer = WireError::Newer {
+    let newer = WireError::UnsupportedVersion {
         what: "feature level",
         found: 9,
-        known: 8,
+        supported_max: 8,
     };
     assert_eq!(decode_command(&later), Err(newer));
 }
 
 #[test]
 fn an_unknown_command_of_a_known_level_is_never_skipped() {
-    let unknown = LaterEnvelope {
+    let unknown = FutureEnvelope {
         feature_level: 1,
         body: vec![1],
     }
@@ -362,7 +366,7 @@ fn an_unknown_command_of_a_known_level_is_never_skipped() {
 
 #[test]
 fn the_persisted_bytes_of_a_command_are_frozen() {
-    let bytes = encode_command(&allocate(1_000));
+    let bytes = encode_command(&allocate_producer_ids(1_000));
     assert_eq!(bytes, [0x08, 1, 0x4A, 3, 0x08, 0xE8, 0x07]);
     let bytes = encode_command(&init_producer("p", 0));
     assert_eq!(bytes, b"\x08\x01\x52\x08\x0A\x06shop/p");
@@ -413,14 +417,14 @@ fn the_persisted_bytes_of_a_command_are_frozen() {
     assert_eq!(bytes, [0x08, 4, 0x8A, 0x01, 4, 0x08, 3, 0x10, 9]);
     let bytes = encode_command(&Command::UnfenceBroker(peer(3, 9)));
     assert_eq!(bytes, [0x08, 4, 0x92, 0x01, 4, 0x08, 3, 0x10, 9]);
-    let bytes = encode_command(&Command::ChangeInSync(ChangeInSync {
+    let bytes = encode_command(&Command::AlterIsr(AlterIsr {
         broker: BrokerId(1),
-        changes: vec![InSyncChange {
+        changes: vec![IsrChange {
             resign_in_favor_of: None,
             partition: id.partition(PartitionIdx(3)),
             leader_epoch: LeaderEpoch(6),
             partition_epoch: 7,
-            in_sync: vec![peer(2, 8)],
+            in_sync_followers: vec![peer(2, 8)],
         }],
     }));
     let prefix = [0x08, 4, 0x9A, 0x01, 34, 0x08, 1, 0x12, 30, 0x0A, 16];

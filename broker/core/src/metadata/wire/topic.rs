@@ -15,7 +15,7 @@ use crate::pb::metadata as pb;
 impl From<&TopicDefaults> for pb::TopicDefaults {
     fn from(defaults: &TopicDefaults) -> pb::TopicDefaults {
         pb::TopicDefaults {
-            partitions: defaults.partitions,
+            partitions: defaults.partition_count,
             config: Some((&defaults.config).into()),
         }
     }
@@ -24,7 +24,7 @@ impl From<&TopicDefaults> for pb::TopicDefaults {
 impl pb::TopicDefaults {
     pub(super) fn read(self) -> Result<TopicDefaults, WireError> {
         Ok(TopicDefaults {
-            partitions: self.partitions,
+            partition_count: self.partitions,
             config: pb::TopicConfig::read(self.config)?,
         })
     }
@@ -81,8 +81,12 @@ impl From<(TopicId, &DeletedTopic)> for pb::DeletionMarker {
         pb::DeletionMarker {
             id: id.0.into(),
             name: deleted.name.to_string(),
-            partitions: deleted.partitions,
-            brokers: deleted.brokers.iter().map(|broker| broker.0).collect(),
+            partitions: deleted.partition_count,
+            brokers: deleted
+                .pending_brokers
+                .iter()
+                .map(|broker| broker.0)
+                .collect(),
             tiered: deleted.tiered,
             heads: deleted.heads.iter().map(numbered).collect(),
         }
@@ -104,7 +108,7 @@ impl pb::Topic {
                 let broker = brokers
                     .get_mut(replica)
                     .ok_or_else(|| malformed("replica", replica))?;
-                broker.replicas += 1;
+                broker.replica_count += 1;
             }
             partitions.push(partition);
         }
@@ -136,7 +140,7 @@ impl pb::Partition {
             last_known: self
                 .last_known
                 .into_iter()
-                .map(|(id, known)| (BrokerId(id), known.end.map(pb::LogEnd::read)))
+                .map(|(id, replica)| (BrokerId(id), replica.end.map(pb::LogEnd::read)))
                 .collect(),
             epoch: self.partition_epoch,
             loss_epoch: LeaderEpoch(self.loss_epoch),
@@ -173,8 +177,8 @@ impl pb::DeletionMarker {
         }
         let deleted = DeletedTopic {
             name: topic_name(&self.name)?,
-            partitions: self.partitions,
-            brokers,
+            partition_count: self.partitions,
+            pending_brokers: brokers,
             tiered: self.tiered,
             heads,
         };

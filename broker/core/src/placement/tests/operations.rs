@@ -3,7 +3,7 @@
 use crate::ids::BrokerId;
 use crate::metadata::testing::{cluster, create, peer, registration, topic_id};
 use crate::metadata::{AdminState, Command, CreateGroupsTopic, Image, Rejected, ReplicaMove};
-use crate::placement::{Operation, Placement, Plan, PlannedMove, successor};
+use crate::placement::{Operation, Placement, Plan, PlannedMove, default_replacement};
 
 const ONE: BrokerId = BrokerId(1);
 const THREE: BrokerId = BrokerId(3);
@@ -30,7 +30,7 @@ fn fence(image: &mut Image, broker: BrokerId) {
 }
 
 /// Starts an operation and checks that repeating it moves nothing.
-fn start(image: &mut Image, operation: Operation) -> Plan {
+fn start_operation(image: &mut Image, operation: Operation) -> Plan {
     let planned = operation.clone().plan(image).unwrap();
     for command in planned.commands {
         apply(image, command);
@@ -70,11 +70,11 @@ fn replace(new: Option<BrokerId>, accept_loss: bool) -> Operation {
 #[test]
 fn a_drain_moves_only_leaders_and_can_be_undone() {
     let mut image = with_topics(3, 3);
-    let plan = start(&mut image, Operation::Drain(ONE));
+    let plan = start_operation(&mut image, Operation::Drain(ONE));
     assert!(!plan.moves.is_empty());
     assert_eq!(gained_and_lost(&plan, ONE), (0, 0));
     assert!(plan.moves.iter().all(|one| one.before.leader == Some(ONE)));
-    let back = start(&mut image, Operation::Undrain(ONE));
+    let back = start_operation(&mut image, Operation::Undrain(ONE));
     assert_eq!(back.moves.len(), plan.moves.len());
 }
 
@@ -89,14 +89,23 @@ fn a_decommission_that_leaves_too_few_brokers_names_the_topics() {
 #[test]
 fn a_decommission_moves_the_brokers_replicas_and_shrinks_the_groups_topic() {
     let mut image = with_topics(3, 2);
-    let replica_count = image.broker(ONE).unwrap().replicas;
-    let plan = start(&mut image, Operation::Decommission(ONE));
+    let replica_count = image.broker(ONE).unwrap().replica_count;
+    let plan = start_operation(&mut image, Operation::Decommission(ONE));
     assert_eq!(gained_and_lost(&plan, ONE), (0, replica_count));
     let groups = image.topic_by_id(topic_id(9)).unwrap();
-    assert_eq!((groups.replicas(), groups.replication_factor), (2, 2));
-    start(&mut image, Operation::Undrain(ONE));
+    assert_eq!(
+        (groups.final_replica_count(), groups.replication_factor),
+        (2, 2)
+    );
+    start_operation(&mut image, Operation::Undrain(ONE));
     assert_eq!(image.broker(ONE).unwrap().admin_state, AdminState::Active);
-    assert_eq!(image.topic_by_id(topic_id(9)).unwrap().replicas(), 3);
+    assert_eq!(
+        image
+            .topic_by_id(topic_id(9))
+            .unwrap()
+            .final_replica_count(),
+        3
+    );
     let moving = image.all_partitions();
     let on_broker = moving.filter(|(_, one)| one.replicas.contains(&ONE));
     assert!(
@@ -113,7 +122,7 @@ fn a_new_broker_gets_replicas_and_leaders_by_a_rebalance() {
     apply(&mut image, new.into());
     let new = peer(&image, 4);
     apply(&mut image, Command::UnfenceBroker(new));
-    let plan = start(&mut image, Operation::Rebalance);
+    let plan = start_operation(&mut image, Operation::Rebalance);
     assert_eq!(
         gained_and_lost(&plan, BrokerId(4)),
         (14, 0),
@@ -135,9 +144,9 @@ fn a_partition_moves_to_its_target_and_can_be_cancelled() {
             replicas,
         })
     };
-    let plan = start(&mut image, to(&[BrokerId(4), THREE]));
+    let plan = start_operation(&mut image, to(&[BrokerId(4), THREE]));
     assert_eq!(plan.moves[0].after.leader, Some(BrokerId(4)));
-    start(&mut image, to(&[]));
+    start_operation(&mut image, to(&[]));
     let after = image.partition(partition).unwrap();
     assert_eq!(after.final_replicas(), original);
 }
@@ -149,17 +158,21 @@ fn a_live_broker_is_not_replaced_and_a_dead_one_first_releases_its_name() {
     let live = "broker_id is \"3\"; it is live; drain or decommission it instead";
     assert_eq!(rejected, live);
     fence(&mut image, THREE);
-    assert!(start(&mut image, replace(None, false)).moves.is_empty());
-    assert_eq!(successor(&image, THREE), None);
+    assert!(
+        start_operation(&mut image, replace(None, false))
+            .moves
+            .is_empty()
+    );
+    assert_eq!(default_replacement(&image, THREE), None);
 
     let mut new = registration(4, &[4]);
     new.node_name = "broker-3".to_owned();
     apply(&mut image, new.into());
     let new = peer(&image, 4);
     apply(&mut image, Command::UnfenceBroker(new));
-    let new = successor(&image, THREE);
+    let new = default_replacement(&image, THREE);
     assert_eq!(new, Some(BrokerId(4)));
-    let plan = start(&mut image, replace(new, false));
+    let plan = start_operation(&mut image, replace(new, false));
     let (gained, _) = gained_and_lost(&plan, BrokerId(4));
     assert_eq!(gained_and_lost(&plan, THREE), (0, gained));
 }
@@ -168,13 +181,13 @@ fn a_live_broker_is_not_replaced_and_a_dead_one_first_releases_its_name() {
 fn the_last_complete_copy_is_dropped_only_if_loss_is_accepted() {
     let mut image = with_topics(4, 1);
     fence(&mut image, THREE);
-    let replica_count = |image: &Image| image.broker(THREE).unwrap().replicas;
+    let replica_count = |image: &Image| image.broker(THREE).unwrap().replica_count;
     assert!(replica_count(&image) > 0);
     let new = Some(BrokerId(4));
     let rejected = replace(new, false).plan(&image).unwrap_err();
     assert!(matches!(rejected, Rejected::LastCopy { .. }), "{rejected}");
     let rejected = Operation::Decommission(THREE).plan(&image).unwrap_err();
     assert!(matches!(rejected, Rejected::LastCopy { .. }), "{rejected}");
-    start(&mut image, replace(new, true));
+    start_operation(&mut image, replace(new, true));
     assert!(image.all_partitions().all(|(_, one)| one.leader.is_some()));
 }

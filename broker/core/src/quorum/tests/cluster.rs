@@ -18,32 +18,32 @@ const STEP_MS: u64 = 10;
 /// Fault rates, in parts per million.
 #[derive(Clone, Copy)]
 pub(super) struct Faults {
-    lost: u64,
-    duplicated: u64,
+    message_loss: u64,
+    message_duplication: u64,
     /// Per step: the rate at which one direction of a link is cut. All links are healed at the same
     /// rate.
     link_cut: u64,
     power_loss: u64,
-    killed: u64,
-    paused: u64,
+    process_kill: u64,
+    process_pause: u64,
 }
 
 impl Faults {
     pub(super) const NONE: Faults = Faults {
-        lost: 0,
-        duplicated: 0,
+        message_loss: 0,
+        message_duplication: 0,
         link_cut: 0,
         power_loss: 0,
-        killed: 0,
-        paused: 0,
+        process_kill: 0,
+        process_pause: 0,
     };
     pub(super) const ALL: Faults = Faults {
-        lost: 20_000,
-        duplicated: 20_000,
+        message_loss: 20_000,
+        message_duplication: 20_000,
         link_cut: 2_000,
         power_loss: 700,
-        killed: 500,
-        paused: 700,
+        process_kill: 500,
+        process_pause: 700,
     };
 }
 
@@ -52,8 +52,8 @@ struct Node {
     /// `None` while the machine is down.
     quorum: Option<Quorum>,
     /// Time at which the node restarts or resumes.
-    resume_ms: u64,
-    applied: u64,
+    resume_at_ms: u64,
+    applied_index: u64,
 }
 
 struct Envelope {
@@ -67,7 +67,7 @@ pub(super) struct Cluster {
     now_ms: u64,
     nodes: BTreeMap<u32, Node>,
     network: BTreeMap<(u64, u64), Envelope>,
-    sent: u64,
+    sent_count: u64,
     /// Directed links that drop all messages.
     cut_links: BTreeSet<(u32, u32)>,
     /// Brokers that can neither send nor receive.
@@ -76,7 +76,7 @@ pub(super) struct Cluster {
     pub(super) receive_blocked: BTreeSet<u32>,
     /// Brokers that keep requesting their own decommissioning.
     leaving: BTreeSet<u32>,
-    leaders: BTreeMap<u64, u32>,
+    leader_by_term: BTreeMap<u64, u32>,
     /// The term and result of every committed entry.
     committed: BTreeMap<u64, (u64, String)>,
     /// Maps each simulation time to the highest index committed by then.
@@ -133,12 +133,12 @@ impl Cluster {
                 1 => bootstrapped_at(&disk, 1, level),
                 _ => Quorum::join(Arc::new(disk.clone()), BrokerId(broker)).unwrap(),
             };
-            let applied = quorum.applied;
+            let applied = quorum.applied_index;
             let node = Node {
                 disk,
                 quorum: Some(quorum),
-                resume_ms: 0,
-                applied,
+                resume_at_ms: 0,
+                applied_index: applied,
             };
             (broker, node)
         };
@@ -147,12 +147,12 @@ impl Cluster {
             now_ms: 1,
             nodes: (1..=brokers).map(node).collect(),
             network: BTreeMap::new(),
-            sent: 0,
+            sent_count: 0,
             cut_links: BTreeSet::new(),
             isolated: BTreeSet::new(),
             receive_blocked: BTreeSet::new(),
             leaving: BTreeSet::new(),
-            leaders: BTreeMap::new(),
+            leader_by_term: BTreeMap::new(),
             committed: BTreeMap::new(),
             committed_at: BTreeMap::new(),
             trace: String::new(),
@@ -181,8 +181,8 @@ impl Cluster {
         self.now_ms
     }
 
-    pub(super) fn leaders(&self) -> usize {
-        self.leaders.len()
+    pub(super) fn elected_leader_count(&self) -> usize {
+        self.leader_by_term.len()
     }
 
     pub(super) fn committed_count(&self) -> usize {
@@ -212,7 +212,7 @@ impl Cluster {
     /// Whether `broker` holds an unexpired lease.
     pub(super) fn has_lease(&self, broker: u32) -> bool {
         self.status(broker)
-            .lease_ms
+            .lease_renewed_at_ms
             .is_some_and(|ms| !lease::is_expired(ms, self.now_ms))
     }
 
@@ -257,16 +257,17 @@ impl Cluster {
         self.leaving.insert(broker);
     }
 
-    fn repeat_leaving(&mut self, via: u32) {
+    fn retry_leave_requests(&mut self, via: u32) {
         let Some(quorum) = &self.nodes[&via].quorum else {
             return;
         };
-        let known = self
+        let registered_brokers = self
             .leaving
             .iter()
             .filter_map(|id| quorum.image().broker(BrokerId(*id)));
-        let staying = known.filter(|broker| broker.admin_state != AdminState::Leaving);
-        if let Some(broker) = staying.map(|broker| broker.id).min() {
+        let not_yet_leaving =
+            registered_brokers.filter(|broker| broker.admin_state != AdminState::Leaving);
+        if let Some(broker) = not_yet_leaving.map(|broker| broker.id).min() {
             let admin_state = AdminState::Leaving;
             self.propose(
                 via,
@@ -290,7 +291,7 @@ impl Cluster {
 
     /// The leader of the newest term so far.
     pub(super) fn last_leader(&self) -> u32 {
-        *self.leaders.last_key_value().unwrap().1
+        *self.leader_by_term.last_key_value().unwrap().1
     }
 
     /// Makes a broker compact its log on a failing disk, and returns that step's error.
@@ -309,7 +310,7 @@ impl Cluster {
     /// Whether `broker` is retired in the image of `observer`.
     pub(super) fn is_retired(&self, observer: u32, broker: u32) -> bool {
         let image = self.nodes[&observer].quorum.as_ref().unwrap().image();
-        image.retired(storage(broker)) == Some(BrokerId(broker))
+        image.retired_broker_id(storage(broker)) == Some(BrokerId(broker))
     }
 
     /// Returns the index of a broker's snapshot.
@@ -358,7 +359,7 @@ impl Cluster {
             if self.random_below(5) == 0 {
                 let count = 1 + self.random_below(100) as u32;
                 self.propose(broker, &Command::from(AllocateProducerIds { count }));
-                self.repeat_leaving(broker);
+                self.retry_leave_requests(broker);
             }
         }
     }
@@ -366,12 +367,13 @@ impl Cluster {
     /// If the broker is fenced, proposes to unfence it, as a real broker does for itself.
     fn unfence_if_fenced(&mut self, broker: u32) {
         let quorum = self.nodes[&broker].quorum.as_ref();
-        let Some(known) = quorum.and_then(|quorum| quorum.image().broker(BrokerId(broker))) else {
+        let Some(registration) = quorum.and_then(|quorum| quorum.image().broker(BrokerId(broker)))
+        else {
             return;
         };
         let leader = quorum.and_then(|quorum| quorum.leader);
-        if let Some(leader) = leader.filter(|_| known.fenced && self.now_ms % 500 == 1) {
-            let (broker, epoch) = (known.id, known.epoch);
+        if let Some(leader) = leader.filter(|_| registration.fenced && self.now_ms % 500 == 1) {
+            let (broker, epoch) = (registration.id, registration.epoch);
             let unfence = Command::UnfenceBroker(Peer { broker, epoch });
             self.propose(leader.0, &unfence);
         }
@@ -392,33 +394,33 @@ impl Cluster {
         let survival = Survival::Seeded(self.random_below(u64::MAX));
         let downtime_ms = self.random_below(5_000);
         let resume_ms = self.now_ms + downtime_ms;
-        let (power, killed, stopped) = (
+        let (loses_power, is_killed, is_paused) = (
             self.chance(faults.power_loss),
-            self.chance(faults.killed),
-            self.chance(faults.paused),
+            self.chance(faults.process_kill),
+            self.chance(faults.process_pause),
         );
         let node = self.nodes.get_mut(&one).unwrap();
-        if power || killed {
-            let survival = if power {
+        if loses_power || is_killed {
+            let survival = if loses_power {
                 survival
             } else {
                 Survival::Everything
             };
             node.disk = node.disk.crash(survival);
             node.quorum = None;
-            node.resume_ms = resume_ms;
-        } else if stopped {
-            node.resume_ms = resume_ms;
+            node.resume_at_ms = resume_ms;
+        } else if is_paused {
+            node.resume_at_ms = resume_ms;
         }
     }
 
     fn restart_if_due(&mut self, broker: u32) {
         let node = self.nodes.get_mut(&broker).unwrap();
-        if node.quorum.is_none() && node.resume_ms <= self.now_ms {
+        if node.quorum.is_none() && node.resume_at_ms <= self.now_ms {
             let disk = Arc::new(node.disk.clone());
             let quorum = Quorum::open(disk, BrokerId(broker)).unwrap();
-            assert!(quorum.applied <= node.applied.max(quorum.log.start().index));
-            node.applied = quorum.applied;
+            assert!(quorum.applied_index <= node.applied_index.max(quorum.log.start().index));
+            node.applied_index = quorum.applied_index;
             node.quorum = Some(quorum);
         }
     }
@@ -427,7 +429,7 @@ impl Cluster {
         let later = self.network.split_off(&(self.now_ms + 1, 0));
         for (_, envelope) in std::mem::replace(&mut self.network, later) {
             let Envelope { from, to, message } = envelope;
-            if self.chance(faults.duplicated) {
+            if self.chance(faults.message_duplication) {
                 let message = message.clone();
                 self.enqueue(from, to, message);
             }
@@ -435,7 +437,7 @@ impl Cluster {
                 || self.isolated.contains(&from)
                 || self.isolated.contains(&to)
                 || self.receive_blocked.contains(&to);
-            let is_lost = self.chance(faults.lost) || is_cut;
+            let is_lost = self.chance(faults.message_loss) || is_cut;
             if !is_lost {
                 let from = BrokerId(from);
                 self.step(to, vec![Input::Message { from, message }]);
@@ -448,11 +450,11 @@ impl Cluster {
             0 => self.random_below(500),
             _ => self.random_below(5),
         };
-        self.sent += 1;
+        self.sent_count += 1;
         let message = Message::decode(message.encode().into()).unwrap();
         let envelope = Envelope { from, to, message };
         self.network
-            .insert((self.now_ms + 1 + delay_ms, self.sent), envelope);
+            .insert((self.now_ms + 1 + delay_ms, self.sent_count), envelope);
     }
 
     fn propose(&mut self, broker: u32, command: &Command) {
@@ -475,7 +477,7 @@ impl Cluster {
         let Some(quorum) = node
             .quorum
             .as_mut()
-            .filter(|_| node.resume_ms <= self.now_ms)
+            .filter(|_| node.resume_at_ms <= self.now_ms)
         else {
             return;
         };
@@ -486,43 +488,51 @@ impl Cluster {
         for output in outputs {
             match output {
                 Output::Send { to, message } => self.enqueue(broker, to.0, message),
-                Output::Committed {
-                    position: at,
-                    result,
-                } => self.record_commit(broker, at, &result),
+                Output::Committed { position, result } => {
+                    self.record_commit(broker, position, &result)
+                }
                 Output::Appended { .. } | Output::NotLeader { .. } => {}
             }
         }
-        self.check(&context, broker);
+        self.check_invariants(&context, broker);
     }
 
     fn record_commit(
         &mut self,
         broker: u32,
-        at: Position,
+        position: Position,
         result: &Option<Result<Applied, Rejected>>,
     ) {
-        let outcome = (at.term, format!("{result:?}"));
-        writeln!(self.trace, "{} {broker} {at:?} {}", self.now_ms, outcome.1).unwrap();
+        let outcome = (position.term, format!("{result:?}"));
+        writeln!(
+            self.trace,
+            "{} {broker} {position:?} {}",
+            self.now_ms, outcome.1
+        )
+        .unwrap();
         let last = self.committed.last_key_value().map_or(0, |(last, _)| *last);
-        self.committed_at.insert(self.now_ms, last.max(at.index));
-        let known = self.committed.entry(at.index).or_insert(outcome.clone());
-        assert_eq!(*known, outcome, "broker {broker} at {at:?}");
+        self.committed_at
+            .insert(self.now_ms, last.max(position.index));
+        let recorded = self
+            .committed
+            .entry(position.index)
+            .or_insert(outcome.clone());
+        assert_eq!(*recorded, outcome, "broker {broker} at {position:?}");
     }
 
-    fn check(&mut self, context: &Context, broker: u32) {
+    fn check_invariants(&mut self, context: &Context, broker: u32) {
         let node = self.nodes.get_mut(&broker).unwrap();
         let quorum = node.quorum.as_ref().unwrap();
         assert!(
-            quorum.applied >= node.applied,
+            quorum.applied_index >= node.applied_index,
             "the applied index never decreases"
         );
-        node.applied = quorum.applied;
+        node.applied_index = quorum.applied_index;
         if let Some(fresh_as_of_ms) = quorum.status(context).fresh_as_of_ms {
             let before = self.committed_at.range(..fresh_as_of_ms).next_back();
             let committed = before.map_or(0, |(_, index)| *index);
             assert!(
-                quorum.applied >= committed,
+                quorum.applied_index >= committed,
                 "broker {broker} claims fresher metadata than it has"
             );
         }
@@ -530,7 +540,7 @@ impl Cluster {
             return;
         }
         let leader = *self
-            .leaders
+            .leader_by_term
             .entry(quorum.hard_state.term())
             .or_insert(broker);
         assert_eq!(
@@ -544,7 +554,7 @@ impl Cluster {
         {
             let position = quorum.log.position(index);
             let is_newest =
-                self.leaders.last_key_value() == Some((&quorum.hard_state.term(), &broker));
+                self.leader_by_term.last_key_value() == Some((&quorum.hard_state.term(), &broker));
             assert!(
                 !is_newest
                     || position == Some(Position { term, index })
@@ -562,7 +572,10 @@ impl Cluster {
         for broker in 1..=self.nodes.len() as u32 {
             let status = self.status(broker);
             assert_eq!((status.leader, status.term), (first.leader, first.term));
-            assert!(status.applied + 5 > last, "broker {broker} lags behind");
+            assert!(
+                status.applied_index + 5 > last,
+                "broker {broker} lags behind"
+            );
             let image = self.nodes[&broker].quorum.as_ref().unwrap().image();
             assert!(image.brokers().all(|broker| !broker.fenced));
             let confirmed_ms = status.confirmed_ms.unwrap();

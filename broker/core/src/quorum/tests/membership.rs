@@ -7,19 +7,19 @@ use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_SESSION_MS, QUORUM_VO
 use crate::metadata::SAFETY_LEVEL;
 use crate::quorum::Voters;
 
-fn settled(seed: u64, brokers: u32) -> Cluster {
-    let mut cluster = Cluster::new(seed, brokers);
+fn settled_cluster(seed: u64, broker_count: u32) -> Cluster {
+    let mut cluster = Cluster::new(seed, broker_count);
     cluster.run(5_000, Faults::NONE);
     cluster
 }
 
 fn voters(cluster: &Cluster, broker: u32) -> Vec<u32> {
     let Voters {
-        current: present,
-        outgoing: former,
+        current: current_voters,
+        outgoing: outgoing_voters,
     } = cluster.status(broker).voters;
-    assert!(former.is_empty(), "the change is not finished");
-    present.iter().map(|id| id.0).collect()
+    assert!(outgoing_voters.is_empty(), "the change is not finished");
+    current_voters.iter().map(|id| id.0).collect()
 }
 
 /// Runs until `is_done` and returns the time taken.
@@ -35,7 +35,7 @@ fn run_until(cluster: &mut Cluster, is_done: impl Fn(&Cluster) -> bool) -> u64 {
 #[test]
 fn removed_voters_elect_a_leader_if_the_remaining_one_missed_their_removal() {
     for seed in seeds() {
-        let mut cluster = settled(seed, 3);
+        let mut cluster = settled_cluster(seed, 3);
         cluster.leave(1);
         run_until(&mut cluster, |it| it.status(1).voters.all().len() == 1);
         let remaining = voters(&cluster, 1)[0];
@@ -53,14 +53,16 @@ fn removed_voters_elect_a_leader_if_the_remaining_one_missed_their_removal() {
 fn voters_shrink_and_leaders_resign_under_random_faults() {
     for seed in seeds().step_by(2) {
         let brokers = 3 + (seed % 3) as u32;
-        let mut cluster = settled(seed, brokers);
-        let mut staying: Vec<u32> = (1..=brokers).collect();
-        while staying.len() > 2 {
+        let mut cluster = settled_cluster(seed, brokers);
+        let mut remaining_brokers: Vec<u32> = (1..=brokers).collect();
+        while remaining_brokers.len() > 2 {
             cluster.run(3_000, Faults::ALL);
             cluster.resign(cluster.last_leader());
             cluster.run(2_000, Faults::ALL);
-            let leader = staying.iter().position(|id| *id == cluster.last_leader());
-            cluster.request_leave_until_committed(staying.remove(leader.unwrap_or(0)));
+            let leader = remaining_brokers
+                .iter()
+                .position(|id| *id == cluster.last_leader());
+            cluster.request_leave_until_committed(remaining_brokers.remove(leader.unwrap_or(0)));
             cluster.run(5_000, Faults::ALL);
         }
         cluster.run(20_000, Faults::NONE);
@@ -71,8 +73,8 @@ fn voters_shrink_and_leaders_resign_under_random_faults() {
             "seed {seed}: no commits"
         );
         let leader = cluster.last_leader();
-        assert!(staying.contains(&leader), "seed {seed}");
-        for broker in staying {
+        assert!(remaining_brokers.contains(&leader), "seed {seed}");
+        for broker in remaining_brokers {
             assert_eq!(voters(&cluster, broker), [leader], "seed {seed}");
             assert!(!cluster.is_fenced(leader, broker), "seed {seed}");
         }
@@ -82,7 +84,7 @@ fn voters_shrink_and_leaders_resign_under_random_faults() {
 #[test]
 fn a_broker_that_receives_nothing_stays_fenced() {
     for (role, blocked) in [("leader", 1), ("voter", 2), ("learner", 4)] {
-        let mut cluster = settled(2, 4);
+        let mut cluster = settled_cluster(2, 4);
         assert_eq!(voters(&cluster, 1), [1, 2, 3]);
         cluster.receive_blocked.insert(blocked);
         let fenced_ms = run_until(&mut cluster, |it| it.is_fenced(3, blocked));
@@ -102,7 +104,7 @@ fn a_broker_that_receives_nothing_stays_fenced() {
 fn a_broker_that_returns_has_no_lease_until_it_is_unfenced() {
     for seed in 0..20 {
         for isolated in [1, 2, 4] {
-            let mut cluster = settled(seed, 4);
+            let mut cluster = settled_cluster(seed, 4);
             cluster.isolate(isolated, true);
             run_until(&mut cluster, |it| it.is_fenced(3, isolated));
             cluster.isolate(isolated, false);
@@ -122,7 +124,7 @@ fn a_leader_that_resigns_or_leaves_is_succeeded_without_an_election_timeout() {
         // The simulated network delays one message in twenty by a long time, so check the median
         // transfer time.
         let transfer = |seed| {
-            let mut cluster = settled(seed, 4);
+            let mut cluster = settled_cluster(seed, 4);
             if is_leaving {
                 cluster.leave(1);
                 run_until(&mut cluster, |it| {
@@ -143,8 +145,8 @@ fn a_leader_that_resigns_or_leaves_is_succeeded_without_an_election_timeout() {
 }
 
 #[test]
-fn a_transfer_ends_no_session() {
-    let mut cluster = settled(1, 4);
+fn a_leadership_transfer_does_not_end_any_session() {
+    let mut cluster = settled_cluster(1, 4);
     assert!(cluster.resign(1));
     for _ in 0..100 {
         cluster.run(10, Faults::NONE);
@@ -160,7 +162,7 @@ fn leadership_is_not_transferred_to_an_older_version() {
     assert_eq!(voters(&cluster, 1), [1, 2, 3]);
     assert!(!cluster.resign(1));
     cluster.run(5_000, Faults::NONE);
-    assert_eq!(cluster.leaders(), 1);
+    assert_eq!(cluster.elected_leader_count(), 1);
 }
 
 #[test]
@@ -180,8 +182,8 @@ fn the_leader_raises_the_feature_level_once_all_brokers_support_it() {
 }
 
 #[test]
-fn the_leader_reports_last_contact_and_lag_of_each_voter() {
-    let mut cluster = settled(1, 3);
+fn the_leader_reports_last_response_time_and_lag_of_each_voter() {
+    let mut cluster = settled_cluster(1, 3);
     cluster.isolate(2, true);
     cluster.run(5_000, Faults::NONE);
     let progress = cluster.status(1).progress;
@@ -195,7 +197,7 @@ fn the_leader_reports_last_contact_and_lag_of_each_voter() {
 #[test]
 fn a_learner_replaces_a_dead_voter() {
     for (brokers, expected) in [(3, [1, 2, 3]), (4, [1, 3, 4])] {
-        let mut cluster = settled(1, brokers);
+        let mut cluster = settled_cluster(1, brokers);
         cluster.isolate(2, true);
         cluster.run(QUORUM_VOTER_REPLACE_MS - 1_000, Faults::NONE);
         assert_eq!(voters(&cluster, 1), [1, 2, 3]);
@@ -209,7 +211,7 @@ fn a_learner_replaces_a_dead_voter() {
 
 #[test]
 fn voters_do_not_shrink_to_a_broker_that_is_down() {
-    let mut cluster = settled(1, 3);
+    let mut cluster = settled_cluster(1, 3);
     cluster.isolate(2, true);
     cluster.run(2_000, Faults::NONE);
     cluster.request_leave_until_committed(1);

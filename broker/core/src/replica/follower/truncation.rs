@@ -15,7 +15,7 @@ pub enum LogMatch {
     /// The leader holds every record that this replica knows to be committed, or they are in the tier or deleted.
     Confirmed,
     /// The leader lacks committed records, and the quorum has recorded no loss. The follower keeps its log.
-    LeaderLacks {
+    LeaderMissingRecords {
         /// The first offset at which the logs differ.
         from: Offset,
         /// This replica's high watermark.
@@ -30,7 +30,7 @@ pub enum LogMatch {
 pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, LogMatch> {
     let (from, committed) = (first_difference(local, diverged), local.committed.end());
     if from < committed {
-        Err(LogMatch::LeaderLacks { from, committed })
+        Err(LogMatch::LeaderMissingRecords { from, committed })
     } else if from < local.log.local_start() {
         Err(LogMatch::DiffersBelowStart)
     } else {

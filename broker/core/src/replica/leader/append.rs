@@ -21,13 +21,13 @@ impl Leader {
             outputs.push(Output::Complete(append.ticket, Err(Rejection::NotLeader)));
             return;
         }
-        if let Some(waiting) = &mut self.epoch_pending {
+        if let Some(waiting) = &mut self.appends_awaiting_epoch {
             waiting.push_back(append);
             return;
         }
         if !local.log.may_append(self.epoch) && !local.failed {
             local.start_epoch(self.epoch, outputs);
-            self.epoch_pending = Some([append].into());
+            self.appends_awaiting_epoch = Some([append].into());
             return;
         }
         let result = self.try_append(local, context, &append, outputs);
@@ -46,7 +46,7 @@ impl Leader {
         context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
-        let wait_ms_max = if self.in_sync.count() < local.config.min_in_sync {
+        let wait_ms_max = if self.in_sync.isr_size() < local.config.min_in_sync {
             0
         } else {
             APPEND_WAIT_MS_MAX
@@ -62,7 +62,7 @@ impl Leader {
         context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
-        for append in self.epoch_pending.take().unwrap_or_default() {
+        for append in self.appends_awaiting_epoch.take().unwrap_or_default() {
             // The leader epoch may have changed again during the sync. In that case, the first
             // append starts another wait for the epochs file, and the remaining appends queue
             // behind it.
@@ -144,7 +144,7 @@ impl Leader {
         append: &Append,
     ) -> Option<Rejection> {
         let producer = append.batch.header().producer;
-        let (in_sync, min) = (self.in_sync.count(), local.config.min_in_sync);
+        let (in_sync, min) = (self.in_sync.isr_size(), local.config.min_in_sync);
         if producer.is_some_and(|producer| self.waiting.is_at_limit(producer.id)) {
             let max = PRODUCER_BATCHES_UNACKED_MAX;
             Some(Rejection::TooManyUnacked { max })

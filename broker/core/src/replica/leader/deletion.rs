@@ -9,24 +9,24 @@ use crate::limits::REPLICA_LAG_MS_MAX;
 use crate::replica::messages::{Outcome, Output, Rejection, Ticket};
 
 struct PendingDeletion {
-    before: Offset,
+    before_offset: Offset,
     ticket: Ticket,
-    since_ms: u64,
+    queued_at_ms: u64,
 }
 
 /// Pending requests, and the log starts that followers have reported.
 #[derive(Default)]
 pub(super) struct Deletions {
     pending: VecDeque<PendingDeletion>,
-    starts: BTreeMap<Peer, Offset>,
+    follower_log_starts: BTreeMap<Peer, Offset>,
 }
 
 impl Deletions {
     pub(super) fn push(&mut self, before: Offset, ticket: Ticket, since_ms: u64) {
         self.pending.push_back(PendingDeletion {
-            before,
+            before_offset: before,
             ticket,
-            since_ms,
+            queued_at_ms: since_ms,
         });
     }
 
@@ -34,14 +34,14 @@ impl Deletions {
         self.pending.is_empty()
     }
 
-    pub(super) fn report(&mut self, follower: Peer, log_start: Offset) {
-        self.starts.insert(follower, log_start);
+    pub(super) fn record_log_start(&mut self, follower: Peer, log_start: Offset) {
+        self.follower_log_starts.insert(follower, log_start);
     }
 
     /// Discards the followers' reported log starts. Called on each role update, after which the
     /// followers report them again.
     pub(super) fn clear_reports(&mut self) {
-        self.starts.clear();
+        self.follower_log_starts.clear();
     }
 
     /// Completes the requests whose new log start the leader and all `followers` have stored, and
@@ -56,11 +56,16 @@ impl Deletions {
         if self.pending.is_empty() {
             return;
         }
-        let starts = followers.map(|peer| self.starts.get(&peer).copied().unwrap_or_default());
+        let starts = followers.map(|peer| {
+            self.follower_log_starts
+                .get(&peer)
+                .copied()
+                .unwrap_or_default()
+        });
         let low_watermark = starts.fold(leader_start, Offset::min);
         self.pending.retain(|pending| {
-            let is_overdue = now_ms.saturating_sub(pending.since_ms) > REPLICA_LAG_MS_MAX;
-            let result = match pending.before <= low_watermark {
+            let is_overdue = now_ms.saturating_sub(pending.queued_at_ms) > REPLICA_LAG_MS_MAX;
+            let result = match pending.before_offset <= low_watermark {
                 true => Ok(Outcome::StartMoved(leader_start)),
                 false if is_overdue => Err(Rejection::OutcomeUnknown),
                 false => return true,
@@ -71,8 +76,8 @@ impl Deletions {
     }
 
     pub(super) fn fail_all(&mut self, outputs: &mut Vec<Output>) {
-        let unknown =
+        let outcome_unknown =
             |it: PendingDeletion| Output::Complete(it.ticket, Err(Rejection::OutcomeUnknown));
-        outputs.extend(self.pending.drain(..).map(unknown));
+        outputs.extend(self.pending.drain(..).map(outcome_unknown));
     }
 }

@@ -67,9 +67,9 @@ pub(super) fn check_resume(
 /// unknown, so the corresponding records may have any timestamp there, provided they all have the
 /// same one.
 fn same_records(stored: &Batch, new: &Batch, arrived_ms: i64) -> Result<bool, RecordError> {
-    let open = |batch: &Batch| batch.iter_records(MESSAGE_BYTES_MAX as usize);
+    let records_of = |batch: &Batch| batch.iter_records(MESSAGE_BYTES_MAX as usize);
     let mut stored_arrived_ms = None;
-    for (stored, new) in open(stored)?.zip(open(new)?) {
+    for (stored, new) in records_of(stored)?.zip(records_of(new)?) {
         let (mut stored, new) = (stored?.record, new?.record);
         if new.timestamp_ms == arrived_ms
             && *stored_arrived_ms.get_or_insert(stored.timestamp_ms) == stored.timestamp_ms

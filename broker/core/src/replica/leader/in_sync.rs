@@ -40,7 +40,7 @@ struct Follower {
     target_end: Offset,
     target_since_ms: u64,
     /// Time at which `stored_end` last advanced, or tracking began.
-    progress_ms: u64,
+    last_progress_ms: u64,
 }
 
 impl IsrTracker {
@@ -60,15 +60,15 @@ impl IsrTracker {
         }
         let previous = std::mem::take(&mut self.followers);
         for peer in members.iter().chain(followers) {
-            let new = Follower {
+            let untracked_follower = Follower {
                 is_member: false,
                 is_joining: false,
                 stored_end: Offset::ZERO,
                 target_end: log_end,
                 target_since_ms: now_ms,
-                progress_ms: now_ms,
+                last_progress_ms: now_ms,
             };
-            let mut follower = previous.get(peer).copied().unwrap_or(new);
+            let mut follower = previous.get(peer).copied().unwrap_or(untracked_follower);
             // A follower that has left the ISR must prove again that it keeps up.
             follower.is_joining &= !follower.is_member;
             follower.is_member = members.contains(peer);
@@ -81,7 +81,7 @@ impl IsrTracker {
     }
 
     /// Returns the ISR size according to the metadata, including the leader.
-    pub(super) fn count(&self) -> usize {
+    pub(super) fn isr_size(&self) -> usize {
         let members = self
             .followers
             .values()
@@ -103,7 +103,7 @@ impl IsrTracker {
             return false;
         };
         if end > follower.stored_end {
-            follower.progress_ms = now_ms;
+            follower.last_progress_ms = now_ms;
         }
         follower.stored_end = end.max(follower.stored_end);
         follower.update_target(log_end, now_ms);
@@ -189,13 +189,13 @@ impl IsrTracker {
         min_in_sync: usize,
         now_ms: u64,
     ) -> impl Iterator<Item = (BrokerId, FollowerLag)> {
-        let is_too_small = self.count() < min_in_sync;
+        let is_too_small = self.isr_size() < min_in_sync;
         self.followers.iter().map(move |(peer, follower)| {
             let is_awaited =
                 (follower.is_member || is_too_small) && follower.stored_end < follower.target_end;
             let lag = FollowerLag {
                 lag_ms: u64::from(is_awaited) * now_ms.saturating_sub(follower.target_since_ms),
-                idle_ms: now_ms.saturating_sub(follower.progress_ms),
+                idle_ms: now_ms.saturating_sub(follower.last_progress_ms),
             };
             (peer.broker, lag)
         })
@@ -217,12 +217,12 @@ impl Follower {
         }
     }
 
-    fn is_lagging(&self, now_ms: u64, ms_max: u64) -> bool {
-        self.stored_end < self.target_end && self.is_target_older_than(now_ms, ms_max)
+    fn is_lagging(&self, now_ms: u64, lag_ms_max: u64) -> bool {
+        self.stored_end < self.target_end && self.is_target_older_than(now_ms, lag_ms_max)
     }
 
-    fn is_target_older_than(&self, now_ms: u64, ms_max: u64) -> bool {
-        now_ms.saturating_sub(self.target_since_ms) > ms_max
+    fn is_target_older_than(&self, now_ms: u64, age_ms_max: u64) -> bool {
+        now_ms.saturating_sub(self.target_since_ms) > age_ms_max
     }
 }
 
@@ -246,7 +246,7 @@ mod tests {
     }
 
     /// An ISR received from the metadata at 0 ms, when the log ended at 10.
-    fn in_sync(members: &[Peer], followers: &[Peer]) -> IsrTracker {
+    fn tracker(members: &[Peer], followers: &[Peer]) -> IsrTracker {
         let mut in_sync = IsrTracker::default();
         in_sync.update(1, members, followers, at(10), 0);
         in_sync
@@ -254,13 +254,16 @@ mod tests {
 
     #[test]
     fn a_leader_without_followers_is_an_isr_of_one() {
-        let alone = IsrTracker::default();
-        assert_eq!((alone.count(), alone.min_stored_end(at(7))), (1, at(7)));
+        let leader_only = IsrTracker::default();
+        assert_eq!(
+            (leader_only.isr_size(), leader_only.min_stored_end(at(7))),
+            (1, at(7))
+        );
     }
 
     #[test]
     fn the_slowest_member_determines_the_stored_end() {
-        let mut in_sync = in_sync(&[SECOND, THIRD], &[]);
+        let mut in_sync = tracker(&[SECOND, THIRD], &[]);
         in_sync.record_progress(SECOND, at(9), at(10), 1);
         assert_eq!(in_sync.min_stored_end(at(7)), at(0), "3 has not reported");
         in_sync.record_progress(THIRD, at(4), at(10), 1);
@@ -271,7 +274,7 @@ mod tests {
 
     #[test]
     fn progress_of_an_earlier_registration_is_ignored() {
-        let mut in_sync = in_sync(&[SECOND, THIRD], &[]);
+        let mut in_sync = tracker(&[SECOND, THIRD], &[]);
         in_sync.record_progress(SECOND, at(9), at(10), 1);
         in_sync.record_progress(THIRD, at(9), at(10), 1);
         in_sync.update(2, &[SECOND, peer(3, 8)], &[], at(10), 2);
@@ -283,7 +286,7 @@ mod tests {
 
     #[test]
     fn a_follower_joins_once_it_has_all_committed_records() {
-        let mut in_sync = in_sync(&[SECOND], &[THIRD]);
+        let mut in_sync = tracker(&[SECOND], &[THIRD]);
         in_sync.record_progress(SECOND, at(10), at(10), 1);
         assert!(!in_sync.record_progress(THIRD, at(9), at(10), 1));
         assert_eq!(in_sync.propose(at(10), 1), None);
@@ -293,7 +296,7 @@ mod tests {
         assert_eq!(in_sync.propose(at(10), 2), both);
         in_sync.record_progress(SECOND, at(20), at(20), 3);
         assert_eq!(
-            (in_sync.count(), in_sync.min_stored_end(at(20))),
+            (in_sync.isr_size(), in_sync.min_stored_end(at(20))),
             (2, at(10))
         );
         in_sync.tick(at(20), 60_000);
@@ -309,7 +312,7 @@ mod tests {
 
     #[test]
     fn the_leader_waits_for_a_follower_that_keeps_up_under_load() {
-        let mut in_sync = in_sync(&[], &[THIRD]);
+        let mut in_sync = tracker(&[], &[THIRD]);
         // The follower reaches its first target offset slowly, and the second one quickly.
         assert!(!in_sync.record_progress(THIRD, at(10), at(500), 5_000));
         assert!(in_sync.record_progress(THIRD, at(500), at(520), 5_500));
@@ -321,7 +324,7 @@ mod tests {
 
     #[test]
     fn a_follower_that_lags_before_joining_is_not_waited_for() {
-        let mut in_sync = in_sync(&[], &[THIRD]);
+        let mut in_sync = tracker(&[], &[THIRD]);
         in_sync.record_progress(THIRD, at(10), at(20), 1);
         assert_eq!(in_sync.min_stored_end(at(20)), at(10));
         in_sync.tick(at(30), 1_002);
@@ -331,7 +334,7 @@ mod tests {
 
     #[test]
     fn a_lagging_member_is_removed_but_counts_until_then() {
-        let mut in_sync = in_sync(&[SECOND, THIRD], &[]);
+        let mut in_sync = tracker(&[SECOND, THIRD], &[]);
         for peer in [SECOND, THIRD] {
             in_sync.record_progress(peer, at(10), at(10), 1);
         }

@@ -23,9 +23,10 @@ impl Leader {
         acks: Acks,
     ) -> bool {
         let has_lease = planted::substitute(Bug::SessionIgnored, !context.lease_expired, true);
-        let has_witness = self.in_sync.count() >= local.config.min_in_sync.max(2)
+        let has_confirming_follower = self.in_sync.isr_size() >= local.config.min_in_sync.max(2)
             && local.high_watermark >= self.stalled_end;
-        has_lease || (acks == Acks::All && context.within_grace && has_witness)
+        has_lease
+            || (acks == Acks::All && context.within_lease_grace_period && has_confirming_follower)
     }
 
     /// Fails the waiting requests that may no longer be acknowledged.

@@ -21,10 +21,10 @@ impl UnverifiedLeader {
     /// Whether the follower that sent `fetch` may hold acknowledged records that this leader lacks.
     /// If so, the follower is not told to truncate until a replica with all committed records has
     /// either confirmed the leader's log or taken over as leader.
-    pub fn is_behind(&self, fetch: &Fetch) -> bool {
+    pub fn is_behind_follower(&self, fetch: &Fetch) -> bool {
         let end = LogEnd {
             leader_epoch: fetch.last_epoch,
-            offset: fetch.from,
+            offset: fetch.fetch_offset,
         };
         !self.successors.is_empty() && end > self.end
     }
@@ -34,15 +34,16 @@ impl UnverifiedLeader {
 ///
 /// If the leader has itself committed other records at the diverging offsets, it does not resign.
 /// Either choice would then lose committed records, so it is not made automatically.
-pub(super) fn is_due(
+pub(super) fn must_resign(
     unverified: Option<&UnverifiedLeader>,
     committed: Offset,
     (follower, fetch): (Peer, &Fetch),
 ) -> bool {
-    let is_proven = fetch
+    let follower_has_committed_more = fetch
         .rejected_truncation
         .is_some_and(|from| committed <= from);
-    let has_successor =
-        |it: &UnverifiedLeader| it.successors.contains(&follower.broker) && it.is_behind(fetch);
-    is_proven || unverified.is_some_and(has_successor)
+    let has_successor = |it: &UnverifiedLeader| {
+        it.successors.contains(&follower.broker) && it.is_behind_follower(fetch)
+    };
+    follower_has_committed_more || unverified.is_some_and(has_successor)
 }

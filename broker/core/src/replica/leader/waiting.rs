@@ -20,16 +20,16 @@ struct PendingAppend {
     /// limit of unacknowledged batches.
     producer_id: Option<i64>,
     /// Monotonic time at which the append was queued.
-    since_ms: u64,
+    queued_at_ms: u64,
 }
 
 impl PendingAppend {
     fn waited_ms(&self, now: Now) -> u64 {
-        now.monotonic_ms.saturating_sub(self.since_ms)
+        now.monotonic_ms.saturating_sub(self.queued_at_ms)
     }
 
     /// Replaces a successful result with `OutcomeUnknown`. A rejection is left unchanged.
-    fn unconfirmed(self) -> PendingAppend {
+    fn with_unknown_outcome(self) -> PendingAppend {
         let result = self.result.and(Err(Rejection::OutcomeUnknown));
         PendingAppend { result, ..self }
     }
@@ -41,13 +41,13 @@ pub(super) struct WaitingAppends {
     acks_leader: VecDeque<PendingAppend>,
     acks_all: VecDeque<PendingAppend>,
     /// Number of unacknowledged batches per idempotent producer.
-    unacked: HashMap<i64, usize>,
+    unacked_counts: HashMap<i64, usize>,
 }
 
 impl WaitingAppends {
     /// Whether the producer has reached its limit of unacknowledged batches.
     pub(super) fn is_at_limit(&self, producer_id: i64) -> bool {
-        let count = self.unacked.get(&producer_id);
+        let count = self.unacked_counts.get(&producer_id);
         count.is_some_and(|&count| count >= PRODUCER_BATCHES_UNACKED_MAX)
     }
 
@@ -67,14 +67,14 @@ impl WaitingAppends {
         let producer = append.batch.header().producer.filter(|_| result.is_ok());
         let producer_id = producer.map(|producer| producer.id);
         if let Some(id) = producer_id {
-            *self.unacked.entry(id).or_default() += 1;
+            *self.unacked_counts.entry(id).or_default() += 1;
         }
         let waiting = PendingAppend {
             ticket: append.ticket,
             result,
             required_end,
             producer_id,
-            since_ms: now.monotonic_ms,
+            queued_at_ms: now.monotonic_ms,
         };
         match append.acks {
             Acks::None => self.complete(waiting, outputs),
@@ -107,7 +107,7 @@ impl WaitingAppends {
 
     fn complete(&mut self, waiting: PendingAppend, outputs: &mut Vec<Output>) {
         if let Some(id) = waiting.producer_id
-            && let Entry::Occupied(mut count) = self.unacked.entry(id)
+            && let Entry::Occupied(mut count) = self.unacked_counts.entry(id)
         {
             *count.get_mut() -= 1;
             if *count.get() == 0 {
@@ -122,13 +122,13 @@ impl WaitingAppends {
     pub(super) fn fail_all(&mut self, outputs: &mut Vec<Output>) {
         self.fail_acks_leader(outputs);
         while let Some(waiting) = self.acks_all.pop_front() {
-            self.complete(waiting.unconfirmed(), outputs);
+            self.complete(waiting.with_unknown_outcome(), outputs);
         }
     }
 
     pub(super) fn fail_acks_leader(&mut self, outputs: &mut Vec<Output>) {
         while let Some(waiting) = self.acks_leader.pop_front() {
-            self.complete(waiting.unconfirmed(), outputs);
+            self.complete(waiting.with_unknown_outcome(), outputs);
         }
     }
 
@@ -153,7 +153,7 @@ impl WaitingAppends {
             if waiting.required_end <= high_watermark {
                 self.complete(waiting, outputs)
             } else {
-                self.complete(waiting.unconfirmed(), outputs)
+                self.complete(waiting.with_unknown_outcome(), outputs)
             }
         }
     }

@@ -20,8 +20,8 @@ fn a_stored_batch_is_still_recognised_after_it_has_become_too_old() {
         let request = harness.request(batch_of(1, Some(producer)));
         harness.append(request).remove(0).1
     };
-    assert_eq!(stored(&append(1_000, 0)), (0, 0, false));
-    assert_eq!(stored(&append(1_001, 0)), (0, 0, true));
+    assert_eq!(appended_range(&append(1_000, 0)), (0, 0, false));
+    assert_eq!(appended_range(&append(1_001, 0)), (0, 0, true));
     let expected = Rejection::TimestampBehind {
         timestamp_ms: START_MS,
         behind_ms_max: 1_000,

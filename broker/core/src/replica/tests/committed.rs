@@ -1,16 +1,16 @@
 //! Committed records survive a leader that lacks them, and deleted ones stay deleted.
 
-use super::follower::{FOLLOWER, catch_up, fetch_response, idle};
+use super::follower::{FOLLOWER, catch_up, empty_replica, fetch_response};
 use super::*;
 
-const LOSS: Input = Input::Follow {
+const FOLLOW_AFTER_LOSS: Input = Input::Follow {
     epoch: LeaderEpoch(2),
     loss_epoch: LeaderEpoch(2),
     is_leaving: false,
 };
 
 /// A replica that has committed five records under epoch 1, after a restart.
-fn restarted() -> Harness {
+fn restarted_replica() -> Harness {
     let disk = Arc::new(SimDisk::new(8));
     let mut harness = Harness::open(disk.clone(), config(Durability::Fsync));
     harness.lead(1, &[]);
@@ -26,7 +26,7 @@ fn proposed_successor(leader: &Harness) -> Option<Peer> {
 
 #[test]
 fn a_restarted_follower_keeps_committed_records_and_the_leader_resigns() {
-    let (mut leader, mut follower) = (idle(), restarted());
+    let (mut leader, mut follower) = (empty_replica(), restarted_replica());
     leader.lead_with(2, &[], &[FOLLOWER]);
     let fetch = follower.follow(2);
     catch_up(&mut leader, &mut follower, fetch);
@@ -34,7 +34,7 @@ fn a_restarted_follower_keeps_committed_records_and_the_leader_resigns() {
     assert_eq!(follower.replica.log().end(), committed);
     assert_eq!(
         follower.replica.log_match(),
-        LogMatch::LeaderLacks { from, committed }
+        LogMatch::LeaderMissingRecords { from, committed }
     );
     assert_eq!(proposed_successor(&leader), Some(FOLLOWER));
     assert_eq!(leader.write(1), [(1, Err(Rejection::NotLeader))]);
@@ -43,7 +43,7 @@ fn a_restarted_follower_keeps_committed_records_and_the_leader_resigns() {
 
 #[test]
 fn a_leader_with_other_committed_records_stays_and_neither_truncates() {
-    let (mut leader, mut follower) = (idle(), restarted());
+    let (mut leader, mut follower) = (empty_replica(), restarted_replica());
     leader.lead_with(2, &[], &[FOLLOWER]);
     leader.write(2);
     let fetch = follower.follow(2);
@@ -54,35 +54,41 @@ fn a_leader_with_other_committed_records_stays_and_neither_truncates() {
 
 #[test]
 fn a_recorded_loss_permits_the_truncation() {
-    let (mut leader, mut follower) = (idle(), restarted());
+    let (mut leader, mut follower) = (empty_replica(), restarted_replica());
     leader.lead_with(2, &[], &[FOLLOWER]);
     leader.write(2);
-    let fetch = follower.run(LOSS).0.unwrap();
+    let fetch = follower.run(FOLLOW_AFTER_LOSS).0.unwrap();
     catch_up(&mut leader, &mut follower, fetch);
     assert_eq!(follower.bytes(), leader.bytes());
 }
 
 #[test]
 fn a_log_that_differs_below_its_start_after_a_loss_needs_a_reset() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     follower.lead(1, &[]);
     follower.write(5);
     let (ticket, before) = (Ticket(9), None);
     follower.run(Input::DeleteRecords { ticket, before });
     leader.lead(2, &[]);
-    let fetch = follower.run(LOSS).0.unwrap();
+    let fetch = follower.run(FOLLOW_AFTER_LOSS).0.unwrap();
     catch_up(&mut leader, &mut follower, fetch);
     assert_eq!(follower.replica.log_match(), LogMatch::DiffersBelowStart);
 }
 
 #[test]
 fn an_unverified_leader_resigns_for_a_complete_follower_with_a_longer_log() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     follower.lead(1, &[FOLLOWER]);
     follower.write(3);
     leader.lead(2, &[FOLLOWER]);
     let (peer, fetch) = (FOLLOWER, follower.follow(2));
-    assert!(leader.replica.unverified().unwrap().is_behind(&fetch));
+    assert!(
+        leader
+            .replica
+            .unverified_leader()
+            .unwrap()
+            .is_behind_follower(&fetch)
+    );
     leader.run(Input::Fetched {
         follower: peer,
         fetch,
@@ -92,10 +98,10 @@ fn an_unverified_leader_resigns_for_a_complete_follower_with_a_longer_log() {
 
 #[test]
 fn an_empty_log_is_served_only_after_a_complete_follower_has_confirmed_it() {
-    let mut leader = idle();
+    let mut leader = empty_replica();
     leader.lead(2, &[FOLLOWER]);
     assert_eq!(leader.replica.leader_epoch(), None);
-    let (peer, fetch) = (FOLLOWER, idle().follow(2));
+    let (peer, fetch) = (FOLLOWER, empty_replica().follow(2));
     leader.run(Input::Fetched {
         follower: peer,
         fetch,
@@ -105,7 +111,7 @@ fn an_empty_log_is_served_only_after_a_complete_follower_has_confirmed_it() {
 
 #[test]
 fn a_follower_drops_records_of_an_epoch_that_the_leader_does_not_know() {
-    let (mut first, mut leader, mut stale) = (idle(), idle(), idle());
+    let (mut first, mut leader, mut stale) = (empty_replica(), empty_replica(), empty_replica());
     stale.lead(1, &[FOLLOWER]);
     stale.write(4);
     stale.write(2);
@@ -131,14 +137,15 @@ fn a_removed_replica_is_confirmed_only_by_a_leader_that_holds_its_records() {
         loss_epoch: LeaderEpoch(0),
         is_leaving: true,
     };
-    let (mut empty, mut complete, mut removed) = (idle(), restarted(), restarted());
+    let (mut empty, mut complete, mut removed) =
+        (empty_replica(), restarted_replica(), restarted_replica());
     empty.lead(2, &[]);
     let fetch = removed.run(leave(2)).0.unwrap();
     assert_eq!(fetch.stored_end, Offset::ZERO);
     catch_up(&mut empty, &mut removed, fetch);
     assert!(matches!(
         removed.replica.log_match(),
-        LogMatch::LeaderLacks { .. }
+        LogMatch::LeaderMissingRecords { .. }
     ));
     complete.lead(3, &[]);
     let fetch = removed.run(leave(3)).0.unwrap();
@@ -148,7 +155,7 @@ fn a_removed_replica_is_confirmed_only_by_a_leader_that_holds_its_records() {
 
 #[test]
 fn deleting_records_succeeds_when_the_isr_has_stored_the_new_start() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(1, &[FOLLOWER]);
     leader.write(5);
     let fetch = follower.follow(1);
@@ -157,7 +164,7 @@ fn deleting_records_succeeds_when_the_isr_has_stored_the_new_start() {
     assert_eq!(leader.run(Input::DeleteRecords { ticket, before }).1, []);
     let end = Offset::new(5);
     let fetch = Fetch {
-        from: end,
+        fetch_offset: end,
         last_epoch: Some(LeaderEpoch(1)),
         ..fetch
     };

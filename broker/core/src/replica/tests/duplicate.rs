@@ -41,7 +41,7 @@ fn append_again(
     send(batch_of(3, None), DuplicateMatch::SameBytes).unwrap();
     send(stored_first, DuplicateMatch::SameBytes).unwrap();
     let result = send(batch, duplicate_match);
-    result.clone().map(|_| stored(&result))
+    result.clone().map(|_| appended_range(&result))
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn different_records_or_sender_timestamps_are_not_a_retry() {
 }
 
 #[test]
-fn a_sender_that_may_restamp_is_matched_by_sequences_only() {
+fn a_retry_whose_timestamps_may_change_is_matched_by_sequences_only() {
     let first = [("a", None), ("b", None)];
     let batch_for = |records| (build(records, ARRIVED_MS).0, DuplicateMatch::SameSequences);
     let other = [("a", Some(1)), ("z", None)];
@@ -152,6 +152,12 @@ fn an_unknown_kafka_producer_resumes_only_with_its_oldest_batch() {
         send(PipelinePosition::Behind),
         Err(Rejection::UnknownProducer)
     );
-    assert_eq!(stored(&send(PipelinePosition::Resent)), (0, 0, false));
-    assert_eq!(stored(&send(PipelinePosition::Behind)), (0, 0, true));
+    assert_eq!(
+        appended_range(&send(PipelinePosition::Resent)),
+        (0, 0, false)
+    );
+    assert_eq!(
+        appended_range(&send(PipelinePosition::Behind)),
+        (0, 0, true)
+    );
 }

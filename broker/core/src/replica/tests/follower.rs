@@ -15,7 +15,7 @@ pub(super) const FOLLOWER: Peer = Peer {
 };
 
 /// A follower that never fetches.
-pub(super) const SILENT: Peer = Peer {
+pub(super) const SILENT_FOLLOWER: Peer = Peer {
     broker: BrokerId(3),
     epoch: BrokerEpoch(8),
 };
@@ -25,13 +25,13 @@ pub(super) fn fetch_response(
     leader: &Harness,
     fetch: Fetch,
     bytes_max: usize,
-) -> Result<Records, Diverged> {
+) -> Result<FetchedRecords, Diverged> {
     let replica = &leader.replica;
     if let Some(diverged) = fetch.divergence(replica.log()) {
         return Err(diverged);
     }
-    let read = replica.view().read_copy(fetch.from, bytes_max);
-    Ok(Records {
+    let read = replica.view().read_copy(fetch.fetch_offset, bytes_max);
+    Ok(FetchedRecords {
         leader_epoch: fetch.leader_epoch,
         batches: batches(read.unwrap().bytes).map(Result::unwrap).collect(),
         append_time_ms: leader.now.wall_ms,
@@ -70,7 +70,7 @@ impl Harness {
                     }
                     Output::Fetch(request) => fetch = Some(request),
                     Output::Publish | Output::NeedReclaim => {}
-                    Output::ChangeInSync(request) => self.proposed = Some(request),
+                    Output::AlterIsr(request) => self.proposed = Some(request),
                     Output::StorageFailed(error) => panic!("{error}"),
                 }
             }
@@ -121,7 +121,7 @@ impl Harness {
     }
 }
 
-pub(super) fn idle() -> Harness {
+pub(super) fn empty_replica() -> Harness {
     Harness::open(Arc::new(SimDisk::new(8)), config(Durability::Fsync))
 }
 
@@ -156,7 +156,7 @@ pub(super) fn catch_up(
 
 #[test]
 fn a_follower_has_the_leaders_bytes_with_their_offsets_and_epochs() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     for epoch in [1, 4] {
         leader.lead(epoch, &[]);
         leader.write(3);
@@ -176,13 +176,13 @@ fn a_follower_has_the_leaders_bytes_with_their_offsets_and_epochs() {
 
 #[test]
 fn an_acks_all_append_waits_for_the_slowest_in_sync_replica() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(1, &[FOLLOWER]);
     assert!(leader.write(3).is_empty());
     assert_eq!(leader.replica.high_watermark(), Offset::ZERO);
     let fetch = follower.follow(1);
     let responses = catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(stored(&responses[0].1), (0, 2, false));
+    assert_eq!(appended_range(&responses[0].1), (0, 2, false));
     assert_eq!(leader.replica.high_watermark(), Offset::new(3));
     leader.write(1);
     leader.lead(1, &[]);
@@ -195,9 +195,9 @@ fn an_acks_all_append_waits_for_the_slowest_in_sync_replica() {
 
 #[test]
 fn follower_progress_counts_only_for_the_current_registration_and_leader_epoch() {
-    let mut leader = idle();
+    let mut leader = empty_replica();
     leader.lead(3, &[FOLLOWER]);
-    let (peer, fetch) = (FOLLOWER, idle().follow(3));
+    let (peer, fetch) = (FOLLOWER, empty_replica().follow(3));
     leader.run(Input::Fetched {
         follower: peer,
         fetch,
@@ -205,7 +205,7 @@ fn follower_progress_counts_only_for_the_current_registration_and_leader_epoch()
     leader.write(5);
     let current = Fetch {
         leader_epoch: LeaderEpoch(3),
-        from: Offset::new(5),
+        fetch_offset: Offset::new(5),
         last_epoch: Some(LeaderEpoch(3)),
         stored_end: Offset::new(5),
         log_start: None,
@@ -246,8 +246,8 @@ fn follower_progress_counts_only_for_the_current_registration_and_leader_epoch()
 
 #[test]
 fn follower_progress_is_discarded_on_a_new_leader_epoch() {
-    let (mut leader, mut follower) = (idle(), idle());
-    leader.lead(1, &[FOLLOWER, SILENT]);
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
+    leader.lead(1, &[FOLLOWER, SILENT_FOLLOWER]);
     leader.write(5);
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
@@ -260,7 +260,7 @@ fn follower_progress_is_discarded_on_a_new_leader_epoch() {
 
 #[test]
 fn a_log_is_truncated_where_it_diverges_from_the_leader() {
-    let (mut leader, mut deposed) = (idle(), idle());
+    let (mut leader, mut deposed) = (empty_replica(), empty_replica());
     leader.lead(1, &[]);
     leader.write(4);
     let fetch = deposed.follow(1);
@@ -271,17 +271,17 @@ fn a_log_is_truncated_where_it_diverges_from_the_leader() {
     leader.lead(3, &[]);
     leader.write(2);
     let fetch = deposed.follow(3);
-    assert_eq!(fetch.from, Offset::new(7));
+    assert_eq!(fetch.fetch_offset, Offset::new(7));
     catch_up(&mut leader, &mut deposed, fetch);
     assert_eq!(deposed.bytes(), leader.bytes());
 }
 
 #[test]
 fn a_stale_divergence_response_truncates_nothing() {
-    let (mut leader, mut follower) = (idle(), idle());
-    follower.lead(1, &[SILENT]);
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
+    follower.lead(1, &[SILENT_FOLLOWER]);
     follower.write(3);
-    leader.lead(2, &[FOLLOWER, SILENT]);
+    leader.lead(2, &[FOLLOWER, SILENT_FOLLOWER]);
     leader.write(5);
     let fetch = follower.follow(2);
     let diverged = fetch_response(&leader, fetch, 100).unwrap_err();
@@ -293,7 +293,7 @@ fn a_stale_divergence_response_truncates_nothing() {
 
 #[test]
 fn committed_records_are_never_truncated() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     follower.lead(1, &[]);
     follower.write(3);
     leader.lead(2, &[]);
@@ -307,17 +307,17 @@ fn committed_records_are_never_truncated() {
 
 #[test]
 fn a_followers_high_watermark_and_start_are_capped_by_its_log() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(1, &[]);
     leader.write(4);
-    let records = Records {
+    let records = FetchedRecords {
         leader_epoch: LeaderEpoch(1),
         batches: batches(leader.bytes()).map(Result::unwrap).collect(),
         append_time_ms: START_MS,
         high_watermark: Offset::new(9),
         log_start: Offset::new(7),
     };
-    let later = Records {
+    let later = FetchedRecords {
         batches: VecDeque::new(),
         ..records.clone()
     };
@@ -340,7 +340,7 @@ fn a_followers_high_watermark_and_start_are_capped_by_its_log() {
 
 #[test]
 fn records_wait_for_the_latest_epochs_file_job() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(4, &[]);
     leader.write(2);
     let fetch = follower.follow(4);
@@ -358,7 +358,7 @@ fn records_wait_for_the_latest_epochs_file_job() {
     }));
     assert_eq!(follower.replica.log().last_epoch(), None);
     let leader_epoch = LeaderEpoch(5);
-    follower.step([Input::Replicate(Records {
+    follower.step([Input::Replicate(FetchedRecords {
         leader_epoch,
         ..records
     })]);
@@ -370,7 +370,7 @@ fn records_wait_for_the_latest_epochs_file_job() {
 
 #[test]
 fn a_deposed_leader_fails_all_pending_appends() {
-    let mut harness = idle();
+    let mut harness = empty_replica();
     harness.lead(1, &[FOLLOWER]);
     harness.write(1);
     harness.lead(2, &[FOLLOWER]);
@@ -394,18 +394,18 @@ fn a_deposed_leader_fails_all_pending_appends() {
 
 #[test]
 fn a_new_leader_serves_reads_once_its_initial_log_is_committed() {
-    let (mut old, mut new) = (idle(), idle());
-    old.lead(1, &[]);
-    old.write(3);
-    let fetch = new.follow(1);
-    let Ok(mut records) = fetch_response(&old, fetch, 100) else {
+    let (mut old_leader, mut new_leader) = (empty_replica(), empty_replica());
+    old_leader.lead(1, &[]);
+    old_leader.write(3);
+    let fetch = new_leader.follow(1);
+    let Ok(mut records) = fetch_response(&old_leader, fetch, 100) else {
         panic!("an empty log is a prefix of any log")
     };
     records.high_watermark = Offset::ZERO;
-    new.run(Input::Replicate(records));
-    new.lead(2, &[FOLLOWER]);
-    assert_eq!(new.replica.leader_epoch(), None);
-    let fetch = old.follow(2);
-    catch_up(&mut new, &mut old, fetch);
-    assert_eq!(new.replica.leader_epoch(), Some(LeaderEpoch(2)));
+    new_leader.run(Input::Replicate(records));
+    new_leader.lead(2, &[FOLLOWER]);
+    assert_eq!(new_leader.replica.leader_epoch(), None);
+    let fetch = old_leader.follow(2);
+    catch_up(&mut new_leader, &mut old_leader, fetch);
+    assert_eq!(new_leader.replica.leader_epoch(), Some(LeaderEpoch(2)));
 }

@@ -1,6 +1,6 @@
 //! ISR changes for followers that join, lag or return, and the expiry of the leader's lease.
 
-use super::follower::{FOLLOWER, SILENT, catch_up, fetch_response, idle};
+use super::follower::{FOLLOWER, SILENT_FOLLOWER, catch_up, empty_replica, fetch_response};
 use super::*;
 
 fn at(offset: u64) -> Offset {
@@ -9,12 +9,12 @@ fn at(offset: u64) -> Offset {
 
 #[test]
 fn a_caught_up_follower_is_proposed_once_and_again_on_each_tick() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead_with(1, &[], &[FOLLOWER]);
     leader.write(3);
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
-    let proposal = ProposedInSync {
+    let proposal = IsrProposal {
         resign_in_favor_of: None,
         leader_epoch: LeaderEpoch(1),
         partition_epoch: 1,
@@ -36,39 +36,45 @@ fn a_caught_up_follower_is_proposed_once_and_again_on_each_tick() {
 
 #[test]
 fn a_follower_joins_only_once_it_has_the_new_leaders_initial_log() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(1, &[]);
     leader.write(3);
     let fetch = follower.follow(1);
     let records = fetch_response(&leader, fetch, 100).unwrap();
     leader.write(3);
     // The new leader does not know what its predecessor committed.
-    let mut new = Harness::open(Arc::new(leader.disk.snapshot()), config(Durability::Fsync));
-    new.lead_with(2, &[SILENT], &[FOLLOWER]);
+    let mut new_leader = Harness::open(Arc::new(leader.disk.snapshot()), config(Durability::Fsync));
+    new_leader.lead_with(2, &[SILENT_FOLLOWER], &[FOLLOWER]);
     let fetch = follower.follow(2);
     let leader_epoch = LeaderEpoch(2);
-    let records = Records {
+    let records = FetchedRecords {
         leader_epoch,
         ..records
     };
     let fetch = follower.run(Input::Replicate(records)).0.unwrap_or(fetch);
     assert_eq!(fetch.stored_end, at(3));
-    new.run(Input::Fetched {
+    new_leader.run(Input::Fetched {
         follower: FOLLOWER,
         fetch,
     });
     assert_eq!(
-        (new.replica.high_watermark(), new.proposed.take()),
+        (
+            new_leader.replica.high_watermark(),
+            new_leader.proposed.take()
+        ),
         (at(0), None)
     );
-    catch_up(&mut new, &mut follower, fetch);
-    assert_eq!(new.proposed.unwrap().in_sync, [FOLLOWER, SILENT]);
+    catch_up(&mut new_leader, &mut follower, fetch);
+    assert_eq!(
+        new_leader.proposed.unwrap().in_sync,
+        [FOLLOWER, SILENT_FOLLOWER]
+    );
 }
 
 #[test]
 fn a_member_that_stops_fetching_under_load_is_removed() {
-    let mut leader = idle();
-    leader.lead(1, &[SILENT]);
+    let mut leader = empty_replica();
+    leader.lead(1, &[SILENT_FOLLOWER]);
     assert!(leader.write(1).is_empty());
     leader.now.monotonic_ms += 10_000;
     leader.run(Input::Tick);
@@ -90,7 +96,7 @@ fn a_pending_proposal_does_not_satisfy_the_minimum_isr() {
         ..config(Durability::Fsync)
     };
     let mut leader = Harness::open(Arc::new(SimDisk::new(8)), strict);
-    let mut follower = idle();
+    let mut follower = empty_replica();
     leader.lead_with(1, &[FOLLOWER], &[]);
     leader.write(3);
     leader.lead_with(1, &[], &[FOLLOWER]);
@@ -108,7 +114,7 @@ fn a_pending_proposal_does_not_satisfy_the_minimum_isr() {
 
 #[test]
 fn a_leader_without_a_lease_accepts_and_acknowledges_nothing() {
-    let (mut leader, mut follower) = (idle(), idle());
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(1, &[FOLLOWER]);
     assert!(leader.write(1).is_empty());
     leader.lease_expired = true;
@@ -121,7 +127,7 @@ fn a_leader_without_a_lease_accepts_and_acknowledges_nothing() {
     assert!(leader.write(1).is_empty());
     let fetch = follower.follow(1);
     let responses = catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(stored(&responses[0].1), (1, 1, false));
+    assert_eq!(appended_range(&responses[0].1), (1, 1, false));
     assert_eq!(responses.len(), 1);
 }
 

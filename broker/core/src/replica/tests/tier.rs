@@ -4,14 +4,14 @@ use headwater_log::sim::{Fault, SimOp};
 
 use super::*;
 
-const RECORDS: u64 = 10;
+const RECORDS_PER_SEGMENT: u64 = 10;
 /// Time between the appends of two segments.
 const MINUTE_MS: u64 = 60_000;
 
 /// Returns the configuration of a tiered topic without a local retention limit. Its total retention
 /// is one byte, so the replica would delete every sealed segment at once if it applied that
 /// retention itself.
-fn tiered() -> ReplicaConfig {
+fn tiered_config() -> ReplicaConfig {
     let mut config = config(Durability::Fsync);
     config.tiering = true;
     config.log.segment_bytes = 64;
@@ -21,11 +21,11 @@ fn tiered() -> ReplicaConfig {
 
 /// Returns a replica with `sealed` sealed segments and an active one, each written a minute after
 /// the previous one.
-fn filled(config: ReplicaConfig, sealed: u64) -> Harness {
+fn replica_with_segments(config: ReplicaConfig, sealed: u64) -> Harness {
     let mut harness = Harness::new(Durability::Fsync);
     harness.step([Input::Configure(config)]);
     for _ in 0..=sealed {
-        let request = harness.request(batch_of(RECORDS as usize, None));
+        let request = harness.request(batch_of(RECORDS_PER_SEGMENT as usize, None));
         harness.append(request);
         harness.sync();
         harness.now.wall_ms += MINUTE_MS as i64;
@@ -34,15 +34,15 @@ fn filled(config: ReplicaConfig, sealed: u64) -> Harness {
     let view = harness.replica.tier_view();
     assert_eq!(view.sealed.len() as u64, sealed);
     assert_eq!(
-        (view.limit, view.end),
-        (segment(sealed + 1), segment(sealed + 1))
+        (view.upload_limit, view.end),
+        (segment_start(sealed + 1), segment_start(sealed + 1))
     );
     harness
 }
 
 /// Returns the base offset of segment `number`.
-fn segment(number: u64) -> Offset {
-    Offset::new(number * RECORDS)
+fn segment_start(number: u64) -> Offset {
+    Offset::new(number * RECORDS_PER_SEGMENT)
 }
 
 impl Harness {
@@ -61,55 +61,59 @@ impl Harness {
         while self.replica.reclaim(1).unwrap() {}
         let log = self.replica.log();
         (
-            log.log_start().get() / RECORDS,
-            log.local_start().get() / RECORDS,
+            log.log_start().get() / RECORDS_PER_SEGMENT,
+            log.local_start().get() / RECORDS_PER_SEGMENT,
             log.segment_count(),
         )
     }
 }
 
-fn head(end: u64) -> Input {
+fn tier_head(end: u64) -> Input {
     Input::Tiered {
         start: Offset::ZERO,
-        end: segment(end),
+        end: segment_start(end),
         eager_local_deletion: false,
     }
 }
 
-fn eager(end: u64) -> Input {
+fn tier_head_with_eager_deletion(end: u64) -> Input {
     Input::Tiered {
         start: Offset::ZERO,
-        end: segment(end),
+        end: segment_start(end),
         eager_local_deletion: true,
     }
 }
 
 fn retain(start: u64) -> Input {
     Input::Retain {
-        start: segment(start),
+        start: segment_start(start),
     }
 }
 
 #[test]
 fn untiered_segments_are_never_dropped() {
-    let greedy = ReplicaConfig {
+    let zero_local_retention = ReplicaConfig {
         local_retention_ms: Some(0),
         local_retention_bytes: Some(0),
-        ..tiered()
+        ..tiered_config()
     };
-    let mut harness = filled(greedy, 4);
+    let mut harness = replica_with_segments(zero_local_retention, 4);
     harness.storage_full = true;
     assert_eq!(harness.settle(Input::Tick), (0, 0, 5));
-    assert_eq!(harness.settle(eager(0)), (0, 0, 5));
-    let within = Input::Tiered {
+    assert_eq!(harness.settle(tier_head_with_eager_deletion(0)), (0, 0, 5));
+    let head_inside_segment = Input::Tiered {
         start: Offset::ZERO,
-        end: segment(2).plus(3),
+        end: segment_start(2).plus(3),
         eager_local_deletion: true,
     };
-    assert_eq!(harness.settle(within), (0, 2, 3), "whole segments only");
+    assert_eq!(
+        harness.settle(head_inside_segment),
+        (0, 2, 3),
+        "whole segments only"
+    );
     assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
     assert_eq!(
-        harness.settle(eager(5)),
+        harness.settle(tier_head_with_eager_deletion(5)),
         (0, 4, 1),
         "never the active segment"
     );
@@ -117,23 +121,26 @@ fn untiered_segments_are_never_dropped() {
 
 #[test]
 fn an_eager_tier_drops_local_copies_on_each_head() {
-    let mut harness = filled(tiered(), 3);
-    assert_eq!(harness.settle(eager(2)), (0, 2, 2));
-    assert_eq!(harness.settle(eager(3)), (0, 3, 1));
+    let mut harness = replica_with_segments(tiered_config(), 3);
+    assert_eq!(harness.settle(tier_head_with_eager_deletion(2)), (0, 2, 2));
+    assert_eq!(harness.settle(tier_head_with_eager_deletion(3)), (0, 3, 1));
     let view = harness.replica.tier_view();
-    assert_eq!((view.log_start, view.local_start), (segment(0), segment(3)));
+    assert_eq!(
+        (view.log_start, view.local_start),
+        (segment_start(0), segment_start(3))
+    );
     assert!(view.sealed.is_empty());
 }
 
 #[test]
 fn the_local_start_is_published_before_a_copy_is_deleted() {
-    let mut harness = filled(tiered(), 2);
-    let outputs = harness.step([eager(1)]);
+    let mut harness = replica_with_segments(tiered_config(), 2);
+    let outputs = harness.step([tier_head_with_eager_deletion(1)]);
     assert!(matches!(
         outputs.as_slice(),
-        [Output::Publish, Output::MoveStart(job)] if job.local_start == segment(1)
+        [Output::Publish, Output::MoveStart(job)] if job.local_start == segment_start(1)
     ));
-    assert_eq!(harness.replica.view().local_start(), segment(1));
+    assert_eq!(harness.replica.view().local_start(), segment_start(1));
     assert!(!harness.replica.reclaim(9).unwrap());
     assert_eq!(
         harness.replica.log().segment_count(),
@@ -146,21 +153,21 @@ fn the_local_start_is_published_before_a_copy_is_deleted() {
 fn local_copies_follow_local_retention() {
     let by_age = ReplicaConfig {
         local_retention_ms: Some(3 * MINUTE_MS),
-        ..tiered()
+        ..tiered_config()
     };
-    let mut harness = filled(by_age, 4);
-    harness.settle(head(4));
+    let mut harness = replica_with_segments(by_age, 4);
+    harness.settle(tier_head(4));
     // The sealed segments were written five, four, three and two minutes ago. A segment's age is
     // known only to within one minute.
     assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
 
-    let mut harness = filled(tiered(), 4);
-    harness.settle(head(4));
+    let mut harness = replica_with_segments(tiered_config(), 4);
+    harness.settle(tier_head(4));
     assert_eq!(harness.settle(Input::Tick), (0, 0, 5), "there is no bound");
     let segment_bytes = harness.replica.tier_view().sealed[0].size_bytes;
     let by_size = ReplicaConfig {
         local_retention_bytes: Some(3 * segment_bytes),
-        ..tiered()
+        ..tiered_config()
     };
     harness.step([Input::Configure(by_size)]);
     assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
@@ -168,8 +175,8 @@ fn local_copies_follow_local_retention() {
 
 #[test]
 fn a_full_disk_drops_all_tiered_copies() {
-    let mut harness = filled(tiered(), 4);
-    harness.settle(head(3));
+    let mut harness = replica_with_segments(tiered_config(), 4);
+    harness.settle(tier_head(3));
     assert_eq!(harness.settle(Input::Tick), (0, 0, 5));
     harness.storage_full = true;
     assert_eq!(harness.settle(Input::Tick), (0, 3, 2));
@@ -177,11 +184,11 @@ fn a_full_disk_drops_all_tiered_copies() {
 
 #[test]
 fn copies_are_dropped_even_if_the_disk_is_too_full_to_roll() {
-    let mut harness = filled(tiered(), 3);
-    harness.settle(head(3));
+    let mut harness = replica_with_segments(tiered_config(), 3);
+    harness.settle(tier_head(3));
     harness.now.monotonic_ms += 86_400_000;
     harness.storage_full = true;
-    let fault = harness.disk.inject(Fault::once(SimOp::Open).full());
+    let fault = harness.disk.inject(Fault::once(SimOp::Open).disk_full());
     assert_eq!(harness.settle(Input::Tick), (0, 3, 1));
     assert_eq!(
         harness.disk.trigger_count(fault),
@@ -195,10 +202,10 @@ fn a_suspect_wall_clock_suspends_local_retention_by_age() {
     let both = ReplicaConfig {
         local_retention_ms: Some(MINUTE_MS),
         local_retention_bytes: Some(1 << 20),
-        ..tiered()
+        ..tiered_config()
     };
-    let mut harness = filled(both.clone(), 4);
-    harness.settle(head(4));
+    let mut harness = replica_with_segments(both.clone(), 4);
+    harness.settle(tier_head(4));
     harness.wall_clock_suspect = true;
     assert_eq!(harness.settle(Input::Tick), (0, 0, 5));
     let at_once = ReplicaConfig {
@@ -212,22 +219,26 @@ fn a_suspect_wall_clock_suspends_local_retention_by_age() {
         "retention by size does not depend on the clock, and the active segment alone exceeds \
          the limit"
     );
-    let mut harness = filled(both, 4);
-    harness.settle(head(4));
+    let mut harness = replica_with_segments(both, 4);
+    harness.settle(tier_head(4));
     assert_eq!(harness.settle(Input::Tick), (0, 4, 1));
 }
 
 #[test]
 fn the_planner_owns_total_retention_of_a_tiered_topic() {
-    let mut harness = filled(tiered(), 4);
+    let mut harness = replica_with_segments(tiered_config(), 4);
     assert_eq!(
         harness.settle(Input::Tick),
         (0, 0, 5),
         "retention applied by the replica itself would leave only the active segment"
     );
-    harness.settle(eager(2));
+    harness.settle(tier_head_with_eager_deletion(2));
     assert_eq!(harness.settle(retain(1)), (1, 2, 3));
-    assert_eq!(harness.settle(retain(1)), (1, 2, 3), "the log start is already at this offset");
+    assert_eq!(
+        harness.settle(retain(1)),
+        (1, 2, 3),
+        "the log start is already at this offset"
+    );
     assert_eq!(harness.settle(retain(0)), (1, 2, 3), "it never goes back");
     assert_eq!(
         harness.settle(retain(3)),
@@ -238,7 +249,7 @@ fn the_planner_owns_total_retention_of_a_tiered_topic() {
 
 #[test]
 fn a_log_start_beyond_the_high_watermark_is_ignored() {
-    let mut harness = filled(tiered(), 2);
+    let mut harness = replica_with_segments(tiered_config(), 2);
     assert_eq!(harness.settle(retain(4)), (0, 0, 3));
     assert!(harness.step([retain(4)]).is_empty());
     assert_eq!(harness.settle(retain(3)).0, 3);
@@ -246,7 +257,7 @@ fn a_log_start_beyond_the_high_watermark_is_ignored() {
 
 #[test]
 fn a_replica_that_does_not_lead_moves_no_log_start() {
-    let mut harness = filled(tiered(), 2);
+    let mut harness = replica_with_segments(tiered_config(), 2);
     let epoch = LeaderEpoch(2);
     harness.step([Input::Follow {
         is_leaving: false,
@@ -259,12 +270,12 @@ fn a_replica_that_does_not_lead_moves_no_log_start() {
 
 #[test]
 fn with_tiering_off_the_planner_owns_retention_until_the_tier_is_empty() {
-    let mut harness = filled(tiered(), 4);
-    harness.settle(head(2));
+    let mut harness = replica_with_segments(tiered_config(), 4);
+    harness.settle(tier_head(2));
     let off = ReplicaConfig {
         tiering: false,
         local_retention_ms: Some(0),
-        ..tiered()
+        ..tiered_config()
     };
     harness.step([Input::Configure(off)]);
     assert_eq!(
@@ -282,12 +293,12 @@ fn with_tiering_off_the_planner_owns_retention_until_the_tier_is_empty() {
 
 #[test]
 fn a_replica_without_a_head_yet_keeps_its_tiered_records() {
-    let mut harness = filled(tiered(), 4);
-    harness.settle(eager(2));
+    let mut harness = replica_with_segments(tiered_config(), 4);
+    harness.settle(tier_head_with_eager_deletion(2));
     let Harness { replica, .. } = harness;
     let off = ReplicaConfig {
         tiering: false,
-        ..tiered()
+        ..tiered_config()
     };
     harness.replica = Replica::new(replica.local.log, off);
     harness.step([Input::Lead {
@@ -303,9 +314,9 @@ fn a_replica_without_a_head_yet_keeps_its_tiered_records() {
 
 #[test]
 fn a_leader_that_lost_tiered_records_continues_after_them() {
-    let disk = filled(tiered(), 1).disk;
-    let mut harness = Harness::open(disk, tiered());
-    harness.step([head(9)]);
+    let disk = replica_with_segments(tiered_config(), 1).disk;
+    let mut harness = Harness::open(disk, tiered_config());
+    harness.step([tier_head(9)]);
     let outputs = harness.step([lead()]);
     let truncates = |output: &Output| matches!(output, Output::NeedTruncate);
     assert!(outputs.iter().any(truncates));
@@ -317,10 +328,13 @@ fn a_leader_that_lost_tiered_records_continues_after_them() {
     let request = harness.request(batch_of(1, None));
     harness.append(request);
     let responses = harness.sync();
-    let next = segment(9).get();
-    assert_eq!(stored(&responses[0].1), (next, next, false));
+    let next = segment_start(9).get();
+    assert_eq!(appended_range(&responses[0].1), (next, next, false));
     let view = harness.replica.tier_view();
-    assert_eq!((view.log_start, view.local_start), (segment(0), segment(9)));
+    assert_eq!(
+        (view.log_start, view.local_start),
+        (segment_start(0), segment_start(9))
+    );
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(1)));
 }
 
@@ -334,14 +348,14 @@ fn after_unclean_election(
     tier_epoch: u32,
     follows_first: bool,
 ) -> (Offset, Offset) {
-    let Harness { disk, replica, .. } = filled(tiered(), 4);
-    let (end, epoch) = (segment(committed), LeaderEpoch(1));
+    let Harness { disk, replica, .. } = replica_with_segments(tiered_config(), 4);
+    let (end, epoch) = (segment_start(committed), LeaderEpoch(1));
     let mark = headwater_log::CommitMark { end, epoch };
     replica.log().write_commit_mark(mark).unwrap();
     drop(replica);
-    let mut harness = Harness::open(disk, tiered());
+    let mut harness = Harness::open(disk, tiered_config());
     let (loss_epoch, tier_epoch) = (LeaderEpoch(5), LeaderEpoch(tier_epoch));
-    harness.step([head(2)]);
+    harness.step([tier_head(2)]);
     if follows_first {
         harness.step([Input::Follow {
             epoch: loss_epoch,
@@ -371,26 +385,30 @@ fn after_unclean_election(
 fn an_unclean_leader_discards_only_a_tail_that_a_later_leader_may_have_replaced_in_the_tier() {
     for follows_first in [false, true] {
         let replaced = after_unclean_election(1, 2, follows_first);
-        assert_eq!(replaced, (segment(2), segment(2)));
+        assert_eq!(replaced, (segment_start(2), segment_start(2)));
         for (committed, tier_epoch) in [(2, 2), (1, 1)] {
             let (_, end) = after_unclean_election(committed, tier_epoch, follows_first);
-            assert!(end >= segment(4), "{committed} {tier_epoch}");
+            assert!(end >= segment_start(4), "{committed} {tier_epoch}");
         }
     }
 }
 
 #[test]
 fn a_failed_replica_drops_nothing() {
-    let mut harness = filled(tiered(), 2);
+    let mut harness = replica_with_segments(tiered_config(), 2);
     harness.step([Input::Abandon]);
-    assert!(harness.step([eager(2), retain(1), Input::Tick]).is_empty());
+    assert!(
+        harness
+            .step([tier_head_with_eager_deletion(2), retain(1), Input::Tick])
+            .is_empty()
+    );
     assert_eq!(harness.replica.log().local_start(), Offset::ZERO);
 }
 
 #[test]
 fn segments_left_by_a_stop_are_reclaimed_at_the_next_start() {
-    let mut harness = filled(tiered(), 3);
-    let outputs = harness.step([eager(3)]);
+    let mut harness = replica_with_segments(tiered_config(), 3);
+    let outputs = harness.step([tier_head_with_eager_deletion(3)]);
     let job = outputs.into_iter().find_map(|output| match output {
         Output::MoveStart(job) => Some(job),
         _ => None,
@@ -401,7 +419,7 @@ fn segments_left_by_a_stop_are_reclaimed_at_the_next_start() {
         .unwrap();
     let disk = harness.disk.clone();
     drop(harness);
-    let mut harness = Harness::open(disk, tiered());
+    let mut harness = Harness::open(disk, tiered_config());
     let outputs = harness.step([lead()]);
     assert!(matches!(
         outputs[..],
@@ -409,5 +427,8 @@ fn segments_left_by_a_stop_are_reclaimed_at_the_next_start() {
     ));
     while harness.replica.reclaim(1).unwrap() {}
     let log = harness.replica.log();
-    assert_eq!((log.local_start(), log.segment_count()), (segment(3), 1));
+    assert_eq!(
+        (log.local_start(), log.segment_count()),
+        (segment_start(3), 1)
+    );
 }

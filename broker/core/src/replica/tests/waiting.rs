@@ -1,6 +1,6 @@
 //! Waiting `acks=all` appends: their deadline, an ISR that shrinks, and an expired lease.
 
-use super::follower::{FOLLOWER, SILENT, catch_up, idle};
+use super::follower::{FOLLOWER, SILENT_FOLLOWER, catch_up, empty_replica};
 use super::*;
 use crate::limits::{APPEND_WAIT_MS_MAX, APPEND_WAIT_WITHOUT_LEASE_MS_MAX};
 
@@ -11,16 +11,16 @@ const PRODUCER: ProducerIdentity = ProducerIdentity {
 };
 
 fn without_lease(in_sync: &[Peer]) -> Harness {
-    let mut leader = idle();
+    let mut leader = empty_replica();
     leader.lead(1, in_sync);
-    (leader.lease_expired, leader.within_grace) = (true, true);
+    (leader.lease_expired, leader.within_lease_grace_period) = (true, true);
     leader
 }
 
 #[test]
 fn an_append_fails_at_its_deadline_and_its_retry_is_a_duplicate() {
-    let mut leader = idle();
-    leader.lead(1, &[SILENT]);
+    let mut leader = empty_replica();
+    leader.lead(1, &[SILENT_FOLLOWER]);
     let request = leader.request(batch_of(2, Some(PRODUCER)));
     assert_eq!((leader.append(request), leader.sync()), (vec![], vec![]));
     leader.now.monotonic_ms += APPEND_WAIT_MS_MAX - 1;
@@ -30,7 +30,7 @@ fn an_append_fails_at_its_deadline_and_its_retry_is_a_duplicate() {
     assert_eq!(failed, [(1, Err(Rejection::OutcomeUnknown))]);
     leader.lead(1, &[]);
     let retry = leader.request(batch_of(2, Some(PRODUCER)));
-    assert_eq!(stored(&leader.append(retry)[0].1), (0, 1, true));
+    assert_eq!(appended_range(&leader.append(retry)[0].1), (0, 1, true));
 }
 
 #[test]
@@ -40,7 +40,7 @@ fn waiting_appends_fail_when_the_isr_falls_below_the_minimum() {
         ..config(Durability::Fsync)
     };
     let mut leader = Harness::open(Arc::new(SimDisk::new(8)), strict);
-    leader.lead(1, &[SILENT]);
+    leader.lead(1, &[SILENT_FOLLOWER]);
     assert_eq!(leader.write(1), []);
     let shrunk = Input::Lead {
         unclean: None,
@@ -48,7 +48,7 @@ fn waiting_appends_fail_when_the_isr_falls_below_the_minimum() {
         epoch: LeaderEpoch(1),
         partition_epoch: 9,
         in_sync: Vec::new(),
-        followers: vec![SILENT],
+        followers: vec![SILENT_FOLLOWER],
     };
     let failed = responses(leader.step([shrunk]));
     assert_eq!(failed, [(1, Err(Rejection::OutcomeUnknown))]);
@@ -56,7 +56,7 @@ fn waiting_appends_fail_when_the_isr_falls_below_the_minimum() {
 
 #[test]
 fn acks_all_continues_during_an_election_but_weaker_acks_do_not() {
-    let (mut leader, mut follower) = (without_lease(&[FOLLOWER]), idle());
+    let (mut leader, mut follower) = (without_lease(&[FOLLOWER]), empty_replica());
     assert_eq!(leader.write(1), []);
     for acks in [Acks::Leader, Acks::None] {
         let request = leader.request(batch_of(1, None));
@@ -65,7 +65,7 @@ fn acks_all_continues_during_an_election_but_weaker_acks_do_not() {
     }
     let fetch = follower.follow(1);
     let responses = catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(stored(&responses[0].1), (0, 0, false));
+    assert_eq!(appended_range(&responses[0].1), (0, 0, false));
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn a_leader_that_is_alone_in_the_isr_needs_the_lease() {
 
 #[test]
 fn a_leader_without_a_lease_or_responsive_followers_rejects_producers() {
-    let (mut leader, mut follower) = (without_lease(&[FOLLOWER]), idle());
+    let (mut leader, mut follower) = (without_lease(&[FOLLOWER]), empty_replica());
     assert_eq!(leader.write(1), []);
     leader.now.monotonic_ms += APPEND_WAIT_WITHOUT_LEASE_MS_MAX + 1;
     let rejected = [

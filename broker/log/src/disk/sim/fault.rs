@@ -39,7 +39,7 @@ pub enum SimOp {
 pub struct Fault {
     op: Option<SimOp>,
     path_part: String,
-    skip: u64,
+    calls_to_skip: u64,
     times: u64,
     errno: i32,
 }
@@ -50,7 +50,7 @@ impl Fault {
         Fault {
             op: None,
             path_part: String::new(),
-            skip: 0,
+            calls_to_skip: 0,
             times: u64::MAX,
             errno: Errno::IO.raw_os_error(),
         }
@@ -76,7 +76,7 @@ impl Fault {
     /// Lets this many matching calls succeed first.
     pub fn after(self, calls: u64) -> Fault {
         Fault {
-            skip: calls,
+            calls_to_skip: calls,
             ..self
         }
     }
@@ -90,7 +90,7 @@ impl Fault {
     }
 
     /// Fails with ENOSPC instead of EIO.
-    pub fn full(self) -> Fault {
+    pub fn disk_full(self) -> Fault {
         self.with_errno(Errno::NOSPC.raw_os_error())
     }
 
@@ -108,29 +108,29 @@ pub struct FaultId(usize);
 pub(super) struct Faults {
     /// Each injected fault, with the number of calls that matched it and the number of calls that
     /// it made fail.
-    armed: Vec<(Fault, u64, u64)>,
+    injected: Vec<(Fault, u64, u64)>,
 }
 
 impl Faults {
     pub(super) fn inject(&mut self, fault: Fault) -> FaultId {
-        self.armed.push((fault, 0, 0));
-        FaultId(self.armed.len() - 1)
+        self.injected.push((fault, 0, 0));
+        FaultId(self.injected.len() - 1)
     }
 
     pub(super) fn trigger_count(&self, FaultId(number): FaultId) -> u64 {
-        self.armed[number].2
+        self.injected[number].2
     }
 
     /// Counts a call and returns an error if a fault triggers.
     pub(super) fn check(&mut self, op: SimOp, path: &Path) -> io::Result<()> {
         let mut error = None;
-        for (fault, calls, triggered) in &mut self.armed {
+        for (fault, calls, triggered) in &mut self.injected {
             let op_matches = fault.op.is_none_or(|wanted| wanted == op);
             if !op_matches || !path.to_string_lossy().contains(&fault.path_part) {
                 continue;
             }
             *calls += 1;
-            if *calls > fault.skip && *triggered < fault.times {
+            if *calls > fault.calls_to_skip && *triggered < fault.times {
                 *triggered += 1;
                 error = Some(io::Error::from_raw_os_error(fault.errno));
             }

@@ -16,7 +16,7 @@ fn with_synced_file() -> (SimDisk, Arc<dyn DiskFile>) {
 }
 
 /// The possible contents of `F` after a power loss, over many seeds.
-fn outcomes(disk: &SimDisk) -> Vec<Option<Vec<u8>>> {
+fn crash_outcomes(disk: &SimDisk) -> Vec<Option<Vec<u8>>> {
     (0..300)
         .map(|seed| disk.crash(Survival::Seeded(seed)).read(Path::new(F)))
         .collect()
@@ -31,7 +31,7 @@ fn the_simulated_disk_satisfies_the_contract() {
 fn synced_bytes_survive_every_crash() {
     let (disk, _file) = with_synced_file();
     assert!(
-        outcomes(&disk)
+        crash_outcomes(&disk)
             .iter()
             .all(|bytes| *bytes == Some(vec![1; 10_000]))
     );
@@ -41,7 +41,7 @@ fn synced_bytes_survive_every_crash() {
 fn unsynced_pages_are_independently_kept_lost_or_torn() {
     let (disk, file) = with_synced_file();
     file.write_at(&[&[2; 10_000]], 0).unwrap();
-    let outcomes: Vec<Vec<u8>> = outcomes(&disk).into_iter().flatten().collect();
+    let outcomes: Vec<Vec<u8>> = crash_outcomes(&disk).into_iter().flatten().collect();
     assert_eq!(outcomes.len(), 300);
     let mixed = |bytes: &[u8]| bytes.contains(&1) && bytes.contains(&2);
     let page = |bytes: &Vec<u8>, number: usize| bytes[number * 4096..][..1808].to_vec();
@@ -92,13 +92,17 @@ fn a_page_may_survive_as_it_was_between_two_writes() {
 fn unsynced_length_may_be_anywhere_between_old_and_new() {
     let (disk, file) = with_synced_file();
     file.write_at(&[&[2; 5_000]], 10_000).unwrap();
-    let lens: Vec<usize> = outcomes(&disk).iter().flatten().map(Vec::len).collect();
+    let lens: Vec<usize> = crash_outcomes(&disk)
+        .iter()
+        .flatten()
+        .map(Vec::len)
+        .collect();
     assert!(lens.contains(&10_000) && lens.contains(&15_000));
     assert!(lens.iter().any(|len| (10_001..15_000).contains(len)));
     assert!(lens.iter().all(|len| (10_000..=15_000).contains(len)));
     file.sync().unwrap();
     assert!(
-        outcomes(&disk)
+        crash_outcomes(&disk)
             .iter()
             .flatten()
             .all(|bytes| bytes.len() == 15_000)
@@ -109,11 +113,15 @@ fn unsynced_length_may_be_anywhere_between_old_and_new() {
 fn unsynced_truncation_may_be_lost_but_a_synced_one_never() {
     let (disk, file) = with_synced_file();
     file.truncate(3).unwrap();
-    let lens: Vec<usize> = outcomes(&disk).iter().flatten().map(Vec::len).collect();
+    let lens: Vec<usize> = crash_outcomes(&disk)
+        .iter()
+        .flatten()
+        .map(Vec::len)
+        .collect();
     assert!(lens.contains(&3) && lens.contains(&10_000));
     file.sync().unwrap();
     assert!(
-        outcomes(&disk)
+        crash_outcomes(&disk)
             .iter()
             .flatten()
             .all(|bytes| *bytes == [1; 3])
@@ -126,22 +134,22 @@ fn a_name_is_durable_only_when_its_directory_was_synced() {
     let file = open(&disk, F);
     file.write_at(&[b"data"], 0).unwrap();
     file.sync().unwrap();
-    let found = outcomes(&disk);
+    let found = crash_outcomes(&disk);
     assert!(found.contains(&None) && found.contains(&Some(b"data".to_vec())));
     disk.sync_dir(Path::new("")).unwrap();
     assert!(
-        outcomes(&disk)
+        crash_outcomes(&disk)
             .iter()
             .all(|bytes| *bytes == Some(b"data".to_vec()))
     );
 
     disk.remove_file(Path::new(F)).unwrap();
     assert!(
-        outcomes(&disk).iter().any(Option::is_some),
+        crash_outcomes(&disk).iter().any(Option::is_some),
         "the removal is not durable yet"
     );
     disk.sync_dir(Path::new("")).unwrap();
-    assert!(outcomes(&disk).iter().all(Option::is_none));
+    assert!(crash_outcomes(&disk).iter().all(Option::is_none));
 }
 
 #[test]
@@ -291,7 +299,7 @@ fn fault_hits_the_selected_calls_and_counts_them() {
             .on_path("one")
             .after(1)
             .times(2)
-            .full(),
+            .disk_full(),
     );
     other.write_at(&[b"x"], 0).unwrap();
     one.write_at(&[b"x"], 0).unwrap();
@@ -345,7 +353,7 @@ fn external_damage_is_visible_in_the_cache_and_on_the_device() {
     assert_eq!(byte, [1 ^ 8]);
     disk.truncate(Path::new(F), 5_001);
     assert!(
-        outcomes(&disk)
+        crash_outcomes(&disk)
             .iter()
             .flatten()
             .all(|bytes| bytes.len() == 5_001)

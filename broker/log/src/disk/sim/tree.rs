@@ -36,7 +36,7 @@ struct Change {
     from: Option<DirEntry>,
     /// The entry to create or replace.
     to: Option<DirEntry>,
-    unsynced: BTreeSet<NodeId>,
+    unsynced_dirs: BTreeSet<NodeId>,
 }
 
 impl Change {
@@ -51,8 +51,8 @@ impl Change {
 #[derive(Clone)]
 pub(super) struct Tree {
     nodes: BTreeMap<NodeId, Node>,
-    next: NodeId,
-    changes: Vec<Change>,
+    next_node_id: NodeId,
+    unsynced_changes: Vec<Change>,
     /// Node count after the last garbage collection.
     nodes_after_gc: usize,
 }
@@ -65,8 +65,8 @@ impl Tree {
         };
         Tree {
             nodes: BTreeMap::from([(ROOT, root)]),
-            next: ROOT + 1,
-            changes: vec![],
+            next_node_id: ROOT + 1,
+            unsynced_changes: vec![],
             nodes_after_gc: 1,
         }
     }
@@ -226,7 +226,7 @@ impl Tree {
                 _ => {}
             }
         }
-        self.change(node, Some(from_entry), Some(to_entry));
+        self.apply_change(node, Some(from_entry), Some(to_entry));
         Ok(())
     }
 
@@ -239,14 +239,14 @@ impl Tree {
         if self.is_dir(node) {
             return Err(io::ErrorKind::PermissionDenied.into());
         }
-        self.change(node, None, Some(to_entry));
+        self.apply_change(node, None, Some(to_entry));
         Ok(())
     }
 
     pub(super) fn remove_file(&mut self, path: &Path) -> io::Result<()> {
         let node = self.file(path)?;
         let entry = self.entry_for(path)?;
-        self.change(node, Some(entry), None);
+        self.apply_change(node, Some(entry), None);
         Ok(())
     }
 
@@ -256,19 +256,19 @@ impl Tree {
             return Err(io::ErrorKind::DirectoryNotEmpty.into());
         }
         let entry = self.entry_for(path)?;
-        self.change(node, Some(entry), None);
+        self.apply_change(node, Some(entry), None);
         Ok(())
     }
 
     fn add(&mut self, entry: DirEntry, node: Node) -> NodeId {
-        let id = self.next;
-        self.next += 1;
+        let id = self.next_node_id;
+        self.next_node_id += 1;
         self.nodes.insert(id, node);
-        self.change(id, None, Some(entry));
+        self.apply_change(id, None, Some(entry));
         id
     }
 
-    fn change(&mut self, node: NodeId, from: Option<DirEntry>, to: Option<DirEntry>) {
+    fn apply_change(&mut self, node: NodeId, from: Option<DirEntry>, to: Option<DirEntry>) {
         if let Some((dir, name)) = &from {
             self.dir_mut(*dir).remove(name);
             self.adjust_link_count(node, -1);
@@ -284,21 +284,18 @@ impl Tree {
             .flatten()
             .map(|entry| entry.0)
             .collect();
-        self.changes.push(Change {
+        self.unsynced_changes.push(Change {
             node,
             from,
             to,
-            unsynced,
+            unsynced_dirs: unsynced,
         });
         self.collect_garbage();
     }
 
     fn adjust_link_count(&mut self, node: NodeId, delta: i32) {
-        if let Some(Node::File {
-            link_count: names, ..
-        }) = self.nodes.get_mut(&node)
-        {
-            *names = names.strict_add_signed(delta);
+        if let Some(Node::File { link_count, .. }) = self.nodes.get_mut(&node) {
+            *link_count = link_count.strict_add_signed(delta);
         }
     }
 
@@ -338,23 +335,23 @@ impl Tree {
     pub(super) fn sync_dir(&mut self, path: &Path) -> io::Result<()> {
         let dir = self.find(path)?;
         self.dir(dir)?;
-        for change in &mut self.changes {
-            change.unsynced.remove(&dir);
+        for change in &mut self.unsynced_changes {
+            change.unsynced_dirs.remove(&dir);
         }
         // A change that becomes durable also makes all earlier changes to the same directory
         // entries durable. Otherwise an earlier change could be applied afterwards and undo the
         // newer one.
         let mut entries = BTreeSet::new();
         let mut durable: Vec<Change> = Vec::new();
-        for change in std::mem::take(&mut self.changes).into_iter().rev() {
-            if change.unsynced.is_empty() || change.touches(&entries) {
+        for change in std::mem::take(&mut self.unsynced_changes).into_iter().rev() {
+            if change.unsynced_dirs.is_empty() || change.touches(&entries) {
                 entries.extend(change.from.clone().into_iter().chain(change.to.clone()));
                 durable.push(change);
             } else {
-                self.changes.push(change);
+                self.unsynced_changes.push(change);
             }
         }
-        self.changes.reverse();
+        self.unsynced_changes.reverse();
         durable
             .iter()
             .rev()
@@ -380,7 +377,7 @@ impl Tree {
     /// Returns the tree as power loss leaves it.
     pub(super) fn crashed(&self, survival: Survival, rng: &mut Rng) -> Tree {
         let mut tree = self.clone();
-        for change in std::mem::take(&mut tree.changes) {
+        for change in std::mem::take(&mut tree.unsynced_changes) {
             let kept = match survival {
                 Survival::Nothing => false,
                 Survival::Everything => true,
@@ -420,7 +417,7 @@ impl Tree {
             return;
         }
         let mut pending: Vec<NodeId> = vec![ROOT];
-        for change in &self.changes {
+        for change in &self.unsynced_changes {
             pending.push(change.node);
             pending.extend(change.from.iter().chain(&change.to).map(|entry| entry.0));
         }

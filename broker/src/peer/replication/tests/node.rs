@@ -51,7 +51,7 @@ use crate::storage::partition::registry::Registry;
 use crate::storage::partition::shard;
 use crate::storage::partition::syncer::ShardEnv;
 use crate::storage::partition::wait::Waiter;
-use crate::storage::replication::{Fetches, InSyncProposals};
+use crate::storage::replication::{FetchQueues, InSyncProposals};
 use crate::storage::session::Session;
 
 pub(super) const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(0xC1));
@@ -60,7 +60,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const SHARDS: usize = 2;
 
 /// Builds the image of a cluster with one topic.
-pub(super) fn cluster(brokers: u32, replicas: u32, partitions: u32) -> Image {
+pub(super) fn cluster_image(brokers: u32, replicas: u32, partitions: u32) -> Image {
     let mut image = Image::default();
     let storage = |broker: u32| StorageId(Uuid::from_u128(u128::from(broker)));
     let form = FormCluster {
@@ -88,7 +88,7 @@ pub(super) fn cluster(brokers: u32, replicas: u32, partitions: u32) -> Image {
         id: TOPIC,
         name: TopicName::parse("orders", "default").unwrap(),
         default_namespace: "default".to_owned(),
-        partitions,
+        partition_count: partitions,
         replication_factor: Some(replicas),
         assignments: Vec::new(),
         config: TopicConfig::default(),
@@ -150,7 +150,7 @@ impl Nodes {
                 return;
             }
             let leader = self.node(partition.leader.unwrap());
-            let change = self.run(leader.in_sync.next(leader.id));
+            let change = self.run(leader.in_sync.next_command(leader.id));
             image.apply(&change.into()).unwrap();
             self.reconcile(image);
         }
@@ -200,7 +200,7 @@ impl Node {
         };
         let guard = DiskGuard::open(disk, limits).unwrap();
         let metrics = Metrics::register(&mut Default::default());
-        let (clock, fetches) = (Clock::start(None), Arc::<Fetches>::default());
+        let (clock, fetches) = (Clock::start(None), Arc::<FetchQueues>::default());
         let in_sync = Arc::<InSyncProposals>::default();
         let env = Arc::new(ShardEnv {
             log: log.clone(),
@@ -215,12 +215,12 @@ impl Node {
         let shards = (0..SHARDS).map(|index| shard::start(index, env.clone()).unwrap());
         let registry = Arc::new(Registry::new(shards.collect(), marks));
         let reconciler = Reconciler {
-            unopened: Default::default(),
-            removed: Default::default(),
+            unopened_replicas: Default::default(),
+            removed_replicas: Default::default(),
             own_id: id,
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,
-            tier: None,
+            tier_shares_disk: None,
             registry: registry.clone(),
             trash: Trash::open(log, |_| TopicDisposition::Keep).unwrap().0,
             findings: Findings::default(),
@@ -293,7 +293,7 @@ impl Node {
     }
 
     /// Waits until the partition's published state satisfies `condition`.
-    pub(super) async fn until(
+    pub(super) async fn wait_until(
         &self,
         key: PartitionKey,
         condition: impl Fn(&PublishedState) -> bool,
@@ -313,7 +313,7 @@ impl Node {
     }
 
     /// Returns all batches of the log.
-    pub(super) fn bytes(&self, key: PartitionKey) -> Bytes {
+    pub(super) fn log_bytes(&self, key: PartitionKey) -> Bytes {
         let view = self.published(key).view.clone();
         let read = view.read(view.log_start(), Offset::MAX, usize::MAX);
         read.unwrap().bytes

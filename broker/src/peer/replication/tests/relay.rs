@@ -12,7 +12,7 @@ use tokio::sync::watch;
 #[derive(Clone)]
 pub(super) struct Relay {
     pub(super) address: SocketAddr,
-    bytes: Arc<AtomicU64>,
+    forwarded_bytes: Arc<AtomicU64>,
     is_open: Arc<watch::Sender<bool>>,
     disconnects: Arc<watch::Sender<u64>>,
 }
@@ -22,7 +22,7 @@ impl Relay {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let relay = Relay {
             address: listener.local_addr().unwrap(),
-            bytes: Arc::default(),
+            forwarded_bytes: Arc::default(),
             is_open: Arc::new(watch::Sender::new(true)),
             disconnects: Arc::default(),
         };
@@ -41,10 +41,11 @@ impl Relay {
         let upstream = TcpStream::connect(to).await.unwrap();
         client.set_nodelay(true).unwrap();
         upstream.set_nodelay(true).unwrap();
-        let ((near_out, near_in), (far_out, far_in)) = (client.into_split(), upstream.into_split());
+        let ((client_read, client_write), (upstream_read, upstream_write)) =
+            (client.into_split(), upstream.into_split());
         tokio::select! {
-            () = self.copy(near_out, far_in) => {}
-            () = self.copy(far_out, near_in) => {}
+            () = self.copy(client_read, upstream_write) => {}
+            () = self.copy(upstream_read, client_write) => {}
             _ = disconnects.changed() => {}
         }
     }
@@ -56,7 +57,8 @@ impl Relay {
     ) {
         let mut buffer = vec![0; 64 << 10];
         while let Ok(count @ 1..) = from.read(&mut buffer).await {
-            self.bytes.fetch_add(count as u64, Ordering::Relaxed);
+            self.forwarded_bytes
+                .fetch_add(count as u64, Ordering::Relaxed);
             if to.write_all(&buffer[..count]).await.is_err() {
                 return;
             }
@@ -64,8 +66,8 @@ impl Relay {
     }
 
     /// Returns the bytes forwarded in both directions.
-    pub(super) fn bytes(&self) -> u64 {
-        self.bytes.load(Ordering::Relaxed)
+    pub(super) fn forwarded_bytes(&self) -> u64 {
+        self.forwarded_bytes.load(Ordering::Relaxed)
     }
 
     /// Drops all current connections.

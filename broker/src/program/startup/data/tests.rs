@@ -29,10 +29,10 @@ fn open_on(disk: &SimDisk, reserve: &str) -> anyhow::Result<OpenData> {
     let mut identity = Identity::open(disk.clone(), StorageId(Uuid::from_u128(1)), "boot")?;
     let cluster = ClusterId(Uuid::from_u128(2));
     identity.bind_cluster(cluster)?;
-    let directory = Directory {
+    let directory = LockedDirectory {
         disk,
         identity,
-        empty: false,
+        is_empty: false,
     };
     let metrics = Metrics::register(&mut prometheus_client::registry::Registry::default());
     open(
@@ -57,7 +57,7 @@ fn create_topic(broker: &OpenData) {
         id: TOPIC,
         name: TopicName::parse("orders", "default").unwrap(),
         default_namespace: "default".to_owned(),
-        partitions: 1,
+        partition_count: 1,
         replication_factor: None,
         assignments: Vec::new(),
         config: TopicConfig::default(),
@@ -68,11 +68,11 @@ fn create_topic(broker: &OpenData) {
         .unwrap()
         .block_on(async {
             broker.metadata.propose(command).await.unwrap();
-            broker.metadata.reconciled().await;
+            broker.metadata.wait_reconciled().await;
         });
 }
 
-fn end(broker: &OpenData) -> u64 {
+fn high_watermark(broker: &OpenData) -> u64 {
     let published = partition(broker).published().unwrap();
     published.high_watermark.get()
 }
@@ -109,7 +109,7 @@ fn full_disk(records: u64, reserve: &str, free_bytes: u64) -> SimDisk {
 fn startup_on_a_full_disk_recovers_and_rejects_records_until_space_is_freed() {
     let disk = full_disk(50, "1MiB", 0);
     let broker = open_on(&disk, "1MiB").unwrap();
-    assert_eq!(end(&broker), 50);
+    assert_eq!(high_watermark(&broker), 50);
     let rejected = partition(&broker).append_one().unwrap_err().to_string();
     assert!(rejected.contains("storage is full"), "{rejected}");
     disk.set_capacity(LARGE_CAPACITY);
@@ -120,7 +120,7 @@ fn startup_on_a_full_disk_recovers_and_rejects_records_until_space_is_freed() {
 #[test]
 fn journal_replay_uses_the_reserve_on_a_nearly_full_disk() {
     let disk = full_disk(300, "2MiB", 2 << 20);
-    assert_eq!(end(&open_on(&disk, "2MiB").unwrap()), 300);
+    assert_eq!(high_watermark(&open_on(&disk, "2MiB").unwrap()), 300);
 }
 
 #[test]
@@ -129,5 +129,5 @@ fn startup_that_fails_on_a_full_disk_gives_a_remedy_and_succeeds_later() {
     let error = format!("{:#}", open_on(&disk, "0").err().unwrap());
     assert!(error.contains("grow the volume"), "{error}");
     disk.set_capacity(LARGE_CAPACITY);
-    assert_eq!(end(&open_on(&disk, "0").unwrap()), 50);
+    assert_eq!(high_watermark(&open_on(&disk, "0").unwrap()), 50);
 }

@@ -61,7 +61,7 @@ impl Member {
         events: mpsc::Sender<MemberEvent>,
     ) -> Result<(Member, InitialAssignment), BrokerError> {
         // Register before joining, so that no notification is missed.
-        let attendance = broker.attend_group(group.clone(), join.member.clone());
+        let assignment_watch = broker.watch_assignments(group.clone(), join.member.clone());
         let (member, instance, epoch) = (join.member.clone(), join.instance.clone(), join.epoch);
         let joined = broker
             .group_request(&principal, &group, Request::Join(Box::new(join)))
@@ -69,12 +69,12 @@ impl Member {
         let Response::Joined {
             join_epoch: joined,
             assignment,
-            retained: kept,
+            retained,
         } = joined
         else {
             unreachable!("a join always returns an assignment");
         };
-        positions.retain(|partition, _| kept.contains(partition));
+        positions.retain(|partition, _| retained.contains(partition));
         let member = Member {
             caller: Caller {
                 member,
@@ -86,7 +86,7 @@ impl Member {
             principal,
             group,
             start,
-            assignment_watch: attendance,
+            assignment_watch,
             sent_epoch: GroupEpoch::default(),
             assigned: BTreeSet::new(),
             events,
@@ -101,20 +101,20 @@ impl Member {
     /// Processes the client's messages until it leaves or its stream ends.
     pub(super) async fn run(
         mut self,
-        first: InitialAssignment,
+        initial: InitialAssignment,
         requests: Receiving<v1::ConsumeRequest>,
     ) {
-        if let Err(error) = self.serve(first, requests).await {
+        if let Err(error) = self.serve(initial, requests).await {
             self.emit(MemberEvent::Failed(error)).await;
         }
     }
 
     async fn serve(
         &mut self,
-        first: InitialAssignment,
+        initial: InitialAssignment,
         mut requests: Receiving<v1::ConsumeRequest>,
     ) -> Result<(), BrokerError> {
-        self.apply_assignment(first.assignment, &first.positions)
+        self.apply_assignment(initial.assignment, &initial.positions)
             .await?;
         loop {
             let request = tokio::select! {
@@ -135,7 +135,7 @@ impl Member {
             };
             match request.message {
                 Some(ClientMessage::Heartbeat(heartbeat)) => {
-                    self.confirm(heartbeat.epoch)?;
+                    self.confirm_assignment(heartbeat.epoch)?;
                     self.heartbeat().await?;
                 }
                 Some(ClientMessage::Credit(credit)) => {
@@ -147,7 +147,7 @@ impl Member {
                     let (broker, principal) = (&self.broker, &self.principal);
                     let requested = &pause.partitions;
                     let paused =
-                        offsets::partitions(broker, principal, Action::Consume, requested)?;
+                        offsets::resolve_partitions(broker, principal, Action::Consume, requested)?;
                     self.emit(MemberEvent::Pause(paused.into_iter().collect()))
                         .await;
                 }
@@ -188,7 +188,7 @@ impl Member {
 
     /// Records that the client has applied the assignment of `epoch` and released the revoked
     /// partitions.
-    fn confirm(&mut self, epoch: i64) -> Result<(), BrokerError> {
+    fn confirm_assignment(&mut self, epoch: i64) -> Result<(), BrokerError> {
         let epoch = GroupEpoch(u64::try_from(epoch).unwrap_or_default());
         if epoch > self.sent_epoch {
             let message = format!(
@@ -228,16 +228,22 @@ impl Member {
     ) -> Result<(), BrokerError> {
         let Assignment { epoch, partitions } = assignment;
         let partitions: BTreeSet<_> = partitions.into_iter().collect();
-        let new: Vec<_> = partitions.difference(&self.assigned).copied().collect();
+        let added_partitions: Vec<_> = partitions.difference(&self.assigned).copied().collect();
         let (broker, principal) = (&self.broker, &self.principal);
         let member = Caller {
             epoch,
             ..self.caller.clone()
         };
         let mut start_positions = broker
-            .start_positions(principal, &self.group, &member, new, self.start)
+            .start_positions(
+                principal,
+                &self.group,
+                &member,
+                added_partitions,
+                self.start,
+            )
             .await?;
-        for (partition, offset) in &mut start_positions.read {
+        for (partition, offset) in &mut start_positions.proxied {
             if let (Ok(offset), Some(position)) = (offset, positions.get(&partition.key())) {
                 *offset = *position;
             }
@@ -259,12 +265,12 @@ impl Member {
     }
 
     async fn commit(&mut self, commit: v1::ConsumeCommit) -> Result<(), BrokerError> {
-        let by = Some(self.caller.clone());
+        let caller = Some(self.caller.clone());
         let committed = offsets::commit(
             &self.broker,
             &self.principal,
             &self.group,
-            by,
+            caller,
             commit.offsets,
         );
         let committed = v1::ConsumeCommitted {
@@ -284,7 +290,7 @@ impl Member {
                     topic: seek.topic,
                     partition: seek.partition,
                     next_offset: 0,
-                    error: Some(status::entry(&error)),
+                    error: Some(status::entry_error(&error)),
                 };
                 self.emit(MemberEvent::Send(Message::Sought(response)))
                     .await;

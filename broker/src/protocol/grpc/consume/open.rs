@@ -14,7 +14,7 @@ use headwater_record::Offset;
 use uuid::Uuid;
 
 use super::super::cursors::CursorReader;
-use super::super::transport::Origin;
+use super::super::transport::ConnectionInfo;
 use super::super::{convert, fetched};
 use crate::facade::Broker;
 use crate::runtime::auth::{Action, Principal};
@@ -43,8 +43,8 @@ impl ConsumeOptions {
     pub(super) fn parse(
         broker: &Broker,
         principal: &Principal,
-        origin: Origin,
-        held: HeldMemory,
+        origin: ConnectionInfo,
+        held_memory: HeldMemory,
         open: v1::ConsumeOpen,
     ) -> Result<ConsumeOptions, BrokerError> {
         let start = match open.start {
@@ -74,11 +74,15 @@ impl ConsumeOptions {
             positions: positions.collect(),
             cursor_reader: CursorReader {
                 principal: principal.clone(),
-                decode_records: fetched::wants_records(open.encoding)?,
-                bytes_max: convert::size("max_bytes", open.max_bytes, RESPONSE_BYTES_DEFAULT)?
-                    .min(buffer_bytes),
+                decode_records: fetched::encoding(open.encoding)?,
+                bytes_max: convert::non_negative_or(
+                    "max_bytes",
+                    open.max_bytes,
+                    RESPONSE_BYTES_DEFAULT,
+                )?
+                .min(buffer_bytes),
                 close_handle: origin.close_handle.clone(),
-                held,
+                held_memory,
             },
             credit_bytes,
             join: Join {
@@ -99,14 +103,14 @@ impl ConsumeOptions {
                         .map(|address| address.to_string())
                         .unwrap_or_default(),
                 },
-                subscription: subscription(broker, &open.topics, &open.pattern)?,
-                assignor: assignor(open.assignor)?,
-                session_timeout_ms: timeout(
+                subscription: parse_subscription(broker, &open.topics, &open.pattern)?,
+                assignor: parse_assignor(open.assignor)?,
+                session_timeout_ms: parse_timeout_ms(
                     "session_timeout_ms",
                     open.session_timeout_ms,
                     SESSION_TIMEOUT_MS_DEFAULT,
                 )?,
-                rebalance_timeout_ms: timeout(
+                rebalance_timeout_ms: parse_timeout_ms(
                     "rebalance_timeout_ms",
                     open.rebalance_timeout_ms,
                     REBALANCE_TIMEOUT_MS_DEFAULT,
@@ -131,7 +135,7 @@ fn invalid(field: &'static str) -> impl Fn(KeyError) -> BrokerError {
     move |error| BrokerError::invalid(field, error.to_string())
 }
 
-fn subscription(
+fn parse_subscription(
     broker: &Broker,
     topics: &[String],
     pattern: &str,
@@ -140,7 +144,10 @@ fn subscription(
         .iter()
         .map(|topic| broker.topic_name("topics", topic))
         .collect::<Result<_, _>>()?;
-    if let Some(topic) = topics.iter().find(|it| !broker.image().can_store(it)) {
+    if let Some(topic) = topics
+        .iter()
+        .find(|it| !broker.image().supports_topic_name(it))
+    {
         let message =
             format!("create {topic} first, because its name needs a higher feature level");
         return Err(BrokerError::invalid("topics", message));
@@ -158,19 +165,19 @@ fn subscription(
     Subscription::new(topics, pattern).map_err(invalid("topics"))
 }
 
-fn assignor(assignor: i32) -> Result<Assignor, BrokerError> {
-    match v1::Assignor::try_from(assignor) {
+fn parse_assignor(parse_assignor: i32) -> Result<Assignor, BrokerError> {
+    match v1::Assignor::try_from(parse_assignor) {
         Ok(v1::Assignor::Unspecified | v1::Assignor::Sticky) => Ok(Assignor::Sticky),
         Ok(v1::Assignor::Range) => Ok(Assignor::Range),
         Ok(v1::Assignor::RoundRobin) => Ok(Assignor::RoundRobin),
         Err(_) => {
-            let message = format!("{assignor} is not in the range 0 to 3");
+            let message = format!("{parse_assignor} is not in the range 0 to 3");
             Err(BrokerError::invalid("assignor", message))
         }
     }
 }
 
-fn timeout(field: &str, requested_ms: i32, default_ms: u32) -> Result<u32, BrokerError> {
+fn parse_timeout_ms(field: &str, requested_ms: i32, default_ms: u32) -> Result<u32, BrokerError> {
     match u32::try_from(requested_ms) {
         Ok(0) => Ok(default_ms),
         Ok(requested_ms) => Ok(requested_ms),

@@ -21,7 +21,7 @@ use super::super::fetched::{self, PartitionName};
 use super::super::{convert, status};
 use super::event::MemberEvent;
 use crate::facade::{Broker, FetchedPartition, RemoteRead, Route, StartPositions};
-use crate::peer::contact::Contact;
+use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{DRAIN_RECONNECT, HEARTBEAT_DEFAULT};
 use crate::storage::partition::read::Position;
@@ -31,7 +31,7 @@ pub(super) struct Responses {
     broker: Arc<Broker>,
     cursor_reader: CursorReader,
     draining: watch::Receiver<bool>,
-    contact: watch::Receiver<Contact>,
+    quorum_contact: watch::Receiver<QuorumConnectivity>,
     events: mpsc::Receiver<MemberEvent>,
     /// Messages to send before more records are read.
     outbox: VecDeque<Message>,
@@ -56,7 +56,7 @@ impl Responses {
     ) -> Responses {
         Responses {
             draining: broker.draining(),
-            contact: broker.contact(),
+            quorum_contact: broker.watch_quorum_contact(),
             broker,
             cursor_reader,
             events,
@@ -92,7 +92,9 @@ impl Responses {
         loop {
             // Ask the client to reconnect if this broker is shutting down, or is isolated from the
             // quorum, in which case the group already has another coordinator.
-            if *self.draining.borrow() || *self.contact.borrow() == Contact::Isolated {
+            if *self.draining.borrow()
+                || *self.quorum_contact.borrow() == QuorumConnectivity::Isolated
+            {
                 let reconnect_after_ms = DRAIN_RECONNECT.as_millis() as i64;
                 let draining = v1::SubscribeDraining { reconnect_after_ms };
                 return Ok(Some(Message::Draining(draining)));
@@ -117,7 +119,7 @@ impl Responses {
                     return Ok(Some(Message::Heartbeat(v1::SubscribeHeartbeat { partitions: Vec::new(), quorum_lost: self.broker.has_lost_quorum() })));
                 }
                 _ = self.draining.changed() => {}
-                _ = self.contact.changed() => {}
+                _ = self.quorum_contact.changed() => {}
             }
         }
     }
@@ -164,7 +166,7 @@ impl Responses {
             }
         }
         let mut errors = Vec::new();
-        for (partition, offset) in start_positions.read {
+        for (partition, offset) in start_positions.proxied {
             let cursor = |next_offset| Cursor::new(partition.clone(), next_offset, None);
             match offset {
                 Ok(offset) => self.cursors.add(cursor(offset)),
@@ -241,14 +243,14 @@ impl Responses {
     /// Reads from the next partition that has data, round-robin.
     async fn read(&mut self) -> Option<v1::PartitionData> {
         loop {
-            let number = self.cursors.next_ready()?;
+            let cursor_id = self.cursors.next_ready()?;
             let read = self
                 .cursor_reader
-                .read(&self.broker, &mut self.cursors, number);
+                .read(&self.broker, &mut self.cursors, cursor_id);
             let Some(fetched) = read.await else {
                 continue;
             };
-            let cursor = self.cursors.get_mut(number);
+            let cursor = self.cursors.get_mut(cursor_id);
             match fetched.result {
                 // Retention deleted records before the member read them.
                 Err(BrokerError::OffsetOutOfRange { start, .. }) if cursor.next_offset < start => {

@@ -13,7 +13,7 @@ use crate::runtime::limits::KAFKA_IDLE_MAX;
 const HOUR_MS: u64 = 3_600_000;
 
 /// Returns all settings of this broker, sorted by name.
-pub(super) fn of_broker(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+pub(super) fn broker_configs(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let mut entries = topic_defaults(caller);
     entries.extend(identity(caller));
     entries.extend(topics(caller));
@@ -24,7 +24,7 @@ pub(super) fn of_broker(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
 }
 
 /// Returns the settings that Kafka keeps cluster-wide.
-pub(super) fn of_cluster(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+pub(super) fn cluster_configs(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let mut entries = topic_defaults(caller);
     entries.retain(|entry| entry.config_source == Source::Cluster as i8);
     for entry in &mut entries {
@@ -60,7 +60,7 @@ fn setting(
     read_only(entry(name, kind, synonyms))
 }
 
-fn null(name: &'static str, kind: Type) -> DescribeConfigsResourceResult {
+fn null_setting(name: &'static str, kind: Type) -> DescribeConfigsResourceResult {
     read_only(entry(name, kind, Vec::new()))
 }
 
@@ -81,7 +81,7 @@ fn identity(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
         setting("broker.id", Type::Int, caller.node_id(), Some("-1")),
         match rack {
             Some(rack) => setting("broker.rack", Type::String, rack, None),
-            None => null("broker.rack", Type::String),
+            None => null_setting("broker.rack", Type::String),
         },
         setting("controlled.shutdown.enable", Type::Boolean, true, Some("true")),
         setting("log.dirs", Type::List, settings.data_dir.display(), None),
@@ -106,7 +106,7 @@ fn topics(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
         setting("log.cleaner.enable", Type::Boolean, false, Some("true")),
         setting("log.retention.check.interval.ms", Type::Long, check_interval_ms, Some("300000")),
         setting("log.retention.hours", Type::Int, retention_hours, Some("168")),
-        null("log.retention.minutes", Type::Int),
+        null_setting("log.retention.minutes", Type::Int),
         setting("log.roll.hours", Type::Int, config.segment_ms.div_ceil(HOUR_MS), Some("168")),
         setting("log.roll.jitter.hours", Type::Int, 0, Some("0")),
         setting("num.partitions", Type::Int, broker.default_partitions(), Some("1")),

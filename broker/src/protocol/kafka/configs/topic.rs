@@ -73,7 +73,7 @@ fn value(defaults: &TopicConfig, key: &KafkaKey) -> Option<String> {
 }
 
 /// Describes all settings of a topic.
-pub(in crate::protocol::kafka) fn of_topic(
+pub(in crate::protocol::kafka) fn topic_configs(
     caller: &Caller,
     topic: &Topic,
 ) -> impl Iterator<Item = DescribeConfigsResourceResult> {

@@ -12,18 +12,12 @@ impl Shard {
     /// Handles a follower's fetch. The fetch is also saved and replayed at the next role change,
     /// because it may have arrived too early: the follower may learn of a new leader before the
     /// leader itself does, or may not be a known replica yet.
-    pub(super) fn on_follower_fetch(&mut self, key: PartitionKey, by: Peer, fetch: Fetch) {
+    pub(super) fn on_follower_fetch(&mut self, key: PartitionKey, follower: Peer, fetch: Fetch) {
         if let Some(slot) = self.slots.get_mut(&key) {
             slot.last_fetches
-                .retain(|(peer, _)| peer.broker != by.broker);
-            slot.last_fetches.push((by, fetch));
-            self.push(
-                key,
-                Input::Fetched {
-                    follower: by,
-                    fetch,
-                },
-            );
+                .retain(|(peer, _)| peer.broker != follower.broker);
+            slot.last_fetches.push((follower, fetch));
+            self.push_input(key, Input::Fetched { follower, fetch });
         }
     }
 
@@ -39,21 +33,21 @@ impl Shard {
         let is_due = |ticked_ms, interval: Duration| {
             now.monotonic_ms.saturating_sub(ticked_ms) >= interval.as_millis() as u64
         };
-        let all = is_due(self.last_tick_ms, interval);
-        if !all && !is_due(self.last_follower_tick_ms, SHARD_TICK_FOLLOWERS) {
+        let tick_all = is_due(self.last_tick_ms, interval);
+        if !tick_all && !is_due(self.last_follower_tick_ms, SHARD_TICK_FOLLOWERS) {
             return;
         }
-        if all {
+        if tick_all {
             self.last_tick_ms = now.monotonic_ms;
         }
         self.last_follower_tick_ms = now.monotonic_ms;
         let slots = self
             .slots
             .iter()
-            .filter(|(_, slot)| all || slot.replica.needs_tick());
+            .filter(|(_, slot)| tick_all || slot.replica.needs_tick());
         let keys: Vec<PartitionKey> = slots.map(|(key, _)| *key).collect();
         for key in keys {
-            self.push(key, Input::Tick);
+            self.push_input(key, Input::Tick);
         }
     }
 }

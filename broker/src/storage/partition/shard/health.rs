@@ -12,7 +12,9 @@ impl Shard {
         for slot in self.slots.values() {
             slot.replica.add_lags(now_ms, &mut followers);
         }
-        let syncing_for = self.round_running.then(|| self.round_started.elapsed());
+        let syncing_for = self
+            .is_round_running
+            .then(|| self.round_started_at.elapsed());
         ShardHealth {
             followers,
             syncing_for: syncing_for.unwrap_or_default(),

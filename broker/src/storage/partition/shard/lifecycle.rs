@@ -7,7 +7,7 @@ use headwater_core::role::Role;
 use headwater_log::{Log, LogEnv, LogError, PartitionKey, RecoveryReport};
 
 use super::super::message::OpenRequest;
-use super::{Shard, Slot};
+use super::{ReplicaSlot, Shard};
 
 impl Shard {
     pub(super) fn open(&mut self, open: OpenRequest) {
@@ -27,7 +27,7 @@ impl Shard {
                 self.env
                     .metrics
                     .observe_recovery(&report, started.elapsed());
-                let slot = Slot {
+                let slot = ReplicaSlot {
                     replica: Replica::new(log, config),
                     role: role.clone(),
                     last_fetches: Vec::new(),
@@ -37,11 +37,11 @@ impl Shard {
                 };
                 self.slots.insert(key, slot);
                 if let Some(tiered) = tiered {
-                    self.push(key, tiered.into());
+                    self.push_input(key, tiered.into());
                 }
-                self.push(key, role.into());
+                self.push_input(key, role.into());
                 if self.env.storage.has_failed() {
-                    self.push(key, Input::Abandon);
+                    self.push_input(key, Input::Abandon);
                 }
                 self.step_replicas();
                 self.publish(key);
@@ -69,15 +69,9 @@ impl Shard {
             self.env.fetches.forget(leader, key);
         }
         let last_fetches = slot.last_fetches.clone();
-        self.push(key, role.into());
-        for (by, fetch) in last_fetches {
-            self.push(
-                key,
-                Input::Fetched {
-                    follower: by,
-                    fetch,
-                },
-            );
+        self.push_input(key, role.into());
+        for (follower, fetch) in last_fetches {
+            self.push_input(key, Input::Fetched { follower, fetch });
         }
         self.step_replicas();
         self.publish(key);
@@ -86,9 +80,9 @@ impl Shard {
     fn open_log(&self, open: &OpenRequest) -> Result<(Log, RecoveryReport), LogError> {
         let (env, now) = (&self.env, self.env.clock.now());
         let (key, config) = (open.publisher.key, &open.config.log);
-        let (mut log, report) = env
-            .storage
-            .with_reserve(|| Log::open(&env.log, key, config.clone(), now, open.clean))?;
+        let (mut log, report) = env.storage.with_reserve(|| {
+            Log::open(&env.log, key, config.clone(), now, open.was_clean_shutdown)
+        })?;
         if let Some(tiered) = open.tiered.filter(|_| report.start_lost) {
             // The log start offset was lost with its damaged file. The tier still has records older
             // than the local segments, so restore the log start from the tier.
@@ -100,7 +94,7 @@ impl Shard {
     pub(super) fn close(&mut self, key: PartitionKey) {
         if let Some(slot) = self.slots.get_mut(&key) {
             slot.inbox.push(Input::Abandon);
-            self.touched.push(key);
+            self.needs_step.push(key);
             self.step_replicas();
             let slot = self
                 .slots
@@ -110,7 +104,7 @@ impl Shard {
                 self.env.fetches.forget(leader, key);
             }
             slot.publisher.publish(None);
-            self.round.retain(|other| *other != key);
+            self.next_round.retain(|other| *other != key);
         }
     }
 
@@ -118,7 +112,7 @@ impl Shard {
     /// running, because that round may still access those partitions' files by path. Later rounds
     /// never include a closed partition.
     pub(super) fn notify_closed(&mut self) {
-        if !self.round_running {
+        if !self.is_round_running {
             for done in self.closing.drain(..) {
                 let _ = done.send(());
             }

@@ -94,7 +94,7 @@ impl Fixture {
                 followers: Vec::new(),
             },
             tiered: None,
-            clean: false,
+            was_clean_shutdown: false,
             done,
         })));
         opened.blocking_recv().unwrap().unwrap();
@@ -116,11 +116,11 @@ impl Fixture {
         assert!(rejected.contains("storage is full"), "{rejected}");
     }
 
-    fn tiered(&self, end: u64) {
+    fn set_tier_end(&self, end: u64) {
         let tiered = TieredRange {
             start: Offset::ZERO,
             end: Offset::new(end),
-            eager: false,
+            eager_local_deletion: false,
         };
         self.shard
             .send(Message::Input(self.handle.key, tiered.into()));
@@ -135,7 +135,7 @@ impl Fixture {
     }
 
     #[track_caller]
-    fn until(&self, condition: impl Fn(&LogView) -> bool) {
+    fn wait_until(&self, condition: impl Fn(&LogView) -> bool) {
         WAIT.until_blocking("a view of the log", || {
             let view = self.view();
             condition(&view)
@@ -182,12 +182,12 @@ fn on_a_full_disk_only_local_copies_of_tiered_segments_are_deleted() {
     assert_eq!(start, Offset::ZERO, "nothing is in the tier");
     let before = fixture.size_bytes();
 
-    fixture.tiered(20);
-    fixture.until(|view| view.local_start() > Offset::new(10));
+    fixture.set_tier_end(20);
+    fixture.wait_until(|view| view.local_start() > Offset::new(10));
     let local = fixture.view().local_start();
     assert!(local <= Offset::new(20), "{local} is not in the tier");
     assert_eq!(fixture.view().log_start(), Offset::ZERO);
-    fixture.until(|_| fixture.size_bytes() < before);
+    fixture.wait_until(|_| fixture.size_bytes() < before);
     let (view, mut at) = (fixture.view(), local);
     while at < Offset::new(40) {
         at = view.read(at, Offset::new(40), 1 << 20).unwrap().next_offset;
@@ -198,7 +198,7 @@ fn on_a_full_disk_only_local_copies_of_tiered_segments_are_deleted() {
     fixture.storage.check_space().unwrap();
     fixture.append().unwrap();
     // With free space again, local retention applies, which is unbounded here.
-    fixture.tiered(40);
+    fixture.set_tier_end(40);
     std::thread::sleep(Duration::from_millis(500));
     assert_eq!(fixture.view().local_start(), local);
 }
@@ -207,7 +207,7 @@ fn on_a_full_disk_only_local_copies_of_tiered_segments_are_deleted() {
 fn writes_that_hit_a_full_disk_are_retried_and_do_not_fail_the_storage() {
     let disk = SimDisk::new(1);
     let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
-    let full = |op, path| disk.inject(Fault::once(op).on_path(path).full().times(u64::MAX));
+    let full = |op, path| disk.inject(Fault::once(op).on_path(path).disk_full().times(u64::MAX));
     let mark = full(SimOp::Allocate, "marks");
     let start = full(SimOp::Write, "/start");
     fixture.append().unwrap();
@@ -236,7 +236,7 @@ fn writes_that_hit_a_full_disk_are_retried_and_do_not_fail_the_storage() {
 #[test]
 fn a_partition_is_opened_with_the_reserve_on_a_full_disk() {
     let disk = SimDisk::new(1);
-    let full = disk.inject(Fault::once(SimOp::CreateDir).on_path("topics").full());
+    let full = disk.inject(Fault::once(SimOp::CreateDir).on_path("topics").disk_full());
     let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
     assert!(disk.trigger_count(full) == 1 && fixture.storage.is_full());
 }
@@ -247,7 +247,7 @@ fn shutdown_does_not_wait_for_free_space() {
     let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
     super::notify_on_failure(&fixture.storage, fixture.shard.clone());
     fixture.append().unwrap();
-    let start = Fault::once(SimOp::Write).on_path("/start").full();
+    let start = Fault::once(SimOp::Write).on_path("/start").disk_full();
     let start = disk.inject(start.times(u64::MAX));
     std::thread::scope(|scope| {
         scope.spawn(|| {
@@ -280,7 +280,7 @@ fn the_tail_cache_does_not_serve_deleted_records() {
     let tails = TailCache::default();
     let read = |from| {
         partition
-            .read_now(Offset::new(from), 1 << 20, &tails)
+            .try_read(Offset::new(from), 1 << 20, &tails)
             .map(|(slice, _)| (slice.bytes.as_ptr(), slice.next_offset.get()))
     };
     let (first, next) = read(0).unwrap();
@@ -295,7 +295,7 @@ fn the_tail_cache_does_not_serve_deleted_records() {
     assert_eq!(read(1).map(|(_, next)| next), Some(3));
 }
 
-fn gated() -> (Fixture, Arc<Gate>) {
+fn gated_fixture() -> (Fixture, Arc<Gate>) {
     let gate = Arc::new(Gate::default());
     let fixture = Fixture::start_on(|disk| {
         let gate = gate.clone();
@@ -306,9 +306,9 @@ fn gated() -> (Fixture, Arc<Gate>) {
 
 #[test]
 fn closing_a_partition_waits_for_syncs_of_its_files() {
-    let (fixture, gate) = gated();
+    let (fixture, gate) = gated_fixture();
     // The first append also writes the epochs file, which needs directory syncs. Block those.
-    let closed = gate.open.write().unwrap();
+    let gate_guard = gate.dir_syncs.write().unwrap();
     gate.reached.store(false, Ordering::SeqCst);
     std::thread::scope(|scope| {
         // The outcome of the append does not matter.
@@ -324,7 +324,7 @@ fn closing_a_partition_waits_for_syncs_of_its_files() {
             close_done.try_recv().is_err(),
             "a sync of its directories is in flight"
         );
-        drop(closed);
+        drop(gate_guard);
         close_done.blocking_recv().unwrap();
     });
     assert!(!fixture.storage.has_failed());
@@ -332,11 +332,11 @@ fn closing_a_partition_waits_for_syncs_of_its_files() {
 
 #[test]
 fn a_shard_with_pending_writes_stops_after_a_storage_failure() {
-    let (fixture, gate) = gated();
+    let (fixture, gate) = gated_fixture();
     super::notify_on_failure(&fixture.storage, fixture.shard.clone());
     fixture.append().unwrap();
     fixture.append().unwrap();
-    let closed = gate.open.write().unwrap();
+    let gate_guard = gate.dir_syncs.write().unwrap();
     gate.reached.store(false, Ordering::SeqCst);
     let delete = |before| {
         let runtime = tokio::runtime::Builder::new_current_thread().build();
@@ -353,7 +353,7 @@ fn a_shard_with_pending_writes_stops_after_a_storage_failure() {
         std::thread::sleep(Duration::from_millis(200));
         scope.spawn(|| fixture.storage.fail_with("planned"));
         WAIT.until_blocking("it has failed", || fixture.storage.has_failed());
-        drop(closed);
+        drop(gate_guard);
         let (done, mut stopped) = oneshot::channel();
         fixture.shard.send(Message::Stop { done });
         WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());

@@ -8,7 +8,7 @@
 //! has written the previous round's marks.
 
 use super::Shard;
-use crate::storage::partition::round::Round;
+use crate::storage::partition::round::SyncRound;
 
 impl Shard {
     /// Runs the pending truncations, unless the syncer may be working on one of these logs.
@@ -16,7 +16,7 @@ impl Shard {
     /// This blocks the shard for several syncs. That is acceptable because truncation is rare, and
     /// it must update all state about the log's end together.
     pub(super) fn truncate_logs(&mut self) {
-        if self.round_running || self.marks_are_due || self.env.storage.has_failed() {
+        if self.is_round_running || self.mark_write_pending || self.env.storage.has_failed() {
             return;
         }
         for key in std::mem::take(&mut self.truncations) {
@@ -28,7 +28,7 @@ impl Shard {
             }
             // Step the replica, so that it emits the resulting outputs.
             if slot.inbox.is_empty() {
-                self.touched.push(key);
+                self.needs_step.push(key);
             }
         }
         self.step_replicas();
@@ -36,7 +36,7 @@ impl Shard {
 
     /// Sends an empty round, whose completion shows that the previous round's marks are written.
     pub(super) fn await_marks(&mut self) {
-        self.round_running = true;
-        self.syncer.send(Round::default());
+        self.is_round_running = true;
+        self.syncer.send(SyncRound::default());
     }
 }

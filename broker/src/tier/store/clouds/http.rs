@@ -13,10 +13,10 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Builds the HTTP transport. With `needs_tls`, servers are verified against the system's root
 /// certificates. If the system has none, as in a container image that holds only our binaries,
 /// Mozilla's are used.
-pub(super) fn transport(encrypted: bool) -> anyhow::Result<HttpTransporter> {
+pub(super) fn transport(needs_tls: bool) -> anyhow::Result<HttpTransporter> {
     // Fails harmlessly if the process has already installed a provider.
     drop(rustls::crypto::ring::default_provider().install_default());
-    let client = if encrypted {
+    let client = if needs_tls {
         builder().build().or_else(|error| {
             tracing::info!(%error, "no system root certificates found; using Mozilla's");
             builder().tls_certs_only(mozilla_roots()).build()

@@ -26,18 +26,18 @@ pub(super) async fn classify(response: Response<HttpBody>) -> opendal::Result<Re
     let (parts, mut body) = response.into_parts();
     let body = body.to_buffer().await?;
     let ErrorBody { code, message } = ErrorBody::read(&parts.headers, &body.to_bytes());
-    let Some(kind) = kind(status, &code) else {
+    let Some(kind) = error_kind(status, &code) else {
         let body = futures::stream::iter([Ok(body)]);
         return Ok(Response::from_parts(parts, HttpBody::new(body, None)));
     };
-    let parts_of_detail = [code.as_str(), &message].into_iter();
-    let parts_of_detail: Vec<&str> = parts_of_detail
-        .filter(|parts_of_detail| !parts_of_detail.is_empty())
+    let detail_parts = [code.as_str(), &message].into_iter();
+    let detail_parts: Vec<&str> = detail_parts
+        .filter(|detail_parts| !detail_parts.is_empty())
         .collect();
-    let detail = if parts_of_detail.is_empty() {
+    let detail = if detail_parts.is_empty() {
         status.to_string()
     } else {
-        parts_of_detail.join(": ")
+        detail_parts.join(": ")
     };
     Err(error(kind, detail))
 }
@@ -62,7 +62,7 @@ pub(super) fn error(kind: StoreErrorKind, detail: String) -> opendal::Error {
 /// The codes: <https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html>,
 /// <https://learn.microsoft.com/rest/api/storageservices/blob-service-error-codes>,
 /// <https://cloud.google.com/storage/docs/json_api/v1/status-codes>.
-fn kind(status: StatusCode, code: &str) -> Option<StoreErrorKind> {
+fn error_kind(status: StatusCode, code: &str) -> Option<StoreErrorKind> {
     let kind = match code {
         "NoSuchBucket"
         | "InvalidBucketName"

@@ -100,7 +100,7 @@ pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Cr
     };
     let (id, secret) = (files.get("access_key_id")?, files.get("secret_access_key")?);
     let mut provider = aws::StaticCredentialProvider::new(id, secret);
-    if let Some(token) = files.find("session_token") {
+    if let Some(token) = files.get_optional("session_token") {
         provider = provider.with_session_token(token);
     }
     Ok(Sources(vec![Box::new(provider)]))

@@ -324,11 +324,11 @@ fn a_large_upload_is_synced_incrementally() {
     let disk = SimDisk::new(1);
     let store = open(&disk);
     let mut writer = run_now(store.create("a")).unwrap();
-    let before = disk.ops();
+    let before = disk.call_count();
     run_now(writer.write(Bytes::from(vec![0; UNSYNCED_BYTES_MAX as usize]))).unwrap();
-    assert_eq!(disk.ops() - before, 2, "a write and a sync");
+    assert_eq!(disk.call_count() - before, 2, "a write and a sync");
     run_now(writer.write(Bytes::from_static(b"little"))).unwrap();
-    assert_eq!(disk.ops() - before, 3, "a write");
+    assert_eq!(disk.call_count() - before, 3, "a write");
     run_now(writer.close()).unwrap();
 }
 

@@ -17,7 +17,7 @@ pub(super) struct ListingCache(Mutex<VecDeque<Listing>>);
 pub(super) struct Listing {
     pub(super) prefix: String,
     /// The last key returned.
-    pub(super) last: String,
+    pub(super) last_key: String,
     pub(super) lister: Lister,
 }
 
@@ -30,7 +30,7 @@ impl ListingCache {
             .iter()
             .position(|listing| listing.prefix == prefix)?;
         let listing = listings.remove(at)?;
-        (Some(listing.last.as_str()) == after).then_some(listing.lister)
+        (Some(listing.last_key.as_str()) == after).then_some(listing.lister)
     }
 
     pub(super) fn insert(&self, listing: Listing) {

@@ -13,7 +13,7 @@ const DEGRADING_REASONS: [&str; 3] = ["BROKER_FENCED", "BROKER_UNREACHABLE", "RE
 
 pub(super) async fn run(args: OutputArgs, session: &Session) -> Outcome {
     let action = "ask the cluster";
-    let (admin, _, coverage) = session.reporter(action).await?;
+    let (admin, _, coverage) = session.connect_for_report(action).await?;
     let mut health = admin
         .health()
         .await

@@ -20,7 +20,7 @@ use crate::units::{format_bytes, pluralize};
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     #[command(flatten)]
-    Ask(Query),
+    Query(Query),
     /// List each partition's leader, replicas and reassignment
     Partitions(partitions::ListArgs),
     /// Spread replicas and leaders evenly across brokers
@@ -54,12 +54,14 @@ pub(crate) enum Query {
 
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
-        Command::Ask(query) => crate::interruptible(run_query(query, session)).await,
+        Command::Query(query) => crate::interruptible(run_query(query, session)).await,
         Command::Partitions(args) => crate::interruptible(partitions::list(args, session)).await,
         Command::Rebalance(args) => {
             crate::interruptible(partitions::rebalance(args, session)).await
         }
-        Command::Move(args) => crate::interruptible(partitions::move_one(args, session)).await,
+        Command::Move(args) => {
+            crate::interruptible(partitions::reassign_partition(args, session)).await
+        }
         Command::ElectLeader(args) => crate::interruptible(partitions::elect(args, session)).await,
         #[cfg(feature = "embedded")]
         Command::Start(args) => local::start(args, session).await,
@@ -83,7 +85,7 @@ async fn run_query(query: Query, session: &Session) -> Outcome {
             )
         }
         Query::Brokers(args) => {
-            let (admin, _, coverage) = session.reporter(action).await?;
+            let (admin, _, coverage) = session.connect_for_report(action).await?;
             let brokers = admin
                 .brokers()
                 .await

@@ -64,8 +64,12 @@ pub(crate) struct ElectArgs {
 
 pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
     let action = "list partitions";
-    let (admin, target, coverage) = session.reporter(action).await?;
-    let topics: Vec<String> = args.topics.iter().map(|name| target.topic(name)).collect();
+    let (admin, target, coverage) = session.connect_for_report(action).await?;
+    let topics: Vec<String> = args
+        .topics
+        .iter()
+        .map(|name| target.qualify_name(name))
+        .collect();
     let names: Vec<&str> = topics.iter().map(String::as_str).collect();
     let metadata = admin
         .metadata(&names)
@@ -95,16 +99,16 @@ pub(super) async fn rebalance(args: OperationArgs, session: &Session) -> Outcome
         "rebalance the partitions",
         &args,
         connection,
-        WaitCondition::Moved,
+        WaitCondition::ReassignmentsDone,
         rebalance,
     )
     .await
 }
 
 /// Reassigns one partition, or cancels its reassignment.
-pub(super) async fn move_one(args: MoveArgs, session: &Session) -> Outcome {
+pub(super) async fn reassign_partition(args: MoveArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("move a partition").await?;
-    let topic = target.topic(&args.topic);
+    let topic = target.qualify_name(&args.topic);
     let verb = if args.stop { "stop moving" } else { "move" };
     let action = format!("{verb} {topic}/{}", args.partition);
     let move_one = async |dry_run| {
@@ -117,7 +121,7 @@ pub(super) async fn move_one(args: MoveArgs, session: &Session) -> Outcome {
         &action,
         &args.operation,
         connection,
-        WaitCondition::Moved,
+        WaitCondition::ReassignmentsDone,
         move_one,
     )
     .await
@@ -129,7 +133,7 @@ pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
     let ElectArgs {
         partition, broker, ..
     } = args;
-    let topic = target.topic(&args.topic);
+    let topic = target.qualify_name(&args.topic);
     let action =
         format!("have broker {broker} lead {topic}/{partition} and lose the records that it lacks");
     let elect = async |dry_run| {
@@ -141,7 +145,7 @@ pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
         &action,
         &args.operation,
         (session, &admin),
-        WaitCondition::Moved,
+        WaitCondition::ReassignmentsDone,
         elect,
     )
     .await

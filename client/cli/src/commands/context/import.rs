@@ -49,7 +49,7 @@ pub(super) async fn resolve(args: Args, session: &Session) -> Outcome<(Context, 
     let kubeconfig = kubeconfig_to_store(args.kube.kubeconfig, std::env::var_os("KUBECONFIG"));
     let context = Context {
         name: args.name.unwrap_or_else(|| cluster.clone()),
-        place: Location::Kubernetes(KubernetesCluster {
+        location: Location::Kubernetes(KubernetesCluster {
             cluster,
             namespace: namespace.clone(),
             context: kubernetes.context().map(str::to_owned),

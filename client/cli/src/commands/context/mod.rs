@@ -58,7 +58,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             })?;
             let context = Context {
                 name: name.clone(),
-                place: Location::Endpoint(endpoint.to_owned()),
+                location: Location::Endpoint(endpoint.to_owned()),
                 namespace: session.namespace_flag().map(str::to_owned),
             };
             contexts.put(context, !no_use);
@@ -72,7 +72,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let (context, activate) = import::resolve(args, session).await?;
             let Context {
                 name,
-                place: location,
+                location,
                 namespace,
             } = &context;
             let suffix = if activate { ", now in use" } else { "" };
@@ -85,7 +85,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             session.ui.note(note);
         }
         Command::Use { name } => {
-            let location = contexts.get(&name)?.place.clone();
+            let location = contexts.get(&name)?.location.clone();
             contexts.current = Some(name.clone());
             contexts.save(&path)?;
             session
@@ -114,7 +114,7 @@ impl Printable for Contexts {
             vec![
                 if current { "*" } else { " " }.to_owned(),
                 context.name.clone(),
-                context.place.to_string(),
+                context.location.to_string(),
                 context.namespace.clone().unwrap_or_default(),
             ]
         };
@@ -179,13 +179,13 @@ impl Printable for TargetView {
     fn table(&self) -> String {
         let mut rows = match &self.kubernetes {
             None => vec![("endpoint", self.name())],
-            Some(place) => {
+            Some(kubernetes) => {
                 let or_default =
                     |text: Option<String>| text.unwrap_or_else(|| "the default".to_owned());
-                let kubeconfig = place.kubeconfig.as_ref();
+                let kubeconfig = kubernetes.kubeconfig.as_ref();
                 vec![
                     ("cluster", self.name()),
-                    ("kube context", or_default(place.context.clone())),
+                    ("kube context", or_default(kubernetes.context.clone())),
                     (
                         "kubeconfig",
                         or_default(kubeconfig.map(|file| file.display().to_string())),

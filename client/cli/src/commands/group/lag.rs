@@ -3,7 +3,7 @@
 use std::io::IsTerminal;
 use std::time::Duration;
 
-use super::{failed, views::LagView};
+use super::{group_failure, views::LagView};
 use crate::failure::Outcome;
 use crate::output::{Format, OutputArgs, line, print};
 use crate::session::Session;
@@ -36,14 +36,14 @@ pub(crate) struct Args {
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (admin, target) = session.admin("get the group's lag").await?;
-    let name = target.topic(&args.group);
-    let on_screen = args.output.output == Format::Table && std::io::stdout().is_terminal();
+    let name = target.qualify_name(&args.group);
+    let is_terminal_table = args.output.output == Format::Table && std::io::stdout().is_terminal();
     loop {
         let group = admin
             .get_group(&name)
             .await
-            .map_err(|error| failed("describe", &name, &error))?;
-        if args.watch.is_some() && on_screen {
+            .map_err(|error| group_failure("describe", &name, &error))?;
+        if args.watch.is_some() && is_terminal_table {
             line(CLEAR)?;
         }
         print(args.output.output, &LagView::from(group))?;

@@ -57,34 +57,34 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         }
         Command::Describe { group, output } => {
             let (admin, target) = session.admin("describe a group").await?;
-            let name = target.topic(&group);
+            let name = target.qualify_name(&group);
             let group = admin
                 .get_group(&name)
                 .await
-                .map_err(|error| failed("describe", &name, &error))?;
+                .map_err(|error| group_failure("describe", &name, &error))?;
             print(output.output, &views::GroupView::from(group))
         }
         Command::Lag(args) => lag::run(args, session).await,
         Command::Reset(args) => reset::run(args, session).await,
         Command::Delete { group, yes } => {
             let (admin, target) = session.admin("delete a group").await?;
-            let name = target.topic(&group);
-            let offsets = admin
+            let name = target.qualify_name(&group);
+            let offset_count = admin
                 .group_offsets(&name)
                 .await
-                .map_err(|error| failed("delete", &name, &error))?
+                .map_err(|error| group_failure("delete", &name, &error))?
                 .len();
-            let partitions = pluralize(offsets, "partition");
+            let partitions = pluralize(offset_count, "partition");
             let prompt = format!("Delete group {name} and its offsets in {partitions}?");
             session.ui.confirm(&prompt, yes)?;
             let deleted = admin.delete_group(&name).await;
-            deleted.map_err(|error| failed("delete", &name, &error))?;
+            deleted.map_err(|error| group_failure("delete", &name, &error))?;
             session.ui.note(format!("{name} deleted"));
             Ok(())
         }
     }
 }
 
-fn failed(action: &str, name: &str, error: &Error) -> Failure {
+fn group_failure(action: &str, name: &str, error: &Error) -> Failure {
     Failure::from_client(&format!("{action} group {name}"), error)
 }

@@ -19,7 +19,7 @@ pub(crate) async fn read(
     from: StartPosition,
     sink: &mut impl Sink,
 ) -> Outcome {
-    let failed = |error| super::failed("read as", group, &error);
+    let failed = |error| super::group_failure("read as", group, &error);
     let names: Vec<_> = topics.iter().map(String::as_str).collect();
     let metadata = client.admin().metadata(&names).await.map_err(failed)?;
     for topic in &metadata.missing_topics {
@@ -55,7 +55,7 @@ async fn consume_batches(
         let batch = consumer
             .next_batch()
             .await
-            .map_err(|error| super::failed("read as", group, &error))?;
+            .map_err(|error| super::group_failure("read as", group, &error))?;
         for record in &batch.records {
             if sink.record(record)?.is_break() {
                 // Commit only up to this record. The next consumer gets the rest of the batch.

@@ -2,7 +2,7 @@
 
 use headwater_client::ResetTo;
 
-use super::{failed, views::ResetList};
+use super::{group_failure, views::ResetList};
 use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, print};
@@ -57,20 +57,20 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         (None, shift) => ResetTo::Shift(shift.unwrap_or_default()),
     };
     let (admin, target) = session.admin("reset a group").await?;
-    let name = target.topic(&args.group);
-    let topics = args.topics.iter().map(|topic| target.topic(topic));
+    let name = target.qualify_name(&args.group);
+    let topics = args.topics.iter().map(|topic| target.qualify_name(topic));
     let selection: Vec<_> = topics
         .map(|topic| (topic, args.partitions.clone()))
         .collect();
     let reset = async |dry_run| {
-        let moved = admin
+        let new_offsets = admin
             .reset_offsets(&name, &selection, to, dry_run)
             .await
-            .map_err(|error| failed("reset", &name, &error))?;
-        Ok::<_, Failure>(ResetList::from(moved))
+            .map_err(|error| group_failure("reset", &name, &error))?;
+        Ok::<_, Failure>(ResetList::from(new_offsets))
     };
-    let effect = reset(true).await?;
-    if effect.is_empty() {
+    let preview = reset(true).await?;
+    if preview.is_empty() {
         return Err(
             Failure::new(format!("group {name} has no offsets to move")).fix(format!(
                 "headwater group reset {} --to begin --topic TOPIC",
@@ -78,7 +78,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             )),
         );
     }
-    print(args.output.output, &effect)?;
+    print(args.output.output, &preview)?;
     if args.confirm.dry_run {
         return Ok(());
     }
@@ -86,9 +86,12 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         &format!("Reset the offsets of group {name} as shown?"),
         args.confirm.yes,
     )?;
-    let failed = reset(false).await?.failed();
-    if failed > 0 {
-        let what = format!("the reset failed for {}", pluralize(failed, "partition"));
+    let failed_count = reset(false).await?.failed_count();
+    if failed_count > 0 {
+        let what = format!(
+            "the reset failed for {}",
+            pluralize(failed_count, "partition")
+        );
         return Err(Failure::new(what).exit(Exit::Partial));
     }
     session.ui.note(format!("{name} moved"));

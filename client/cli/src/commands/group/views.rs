@@ -218,7 +218,7 @@ impl Printable for GroupView {
         let partitions = if self.partitions.is_empty() {
             String::new()
         } else {
-            format!("\n\n{}", partitions(&self.partitions))
+            format!("\n\n{}", partitions_table(&self.partitions))
         };
         format!("{head}{members}{partitions}")
     }
@@ -258,7 +258,10 @@ impl Printable for LagView {
         if self.partitions.is_empty() {
             "the group reads no partition and has no offset".to_owned()
         } else {
-            format!("{}\n\ntotal lag: {total}", partitions(&self.partitions))
+            format!(
+                "{}\n\ntotal lag: {total}",
+                partitions_table(&self.partitions)
+            )
         }
     }
 
@@ -267,11 +270,11 @@ impl Printable for LagView {
     }
 }
 
-fn partitions(partitions: &[PartitionView]) -> String {
+fn partitions_table(partitions_table: &[PartitionView]) -> String {
     let count = |count: Option<i64>| {
         count.map_or(NONE.to_owned(), |count| format_count(count.unsigned_abs()))
     };
-    let rows = partitions.iter().map(|partition| {
+    let rows = partitions_table.iter().map(|partition| {
         let time_lag = partition
             .lag_ms
             .map(|ms| Duration::from_millis(ms.unsigned_abs()));
@@ -338,7 +341,7 @@ impl ResetList {
     }
 
     /// Returns the number of partitions whose reset failed.
-    pub(super) fn failed(&self) -> usize {
+    pub(super) fn failed_count(&self) -> usize {
         self.offsets
             .iter()
             .filter(|offset| offset.error.is_some())

@@ -34,7 +34,7 @@ enum Command {
 
 /// Namespace selection.
 #[derive(Debug, clap::Args)]
-struct AllArgs {
+struct NamespaceArgs {
     /// All namespaces
     #[arg(short = 'A', long)]
     all_namespaces: bool,
@@ -65,7 +65,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     }
 }
 
-impl AllArgs {
+impl NamespaceArgs {
     /// Returns the selected namespace, or `None` for all namespaces.
     fn namespace(&self, kubernetes: &Kubernetes, session: &Session) -> Outcome<Option<String>> {
         match (self.all_namespaces, session.namespace_flag()) {

@@ -8,7 +8,7 @@ use tokio::net::TcpListener;
 
 use crate::failure::{Failure, Outcome};
 use crate::kubernetes::brokers::{Brokers, CLIENT_PORT, HTTP_PORT, KAFKA_PORT, ReadyPod};
-use crate::kubernetes::forward::{Forward, ForwardEvent};
+use crate::kubernetes::forward::{ForwardEvent, PortForward};
 use crate::kubernetes::{Kubernetes, ready_pod};
 use crate::session::Session;
 use crate::signal::stop_signal;
@@ -42,16 +42,17 @@ pub(super) struct Args {
 
 /// Forwards until Ctrl-C.
 pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -> Outcome {
-    let (brokers, forwards, pod) = crate::interruptible(open(args, kubernetes, session)).await?;
-    for (forward, to) in &forwards {
-        let protocol = protocol_suffix(*to);
+    let (brokers, forwards, pod) =
+        crate::interruptible(start_forwards(args, kubernetes, session)).await?;
+    for (forward, remote_port) in &forwards {
+        let protocol = protocol_suffix(*remote_port);
         session.ui.note(format!(
             "forwarding {} to pod {} of Cluster {}{protocol}; Ctrl-C ends it",
             format_address(forward.address()),
             pod.name,
             brokers.full_name(),
         ));
-        if *to == KAFKA_PORT && forward.address().ip() != Ipv4Addr::LOCALHOST {
+        if *remote_port == KAFKA_PORT && forward.address().ip() != Ipv4Addr::LOCALHOST {
             session.ui.note("warning: brokers tell Kafka clients to connect to 127.0.0.1:9092, whatever --address is");
         }
         if !forward.address().ip().is_loopback() {
@@ -68,11 +69,11 @@ pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -
 }
 
 /// Starts the forwards. Also returns the pod they initially connect to.
-async fn open(
+async fn start_forwards(
     args: Args,
     kubernetes: Kubernetes,
     session: &Session,
-) -> Outcome<(Brokers, Vec<(Forward, u16)>, ReadyPod)> {
+) -> Outcome<(Brokers, Vec<(PortForward, u16)>, ReadyPod)> {
     let namespace = kubernetes.namespace(session.namespace_flag());
     let cluster = kubernetes
         .cluster(&namespace, args.cluster.as_deref())
@@ -89,37 +90,40 @@ async fn open(
         (args.http_port, HTTP_PORT),
     ];
     let mut forwards = Vec::new();
-    for (from, to) in ports {
-        let Some(from) = from else { continue };
-        let listener = listen(&args.address, from, to).await?;
+    for (local_port, remote_port) in ports {
+        let Some(local_port) = local_port else {
+            continue;
+        };
+        let listener = listen(&args.address, local_port, remote_port).await?;
         let (ui, full_name) = (session.ui, brokers.full_name());
-        let notify = move |event| ui.note(describe(&event, &full_name, to));
-        let forward = Forward::start(brokers.clone(), listener, to, pod.clone(), notify)?;
-        forwards.push((forward, to));
+        let notify = move |event| ui.note(describe_event(&event, &full_name, remote_port));
+        let forward =
+            PortForward::start(brokers.clone(), listener, remote_port, pod.clone(), notify)?;
+        forwards.push((forward, remote_port));
     }
     Ok((brokers, forwards, pod))
 }
 
-async fn listen(address: &str, port: u16, to: u16) -> Outcome<TcpListener> {
+async fn listen(address: &str, port: u16, remote_port: u16) -> Outcome<TcpListener> {
     let failed = |error: std::io::Error| {
         let failure = Failure::new(format!("cannot listen on {address} port {port}"));
-        let flag = match to {
+        let flag = match remote_port {
             CLIENT_PORT => "--port",
             _ => "--http-port",
         };
         match error.kind() {
-            ErrorKind::AddrInUse if to == KAFKA_PORT => failure
+            ErrorKind::AddrInUse if remote_port == KAFKA_PORT => failure
                 .why("another program uses the port")
                 .fix("stop that program, or leave --kafka out"),
             ErrorKind::AddrInUse => {
-                let next = port.checked_add(1).unwrap_or(to);
+                let next = port.checked_add(1).unwrap_or(remote_port);
                 failure.why("another program uses the port").fix(format!(
                     "choose another with {flag} {next}, or a free one with {flag} 0"
                 ))
             }
-            ErrorKind::PermissionDenied => failure
-                .why(error.to_string())
-                .fix(format!("choose a port above 1023 with {flag} {to}")),
+            ErrorKind::PermissionDenied => failure.why(error.to_string()).fix(format!(
+                "choose a port above 1023 with {flag} {remote_port}"
+            )),
             _ => failure
                 .why(error.to_string())
                 .fix("choose a local address with --address, such as 127.0.0.1"),
@@ -138,20 +142,20 @@ fn format_address(address: SocketAddr) -> String {
 }
 
 /// Returns a suffix naming the port's protocol, empty for the gRPC port.
-fn protocol_suffix(to: u16) -> &'static str {
-    match to {
+fn protocol_suffix(remote_port: u16) -> &'static str {
+    match remote_port {
         CLIENT_PORT => "",
         KAFKA_PORT => " (Kafka)",
         _ => " (HTTP)",
     }
 }
 
-fn describe(event: &ForwardEvent, cluster: &str, to: u16) -> String {
-    let port = protocol_suffix(to);
+fn describe_event(event: &ForwardEvent, cluster: &str, remote_port: u16) -> String {
+    let port = protocol_suffix(remote_port);
     match (event, event.error_message()) {
         (_, Some(problem)) => problem,
         (
-            ForwardEvent::Moved {
+            ForwardEvent::PodChanged {
                 pod,
                 replaced: true,
             },
@@ -159,7 +163,7 @@ fn describe(event: &ForwardEvent, cluster: &str, to: u16) -> String {
         ) => {
             format!("forwarding to the new pod {pod} of Cluster {cluster} now{port}")
         }
-        (ForwardEvent::Moved { pod, .. }, None) => {
+        (ForwardEvent::PodChanged { pod, .. }, None) => {
             format!("forwarding to pod {pod} of Cluster {cluster} now{port}")
         }
         (other, None) => format!("{other:?}"),

@@ -8,7 +8,7 @@ use kube::{Resource, ResourceExt as _};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
-use super::AllArgs;
+use super::NamespaceArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::kubernetes::lease::{Operator, operators};
 use crate::kubernetes::{ApiError, Kubernetes};
@@ -27,7 +27,7 @@ Without an operator it waits forever and blocks the deletion of its namespace. T
 Headwater's finalizer and no other. The resource is deleted. Its records and volume claims stay.")]
 pub(super) struct Args {
     #[command(flatten)]
-    all_namespaces: AllArgs,
+    all_namespaces: NamespaceArgs,
     /// Include resources that are not being deleted
     #[arg(long)]
     all: bool,
@@ -71,8 +71,12 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     let mut stuck = Vec::new();
     // Handle Topics first, because a Cluster's deletion may be blocked only by its remaining
     // Topics.
-    stuck.extend(find::<Topic>(kubernetes, namespace.as_deref(), Kind::Topic, args.all).await?);
-    stuck.extend(find::<Cluster>(kubernetes, namespace.as_deref(), Kind::Cluster, args.all).await?);
+    stuck.extend(
+        find_stuck::<Topic>(kubernetes, namespace.as_deref(), Kind::Topic, args.all).await?,
+    );
+    stuck.extend(
+        find_stuck::<Cluster>(kubernetes, namespace.as_deref(), Kind::Cluster, args.all).await?,
+    );
     if stuck.is_empty() {
         let scope = namespace.map_or("any namespace".into(), |name| format!("namespace {name}"));
         let what = if args.all {
@@ -92,7 +96,7 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     // Without permission to read Leases, the warning is skipped.
     let known_operators = operators(kubernetes).await.unwrap_or_default();
     for operator in known_operators.iter().filter(|operator| operator.acts) {
-        session.ui.note(warning(operator));
+        session.ui.note(running_operator_warning(operator));
     }
     if args.dry_run {
         session.ui.note("nothing was changed (--dry-run)");
@@ -103,10 +107,10 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
         pluralize(stuck.len(), "resource")
     );
     session.ui.confirm(&prompt, args.yes)?;
-    release(kubernetes, session, &stuck).await
+    remove_finalizers(kubernetes, session, &stuck).await
 }
 
-fn warning(operator: &Operator) -> String {
+fn running_operator_warning(operator: &Operator) -> String {
     format!(
         "warning: an operator is running: {}\n  it finishes deletions itself, and puts the \
          finalizer back on other resources",
@@ -114,7 +118,7 @@ fn warning(operator: &Operator) -> String {
     )
 }
 
-async fn find<K>(
+async fn find_stuck<K>(
     kubernetes: &Kubernetes,
     namespace: Option<&str>,
     kind: Kind,
@@ -132,22 +136,22 @@ where
     match kubernetes.call(&format!("list {kind:?}s"), request).await {
         Ok(list) => {
             let metadata = list.items.iter().map(|object| &object.metadata);
-            Ok(select(metadata, kind, all))
+            Ok(select_stuck(metadata, kind, all))
         }
         // The CRD is not installed, so there are no such resources.
-        Err(api_error) if api_error.missing => Ok(Vec::new()),
+        Err(api_error) if api_error.is_not_found => Ok(Vec::new()),
         Err(api_error) => Err(api_error.failure),
     }
 }
 
 /// Selects the objects that have Headwater's finalizer and are being deleted. With `all`, also
 /// selects those that are not being deleted.
-fn select<'a>(
+fn select_stuck<'a>(
     objects: impl IntoIterator<Item = &'a ObjectMeta>,
     kind: Kind,
     all: bool,
 ) -> Vec<StuckResource> {
-    let ours = |object: &&ObjectMeta| {
+    let is_stuck = |object: &&ObjectMeta| {
         let mut finalizers = object.finalizers.iter().flatten();
         let wanted = all || object.deletion_timestamp.is_some();
         wanted && finalizers.any(|name| name == kind.finalizer())
@@ -159,7 +163,7 @@ fn select<'a>(
         deleted_at: object.deletion_timestamp.as_ref().map(|time| time.0),
         other_finalizers: finalizers_without(object, kind.finalizer()),
     };
-    objects.into_iter().filter(ours).map(stuck).collect()
+    objects.into_iter().filter(is_stuck).map(stuck).collect()
 }
 
 /// Returns the object's finalizers except `finalizer`.
@@ -183,17 +187,17 @@ impl StuckResource {
         } = self;
         let state = match self.deleted_at {
             Some(at) => {
-                let seconds = now.duration_since(at).unsigned_abs();
-                format!("being deleted for {}", format_age(seconds))
+                let age = now.duration_since(at).unsigned_abs();
+                format!("being deleted for {}", format_age(age))
             }
             None => "not being deleted".to_owned(),
         };
-        let stays = match kind {
+        let retained_data = match kind {
             Kind::Topic => "its records stay in the cluster",
             Kind::Cluster => "its volume claims stay",
         };
         let mut text = format!(
-            "{kind:?} {namespace}/{name}, {state}: remove {}; {stays}",
+            "{kind:?} {namespace}/{name}, {state}: remove {}; {retained_data}",
             kind.finalizer()
         );
         if !self.other_finalizers.is_empty() {
@@ -204,12 +208,16 @@ impl StuckResource {
     }
 }
 
-async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[StuckResource]) -> Outcome {
+async fn remove_finalizers(
+    kubernetes: &Kubernetes,
+    session: &Session,
+    stuck: &[StuckResource],
+) -> Outcome {
     let mut failures = Vec::new();
     for resource in stuck {
         let released = match resource.kind {
-            Kind::Topic => release_one::<Topic>(kubernetes, resource).await,
-            Kind::Cluster => release_one::<Cluster>(kubernetes, resource).await,
+            Kind::Topic => remove_finalizer::<Topic>(kubernetes, resource).await,
+            Kind::Cluster => remove_finalizer::<Cluster>(kubernetes, resource).await,
         };
         let StuckResource {
             kind,
@@ -243,7 +251,7 @@ async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[StuckResou
 }
 
 /// Removes the finalizer, retrying on conflicts.
-async fn release_one<K>(kubernetes: &Kubernetes, stuck: &StuckResource) -> Result<(), ApiError>
+async fn remove_finalizer<K>(kubernetes: &Kubernetes, stuck: &StuckResource) -> Result<(), ApiError>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
     K: Clone + std::fmt::Debug + DeserializeOwned,
@@ -259,7 +267,7 @@ where
             .call(&action, api.get_metadata(&stuck.name))
             .await;
         let object: PartialObjectMeta<K> = match read {
-            Err(api_error) if api_error.missing => return Ok(()),
+            Err(api_error) if api_error.is_not_found => return Ok(()),
             read => read?,
         };
         // `resourceVersion` makes the patch conditional, so a concurrently added finalizer is not
@@ -271,8 +279,8 @@ where
         let params = PatchParams::default();
         let patched = api.patch_metadata(&stuck.name, &params, &patch);
         match kubernetes.call(&action, patched).await {
-            Err(api_error) if api_error.conflict && attempt < ATTEMPTS_MAX => attempt += 1,
-            Err(api_error) if api_error.missing => return Ok(()),
+            Err(api_error) if api_error.is_conflict && attempt < ATTEMPTS_MAX => attempt += 1,
+            Err(api_error) if api_error.is_not_found => return Ok(()),
             patched => return patched.map(drop),
         }
     }
@@ -301,7 +309,7 @@ mod tests {
             object("wrong-kind", true, &[CLUSTER_FINALIZER]),
         ];
         let check = |all: bool, want: &[&str]| {
-            let stuck = select(&objects, Kind::Topic, all);
+            let stuck = select_stuck(&objects, Kind::Topic, all);
             let names: Vec<_> = stuck.iter().map(|stuck| stuck.name.as_str()).collect();
             assert_eq!(names, want);
         };
@@ -312,7 +320,7 @@ mod tests {
     #[test]
     fn other_finalizers_are_kept_and_listed() {
         let objects = [object("a", true, &["other.dev/x", CLUSTER_FINALIZER])];
-        let stuck = select(&objects, Kind::Cluster, false);
+        let stuck = select_stuck(&objects, Kind::Cluster, false);
         assert_eq!(
             stuck[0].describe("2026-01-01T02:00:00Z".parse().unwrap()),
             "Cluster shop/a, being deleted for 2h: remove headwater.dev/cluster; its volume \

@@ -4,11 +4,11 @@ use std::time::Instant;
 
 use headwater_client::{Client, Position};
 
-use super::load::{Limit, Pace, Values, send};
+use super::load::{Limit, Pace, ValuePool, send};
 use super::produce::empty_report;
 use super::report::Report;
 use super::topic::PerfTopic;
-use super::{RecordArgs, ReportFormat, TopicArgs, failed};
+use super::{RecordArgs, ReportFormat, TopicArgs, measurement_failure};
 use crate::failure::Outcome;
 use crate::session::Session;
 use crate::units::{format_count, parse_count};
@@ -49,21 +49,25 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let report = topic
         .run_and_clean_up(&client, session, async |topic| {
             if args.topic.topic.is_none() {
-                fill(&args, &client, topic, session).await?;
+                fill_topic(&args, &client, topic, session).await?;
             }
             let consumer = client.consumer().topic(&topic.name, Position::Earliest);
             let started = Instant::now();
-            let mut consumer = consumer.until_latest(true).build().await.map_err(failed)?;
+            let mut consumer = consumer
+                .until_latest(true)
+                .build()
+                .await
+                .map_err(measurement_failure)?;
             let (mut records, mut bytes) = (0, 0);
             if args.raw {
-                while let Some(raw) = consumer.next_raw().await.map_err(failed)? {
+                while let Some(raw) = consumer.next_raw().await.map_err(measurement_failure)? {
                     for batch in &raw.batches {
                         records += u64::from(batch.header().record_count);
                         bytes += batch.bytes().len() as u64;
                     }
                 }
             } else {
-                while let Some(batch) = consumer.next_batch().await.map_err(failed)? {
+                while let Some(batch) = consumer.next_batch().await.map_err(measurement_failure)? {
                     records += batch.records.len() as u64;
                     let size = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, |b| b.len());
                     let sizes = batch.records.iter().map(|r| size(&r.key) + size(&r.value));
@@ -87,18 +91,18 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     report.print(args.output)
 }
 
-async fn fill(args: &Args, client: &Client, topic: &PerfTopic, session: &Session) -> Outcome {
+async fn fill_topic(args: &Args, client: &Client, topic: &PerfTopic, session: &Session) -> Outcome {
     session.ui.note(format!(
         "writing {} records first",
         format_count(args.count)
     ));
     let producer = client
         .producer(args.record.producer_config())
-        .map_err(failed)?;
-    let values = Values::new(usize::try_from(args.record.record_size).unwrap_or(usize::MAX));
+        .map_err(measurement_failure)?;
+    let values = ValuePool::new(usize::try_from(args.record.record_size).unwrap_or(usize::MAX));
     let pace = Pace {
-        per_second: None,
-        in_flight: None,
+        records_per_second: None,
+        in_flight_max: None,
     };
     let limit = Limit::Count(args.count);
     send(&producer, &topic.name, pace, limit, move |i, _| {

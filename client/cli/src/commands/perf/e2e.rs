@@ -9,11 +9,13 @@ use headwater_client::{Consumer, Position};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::load::{Limit, Measurement, Pace, STAMP_BYTES, Values, histogram, record_latency, send};
+use super::load::{
+    Limit, Measurement, Pace, STAMP_BYTES, ValuePool, histogram, record_latency, send,
+};
 use super::produce::{empty_report, parse_rate};
 use super::report::{Latency, Report};
 use super::topic::PerfTopic;
-use super::{RecordArgs, ReportFormat, RunLengthArgs, TopicArgs, failed};
+use super::{RecordArgs, ReportFormat, RunLengthArgs, TopicArgs, measurement_failure};
 use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
 use crate::units::format_count;
@@ -34,7 +36,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     record: RecordArgs,
     #[command(flatten)]
-    span: RunLengthArgs,
+    run_length: RunLengthArgs,
     /// Records per second, open loop
     #[arg(long, value_name = "N", default_value = "1000", value_parser = parse_rate)]
     rate: u64,
@@ -59,30 +61,30 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         .run_and_clean_up(&client, session, async |topic| {
             let producer = client
                 .producer(args.record.producer_config())
-                .map_err(failed)?;
+                .map_err(measurement_failure)?;
             let mut consumers = Vec::new();
             for _ in 0..args.readers {
                 let consumer = client.consumer().topic(&topic.name, Position::Latest);
-                consumers.push(consumer.build().await.map_err(failed)?);
+                consumers.push(consumer.build().await.map_err(measurement_failure)?);
             }
             let size = usize::try_from(args.record.record_size).unwrap_or(usize::MAX);
             let mut load = async |run: u16, limit: Limit| {
                 let load = Load {
-                    run,
+                    run_id: run,
                     origin: Instant::now(),
-                    values: Arc::new(Values::new(size)),
+                    values: Arc::new(ValuePool::new(size)),
                 };
                 let values = load.clone();
                 let value = move |index, due| values.value(index, due);
                 let pace = Pace {
-                    per_second: Some(args.rate),
-                    in_flight: None,
+                    records_per_second: Some(args.rate),
+                    in_flight_max: None,
                 };
                 let sending = send(&producer, &topic.name, pace, limit, value);
                 send_and_consume(sending, &mut consumers, load).await
             };
-            load(1, Limit::Time(args.span.warm_up)).await?;
-            let (records, latency, elapsed) = load(2, args.span.limit()).await?;
+            load(1, Limit::Time(args.run_length.warm_up)).await?;
+            let (records, latency, elapsed) = load(2, args.run_length.limit()).await?;
             let report = Report {
                 rate_target: Some(args.rate),
                 readers: Some(args.readers),
@@ -103,9 +105,9 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
 /// Generates the record values of one run, and lets a reader verify the values that it receives.
 #[derive(Clone)]
 struct Load {
-    run: u16,
+    run_id: u16,
     origin: Instant,
-    values: Arc<Values>,
+    values: Arc<ValuePool>,
 }
 
 /// Number of bits for the record index in a stamp, the 128-bit prefix that identifies a value. From
@@ -116,7 +118,7 @@ const INDEX_BITS: u32 = 48;
 impl Load {
     fn value(&self, index: u64, due: Instant) -> Bytes {
         let nanos = due.saturating_duration_since(self.origin).as_nanos() as u64;
-        let head = (u64::from(self.run) << INDEX_BITS) | index;
+        let head = (u64::from(self.run_id) << INDEX_BITS) | index;
         let stamp = (u128::from(head) << 64) | u128::from(nanos);
         self.values.stamped(index, stamp.to_be_bytes())
     }
@@ -128,7 +130,7 @@ impl Load {
         let stamp = u128::from_be_bytes(bytes);
         let (head, nanos) = ((stamp >> 64) as u64, stamp as u64);
         let index = head & ((1 << INDEX_BITS) - 1);
-        (head >> INDEX_BITS == u64::from(self.run))
+        (head >> INDEX_BITS == u64::from(self.run_id))
             .then(|| (index, self.origin + Duration::from_nanos(nanos)))
     }
 
@@ -198,7 +200,7 @@ impl Reader {
                 }
                 batch = self.consumer.next_batch() => {
                     let now = Instant::now();
-                    for record in batch.map_err(failed)?.iter().flat_map(|batch| &batch.records) {
+                    for record in batch.map_err(measurement_failure)?.iter().flat_map(|batch| &batch.records) {
                         self.verify(record.value.as_deref().unwrap_or_default(), now)?;
                     }
                 }
@@ -242,9 +244,9 @@ mod tests {
 
     fn load(run: u16) -> Load {
         Load {
-            run,
+            run_id: run,
             origin: Instant::now(),
-            values: Arc::new(Values::new(100)),
+            values: Arc::new(ValuePool::new(100)),
         }
     }
 
@@ -255,7 +257,7 @@ mod tests {
         let value = load.value(7, due);
         assert_eq!(load.parse_stamp(&value), Some((7, due)));
         let other = Load {
-            run: 1,
+            run_id: 1,
             ..load.clone()
         };
         assert_eq!(other.parse_stamp(&value), None);

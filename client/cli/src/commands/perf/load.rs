@@ -11,7 +11,7 @@ use hdrhistogram::Histogram;
 use headwater_client::{Delivery, Producer, ProducerRecord};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use super::failed;
+use super::measurement_failure;
 use crate::failure::{Failure, Outcome};
 
 /// At an unlimited rate, latency is measured for only one in this many records, because measuring a
@@ -41,9 +41,9 @@ pub(super) enum Limit {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pace {
     /// Records per second, open loop. `None` sends as fast as possible.
-    pub(super) per_second: Option<u64>,
+    pub(super) records_per_second: Option<u64>,
     /// Maximum unacknowledged records. `None` leaves the limit to the producer.
-    pub(super) in_flight: Option<usize>,
+    pub(super) in_flight_max: Option<usize>,
 }
 
 /// The result of a run.
@@ -67,13 +67,13 @@ pub(super) fn record_latency(latency: &mut Histogram<u64>, took: Duration) {
 }
 
 /// A pool of record values that compress poorly, like real data that is already compactly encoded.
-pub(super) struct Values {
+pub(super) struct ValuePool {
     pool: Vec<Bytes>,
 }
 
-impl Values {
+impl ValuePool {
     /// Generates values of `size` bytes each.
-    pub(super) fn new(size: usize) -> Values {
+    pub(super) fn new(size: usize) -> ValuePool {
         let mut state: u64 = 0x9e37_79b9_7f4a_7c15;
         let mut byte = || {
             state ^= state << 13;
@@ -89,7 +89,7 @@ impl Values {
         let pool = (0..count)
             .map(|_| (0..size).map(|_| byte()).collect())
             .collect();
-        Values { pool }
+        ValuePool { pool }
     }
 
     /// Returns the value of record `index`, without a stamp.
@@ -136,20 +136,20 @@ pub(super) async fn send(
     let handle = tokio::runtime::Handle::current();
     let sending = tokio::task::spawn_blocking(move || thread.run(&handle, value));
     let mut latency = histogram();
-    let mut waiting = FuturesUnordered::new();
-    let mut open = true;
-    while open || !waiting.is_empty() {
+    let mut pending_acks = FuturesUnordered::new();
+    let mut is_sending = true;
+    while is_sending || !pending_acks.is_empty() {
         tokio::select! {
-            record = in_flight.recv(), if open => match record {
-                None => open = false,
-                Some(InFlightRecord { due, delivery, _permit }) => waiting.push(async move {
+            record = in_flight.recv(), if is_sending => match record {
+                None => is_sending = false,
+                Some(InFlightRecord { due, delivery, _permit }) => pending_acks.push(async move {
                     let outcome = delivery.await;
                     drop(_permit);
                     (due.elapsed(), outcome)
                 }),
             },
-            Some((took, outcome)) = waiting.next(), if !waiting.is_empty() => {
-                outcome.map_err(failed)?;
+            Some((took, outcome)) = pending_acks.next(), if !pending_acks.is_empty() => {
+                outcome.map_err(measurement_failure)?;
                 record_latency(&mut latency, took);
             }
         }
@@ -157,7 +157,7 @@ pub(super) async fn send(
     let records = sending
         .await
         .map_err(|error| Failure::new("the load has stopped").why(error.to_string()))??;
-    producer.flush().await.map_err(failed)?;
+    producer.flush().await.map_err(measurement_failure)?;
     Ok(Measurement {
         records,
         elapsed: start.elapsed(),
@@ -183,12 +183,12 @@ impl LoadThread {
     ) -> Outcome<u64> {
         let permits = self
             .pace
-            .in_flight
+            .in_flight_max
             .map(|count| Arc::new(Semaphore::new(count)));
         let sample_interval = match self.pace {
             Pace {
-                per_second: None,
-                in_flight: None,
+                records_per_second: None,
+                in_flight_max: None,
             } => SAMPLE_EVERY,
             _ => 1,
         };
@@ -201,7 +201,7 @@ impl LoadThread {
                     .expect("it is never closed")
             });
             if measured {
-                due = self.due(index);
+                due = self.due_time(index);
             }
             let done = match self.limit {
                 Limit::Count(count) => index >= count,
@@ -210,7 +210,7 @@ impl LoadThread {
             if done {
                 return Ok(index);
             }
-            if self.pace.per_second.is_some() {
+            if self.pace.records_per_second.is_some() {
                 std::thread::sleep(due.saturating_duration_since(Instant::now()));
             }
             let record = ProducerRecord::new(self.topic.clone(), value(index, due));
@@ -221,7 +221,7 @@ impl LoadThread {
                 Some(sent) => sent,
                 None => handle.block_on(sending),
             };
-            let delivery = sent.map_err(failed)?;
+            let delivery = sent.map_err(measurement_failure)?;
             // Unsampled records are not tracked. `flush` reports their failures.
             if measured
                 && self
@@ -239,8 +239,8 @@ impl LoadThread {
         }
     }
 
-    fn due(&self, index: u64) -> Instant {
-        match self.pace.per_second {
+    fn due_time(&self, index: u64) -> Instant {
+        match self.pace.records_per_second {
             Some(rate) => self.start + Duration::from_secs_f64(index as f64 / rate as f64),
             None => Instant::now(),
         }
@@ -253,13 +253,13 @@ mod tests {
 
     #[test]
     fn values_have_their_size_and_carry_a_stamp() {
-        let values = Values::new(100);
+        let values = ValuePool::new(100);
         assert_eq!(values.plain(7).len(), 100);
         assert_ne!(values.plain(0), values.plain(1));
         let stamped = values.stamped(7, [9; 16]);
         assert_eq!((stamped.len(), &stamped[..16]), (100, &[9; 16][..]));
         assert_eq!(stamped[16..], values.plain(7)[16..]);
-        assert_eq!(Values::new(4).stamped(0, [9; 16]).len(), 16);
+        assert_eq!(ValuePool::new(4).stamped(0, [9; 16]).len(), 16);
     }
 
     #[test]

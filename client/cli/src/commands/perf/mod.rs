@@ -122,6 +122,6 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-fn failed(error: Error) -> Failure {
+fn measurement_failure(error: Error) -> Failure {
     Failure::from_client("measure", &error)
 }

@@ -1,9 +1,9 @@
 //! `headwater perf produce`.
 
-use super::load::{Limit, Pace, Values, send};
+use super::load::{Limit, Pace, ValuePool, send};
 use super::report::{Latency, Report};
 use super::topic::PerfTopic;
-use super::{RecordArgs, ReportFormat, RunLengthArgs, TopicArgs, failed};
+use super::{RecordArgs, ReportFormat, RunLengthArgs, TopicArgs, measurement_failure};
 use crate::failure::Outcome;
 use crate::session::Session;
 use crate::units::{format_bytes, format_duration, parse_count};
@@ -24,7 +24,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     record: RecordArgs,
     #[command(flatten)]
-    span: RunLengthArgs,
+    run_length: RunLengthArgs,
     /// Records per second, open loop [default: as fast as possible]
     #[arg(long, value_name = "N", value_parser = parse_rate)]
     rate: Option<u64>,
@@ -64,21 +64,21 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         .run_and_clean_up(&client, session, async |topic| {
             let producer = client
                 .producer(args.record.producer_config())
-                .map_err(failed)?;
+                .map_err(measurement_failure)?;
             let pace = Pace {
-                per_second: args.rate,
-                in_flight: args.in_flight,
+                records_per_second: args.rate,
+                in_flight_max: args.in_flight,
             };
             let size = usize::try_from(args.record.record_size).unwrap_or(usize::MAX);
             let load = async |limit: Limit| {
-                let values = Values::new(size);
+                let values = ValuePool::new(size);
                 send(&producer, &topic.name, pace, limit, move |i, _| {
                     values.plain(i)
                 })
                 .await
             };
-            load(Limit::Time(args.span.warm_up)).await?;
-            let measured = load(args.span.limit()).await?;
+            load(Limit::Time(args.run_length.warm_up)).await?;
+            let measured = load(args.run_length.limit()).await?;
             let report = Report {
                 in_flight_max: args.in_flight,
                 rate_target: args.rate,

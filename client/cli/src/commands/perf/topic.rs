@@ -3,7 +3,7 @@
 use headwater_client::types::{Durability, TopicConfig};
 use headwater_client::{Client, Error};
 
-use super::{TopicArgs, failed};
+use super::{TopicArgs, measurement_failure};
 use crate::contexts::Target;
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
@@ -39,8 +39,8 @@ impl PerfTopic {
             DurabilityArg::Replicated => Durability::Replicated as i32,
         });
         if let Some(name) = &args.topic {
-            let name = target.topic(name);
-            let topic = admin.get_topic(&name).await.map_err(failed)?;
+            let name = target.qualify_name(name);
+            let topic = admin.get_topic(&name).await.map_err(measurement_failure)?;
             let partitions = u32::try_from(topic.partitions).unwrap_or(0);
             let mismatch = |flag: &str| {
                 Failure::usage(format!("{flag} differs from the existing topic {name}")).fix(
@@ -60,14 +60,15 @@ impl PerfTopic {
                 temporary_id: None,
             });
         }
-        let name = target.topic(&format!("perf-{}", jiff::Timestamp::now().as_microsecond()));
+        let name =
+            target.qualify_name(&format!("perf-{}", jiff::Timestamp::now().as_microsecond()));
         let partitions = args.partitions.unwrap_or(PARTITIONS_DEFAULT);
         let config = TopicConfig {
             durability,
             ..TopicConfig::default()
         };
         let created = admin.create_topic(&name, partitions, config, false).await;
-        let temporary_id = Some(created.map_err(failed)?.topic_id);
+        let temporary_id = Some(created.map_err(measurement_failure)?.topic_id);
         Ok(PerfTopic {
             name,
             partitions,

@@ -179,11 +179,11 @@ fn parse_header(text: &str) -> Result<(String, String), String> {
 impl Args {
     fn read_options(&self) -> Outcome<ReadOptions> {
         let format = self.format.unwrap_or_else(|| self.infer_format());
-        let for_text = [
+        let text_only_flags = [
             ("--key-separator", &self.key_separator),
             ("--null-marker", &self.null_marker),
         ];
-        if let Some((flag, _)) = for_text.iter().find(|(_, given)| given.is_some())
+        if let Some((flag, _)) = text_only_flags.iter().find(|(_, given)| given.is_some())
             && format != InputFormat::Text
         {
             return Err(Failure::usage(format!("{flag} is for lines of text"))
@@ -243,7 +243,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         None => Source::stdin(),
     };
     let (client, target) = session.connect("send records").await?;
-    let topic = target.topic(&args.topic);
+    let topic = target.qualify_name(&args.topic);
     let action = format!("send records to {topic}");
     let failed = |error| Failure::from_client(&action, &error);
     // Look up the topic first, so that a missing one is reported before any input is read.

@@ -20,9 +20,9 @@ impl Report<'_> {
         let SendStats { stored, bytes, .. } = self.sent;
         let (records, bytes) = (pluralize(stored, "record"), format_bytes(bytes));
         let elapsed = format_duration(self.sent.elapsed);
-        let (done, topic) = (self.verb, self.topic);
-        let rate = format_count(self.sent.per_second());
-        format!("{records} ({bytes}) {done} in {topic} in {elapsed}, {rate}/s")
+        let (verb, topic) = (self.verb, self.topic);
+        let rate = format_count(self.sent.records_per_second());
+        format!("{records} ({bytes}) {verb} in {topic} in {elapsed}, {rate}/s")
     }
 
     /// Describes the first produce failure and the state of the other records.
@@ -41,7 +41,7 @@ impl Report<'_> {
     /// instructions for resuming.
     pub(super) fn explain(&self, failure: Failure) -> Failure {
         let sent = &self.sent;
-        if sent.stored + sent.unknown == 0 {
+        if sent.stored + sent.unknown_outcome_count == 0 {
             return failure;
         }
         let join = |first: Option<String>, second: Option<String>| match (first, second) {
@@ -58,20 +58,20 @@ impl Report<'_> {
 
     /// Returns the number of records at the start of the input that are stored without a gap,
     /// including skipped records.
-    fn stored_prefix(&self) -> u64 {
-        self.skipped + self.sent.contiguous
+    fn stored_prefix_len(&self) -> u64 {
+        self.skipped + self.sent.contiguous_count
     }
 
     /// Formats a count as lines if each line was one record, otherwise as records.
     fn format_prefix(&self, count: u64) -> String {
-        let by_line = self.sent.contiguous_line == self.stored_prefix();
+        let by_line = self.sent.last_contiguous_line == self.stored_prefix_len();
         pluralize(count, if by_line { "line" } else { "record" })
     }
 
     fn describe_stored(&self) -> String {
         let (sent, done) = (&self.sent, self.verb);
-        let mut text = match self.stored_prefix() {
-            0 if sent.unknown > 0 => format!("nothing is {done} for certain"),
+        let mut text = match self.stored_prefix_len() {
+            0 if sent.unknown_outcome_count > 0 => format!("nothing is {done} for certain"),
             0 => format!("the first record is not {done}"),
             1 => format!(
                 "the first {} is {done}",
@@ -79,18 +79,25 @@ impl Report<'_> {
             ),
             count => format!("the first {} are {done}", self.format_prefix(count)),
         };
-        let after_gap = sent.stored - sent.contiguous;
+        let after_gap = sent.stored - sent.contiguous_count;
         if after_gap > 0 {
             text += &format!(
                 ", and {} after a gap, in other partitions",
                 format_count(after_gap)
             );
         }
-        if sent.unknown > 0 {
-            let verb = if sent.unknown == 1 { "is" } else { "are" };
-            text += &format!(", and perhaps {} {verb}", pluralize(sent.unknown, "record"));
+        if sent.unknown_outcome_count > 0 {
+            let verb = if sent.unknown_outcome_count == 1 {
+                "is"
+            } else {
+                "are"
+            };
+            text += &format!(
+                ", and perhaps {} {verb}",
+                pluralize(sent.unknown_outcome_count, "record")
+            );
         }
-        if after_gap + sent.unknown == 0 {
+        if after_gap + sent.unknown_outcome_count == 0 {
             text += ", and nothing after";
         }
         text
@@ -99,12 +106,15 @@ impl Report<'_> {
     /// Explains how to send the rest of the input. Returns `None` if nothing is stored.
     pub(super) fn resume_hint(&self) -> Option<String> {
         let (sent, topic) = (&self.sent, self.topic);
-        let resume = match self.stored_prefix() {
+        let resume = match self.stored_prefix_len() {
             0 => "send the same input again".to_owned(),
             count => format!("resume with the same input and --skip {count}"),
         };
-        match (sent.stored - sent.contiguous, sent.unknown) {
-            (0, 0) if self.stored_prefix() == 0 => None,
+        match (
+            sent.stored - sent.contiguous_count,
+            sent.unknown_outcome_count,
+        ) {
+            (0, 0) if self.stored_prefix_len() == 0 => None,
             (0, 0) => Some(resume),
             (after_gap, 0) => {
                 let again = pluralize(after_gap, "record");
@@ -125,9 +135,9 @@ mod tests {
     fn explain(skipped: u64, from_start: u64, after_gap: u64, unknown: u64) -> Failure {
         let sent = SendStats {
             stored: from_start + after_gap,
-            contiguous: from_start,
-            contiguous_line: skipped + from_start,
-            unknown,
+            contiguous_count: from_start,
+            last_contiguous_line: skipped + from_start,
+            unknown_outcome_count: unknown,
             ..SendStats::default()
         };
         let report = Report {

@@ -14,23 +14,23 @@ use jiff::Timestamp;
 #[derive(Clone, Debug)]
 pub(crate) struct Precheck {
     /// Maximum time a timestamp may be ahead of the broker's clock.
-    ahead_ms_max: i64,
+    timestamp_ahead_ms_max: i64,
     /// Largest record size that is certain to be accepted. A larger record may exceed the topic's
     /// limit, depending on how well it compresses.
-    bytes_max: usize,
+    safe_record_bytes_max: usize,
     /// The broker's append time from the latest acknowledgement, in milliseconds, and the local
     /// time at which that acknowledgement arrived.
-    clock: Option<(i64, Instant)>,
+    broker_clock: Option<(i64, Instant)>,
 }
 
 impl Precheck {
     pub(crate) fn new(config: &TopicConfig) -> Precheck {
         let bytes_max = config.message_bytes_max.map(usize::try_from);
         Precheck {
-            ahead_ms_max: config.timestamp_ahead_ms_max.unwrap_or(i64::MAX),
+            timestamp_ahead_ms_max: config.timestamp_ahead_ms_max.unwrap_or(i64::MAX),
             // Half the limit leaves ample margin for the batch overhead.
-            bytes_max: bytes_max.and_then(Result::ok).unwrap_or(usize::MAX) / 2,
-            clock: None,
+            safe_record_bytes_max: bytes_max.and_then(Result::ok).unwrap_or(usize::MAX) / 2,
+            broker_clock: None,
         }
     }
 
@@ -42,24 +42,27 @@ impl Precheck {
             .headers
             .iter()
             .map(|header| header.name.len() + bytes(&header.value));
-        if bytes(&record.key) + bytes(&record.value) + headers.sum::<usize>() > self.bytes_max {
+        if bytes(&record.key) + bytes(&record.value) + headers.sum::<usize>()
+            > self.safe_record_bytes_max
+        {
             return true;
         }
-        let Some((clock_ms, observed_at)) = self.clock else {
+        let Some((clock_ms, observed_at)) = self.broker_clock else {
             return true;
         };
         let time_ms = record
             .timestamp_ms
             .unwrap_or_else(|| Timestamp::now().as_millisecond());
         let ahead_ms = time_ms.saturating_sub(clock_ms);
-        ahead_ms > self.ahead_ms_max
+        ahead_ms > self.timestamp_ahead_ms_max
             && i128::from(ahead_ms)
-                > i128::from(self.ahead_ms_max) + observed_at.elapsed().as_millis() as i128
+                > i128::from(self.timestamp_ahead_ms_max)
+                    + observed_at.elapsed().as_millis() as i128
     }
 
     /// Updates the estimate of the broker's clock from an acknowledgement.
     pub(super) fn on_ack(&mut self, stored: &RecordMetadata) {
-        self.clock = Some((stored.append_time_ms, Instant::now()));
+        self.broker_clock = Some((stored.append_time_ms, Instant::now()));
     }
 }
 
@@ -93,11 +96,11 @@ mod tests {
             (i64::MAX, 1, true),
             (0, 501, true),
         ];
-        for (time_ms, bytes, alone) in cases {
+        for (time_ms, bytes, may_be_rejected) in cases {
             let record = record(time_ms, bytes);
             assert_eq!(
                 precheck.may_be_rejected(&record),
-                alone,
+                may_be_rejected,
                 "{time_ms} {bytes}"
             );
         }

@@ -52,11 +52,11 @@ pub(crate) struct Sender {
     defaults: Defaults,
     /// `None` if no record can be rejected, or if rejections are not reported (`--acks none`).
     precheck: Option<Precheck>,
-    per_second: Option<u64>,
+    records_per_second: Option<u64>,
     bar: ProgressBar,
     ui: Ui,
     started: Instant,
-    submitted: u64,
+    submitted_count: u64,
     /// Pending deliveries with their line numbers, in input order.
     deliveries: VecDeque<(u64, Delivery)>,
     stats: SendStats,
@@ -68,15 +68,15 @@ pub(crate) struct SendStats {
     /// Number of records reported as stored. The strength of that guarantee depends on `--acks`.
     pub(crate) stored: u64,
     /// Number of records stored before the first failure, in input order.
-    pub(crate) contiguous: u64,
+    pub(crate) contiguous_count: u64,
     /// Input line on which the last record before the first failure starts.
-    pub(crate) contiguous_line: u64,
+    pub(crate) last_contiguous_line: u64,
     /// Number of records whose outcome is unknown.
-    pub(crate) unknown: u64,
+    pub(crate) unknown_outcome_count: u64,
     /// Input bytes consumed.
     pub(crate) bytes: u64,
     /// Number of stored records in each partition.
-    pub(crate) partitions: BTreeMap<u32, u64>,
+    pub(crate) stored_by_partition: BTreeMap<u32, u64>,
     /// The first failure, with the record's line number. A `NotSent` error is only a consequence of
     /// another record's failure, so any other error replaces it.
     pub(crate) failure: Option<(u64, Error)>,
@@ -99,11 +99,11 @@ impl Sender {
             producer,
             defaults,
             precheck,
-            per_second,
+            records_per_second: per_second,
             bar,
             ui,
             started: Instant::now(),
-            submitted: 0,
+            submitted_count: 0,
             deliveries: VecDeque::new(),
             stats: SendStats::default(),
         }
@@ -158,16 +158,16 @@ impl Sender {
     }
 
     async fn send(&mut self, record: ParsedRecord) {
-        if let Some(per_second) = self.per_second {
-            let due = Duration::from_secs_f64(self.submitted as f64 / per_second as f64);
+        if let Some(per_second) = self.records_per_second {
+            let due = Duration::from_secs_f64(self.submitted_count as f64 / per_second as f64);
             tokio::time::sleep_until(self.started + due).await;
         }
-        self.submitted += 1;
+        self.submitted_count += 1;
         let line = record.line;
         let record = self.defaults.apply(record);
         let precheck = self.precheck.as_ref();
-        let alone = precheck.is_some_and(|precheck| precheck.may_be_rejected(&record));
-        if alone {
+        let send_separately = precheck.is_some_and(|precheck| precheck.may_be_rejected(&record));
+        if send_separately {
             self.flush().await;
             if self.stats.failure.is_some() {
                 return;
@@ -179,10 +179,10 @@ impl Sender {
                 // Count the outcomes of the earlier records first, so that outcomes are counted in
                 // input order.
                 self.flush().await;
-                self.stats.count(line, Err(error));
+                self.stats.record_outcome(line, Err(error));
             }
         }
-        if alone {
+        if send_separately {
             self.flush().await;
         }
         while self.deliveries.len() > DELIVERIES_MAX {
@@ -210,11 +210,14 @@ impl Sender {
     }
 
     fn count_oldest(&mut self, outcome: Result<RecordMetadata, Error>) {
-        let (line, _) = self.deliveries.pop_front().expect("the outcome belongs to the oldest pending delivery");
+        let (line, _) = self
+            .deliveries
+            .pop_front()
+            .expect("the outcome belongs to the oldest pending delivery");
         if let (Some(precheck), Ok(stored)) = (&mut self.precheck, &outcome) {
             precheck.on_ack(stored);
         }
-        self.stats.count(line, outcome);
+        self.stats.record_outcome(line, outcome);
     }
 }
 
@@ -222,31 +225,39 @@ impl Sender {
 async fn oldest_outcome(
     deliveries: &mut VecDeque<(u64, Delivery)>,
 ) -> Result<RecordMetadata, Error> {
-    let (_, delivery) = deliveries.front_mut().expect("the caller has checked that a delivery is pending");
+    let (_, delivery) = deliveries
+        .front_mut()
+        .expect("the caller has checked that a delivery is pending");
     delivery.await
 }
 
 impl SendStats {
     /// Stored records per second.
-    pub(crate) fn per_second(&self) -> u64 {
+    pub(crate) fn records_per_second(&self) -> u64 {
         (self.stored as f64 / self.elapsed.as_secs_f64().max(1e-6)) as u64
     }
 
-    fn count(&mut self, line: u64, outcome: Result<RecordMetadata, Error>) {
+    fn record_outcome(&mut self, line: u64, outcome: Result<RecordMetadata, Error>) {
         match outcome {
             Ok(stored) => {
                 self.stored += 1;
-                *self.partitions.entry(stored.partition).or_default() += 1;
+                *self
+                    .stored_by_partition
+                    .entry(stored.partition)
+                    .or_default() += 1;
                 if self.failure.is_none() {
-                    self.contiguous += 1;
-                    self.contiguous_line = line;
+                    self.contiguous_count += 1;
+                    self.last_contiguous_line = line;
                 }
             }
             Err(error) => {
-                self.unknown += u64::from(matches!(error, Error::OutcomeUnknown { .. }));
+                self.unknown_outcome_count +=
+                    u64::from(matches!(error, Error::OutcomeUnknown { .. }));
                 let is_consequence = |error: &Error| matches!(error, Error::NotSent { .. });
-                let known = self.failure.as_ref();
-                if known.is_none_or(|(_, known)| is_consequence(known) && !is_consequence(&error)) {
+                let previous_failure = self.failure.as_ref();
+                if previous_failure.is_none_or(|(_, previous_failure)| {
+                    is_consequence(previous_failure) && !is_consequence(&error)
+                }) {
                     self.failure = Some((line, error));
                 }
             }

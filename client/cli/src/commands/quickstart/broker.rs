@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use headwater_broker::config::Settings;
-use headwater_broker::{Running, start};
+use headwater_broker::{RunningBroker, start};
 
 use super::STOP_TIMEOUT;
 use crate::commands::local::{self, LocalArgs, advertised};
@@ -14,7 +14,7 @@ use crate::ui::Ui;
 
 /// A broker that stops with this process.
 pub(super) struct LocalBroker {
-    running: Running,
+    running: RunningBroker,
 }
 
 impl LocalBroker {
@@ -97,7 +97,7 @@ impl LocalBroker {
     }
 
     /// Completes when the data directory fails.
-    pub(super) async fn failed(&self) -> Failure {
+    pub(super) async fn wait_for_failure(&self) -> Failure {
         let mut failure = self.running.failure();
         let reason = match failure.wait_for(Option::is_some).await {
             Ok(reason) => reason.clone().unwrap_or_default(),

@@ -21,7 +21,7 @@ pub(super) const SAMPLE: &str =
 pub(super) const NOON_MS: i64 = 1_357_059_600_000;
 
 /// The example key: the tail number of an aircraft that has four flights in the sample.
-const KEY: &str = "N730MQ";
+const EXAMPLE_KEY: &str = "N730MQ";
 
 /// Maps each line of the sample to its index.
 static LINE_INDEX: LazyLock<HashMap<&str, usize>> = LazyLock::new(|| {
@@ -70,9 +70,9 @@ pub(super) struct ReadBack {
     /// For each line of the sample, whether it was read back.
     seen: Vec<bool>,
     /// Number of records that are not in the sample.
-    others: u64,
+    unexpected_records: u64,
     /// Sample index of each key's latest record.
-    latest: HashMap<Vec<u8>, usize>,
+    last_index_by_key: HashMap<Vec<u8>, usize>,
     /// Whether each key's records arrived in sample order.
     ordered: bool,
     key_records: Vec<ConsumerRecord>,
@@ -84,8 +84,8 @@ impl Default for ReadBack {
             renderer: Renderer::new(RecordFormat::Ndjson, Paint::PLAIN, false, String::new()),
             line: Vec::new(),
             seen: vec![false; SAMPLE.lines().count()],
-            others: 0,
-            latest: HashMap::new(),
+            unexpected_records: 0,
+            last_index_by_key: HashMap::new(),
             ordered: true,
             key_records: Vec::new(),
         }
@@ -103,12 +103,12 @@ impl Sink for ReadBack {
             Some(index) if !self.seen[*index] => {
                 self.seen[*index] = true;
                 let key = record.key.as_deref().unwrap_or_default().to_vec();
-                let before = self.latest.insert(key, *index);
-                self.ordered &= before.is_none_or(|before| before < *index);
+                let previous_index = self.last_index_by_key.insert(key, *index);
+                self.ordered &= previous_index.is_none_or(|previous_index| previous_index < *index);
             }
-            _ => self.others += 1,
+            _ => self.unexpected_records += 1,
         }
-        if record.key.as_deref() == Some(KEY.as_bytes()) {
+        if record.key.as_deref() == Some(EXAMPLE_KEY.as_bytes()) {
             self.key_records.push(record.clone());
         }
         Ok(ControlFlow::Continue(()))
@@ -156,12 +156,15 @@ impl ReadBack {
                     .to_owned(),
             );
         }
-        if self.others > 0 {
-            notes.push(format!("and {} other records", format_count(self.others)));
+        if self.unexpected_records > 0 {
+            notes.push(format!(
+                "and {} other records",
+                format_count(self.unexpected_records)
+            ));
         }
         let key = self.key_records.first().map(|first| KeyRecords {
             summary: format!(
-                "{KEY}, {} records, all in partition {}",
+                "{EXAMPLE_KEY}, {} records, all in partition {}",
                 self.key_records.len(),
                 first.partition
             ),

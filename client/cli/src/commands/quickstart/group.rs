@@ -15,7 +15,7 @@ const GROUP: &str = "boards";
 /// Tracks the records that the group has read.
 struct Progress {
     /// End offsets of the partitions that are not fully read yet.
-    ends: BTreeMap<u32, u64>,
+    end_offsets: BTreeMap<u32, u64>,
     seen: BTreeSet<(u32, u64)>,
     duplicates: u64,
 }
@@ -27,11 +27,11 @@ impl Progress {
             self.duplicates += u64::from(!self.seen.insert((record.partition, record.offset)));
         }
         if self
-            .ends
+            .end_offsets
             .get(&batch.partition)
             .is_some_and(|end| batch.next_offset >= *end)
         {
-            self.ends.remove(&batch.partition);
+            self.end_offsets.remove(&batch.partition);
         }
         batch.records.len() as u64
     }
@@ -54,7 +54,7 @@ pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> 
         )
     });
     let mut progress = Progress {
-        ends: ends.collect(),
+        end_offsets: ends.collect(),
         seen: BTreeSet::new(),
         duplicates: 0,
     };
@@ -67,20 +67,20 @@ pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> 
         .map_err(&to_failure)?;
 
     let join = || client.group(GROUP).topic(TOPIC).buffer_bytes_max(1).build();
-    let mut staying: GroupConsumer = join().await.map_err(&to_failure)?;
-    let mut leaving: GroupConsumer = join().await.map_err(&to_failure)?;
-    let (mut first, mut second) = (0, 0);
-    while second == 0 && !progress.ends.is_empty() {
+    let mut first_consumer: GroupConsumer = join().await.map_err(&to_failure)?;
+    let mut second_consumer: GroupConsumer = join().await.map_err(&to_failure)?;
+    let (mut first_count, mut second_count) = (0, 0);
+    while second_count == 0 && !progress.end_offsets.is_empty() {
         tokio::select! {
-            batch = staying.next_batch() => first += progress.add(&batch.map_err(&to_failure)?),
-            batch = leaving.next_batch() => second += progress.add(&batch.map_err(&to_failure)?),
+            batch = first_consumer.next_batch() => first_count += progress.add(&batch.map_err(&to_failure)?),
+            batch = second_consumer.next_batch() => second_count += progress.add(&batch.map_err(&to_failure)?),
         }
     }
-    leaving.close().await.map_err(&to_failure)?;
-    while !progress.ends.is_empty() {
-        first += progress.add(&staying.next_batch().await.map_err(&to_failure)?);
+    second_consumer.close().await.map_err(&to_failure)?;
+    while !progress.end_offsets.is_empty() {
+        first_count += progress.add(&first_consumer.next_batch().await.map_err(&to_failure)?);
     }
-    staying.close().await.map_err(&to_failure)?;
+    first_consumer.close().await.map_err(&to_failure)?;
     if progress.duplicates > 0 {
         let what = format!(
             "{} were read twice by one group",
@@ -92,8 +92,8 @@ pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> 
     }
     let what = format!(
         "two consumers shared {}; one left after {}, the other took over",
-        pluralize(first + second, "flight"),
-        format_count(second)
+        pluralize(first_count + second_count, "flight"),
+        format_count(second_count)
     );
     console.step("group", started, &what)
 }

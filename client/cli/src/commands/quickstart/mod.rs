@@ -89,7 +89,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         console.next_commands()?;
         let failed = tokio::select! {
             _ = &mut stop => None,
-            failure = broker.failed() => Some(failure),
+            failure = broker.wait_for_failure() => Some(failure),
         };
         if let Some(failure) = failed {
             return Err(failure);
@@ -137,7 +137,7 @@ impl Console<'_> {
 
     fn next_commands(&self) -> Outcome {
         let paint = self.session.ui.out;
-        let program = local::program();
+        let program = local::program_name();
         line(&format!(
             "\n{} in another terminal:\n",
             paint.bold("Try next")
@@ -170,8 +170,8 @@ async fn tour(console: &Console<'_>) -> Outcome {
         .await
         .map_err(failed("connect to the new broker"))?;
     let admin = client.admin();
-    let before = ensure_topic(console, &admin).await?;
-    if before == 0 {
+    let existing_records = ensure_topic(console, &admin).await?;
+    if existing_records == 0 {
         check_health(&admin).await?;
         load(console, &client).await?;
     }
@@ -203,19 +203,20 @@ async fn ensure_topic(console: &Console<'_>, admin: &Admin) -> Outcome<u64> {
                 .list_partitions(TOPIC)
                 .await
                 .map_err(failed("find the topic"))?;
-            let held =
+            let record_count =
                 |p: &headwater_client::types::Partition| p.high_watermark - p.log_start_offset;
-            let held = u64::try_from(partitions.iter().map(held).sum::<i64>()).unwrap_or(0);
+            let record_count =
+                u64::try_from(partitions.iter().map(record_count).sum::<i64>()).unwrap_or(0);
             let detail = format!(
                 "{TOPIC} is there already, with {} records",
-                format_count(held)
+                format_count(record_count)
             );
             console.step("topic", started, &detail)?;
-            if held > 0 {
+            if record_count > 0 {
                 console
                     .detail("nothing is loaded twice; remove the data directory to start afresh")?;
             }
-            Ok(held)
+            Ok(record_count)
         }
         Err(error) => Err(failed("create the topic")(error)),
     }
@@ -268,7 +269,7 @@ async fn load(console: &Console<'_>, client: &Client) -> Outcome {
     console.step("produce", started, &detail)?;
     let counts: Vec<_> = (0..PARTITIONS)
         .map(|partition| {
-            sent.partitions
+            sent.stored_by_partition
                 .get(&partition)
                 .copied()
                 .unwrap_or(0)

@@ -52,7 +52,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Status { topics, output } => {
             let action = "ask for the state of the tier";
-            let (admin, target, coverage) = session.reporter(action).await?;
+            let (admin, target, coverage) = session.connect_for_report(action).await?;
             let Some(topics) = resolve_topics(&admin, &target, &topics, action).await? else {
                 return note_no_topics(session, &target);
             };
@@ -83,7 +83,12 @@ async fn resolve_topics(
     action: &str,
 ) -> Outcome<Option<Vec<String>>> {
     if !topics.is_empty() {
-        return Ok(Some(topics.iter().map(|name| target.topic(name)).collect()));
+        return Ok(Some(
+            topics
+                .iter()
+                .map(|name| target.qualify_name(name))
+                .collect(),
+        ));
     }
     let Some(namespace) = &target.namespace else {
         return Ok(Some(Vec::new()));

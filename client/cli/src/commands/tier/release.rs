@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use headwater_broker::program::restore::{ReleaseOptions, release};
+use headwater_broker::program::restore::{ReleaseOptions, release_hold};
 
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
@@ -50,7 +50,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         "let cluster {cluster} delete its objects again? Cluster {holder} loses the records in them"
     );
     session.ui.confirm(&prompt, args.yes)?;
-    release(options)
+    release_hold(options)
         .await
         .map_err(|error| Failure::new("cannot release the objects").why(format!("{error:#}")))?;
     session.ui.note(format!(

@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_client::types::{GetTierStatusResponse, PartitionTierStatus, TierInfo};
 use serde::Serialize;
 
-use crate::coverage::format_known;
+use crate::coverage::format_or_unknown;
 use crate::output::{Printable, columns, key_values};
 use crate::timestamp::format_utc;
 use crate::units::{format_age, format_bytes, format_count, pluralize};
@@ -108,23 +108,23 @@ impl From<TierInfo> for TierView {
 
 impl From<PartitionTierStatus> for PartitionView {
     fn from(partition: PartitionTierStatus) -> PartitionView {
-        let known = |value: i64| (!partition.unreported).then_some(value);
-        let tiered = |value| known(value).filter(|_| !partition.tiered_size_unknown);
+        let if_reported = |value: i64| (!partition.unreported).then_some(value);
+        let tiered = |value| if_reported(value).filter(|_| !partition.tiered_size_unknown);
         PartitionView {
             topic: partition.topic,
             partition: partition.partition,
             tiering: partition.tiering,
-            log_start_offset: known(partition.log_start_offset),
-            local_start_offset: known(partition.local_start_offset),
+            log_start_offset: if_reported(partition.log_start_offset),
+            local_start_offset: if_reported(partition.local_start_offset),
             tier_start_offset: partition.tier_start_offset,
             tier_end_offset: partition.tier_end_offset,
-            high_watermark: known(partition.high_watermark),
-            local_bytes: known(partition.local_bytes),
+            high_watermark: if_reported(partition.high_watermark),
+            local_bytes: if_reported(partition.local_bytes),
             tiered_bytes: tiered(partition.tiered_bytes),
             tiered_segments: tiered(partition.tiered_segments),
-            uploading_segments: known(partition.uploading_segments.into()),
-            backlog_segments: known(partition.backlog_segments.into()),
-            backlog_bytes: known(partition.backlog_bytes),
+            uploading_segments: if_reported(partition.uploading_segments.into()),
+            backlog_segments: if_reported(partition.backlog_segments.into()),
+            backlog_bytes: if_reported(partition.backlog_bytes),
             backlog_age_ms: partition.backlog_age_ms,
             last_error: partition.last_error,
         }
@@ -158,10 +158,13 @@ impl TierView {
         let mut pairs = vec![
             ("tier", self.url.clone()),
             ("state", self.state()),
-            ("in the tier", format_known(self.tiered_bytes, format_bytes)),
+            (
+                "in the tier",
+                format_or_unknown(self.tiered_bytes, format_bytes),
+            ),
             (
                 "to upload",
-                format_known(self.upload_backlog_bytes, format_bytes),
+                format_or_unknown(self.upload_backlog_bytes, format_bytes),
             ),
         ];
         if let Some(objects @ 1..) = self.garbage_objects {
@@ -177,11 +180,11 @@ impl PartitionView {
     }
 
     fn row(&self) -> Vec<String> {
-        let count = |value| format_known(value, format_count);
+        let count = |value| format_or_unknown(value, format_count);
         let waiting = |age_ms| format_age(Duration::from_millis(non_negative(age_ms)));
         let backlog = match self.backlog_segments {
             Some(0) => String::new(),
-            _ => format_known(self.backlog_bytes, format_bytes),
+            _ => format_or_unknown(self.backlog_bytes, format_bytes),
         };
         let uploading = match self.uploading_segments {
             Some(0) => String::new(),
@@ -197,8 +200,8 @@ impl PartitionView {
                 (end, _) => count(end),
             },
             count(self.high_watermark),
-            format_known(self.local_bytes, format_bytes),
-            format_known(self.tiered_bytes, format_bytes),
+            format_or_unknown(self.local_bytes, format_bytes),
+            format_or_unknown(self.tiered_bytes, format_bytes),
             count(self.tiered_segments),
             uploading,
             backlog,

@@ -10,7 +10,7 @@ use headwater_client::types::{
 use indicatif::ProgressBar;
 use serde::Serialize;
 
-use crate::coverage::format_known;
+use crate::coverage::format_or_unknown;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns};
 use crate::session::Session;
@@ -36,7 +36,7 @@ pub(crate) struct Args {
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let action = "check the tier";
-    let (admin, target, coverage) = session.reporter(action).await?;
+    let (admin, target, coverage) = session.connect_for_report(action).await?;
     let Some(topics) = super::resolve_topics(&admin, &target, &args.topics, action).await? else {
         return super::note_no_topics(session, &target);
     };
@@ -283,7 +283,7 @@ impl Printable for Verification {
                 (problems, _) if unchecked != Some(0) => format!(
                     "✗ {totals}: {}; partitions not checked: {}",
                     pluralize(problems, "problem"),
-                    format_known(unchecked, format_count)
+                    format_or_unknown(unchecked, format_count)
                 ),
                 (0, true) => format!("✓ {totals}: all present and intact"),
                 (0, false) => format!(

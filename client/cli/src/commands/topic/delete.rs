@@ -55,25 +55,25 @@ fn parse_before(text: &str) -> Result<DeleteBefore, String> {
 /// Deletes the topics, continuing after a failure.
 pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("delete topics").await?;
-    let (mut topics, mut described) = (Vec::new(), Vec::new());
+    let (mut topics, mut descriptions) = (Vec::new(), Vec::new());
     for topic in &args.topics {
-        let topic = super::get(&admin, &target.topic(topic)).await?;
+        let topic = super::get_topic(&admin, &target.qualify_name(topic)).await?;
         let partitions = admin
             .list_partitions(&topic.name)
             .await
-            .map_err(|error| super::failed("find", &topic.name, &error))?;
-        let held = partitions
+            .map_err(|error| super::topic_failure("find", &topic.name, &error))?;
+        let record_counts = partitions
             .iter()
             .map(|p| p.high_watermark - p.log_start_offset);
         let records = if partitions.iter().any(|partition| partition.unreported) {
             "an unknown number of records".to_owned()
         } else {
-            pluralize(held.sum::<i64>(), "record")
+            pluralize(record_counts.sum::<i64>(), "record")
         };
-        described.push(format!("{} with {records}", topic.name));
+        descriptions.push(format!("{} with {records}", topic.name));
         topics.push(topic);
     }
-    let prompt = format!("delete {} permanently?", described.join(", "));
+    let prompt = format!("delete {} permanently?", descriptions.join(", "));
     session.ui.confirm(&prompt, args.yes)?;
     let mut failures = Vec::new();
     for topic in &topics {
@@ -81,13 +81,13 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
         // prompt, the new topic is not deleted.
         match admin.delete_topic(&topic.name, Some(&topic.topic_id)).await {
             Ok(()) => session.ui.note(format!("{} deleted", topic.name)),
-            Err(error) => failures.push(super::failed("delete", &topic.name, &error)),
+            Err(error) => failures.push(super::topic_failure("delete", &topic.name, &error)),
         }
     }
-    let count = failures.len();
+    let failure_count = failures.len();
     match failures.into_iter().next() {
         None => Ok(()),
-        Some(failure) if count == topics.len() => Err(failure),
+        Some(failure) if failure_count == topics.len() => Err(failure),
         Some(failure) => Err(failure.exit(Exit::Partial)),
     }
 }
@@ -95,14 +95,14 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
 /// Advances the partitions' log start offsets.
 pub(super) async fn delete_records(args: RecordArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("delete records").await?;
-    let name = target.topic(&args.topic);
-    let topic = super::get(&admin, &name).await?;
+    let name = target.qualify_name(&args.topic);
+    let topic = super::get_topic(&admin, &name).await?;
     let partitions = if args.partitions.is_empty() {
         (0..u32::try_from(topic.partitions).unwrap_or(0)).collect()
     } else {
         args.partitions.clone()
     };
-    let below = match args.before.0 {
+    let records_description = match args.before.0 {
         Some(offset) => format!("records below offset {offset}"),
         None => "all records".to_owned(),
     };
@@ -111,14 +111,14 @@ pub(super) async fn delete_records(args: RecordArgs, session: &Session) -> Outco
         _ => format!("in partition {}", join(&args.partitions)),
     };
     session.ui.confirm(
-        &format!("delete {below} of {name} {scope} permanently?"),
+        &format!("delete {records_description} of {name} {scope} permanently?"),
         args.yes,
     )?;
     let request: Vec<_> = partitions.iter().map(|p| (*p, args.before.0)).collect();
     let responses = admin
         .delete_records(&name, &request)
         .await
-        .map_err(|error| super::failed("delete records of", &name, &error))?;
+        .map_err(|error| super::topic_failure("delete records of", &name, &error))?;
     let mut done = Vec::new();
     let mut failures = Vec::new();
     for response in responses {

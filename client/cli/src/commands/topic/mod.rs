@@ -100,8 +100,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             output,
         } => {
             let (admin, target) = session.admin("create a topic").await?;
-            let name = target.topic(&topic);
-            let wanted = Topic {
+            let name = target.qualify_name(&topic);
+            let desired = Topic {
                 name: name.clone(),
                 // 0 selects the cluster's default.
                 partitions: i32::try_from(partitions.unwrap_or(0)).unwrap_or(i32::MAX),
@@ -109,7 +109,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 config: Some(settings.config),
                 ..Topic::default()
             };
-            match admin.create_topic_as(wanted, dry_run).await {
+            match admin.create_topic_as(desired, dry_run).await {
                 Ok(created) => {
                     let done = if dry_run {
                         "could be created"
@@ -122,17 +122,17 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     print_topic(output, &created)
                 }
                 Err(error) if if_not_exists && Failure::topic_exists(&error) => {
-                    let existing = get(&admin, &name).await?;
+                    let existing = get_topic(&admin, &name).await?;
                     session
                         .ui
                         .note(format!("{} is there already", existing.name));
                     print_topic(output, &existing)
                 }
-                Err(error) => Err(failed("create", &name, &error)),
+                Err(error) => Err(topic_failure("create", &name, &error)),
             }
         }
         Command::List(args) => {
-            let (admin, target, coverage) = session.reporter("list topics").await?;
+            let (admin, target, coverage) = session.connect_for_report("list topics").await?;
             let namespace = args.namespace(session, target);
             let topics = admin.list_topics(namespace.as_deref()).await;
             let topics = topics.map_err(|error| Failure::from_client("list topics", &error))?;
@@ -146,13 +146,13 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             coverage.print(session, args.output.output, &TopicList::from(topics))
         }
         Command::Describe { topic, output } => {
-            let (admin, target, coverage) = session.reporter("describe a topic").await?;
-            let name = target.topic(&topic);
-            let topic = get(&admin, &name).await?;
+            let (admin, target, coverage) = session.connect_for_report("describe a topic").await?;
+            let name = target.qualify_name(&topic);
+            let topic = get_topic(&admin, &name).await?;
             let listed = admin
                 .describe_partitions(&name)
                 .await
-                .map_err(|error| failed("describe", &name, &error))?;
+                .map_err(|error| topic_failure("describe", &name, &error))?;
             let description = TopicDescription::new(topic, listed.partitions);
             let coverage = coverage.for_metadata().with_unanswered(listed.unanswered);
             coverage.print(session, output.output, &description)
@@ -171,8 +171,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     .fix(format!("headwater topic edit {topic} --retention 7d")));
             }
             let (admin, target) = session.admin("change a topic").await?;
-            let name = target.topic(&topic);
-            let mut wanted = Topic {
+            let name = target.qualify_name(&topic);
+            let mut desired = Topic {
                 name: name.clone(),
                 replication_factor: replication_factor.unwrap_or_default(),
                 config: Some(config),
@@ -180,12 +180,12 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             };
             if paths.iter().any(|path| RETENTION_PATHS.contains(path)) {
                 let skip_prompt = yes || dry_run;
-                tiering::preview(&admin, session, &mut wanted, &paths, skip_prompt).await?;
+                tiering::preview(&admin, session, &mut desired, &paths, skip_prompt).await?;
             }
             let changed = admin
-                .update_topic(wanted, &paths, dry_run)
+                .update_topic(desired, &paths, dry_run)
                 .await
-                .map_err(|error| failed("change", &name, &error))?;
+                .map_err(|error| topic_failure("change", &name, &error))?;
             let done = if dry_run {
                 "could be changed"
             } else {
@@ -201,8 +201,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             output,
         } => {
             let (admin, target) = session.admin("add partitions").await?;
-            let name = target.topic(&topic);
-            let current = pluralize(get(&admin, &name).await?.partitions, "partition");
+            let name = target.qualify_name(&topic);
+            let current = pluralize(get_topic(&admin, &name).await?.partitions, "partition");
             session.ui.confirm(
                 &format!(
                     "{name} has {current}; with {to}, new records of a key go to another partition \
@@ -213,7 +213,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let grown = admin
                 .add_partitions(&name, to)
                 .await
-                .map_err(|error| failed("grow", &name, &error))?;
+                .map_err(|error| topic_failure("grow", &name, &error))?;
             let partitions = pluralize(grown.partitions, "partition");
             session.ui.note(format!("{} has {partitions}", grown.name));
             print_topic(output, &grown)
@@ -232,13 +232,13 @@ fn print_topic(output: OutputArgs, topic: &Topic) -> Outcome {
     }
 }
 
-async fn get(admin: &Admin, name: &str) -> Outcome<Topic> {
+async fn get_topic(admin: &Admin, name: &str) -> Outcome<Topic> {
     admin
         .get_topic(name)
         .await
-        .map_err(|error| failed("find", name, &error))
+        .map_err(|error| topic_failure("find", name, &error))
 }
 
-fn failed(action: &str, name: &str, error: &Error) -> Failure {
+fn topic_failure(action: &str, name: &str, error: &Error) -> Failure {
     Failure::from_client(&format!("{action} topic {name}"), error)
 }

@@ -28,7 +28,7 @@ impl clap::Args for SettingArgs {
 
 fn flag(setting: &'static Setting) -> Arg {
     // Parses a value into its numeric form, or `None` for `default`.
-    let read = |text: &str| match text {
+    let parse_value = |text: &str| match text {
         "default" => Ok(None),
         _ => setting
             .form
@@ -51,7 +51,7 @@ fn flag(setting: &'static Setting) -> Arg {
         })
         // -1 means unlimited.
         .allow_negative_numbers(true)
-        .value_parser(ValueParser::new(read))
+        .value_parser(ValueParser::new(parse_value))
 }
 
 impl clap::FromArgMatches for SettingArgs {
@@ -85,14 +85,14 @@ mod tests {
     use super::*;
 
     #[derive(Parser)]
-    struct Probe {
+    struct TestCli {
         #[command(flatten)]
         settings: SettingArgs,
     }
 
     fn parse(args: &[&str]) -> Result<SettingArgs, Error> {
         let args = std::iter::once(&"probe").chain(args);
-        Probe::try_parse_from(args).map(|probe| probe.settings)
+        TestCli::try_parse_from(args).map(|probe| probe.settings)
     }
 
     #[test]

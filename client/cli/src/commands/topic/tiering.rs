@@ -27,19 +27,19 @@ pub(super) async fn preview(
     paths: &[&str],
     yes: bool,
 ) -> Outcome {
-    let before = super::get(admin, &wanted.name).await?;
+    let before = super::get_topic(admin, &wanted.name).await?;
     wanted.revision = before.revision;
     let after = admin
         .update_topic(wanted.clone(), paths, true)
         .await
-        .map_err(|error| super::failed("change", &wanted.name, &error))?;
+        .map_err(|error| super::topic_failure("change", &wanted.name, &error))?;
     let config = |topic: &Topic| topic.effective_config.unwrap_or_default();
     let (current, updated) = (config(&before), config(&after));
     let message = |effect: &Effect| format!("{}: {}", before.name, effect.description);
     if let Some(effect) = deletion_effect(&current, &updated) {
         session.ui.note(message(&effect));
     }
-    let Some(effect) = effect(&current, &updated) else {
+    let Some(effect) = storage_effect(&current, &updated) else {
         return Ok(());
     };
     // If the status is unavailable, assume that the cluster has a tier: a needless warning is
@@ -60,7 +60,7 @@ pub(super) async fn preview(
 }
 
 /// The effect of a change on where records are stored, or `None` if it has none.
-fn effect(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
+fn storage_effect(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
     tiering_effect(&(*before).into(), &(*after).into(), UNITS)
 }
 
@@ -83,7 +83,7 @@ mod tests {
     }
 
     fn check(before: TopicConfig, after: TopicConfig, needs_confirmation: bool, words: &str) {
-        let effect = effect(&before, &after).unwrap();
+        let effect = storage_effect(&before, &after).unwrap();
         assert_eq!(
             effect.needs_confirmation, needs_confirmation,
             "{}",
@@ -136,6 +136,6 @@ mod tests {
     fn local_retention_without_tiering_is_noted_and_no_change_has_no_effect() {
         let off = config(false, DAY, -1);
         check(off, config(false, 0, -1), false, "tiering is off");
-        assert_eq!(effect(&off, &off), None);
+        assert_eq!(storage_effect(&off, &off), None);
     }
 }

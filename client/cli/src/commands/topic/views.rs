@@ -7,7 +7,7 @@ use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use crate::coverage::format_known;
+use crate::coverage::format_or_unknown;
 use crate::output::{Printable, columns, key_values};
 use crate::timestamp::format_utc;
 use crate::units::{format_bytes, format_count, format_duration};
@@ -52,12 +52,12 @@ impl Serialize for ConfigView {
             };
             (setting.name, value)
         };
-        serializer.collect_map(self.given().map(value))
+        serializer.collect_map(self.present_settings().map(value))
     }
 }
 
 impl ConfigView {
-    fn given(&self) -> impl Iterator<Item = (&'static Setting, i64)> {
+    fn present_settings(&self) -> impl Iterator<Item = (&'static Setting, i64)> {
         let given = |setting: &'static Setting| Some((setting, self.0.get(setting)?));
         TOPIC_SETTINGS.iter().filter_map(given)
     }
@@ -114,7 +114,7 @@ impl Printable for TopicList {
             let setting = |name: &str| {
                 topic
                     .effective_config
-                    .given()
+                    .present_settings()
                     .find(|(setting, _)| setting.name == name)
                     .map_or(String::new(), |(setting, number)| {
                         format_setting(setting, number)
@@ -166,7 +166,7 @@ struct PartitionView {
 
 impl From<Partition> for PartitionView {
     fn from(partition: Partition) -> PartitionView {
-        let known = |value: i64| (!partition.unreported).then_some(value);
+        let if_reported = |value: i64| (!partition.unreported).then_some(value);
         PartitionView {
             topic: partition.topic,
             partition: partition.partition,
@@ -174,12 +174,12 @@ impl From<Partition> for PartitionView {
             leader_epoch: partition.leader_epoch,
             replicas: partition.replicas,
             in_sync_replicas: partition.in_sync_replicas,
-            log_start_offset: known(partition.log_start_offset),
-            high_watermark: known(partition.high_watermark),
-            log_end_offset: known(partition.log_end_offset),
-            synced_end_offset: known(partition.synced_end_offset),
-            size_bytes: known(partition.size_bytes),
-            segments: known(partition.segments.into()),
+            log_start_offset: if_reported(partition.log_start_offset),
+            high_watermark: if_reported(partition.high_watermark),
+            log_end_offset: if_reported(partition.log_end_offset),
+            synced_end_offset: if_reported(partition.synced_end_offset),
+            size_bytes: if_reported(partition.size_bytes),
+            segments: if_reported(partition.segments.into()),
         }
     }
 }
@@ -196,13 +196,13 @@ impl TopicDescription {
 
 impl Printable for TopicDescription {
     fn table(&self) -> String {
-        let count = |value| format_known(value, format_count);
+        let count = |value| format_or_unknown(value, format_count);
         let records = |p: &PartitionView| Some((p.high_watermark? - p.log_start_offset?).max(0));
         let total = self.partitions.iter().map(records).sum();
         let bytes = self.partitions.iter().map(|p| p.size_bytes).sum();
         let summary = key_values(&[
             ("records", count(total)),
-            ("size", format_known(bytes, format_bytes)),
+            ("size", format_or_unknown(bytes, format_bytes)),
         ]);
         let setting = |(setting, number): (&Setting, i64)| {
             let source = match self.topic.config.0.get(setting) {
@@ -215,7 +215,7 @@ impl Printable for TopicDescription {
                 source.to_owned(),
             ]
         };
-        let settings = self.topic.effective_config.given().map(setting);
+        let settings = self.topic.effective_config.present_settings().map(setting);
         let row = |p: &PartitionView| {
             vec![
                 p.partition.to_string(),
@@ -223,12 +223,12 @@ impl Printable for TopicDescription {
                     -1 => "none".to_owned(),
                     leader => leader.to_string(),
                 },
-                ids(&p.replicas),
-                ids(&p.in_sync_replicas),
+                format_broker_ids(&p.replicas),
+                format_broker_ids(&p.in_sync_replicas),
                 count(p.log_start_offset),
                 count(p.high_watermark),
                 count(records(p)),
-                format_known(p.size_bytes, format_bytes),
+                format_or_unknown(p.size_bytes, format_bytes),
                 count(p.segments),
             ]
         };
@@ -260,7 +260,7 @@ impl Printable for TopicDescription {
     }
 }
 
-fn ids(brokers: &[i32]) -> String {
+fn format_broker_ids(brokers: &[i32]) -> String {
     brokers
         .iter()
         .map(i32::to_string)

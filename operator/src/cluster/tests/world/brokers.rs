@@ -28,7 +28,8 @@ fn rejected(reason: &str) -> Result<(), BrokerError> {
 impl World {
     pub(super) fn run_brokers(&mut self) {
         let mut quorum = std::mem::take(&mut self.quorum);
-        quorum.partitions_syncing = (quorum.partitions_syncing - i32::from(!self.is_stuck)).max(0);
+        quorum.partitions_syncing =
+            (quorum.partitions_syncing - i32::from(!self.is_replication_stuck)).max(0);
         for member in &mut quorum.members {
             member.fenced = self.storage_id(&member.node_name).as_ref() != Some(&member.storage_id);
             if !member.fenced {
@@ -133,7 +134,7 @@ impl World {
             Change::ReturnToken(_) => quorum.token_holder = None,
             Change::Rebalance(_) => quorum.leaders_displaced = 0,
             Change::SetRack(set) => self.member(set.broker_id).rack = set.rack,
-            Change::ScaleIn(_) | Change::Replace(_) if self.has_last_copies => {
+            Change::ScaleIn(_) | Change::Replace(_) if self.holds_last_replicas => {
                 return rejected("LAST_COPY");
             }
             Change::ScaleIn(leaving) => leaving
@@ -151,11 +152,11 @@ impl World {
 }
 
 impl Brokers for Connection {
-    fn describe(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<GetBrokerResponse> {
+    fn describe_broker(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<GetBrokerResponse> {
         self.call(false, |world| Ok(world.describe(pod_of(endpoint))))
     }
 
-    fn form(
+    fn form_cluster(
         &self,
         endpoint: &BrokerEndpoint,
         cluster: Uuid,
@@ -171,7 +172,11 @@ impl Brokers for Connection {
         })
     }
 
-    fn join(&self, endpoint: &BrokerEndpoint, request: JoinClusterRequest) -> ResponseFuture<()> {
+    fn join_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: JoinClusterRequest,
+    ) -> ResponseFuture<()> {
         self.call(true, |world| {
             assert_eq!(world.cluster_id, Some(request.cluster_id));
             world.register(pod_of(endpoint), request.storage_id);

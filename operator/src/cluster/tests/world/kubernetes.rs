@@ -49,7 +49,7 @@ impl World {
             DRY_RUN => {}
             _ if path.contains("/events") => {
                 if body["type"] == "Warning" {
-                    self.warnings
+                    self.warning_reasons
                         .insert(body["reason"].as_str().unwrap().to_owned());
                 }
             }
@@ -75,7 +75,7 @@ impl World {
         let mut members = self.quorum.members.iter();
         if let Some(member) = members.find(|member| member.storage_id == uid) {
             assert!(
-                member.leaving && self.stranded.contains(uid),
+                member.leaving && self.stranded_claim_uids.contains(uid),
                 "{path} is in use"
             );
         }
@@ -91,9 +91,9 @@ impl World {
                 Some(member.broker_id),
                 "{pod} has no token"
             );
-            assert!(self.is_budget_open());
+            assert!(self.budget_allows_eviction());
         }
-        self.evicted.push(pod.to_owned());
+        self.evicted_pods.push(pod.to_owned());
         self.terminate(&pod_path(pod));
     }
 
@@ -109,22 +109,22 @@ impl World {
 
     /// Deletes the node to which a pod's volume is bound.
     pub(in crate::cluster) fn lose_node(&mut self, pod: &str) {
-        self.strand(pod, HOSTNAME_LABEL, &pod.replace("demo", "node"));
+        self.strand_volume(pod, HOSTNAME_LABEL, &pod.replace("demo", "node"));
     }
 
     /// Deletes the only node of the zone to which the volume of a pod is bound.
     pub(in crate::cluster) fn lose_zone(&mut self, pod: &str) {
-        self.strand(pod, ZONE_LABEL, &pod.replace("demo-", "z"));
+        self.strand_volume(pod, ZONE_LABEL, &pod.replace("demo-", "z"));
     }
 
-    fn strand(&mut self, pod: &str, key: &str, value: &str) {
+    fn strand_volume(&mut self, pod: &str, key: &str, value: &str) {
         let volume = self.storage_id(pod).unwrap();
         let term = json!({"matchExpressions": [{"key": key, "operator": "In", "values": [value]}]});
         self.objects.insert(
             format!("/api/v1/persistentvolumes/{volume}"),
             json!({"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}}),
         );
-        self.stranded.insert(volume);
+        self.stranded_claim_uids.insert(volume);
         self.objects
             .remove(&pod.replace("demo", "/api/v1/nodes/node"));
         self.objects.remove(&pod_path(pod));
@@ -170,15 +170,15 @@ impl World {
                 Some(existing) if is_terminating(existing) || !is_wanted || is_released => {
                     drop(self.objects.remove(&pod))
                 }
-                None if is_wanted => self.make_pod(&set, ordinal),
+                None if is_wanted => self.create_pod(&set, ordinal),
                 _ => {}
             }
         }
     }
 
-    fn make_pod(&mut self, set: &Value, ordinal: u64) {
-        self.uids += 1;
-        let (name, uid) = (format!("demo-{ordinal}"), self.uids.to_string());
+    fn create_pod(&mut self, set: &Value, ordinal: u64) {
+        self.last_uid += 1;
+        let (name, uid) = (format!("demo-{ordinal}"), self.last_uid.to_string());
         let claim = self.objects.entry(claim_path(&name)).or_insert_with(|| {
             let mut claim = set["spec"]["volumeClaimTemplates"][0].clone();
             merge(
@@ -192,14 +192,17 @@ impl World {
         let labels = json!({"controller-revision-hash": set["status"]["updateRevision"]});
         let mut pod = json!({"metadata": {"name": name, "uid": uid, "labels": labels}});
         if self
-            .stranded
+            .stranded_claim_uids
             .contains(claim["metadata"]["uid"].as_str().unwrap())
         {
             pod["status"]["conditions"] = json!([{
                 "type": "PodScheduled", "status": "False", "lastTransitionTime": LONG_AGO,
                 "message": "2 node(s) didn't match PersistentVolume's node affinity",
             }]);
-        } else if self.nodes.is_some_and(|nodes| ordinal >= nodes) {
+        } else if self
+            .schedulable_pod_limit
+            .is_some_and(|nodes| ordinal >= nodes)
+        {
             pod["status"]["conditions"] = json!([{"type": "PodScheduled", "status": "False"}]);
         } else if image.as_str().unwrap().ends_with(":broken") {
             pod["status"]["containerStatuses"] =

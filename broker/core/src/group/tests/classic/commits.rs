@@ -13,7 +13,7 @@ impl Harness {
         }
     }
 
-    fn commit_from_outside(&mut self, position: u64) -> Result<(), Rejection> {
+    fn commit_as_non_member(&mut self, position: u64) -> Result<(), Rejection> {
         let offsets = vec![(partition(1, 0), offset(position))];
         self.request(
             GROUP,
@@ -40,37 +40,37 @@ impl Harness {
 #[test]
 fn only_members_of_the_current_generation_commit() {
     let mut harness = Harness::new(&[("orders", 2)]);
-    harness.commit_from_outside(1).unwrap();
+    harness.commit_as_non_member(1).unwrap();
     let [leader, other] = harness.stable_pair();
     assert_eq!(harness.committed(), Progress::Committed(offset(1)));
     harness.commit_as(&caller(&other), 2).unwrap();
-    let rejected = harness.commit_from_outside(3).unwrap_err();
+    let rejected = harness.commit_as_non_member(3).unwrap_err();
     assert!(
         matches!(rejected, Rejection::GroupNotEmpty { .. }),
         "{rejected}"
     );
 
     // During the join phase, a member may still commit before it rejoins.
-    let again = harness.join_classic(Join {
+    let leader_rejoin = harness.join_classic(JoinRequest {
         member: Some(leader.member.clone()),
         ..join("a")
     });
     harness.commit_as(&caller(&other), 4).unwrap();
-    harness.join_classic(Join {
+    harness.join_classic(JoinRequest {
         member: Some(other.member.clone()),
         ..join("b")
     });
-    let next = harness.expect_joined(again);
-    let early = harness.commit_as(&caller(&next), 5).unwrap_err();
-    assert_eq!(early.reason(), Reason::RebalanceInProgress);
-    let late = harness.commit_as(&caller(&other), 5).unwrap_err();
-    assert_eq!(late.reason(), Reason::StaleGeneration);
+    let next_generation = harness.expect_joined(leader_rejoin);
+    let commit_before_sync = harness.commit_as(&caller(&next_generation), 5).unwrap_err();
+    assert_eq!(commit_before_sync.reason(), Reason::RebalanceInProgress);
+    let stale_commit = harness.commit_as(&caller(&other), 5).unwrap_err();
+    assert_eq!(stale_commit.reason(), Reason::StaleGeneration);
     let non_member = Caller {
         member: MemberId::new("x").unwrap(),
-        ..caller(&next)
+        ..caller(&next_generation)
     };
-    let unknown = harness.commit_as(&non_member, 5).unwrap_err();
-    assert_eq!(unknown.reason(), Reason::UnknownMember);
+    let non_member_commit = harness.commit_as(&non_member, 5).unwrap_err();
+    assert_eq!(non_member_commit.reason(), Reason::UnknownMember);
     assert_eq!(harness.committed(), Progress::Committed(offset(4)));
 }
 
@@ -111,8 +111,8 @@ fn classic_groups_survive_a_log_rewrite() {
     let mut harness = Harness::with_config(&[("orders", 16)], config);
     harness.verify_rewrites = true;
     let [leader, other] = harness.stable_pair();
-    for at in 0..200 {
-        harness.commit_as(&caller(&other), at).unwrap();
+    for position in 0..200 {
+        harness.commit_as(&caller(&other), position).unwrap();
     }
     assert!(harness.log_start > headwater_record::Offset::ZERO);
     harness.restart();

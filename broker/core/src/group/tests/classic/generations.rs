@@ -94,29 +94,29 @@ fn an_uncommitted_assignment_is_not_sent() {
 fn a_new_member_triggers_a_rebalance() {
     let mut harness = Harness::new(&[("orders", 2)]);
     let [leader, other] = harness.stable_pair();
-    let new = harness.join_classic(join("c"));
-    assert_eq!(harness.take_classic_response(new), None);
+    let new_member_join = harness.join_classic(join("c"));
+    assert_eq!(harness.take_classic_response(new_member_join), None);
     let rejected = harness.heartbeat(&caller(&leader)).unwrap_err();
     assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
     let early = harness.sync(&other, &[]);
     let rejected = harness.take_classic_response(early).unwrap().unwrap_err();
     assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
 
-    let again = |joined: &Joined, name: &str| Join {
+    let again = |joined: &JoinResponse, name: &str| JoinRequest {
         member: Some(joined.member.clone()),
         ..join(name)
     };
     let first = harness.join_classic(again(&other, "b"));
     assert_eq!(harness.take_classic_response(first), None);
     let last = harness.join_classic(again(&leader, "a"));
-    let (led, last) = (harness.expect_joined(last), harness.expect_joined(first));
+    let (leader_response, last) = (harness.expect_joined(last), harness.expect_joined(first));
     assert_eq!(
-        (&led.leader, led.members.len()),
+        (&leader_response.leader, leader_response.members.len()),
         (&leader.member, 3),
         "the leader is unchanged"
     );
-    assert_ne!(led.generation, leader.generation);
-    assert_eq!(last.generation, led.generation);
+    assert_ne!(leader_response.generation, leader.generation);
+    assert_eq!(last.generation, leader_response.generation);
     let stale = harness.heartbeat(&caller(&leader)).unwrap_err();
     assert_eq!(stale.reason(), Reason::StaleGeneration);
 }
@@ -125,13 +125,13 @@ fn a_new_member_triggers_a_rebalance() {
 fn an_unchanged_rejoin_triggers_a_rebalance_only_for_the_leader() {
     let mut harness = Harness::new(&[("orders", 2)]);
     let [leader, other] = harness.stable_pair();
-    let again = harness.join_classic(Join {
+    let again = harness.join_classic(JoinRequest {
         member: Some(other.member.clone()),
         ..join("b")
     });
     assert_eq!(harness.expect_joined(again), other);
     harness.heartbeat(&caller(&leader)).unwrap();
-    let leader_rejoin = harness.join_classic(Join {
+    let leader_rejoin = harness.join_classic(JoinRequest {
         member: Some(leader.member.clone()),
         ..join("a")
     });
@@ -142,7 +142,7 @@ fn an_unchanged_rejoin_triggers_a_rebalance_only_for_the_leader() {
 #[test]
 fn the_most_preferred_common_protocol_is_selected() {
     let mut harness = Harness::new(&[("orders", 2)]);
-    let supporting = |client: &str, names: &[&str]| Join {
+    let supporting = |client: &str, names: &[&str]| JoinRequest {
         protocols: protocols(names),
         ..join(client)
     };
@@ -188,8 +188,8 @@ fn members_continue_after_a_coordinator_restart() {
 fn a_generation_interrupted_by_a_restart_is_not_reused() {
     let mut harness = Harness::new(&[("orders", 2)]);
     let [leader, other] = harness.stable_pair();
-    let join_again = |harness: &mut Harness, member: &Joined, name: &str| {
-        harness.join_classic(Join {
+    let join_again = |harness: &mut Harness, member: &JoinResponse, name: &str| {
+        harness.join_classic(JoinRequest {
             member: Some(member.member.clone()),
             ..join(name)
         })

@@ -42,7 +42,7 @@ fn a_group_changes_its_kind_only_while_it_is_empty() {
 #[test]
 fn a_member_id_is_issued_first_if_required() {
     let mut harness = Harness::new(&[("orders", 2)]);
-    let requiring_id = || Join {
+    let requiring_id = || JoinRequest {
         require_known_member_id: true,
         ..join("a")
     };
@@ -51,7 +51,7 @@ fn a_member_id_is_issued_first_if_required() {
     else {
         panic!("an id comes first");
     };
-    let with_id = || Join {
+    let with_id = || JoinRequest {
         member: Some(id.clone()),
         ..requiring_id()
     };
@@ -67,7 +67,7 @@ fn a_member_id_is_issued_first_if_required() {
     assert_eq!(rejected.reason(), Reason::UnknownMember);
 
     let instance = Some(InstanceId::new("pod-0").unwrap());
-    let ticket = harness.join_classic(Join {
+    let ticket = harness.join_classic(JoinRequest {
         instance,
         ..requiring_id()
     });
@@ -84,7 +84,7 @@ fn a_member_id_is_issued_first_if_required() {
 impl Harness {
     /// Issues a member id that is never used.
     fn issue_unused_id(&mut self) {
-        let ticket = self.join_classic(Join {
+        let ticket = self.join_classic(JoinRequest {
             require_known_member_id: true,
             session_timeout_ms: 600_000,
             ..join("a")
@@ -115,7 +115,7 @@ fn an_unused_member_id_does_not_block_deletion_or_conversion() {
 #[test]
 fn a_join_over_a_limit_is_rejected_with_that_limit() {
     let mut harness = Harness::new(&[("orders", 2)]);
-    let mut rejected = |join: Join| {
+    let mut rejected = |join: JoinRequest| {
         let ticket = harness.join_classic(join);
         harness.take_classic_response(ticket).unwrap().unwrap_err()
     };
@@ -131,7 +131,7 @@ fn a_join_over_a_limit_is_rejected_with_that_limit() {
     ]
     .map(|(protocols, text)| {
         (
-            Join {
+            JoinRequest {
                 protocols,
                 ..join("a")
             },
@@ -142,7 +142,7 @@ fn a_join_over_a_limit_is_rejected_with_that_limit() {
         assert!(rejection.to_string().contains(text), "{rejection}");
         assert_eq!(rejection.field(), Some("protocols"));
     }
-    let short = Join {
+    let short = JoinRequest {
         session_timeout_ms: 10,
         ..join("a")
     };
@@ -166,7 +166,7 @@ fn waiting_members_count_against_the_memory_limit() {
         ..GroupConfig::default()
     };
     let mut harness = Harness::with_config(&[("orders", 2)], config);
-    let large = || Join {
+    let large = || JoinRequest {
         protocols: vec![Protocol {
             name: "range".to_owned(),
             metadata: vec![0; 300_000].into(),
@@ -181,6 +181,6 @@ fn waiting_members_count_against_the_memory_limit() {
     assert!(rejected[..4].iter().all(Option::is_none), "{rejected:?}");
     assert!(matches!(
         rejected[4],
-        Some(Err(Rejection::TooManyGroups { .. }))
+        Some(Err(Rejection::MemoryLimitExceeded { .. }))
     ));
 }

@@ -2,14 +2,14 @@
 
 use super::*;
 
-fn static_join(client: &str) -> Join {
-    Join {
+fn static_join(client: &str) -> JoinRequest {
+    JoinRequest {
         instance: Some(InstanceId::new(client).unwrap()),
         ..join(client)
     }
 }
 
-fn static_caller(joined: &Joined, instance: &str) -> Caller {
+fn static_caller(joined: &JoinResponse, instance: &str) -> Caller {
     Caller {
         instance: Some(InstanceId::new(instance).unwrap()),
         ..caller(joined)
@@ -43,19 +43,22 @@ fn a_returning_static_leader_does_not_reassign() {
     for can_skip_assignment in [true, false] {
         let mut harness = Harness::new(&[("orders", 16)]);
         let [leader, _] = harness.stable_pair_of(static_join("a"), static_join("b"));
-        let ticket = harness.join_classic(Join {
+        let ticket = harness.join_classic(JoinRequest {
             can_skip_assignment,
             ..static_join("a")
         });
         let returned = harness.expect_joined(ticket);
         assert_eq!(returned.skip_assignment, can_skip_assignment);
-        let (leads, members) = if can_skip_assignment {
+        let (expected_leader, members) = if can_skip_assignment {
             (&returned.member, 2)
         } else {
             // An older client would compute an assignment if it saw itself as the leader.
             (&leader.member, 0)
         };
-        assert_eq!((&returned.leader, returned.members.len()), (leads, members));
+        assert_eq!(
+            (&returned.leader, returned.members.len()),
+            (expected_leader, members)
+        );
         let sync = harness.sync(&returned, &[(&returned, "something else")]);
         assert_eq!(harness.expect_synced(sync).assignment, "a's");
     }
@@ -65,7 +68,7 @@ fn a_returning_static_leader_does_not_reassign() {
 fn a_static_member_returning_with_other_topics_triggers_a_rebalance() {
     let mut harness = Harness::new(&[("orders", 16), ("bills", 1)]);
     let [leader, _] = harness.stable_pair_of(static_join("a"), static_join("b"));
-    let ticket = harness.join_classic(Join {
+    let ticket = harness.join_classic(JoinRequest {
         subscription: Subscription::from_topics(vec![name("bills")]).unwrap(),
         ..static_join("a")
     });

@@ -6,16 +6,16 @@ use super::*;
 fn a_member_that_does_not_rejoin_in_time_is_removed() {
     let mut harness = Harness::new(&[("orders", 2)]);
     let [leader, other] = harness.stable_pair();
-    let new = harness.join_classic(join("c"));
+    let new_member_join = harness.join_classic(join("c"));
     // The existing members send heartbeats but do not rejoin.
     for _ in 0..29 {
         harness.advance(1_000);
         assert!(harness.heartbeat(&caller(&leader)).is_err());
         assert!(harness.heartbeat(&caller(&other)).is_err());
     }
-    assert_eq!(harness.take_classic_response(new), None);
+    assert_eq!(harness.take_classic_response(new_member_join), None);
     harness.advance(1_000);
-    let joined = harness.expect_joined(new);
+    let joined = harness.expect_joined(new_member_join);
     assert_eq!((&joined.leader, joined.members.len()), (&joined.member, 1));
     let rejected = harness.heartbeat(&caller(&leader)).unwrap_err();
     assert_eq!(rejected.reason(), Reason::UnknownMember);
@@ -32,7 +32,7 @@ fn a_member_is_removed_when_its_session_expires() {
     harness.advance(1_000);
     let rejected = harness.heartbeat(&caller(&other)).unwrap_err();
     assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
-    let again = harness.join_classic(Join {
+    let again = harness.join_classic(JoinRequest {
         member: Some(other.member.clone()),
         ..join("b")
     });
@@ -64,12 +64,12 @@ fn a_leader_that_never_syncs_is_removed() {
 #[test]
 fn a_disconnected_member_is_not_waited_for() {
     let mut harness = Harness::new(&[("orders", 2)]);
-    let lost = harness.join_classic(join("a"));
-    harness.run(vec![Input::Cancelled(lost)]);
-    let joins = harness.join_classic(join("b"));
+    let cancelled_join = harness.join_classic(join("a"));
+    harness.run(vec![Input::Cancelled(cancelled_join)]);
+    let second_join = harness.join_classic(join("b"));
     harness.advance(3_000);
-    assert_eq!(harness.take_classic_response(lost), None);
-    assert_eq!(harness.expect_joined(joins).members.len(), 1);
+    assert_eq!(harness.take_classic_response(cancelled_join), None);
+    assert_eq!(harness.expect_joined(second_join).members.len(), 1);
 }
 
 #[test]

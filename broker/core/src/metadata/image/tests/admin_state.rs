@@ -1,6 +1,8 @@
 //! Draining brokers.
 
-use super::elections::{fence, isr_change, propose_isr, restart, state, three_brokers, unfence};
+use super::elections::{
+    fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
+};
 use super::*;
 use crate::metadata::command::LostWrites;
 use crate::metadata::entities::AdminState;
@@ -22,14 +24,14 @@ fn a_drained_broker_transfers_leadership_and_stays_in_sync() {
     let mut image = three_brokers();
     set_admin_state(&mut image, 1, AdminState::Drained);
     let transferred = "led by 2 under 1, in sync [1, 2, 3], eligible []";
-    assert_eq!(state(&image), transferred);
+    assert_eq!(partition_state(&image), transferred);
     set_admin_state(&mut image, 3, AdminState::Drained);
-    assert_eq!(state(&image), transferred);
+    assert_eq!(partition_state(&image), transferred);
     set_admin_state(&mut image, 3, AdminState::Active);
-    assert_eq!(state(&image), transferred, "2 is as good as 3");
+    assert_eq!(partition_state(&image), transferred, "2 is as good as 3");
     set_admin_state(&mut image, 1, AdminState::Active);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 1 under 2, in sync [1, 2, 3], eligible []"
     );
 }
@@ -40,14 +42,20 @@ fn a_drained_broker_leads_if_no_other_can() {
     set_admin_state(&mut image, 1, AdminState::Drained);
     fence(&mut image, 2);
     fence(&mut image, 3);
-    assert_eq!(state(&image), "led by 1 under 3, in sync [1], eligible [3]");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 3, in sync [1], eligible [3]"
+    );
     unfence(&mut image, 3);
-    assert_eq!(state(&image), "led by 1 under 3, in sync [1], eligible [3]");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 3, in sync [1], eligible [3]"
+    );
     let third = peer(&image, 3);
     let change = isr_change(&image, 1, &[third]);
     assert_eq!(propose_isr(&mut image, 1, change), Ok(()));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 3 under 4, in sync [1, 3], eligible []"
     );
 }
@@ -79,7 +87,7 @@ fn new_replicas_go_to_drained_brokers_only_where_there_are_too_few_others() {
             .map(|p| p.leader.unwrap().0)
             .collect();
         assert!(!leaders.contains(&1), "{leaders:?}");
-        image.broker(BrokerId(1)).unwrap().replicas
+        image.broker(BrokerId(1)).unwrap().replica_count
     };
     assert_eq!(replicas(&mut image, 1, 2), 0);
     assert_eq!(replicas(&mut image, 2, 3), 3);

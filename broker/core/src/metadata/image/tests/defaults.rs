@@ -28,7 +28,7 @@ fn defaults_out_of_bounds_or_of_a_higher_level_are_rejected_with_the_reason() {
     };
     let image = cluster(1);
     let message = "partitions is \"0\"; give 1 to 10000";
-    check(&image, |d| d.partitions = 0, "INVALID_FIELD", message);
+    check(&image, |d| d.partition_count = 0, "INVALID_FIELD", message);
     let message = "segment_bytes is 1; give 65536 to 2147483647";
     let change = |d: &mut TopicDefaults| d.config.segment_bytes = Some(1);
     check(&image, change, "INVALID_CONFIG", message);

@@ -1,6 +1,8 @@
 //! Disruption tokens, and the operator's other commands around a restart.
 
-use super::elections::{fence, isr_change, propose_isr, restart, state, three_brokers, unfence};
+use super::elections::{
+    fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
+};
 use super::*;
 use crate::limits::DISRUPTION_TOKEN_MS;
 use crate::metadata::EncodedCommand;
@@ -9,21 +11,21 @@ use crate::metadata::testing::peer;
 use crate::placement::Operation;
 
 /// Applies a command and checks that it and the image survive encoding.
-fn accept(image: &mut Image, command: Command) {
+fn apply_and_round_trip(image: &mut Image, command: Command) {
     let encoded = EncodedCommand::encode(&command, image).unwrap();
     assert_eq!(encoded.decode().as_ref(), Ok(&command));
     image.apply(&command).unwrap();
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&*image));
 }
 
-fn take(broker: u32, time_ms: i64) -> Command {
+fn take_token(broker: u32, time_ms: i64) -> Command {
     let broker = BrokerId(broker);
     Command::TakeDisruptionToken { broker, time_ms }
 }
 
 fn assert_may_not_stop(image: &Image, broker: u32, cause: &str) {
     let message = format!("broker {broker} may not stop now: {cause}");
-    assert_rejected(image, take(broker, 1), "DISRUPTION_UNSAFE", &message);
+    assert_rejected(image, take_token(broker, 1), "DISRUPTION_UNSAFE", &message);
     assert!(!image.may_any_broker_stop());
 }
 
@@ -31,19 +33,19 @@ fn assert_may_not_stop(image: &Image, broker: u32, cause: &str) {
 fn the_next_broker_waits_until_the_restarted_one_is_in_sync() {
     let mut image = three_brokers();
     assert!(image.may_any_broker_stop());
-    accept(&mut image, take(1, 0));
+    apply_and_round_trip(&mut image, take_token(1, 0));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 1, in sync [1, 2, 3], eligible []"
     );
-    assert_eq!(image.displaced_leaders().count(), 0);
+    assert_eq!(image.partitions_with_non_preferred_leader().count(), 0);
     assert_may_not_stop(&image, 2, "broker 1 is about to stop");
     restart(&mut image, 1, LostWrites::None);
     assert_may_not_stop(&image, 2, "broker 1 is down");
     unfence(&mut image, 1);
     let too_few = "partition default/orders/0 would have too few in-sync replicas (minimum 2)";
     assert_may_not_stop(&image, 2, too_few);
-    accept(&mut image.clone(), take(1, 0));
+    apply_and_round_trip(&mut image.clone(), take_token(1, 0));
 
     let all = isr_change(&image, 2, &[peer(&image, 1), peer(&image, 3)]);
     propose_isr(&mut image, 2, all).unwrap();
@@ -53,30 +55,30 @@ fn the_next_broker_waits_until_the_restarted_one_is_in_sync() {
         .unwrap()
         .commands
     {
-        accept(&mut image, command);
+        apply_and_round_trip(&mut image, command);
     }
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 1 under 2, in sync [1, 2, 3], eligible []"
     );
-    accept(&mut image, take(2, 1));
+    apply_and_round_trip(&mut image, take_token(2, 1));
 }
 
 #[test]
-fn a_token_ends_only_by_return_expiry_or_fault() {
+fn a_token_ends_only_by_return_expiry_or_fencing() {
     let mut with_token = three_brokers();
-    accept(&mut with_token, take(1, 0));
+    apply_and_round_trip(&mut with_token, take_token(1, 0));
     create_topic(&mut with_token, "unrelated", 2, 1);
     let return_token = |broker| Command::ReturnDisruptionToken {
         broker: BrokerId(broker),
     };
-    accept(&mut with_token, return_token(2));
+    apply_and_round_trip(&mut with_token, return_token(2));
     assert_may_not_stop(&with_token, 2, "broker 1 is about to stop");
 
-    accept(&mut with_token.clone(), take(2, DISRUPTION_TOKEN_MS));
+    apply_and_round_trip(&mut with_token.clone(), take_token(2, DISRUPTION_TOKEN_MS));
     let mut returned = with_token.clone();
-    accept(&mut returned, return_token(1));
-    assert!(returned.may_any_broker_stop() && state(&returned).starts_with("led by 1"));
+    apply_and_round_trip(&mut returned, return_token(1));
+    assert!(returned.may_any_broker_stop() && partition_state(&returned).starts_with("led by 1"));
     fence(&mut with_token, 3);
     assert_eq!(with_token.disruption_token(), None);
     assert_may_not_stop(&with_token, 1, "broker 3 is down");
@@ -89,8 +91,8 @@ fn a_topic_that_needs_all_of_its_replicas_blocks_no_restart() {
         let mut topic = create("strict", 1, 3);
         topic.replication_factor = Some(replicas);
         topic.config.min_in_sync_replicas = Some(replicas);
-        accept(&mut image, Command::CreateTopic(topic));
-        accept(&mut image, take(1, 0));
+        apply_and_round_trip(&mut image, Command::CreateTopic(topic));
+        apply_and_round_trip(&mut image, take_token(1, 0));
     }
 }
 
@@ -98,7 +100,7 @@ fn a_topic_that_needs_all_of_its_replicas_blocks_no_restart() {
 fn a_rack_set_by_command_survives_a_restart() {
     let mut image = three_brokers();
     let (broker, rack) = (BrokerId(2), "zone-b".to_owned());
-    accept(&mut image, Command::SetRack { broker, rack });
+    apply_and_round_trip(&mut image, Command::SetRack { broker, rack });
     restart(&mut image, 2, LostWrites::None);
     assert_eq!(image.broker(broker).unwrap().rack, "zone-b");
 }
@@ -125,7 +127,7 @@ fn the_second_of_two_lost_disks_has_the_last_copy() {
     let mut image = cluster(5);
     let mut topic = create("pair", 1, 1);
     (topic.replication_factor, topic.config.min_in_sync_replicas) = (Some(2), Some(2));
-    accept(&mut image, Command::CreateTopic(topic));
+    apply_and_round_trip(&mut image, Command::CreateTopic(topic));
     fence(&mut image, 1);
     fence(&mut image, 2);
     let replace = |old| Operation::Replace {
@@ -134,7 +136,7 @@ fn the_second_of_two_lost_disks_has_the_last_copy() {
         accept_loss: false,
     };
     for command in replace(1).plan(&image).unwrap().commands {
-        accept(&mut image, command);
+        apply_and_round_trip(&mut image, command);
     }
     assert!(matches!(
         replace(2).plan(&image),

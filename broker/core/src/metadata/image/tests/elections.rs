@@ -6,7 +6,7 @@ use super::*;
 use crate::ids::Peer;
 use crate::metadata::command::LostWrites;
 use crate::metadata::entities::LogEnd;
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRejected, InSyncResults};
+use crate::metadata::in_sync::{AlterIsr, IsrChange, IsrChangeRejected, IsrChangeResults};
 use crate::metadata::log_ends::ReportLogEnds;
 use crate::metadata::testing::peer;
 use crate::metadata::topic_config::Durability;
@@ -21,14 +21,14 @@ pub(super) fn three_brokers() -> Image {
     let mut image = cluster(3);
     create_topic(&mut image, "orders", 1, 1);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 1 under 0, in sync [1, 2, 3], eligible []"
     );
     image
 }
 
 /// Formats the partition's leader, ISR and eligible replicas.
-pub(super) fn state(image: &Image) -> String {
+pub(super) fn partition_state(image: &Image) -> String {
     let partition = image.partition(KEY).unwrap();
     let numbers = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect::<Vec<_>>();
     format!(
@@ -57,38 +57,38 @@ pub(super) fn restart(image: &mut Image, broker: u32, lost_writes: LostWrites) {
     let incarnations = [broker.into(), 100 + u128::from(image.revision().0)];
     let mut register = registration(broker.into(), &incarnations);
     register.lost_writes = lost_writes;
-    let known = image.broker(BrokerId(broker)).unwrap().incarnation;
-    register.incarnations.insert(0, known);
+    let recorded_incarnation = image.broker(BrokerId(broker)).unwrap().incarnation;
+    register.incarnations.insert(0, recorded_incarnation);
     let Applied::BrokerRegistered(registered) = image.apply(&register.into()).unwrap() else {
         panic!("expected a broker registration");
     };
     assert!(!registered.rolled_back && registered.led_partitions.is_empty());
 }
 
-pub(super) fn isr_change(image: &Image, leader: u32, members: &[Peer]) -> InSyncChange {
+pub(super) fn isr_change(image: &Image, leader: u32, members: &[Peer]) -> IsrChange {
     let partition = image.partition(KEY).unwrap();
     assert_eq!(partition.leader, Some(BrokerId(leader)));
-    InSyncChange {
+    IsrChange {
         resign_in_favor_of: None,
         partition: KEY,
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.epoch,
-        in_sync: members.to_vec(),
+        in_sync_followers: members.to_vec(),
     }
 }
 
 pub(super) fn propose_isr(
     image: &mut Image,
     leader: u32,
-    change: InSyncChange,
-) -> Result<(), InSyncRejected> {
-    let command = Command::ChangeInSync(ChangeInSync {
+    change: IsrChange,
+) -> Result<(), IsrChangeRejected> {
+    let command = Command::AlterIsr(AlterIsr {
         broker: BrokerId(leader),
         changes: vec![change],
     });
     let before = image.clone();
     match image.apply(&command).unwrap() {
-        Applied::InSync(InSyncResults { rejected, .. }) => match rejected.first() {
+        Applied::InSync(IsrChangeResults { rejected, .. }) => match rejected.first() {
             Some((_, reason)) => {
                 assert_eq!(image, &before);
                 Err(*reason)
@@ -104,13 +104,13 @@ fn the_next_in_sync_replica_replaces_a_fenced_leader() {
     let mut image = three_brokers();
     fence(&mut image, 1);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 1, in sync [2, 3], eligible []"
     );
     assert_eq!(image.partition(KEY).unwrap().epoch, 1);
     unfence(&mut image, 1);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 1, in sync [2, 3], eligible []"
     );
     let again = Command::UnfenceBroker(peer(&image, 1));
@@ -124,19 +124,25 @@ fn the_last_in_sync_replica_stays_and_leads_when_it_is_back() {
         fence(&mut image, broker);
     }
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by none under 3, in sync [3], eligible [2]"
     );
     unfence(&mut image, 1);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by none under 3, in sync [3], eligible [2]"
     );
     let mut other = image.clone();
     unfence(&mut image, 3);
-    assert_eq!(state(&image), "led by 3 under 4, in sync [3], eligible [2]");
+    assert_eq!(
+        partition_state(&image),
+        "led by 3 under 4, in sync [3], eligible [2]"
+    );
     unfence(&mut other, 2);
-    assert_eq!(state(&other), "led by 2 under 4, in sync [2], eligible [3]");
+    assert_eq!(
+        partition_state(&other),
+        "led by 2 under 4, in sync [2], eligible [3]"
+    );
 }
 
 #[test]
@@ -144,7 +150,7 @@ fn a_restarted_broker_is_fenced_and_leads_nothing() {
     let mut image = three_brokers();
     restart(&mut image, 1, LostWrites::None);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 1, in sync [2, 3], eligible []"
     );
     assert!(image.broker(BrokerId(1)).unwrap().fenced);
@@ -159,7 +165,10 @@ fn the_only_broker_is_never_fenced() {
     let mut lossy = registration(1, &[1, 2]);
     lossy.lost_writes = LostWrites::Any;
     image.apply(&lossy.into()).unwrap();
-    assert_eq!(state(&image), "led by 1 under 1, in sync [1], eligible []");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 1, in sync [1], eligible []"
+    );
 }
 
 #[test]
@@ -174,30 +183,39 @@ fn a_replica_that_may_have_lost_records_is_no_longer_eligible() {
     let mut image = three_brokers();
     fence(&mut image, 3);
     fence(&mut image, 1);
-    assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible [1]");
+    assert_eq!(
+        partition_state(&image),
+        "led by 2 under 1, in sync [2], eligible [1]"
+    );
 
     let mut synced = image.clone();
     restart(&mut synced, 1, LostWrites::Unsynced);
     assert_eq!(
-        state(&synced),
+        partition_state(&synced),
         "led by 2 under 1, in sync [2], eligible [1]"
     );
     restart(&mut synced, 1, LostWrites::Any);
-    assert_eq!(state(&synced), "led by 2 under 1, in sync [2], eligible []");
+    assert_eq!(
+        partition_state(&synced),
+        "led by 2 under 1, in sync [2], eligible []"
+    );
 
     replicated(&mut image);
     restart(&mut image, 2, LostWrites::Unsynced);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by none under 2, in sync [], eligible [1]"
     );
     unfence(&mut image, 2);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by none under 2, in sync [], eligible [1]"
     );
     unfence(&mut image, 1);
-    assert_eq!(state(&image), "led by 1 under 3, in sync [1], eligible []");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 3, in sync [1], eligible []"
+    );
 }
 
 /// Reports a broker's log end.
@@ -233,35 +251,45 @@ fn after_a_power_loss(durability: Durability, lost_writes: LostWrites) -> Image 
 fn after_a_power_loss_the_longest_log_leads_once_all_have_reported() {
     let mut image = after_a_power_loss(Durability::Replicated, LostWrites::Unsynced);
     let leaderless = "led by none under 3, in sync [], eligible []";
-    assert_eq!(state(&image), leaderless);
-    let awaited = |image: &Image, broker| image.awaited_log_ends(BrokerId(broker)).count();
-    assert_eq!(awaited(&image, 1), 1);
+    assert_eq!(partition_state(&image), leaderless);
+    let awaited_count = |image: &Image, broker| image.awaited_log_ends(BrokerId(broker)).count();
+    assert_eq!(awaited_count(&image, 1), 1);
     assert_eq!(
         report_log_end(&mut image, 1, 0, 70),
         Applied::LogEndsReported
     );
-    assert_eq!((awaited(&image, 1), awaited(&image, 3)), (0, 1));
+    assert_eq!((awaited_count(&image, 1), awaited_count(&image, 3)), (0, 1));
     assert_eq!(
         report_log_end(&mut image, 1, 0, 99),
         Applied::NoChange,
         "already reported"
     );
     report_log_end(&mut image, 2, 0, 80);
-    assert_eq!(state(&image), leaderless, "broker 3 may have a longer log");
+    assert_eq!(
+        partition_state(&image),
+        leaderless,
+        "broker 3 may have a longer log"
+    );
 
     let mut other = image.clone();
     report_log_end(&mut other, 3, 0, 60);
-    assert_eq!(state(&other), "led by 2 under 4, in sync [2], eligible []");
+    assert_eq!(
+        partition_state(&other),
+        "led by 2 under 4, in sync [2], eligible []"
+    );
     assert_eq!(other.partition(KEY).unwrap().loss_epoch, LeaderEpoch(4));
 
     report_log_end(&mut image, 3, 1, 75);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         leaderless,
         "the later epoch wins, and 3 is fenced"
     );
     unfence(&mut image, 3);
-    assert_eq!(state(&image), "led by 3 under 4, in sync [3], eligible []");
+    assert_eq!(
+        partition_state(&image),
+        "led by 3 under 4, in sync [3], eligible []"
+    );
     let second = peer(&image, 2);
     let change = isr_change(&image, 3, &[second]);
     assert_eq!(propose_isr(&mut image, 3, change), Ok(()));
@@ -269,7 +297,7 @@ fn after_a_power_loss_the_longest_log_leads_once_all_have_reported() {
 }
 
 #[test]
-fn an_out_of_sync_replica_leads_if_it_kept_what_all_others_lost() {
+fn an_out_of_sync_replica_leads_if_it_has_records_that_all_others_lost() {
     let mut image = three_brokers();
     let change = update(&image, "orders", |update| {
         update.config.durability = Some(Durability::Replicated);
@@ -283,17 +311,23 @@ fn an_out_of_sync_replica_leads_if_it_kept_what_all_others_lost() {
     let mut other = image.clone();
     report_log_end(&mut other, 2, 0, 50);
     unfence(&mut other, 1);
-    assert_eq!(state(&other), "led by 1 under 3, in sync [1], eligible []");
+    assert_eq!(
+        partition_state(&other),
+        "led by 1 under 3, in sync [1], eligible []"
+    );
 
     unfence(&mut image, 3);
     report_log_end(&mut image, 2, 0, 50);
     unfence(&mut image, 1);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by none under 2, in sync [], eligible []"
     );
     report_log_end(&mut image, 3, 0, 70);
-    assert_eq!(state(&image), "led by 3 under 3, in sync [3], eligible []");
+    assert_eq!(
+        partition_state(&image),
+        "led by 3 under 3, in sync [3], eligible []"
+    );
 }
 
 #[test]
@@ -304,19 +338,22 @@ fn a_restarted_broker_must_report_its_log_end_again() {
     restart(&mut image, 2, LostWrites::Unsynced);
     report_log_end(&mut image, 3, 0, 60);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by none under 3, in sync [], eligible []"
     );
     report_log_end(&mut image, 2, 0, 65);
-    assert_eq!(state(&image), "led by 1 under 4, in sync [1], eligible []");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 4, in sync [1], eligible []"
+    );
 }
 
 #[test]
 fn a_running_leader_clears_the_last_known_replicas() {
     let mut image = three_brokers();
     restart(&mut image, 3, LostWrites::Any);
-    let known = |image: &Image| image.partition(KEY).unwrap().last_known.len();
-    assert_eq!(known(&image), 1);
+    let last_known_count = |image: &Image| image.partition(KEY).unwrap().last_known.len();
+    assert_eq!(last_known_count(&image), 1);
     let leader = peer(&image, 1);
     let confirm = Command::ConfirmIncarnation(ConfirmIncarnation {
         broker: leader.broker,
@@ -324,7 +361,7 @@ fn a_running_leader_clears_the_last_known_replicas() {
         incarnation: incarnation(9),
     });
     image.apply(&confirm).unwrap();
-    assert_eq!(known(&image), 0);
+    assert_eq!(last_known_count(&image), 0);
 }
 
 #[test]
@@ -335,7 +372,7 @@ fn no_leader_is_elected_automatically_after_synced_writes_were_lost() {
         report_log_end(&mut image, broker, 0, 70);
     }
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by none under 3, in sync [], eligible []"
     );
 }
@@ -347,16 +384,19 @@ fn a_leader_expands_and_shrinks_the_isr() {
     let change = isr_change(&image, 1, &[second]);
     assert_eq!(propose_isr(&mut image, 1, change), Ok(()));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 1 under 0, in sync [1, 2], eligible []"
     );
     let change = isr_change(&image, 1, &[]);
     assert_eq!(propose_isr(&mut image, 1, change), Ok(()));
-    assert_eq!(state(&image), "led by 1 under 0, in sync [1], eligible [2]");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 0, in sync [1], eligible [2]"
+    );
     let change = isr_change(&image, 1, &[third]);
     assert_eq!(propose_isr(&mut image, 1, change), Ok(()));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 1 under 0, in sync [1, 3], eligible []"
     );
     assert_eq!(image.partition(KEY).unwrap().epoch, 3);
@@ -368,7 +408,7 @@ fn a_stale_or_invalid_isr_change_is_rejected() {
     create_topic(&mut image, "orders", 1, 1);
     let second = peer(&image, 2);
     let good = isr_change(&image, 1, &[second]);
-    let mut check = |change: &dyn Fn(&mut InSyncChange), leader, rejected| {
+    let mut check = |change: &dyn Fn(&mut IsrChange), leader, rejected| {
         let mut changed = good.clone();
         change(&mut changed);
         assert_eq!(propose_isr(&mut image, leader, changed), Err(rejected));
@@ -376,20 +416,28 @@ fn a_stale_or_invalid_isr_change_is_rejected() {
     check(
         &|change| change.partition.index = 1,
         1,
-        InSyncRejected::TopicDeleted,
+        IsrChangeRejected::TopicDeleted,
     );
-    check(&|_| {}, 2, InSyncRejected::NotLeader);
+    check(&|_| {}, 2, IsrChangeRejected::NotLeader);
     let current = LeaderEpoch(0);
-    let stale = InSyncRejected::StaleLeaderEpoch { current };
+    let stale = IsrChangeRejected::StaleLeaderEpoch { current };
     check(&|change| change.leader_epoch.0 += 1, 1, stale);
-    let stale = InSyncRejected::StalePartitionEpoch { current: 0 };
+    let stale = IsrChangeRejected::StalePartitionEpoch { current: 0 };
     check(&|change| change.partition_epoch += 1, 1, stale);
     let broker = BrokerId(4);
-    let absent = InSyncRejected::NotReplica { broker };
-    check(&|change| change.in_sync[0].broker = broker, 1, absent);
+    let absent = IsrChangeRejected::NotReplica { broker };
+    check(
+        &|change| change.in_sync_followers[0].broker = broker,
+        1,
+        absent,
+    );
     let broker = BrokerId(2);
-    let restarted = InSyncRejected::NotLive { broker };
-    check(&|change| change.in_sync[0].epoch.0 += 1, 1, restarted);
+    let restarted = IsrChangeRejected::NotLive { broker };
+    check(
+        &|change| change.in_sync_followers[0].epoch.0 += 1,
+        1,
+        restarted,
+    );
 
     fence(&mut image, 2);
     let change = isr_change(&image, 1, &[second]);
@@ -402,13 +450,13 @@ fn new_partitions_are_led_by_live_brokers() {
     fence(&mut image, 1);
     create_topic(&mut image, "orders", 1, 1);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 0, in sync [2, 3], eligible []"
     );
     let mut single = create("single", 2, 4);
     single.replication_factor = Some(1);
     image.apply(&Command::CreateTopic(single)).unwrap();
-    let replica_count = |broker| image.broker(BrokerId(broker)).unwrap().replicas;
+    let replica_count = |broker| image.broker(BrokerId(broker)).unwrap().replica_count;
     assert_eq!(
         (replica_count(1), replica_count(2), replica_count(3)),
         (1, 3, 3)

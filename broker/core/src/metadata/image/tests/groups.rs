@@ -17,7 +17,7 @@ fn create_groups_topic(id: u128) -> Command {
     })
 }
 
-fn with_groups(brokers: u32) -> Image {
+fn cluster_with_groups_topic(brokers: u32) -> Image {
     let mut image = cluster(brokers);
     create_topic(&mut image, "orders", 1, 1);
     let id = topic_id(ID);
@@ -28,7 +28,7 @@ fn with_groups(brokers: u32) -> Image {
 
 #[test]
 fn the_groups_topic_is_found_only_by_id() {
-    let mut image = with_groups(1);
+    let mut image = cluster_with_groups_topic(1);
     assert_eq!(cluster(1).groups_topic(), None);
     assert_eq!(image.groups_topic(), Some(topic_id(ID)));
     let topic = image.topic_by_id(topic_id(ID)).unwrap().clone();
@@ -54,7 +54,7 @@ fn the_groups_topic_is_found_only_by_id() {
 #[test]
 fn the_groups_topic_has_one_replica_per_broker_up_to_three() {
     for (brokers, replicas, in_sync) in [(1, 1, 1), (2, 2, 1), (3, 3, 2), (5, 3, 2)] {
-        let image = with_groups(brokers);
+        let image = cluster_with_groups_topic(brokers);
         let topic = image.topic_by_id(topic_id(ID)).unwrap();
         assert_eq!(topic.partitions.len(), 16);
         assert!(
@@ -65,7 +65,7 @@ fn the_groups_topic_has_one_replica_per_broker_up_to_three() {
         );
         assert_eq!(topic.min_in_sync(), in_sync);
         assert_eq!(topic.config.validate(replicas as u32), Ok(()));
-        let replica_total: usize = image.brokers().map(|broker| broker.replicas).sum();
+        let replica_total: usize = image.brokers().map(|broker| broker.replica_count).sum();
         let orders_replicas = replicas;
         assert_eq!(replica_total, 16 * replicas + orders_replicas);
     }
@@ -73,7 +73,7 @@ fn the_groups_topic_has_one_replica_per_broker_up_to_three() {
 
 #[test]
 fn the_groups_topic_grows_with_the_cluster_up_to_three_replicas() {
-    let mut image = with_groups(1);
+    let mut image = cluster_with_groups_topic(1);
     for (broker, replicas) in [(2, 2), (3, 3), (4, 3)] {
         image.apply(&register(broker, &[broker])).unwrap();
         let topic = image.topic_by_id(topic_id(ID)).unwrap();
@@ -90,7 +90,7 @@ fn the_groups_topic_grows_with_the_cluster_up_to_three_replicas() {
 
 #[test]
 fn no_setting_of_the_groups_topic_follows_the_defaults() {
-    let image = with_groups(1);
+    let image = cluster_with_groups_topic(1);
     let defaults = |number: u64| EffectiveConfig {
         retention_ms: Retention::Bounded(number),
         retention_bytes: Retention::Bounded(number),
@@ -121,12 +121,12 @@ fn no_setting_of_the_groups_topic_follows_the_defaults() {
 
 #[test]
 fn the_groups_topic_cannot_be_changed_or_deleted() {
-    let image = with_groups(1);
+    let image = cluster_with_groups_topic(1);
     let id = topic_id(ID);
     let change = Command::UpdateTopic(UpdateTopic {
         id,
         expected_revision: image.topic_by_id(id).unwrap().revision,
-        partitions: Some(17),
+        partition_count: Some(17),
         replication_factor: None,
         assignments: Vec::new(),
         config: crate::metadata::TopicConfig::default(),
@@ -147,7 +147,7 @@ fn the_groups_topic_cannot_be_changed_or_deleted() {
 
 #[test]
 fn a_registration_raises_the_groups_topics_leader_epochs() {
-    let mut image = with_groups(1);
+    let mut image = cluster_with_groups_topic(1);
     let applied = image.apply(&register(1, &[1, 9])).unwrap();
     let Applied::BrokerRegistered(registered) = applied else {
         panic!("expected a broker registration");
@@ -169,7 +169,7 @@ fn a_registration_raises_the_groups_topics_leader_epochs() {
 #[test]
 fn a_cluster_without_brokers_or_of_a_lower_level_has_no_groups_topic() {
     let mut image = Image::default();
-    image.apply(&form()).unwrap();
+    image.apply(&form_cluster()).unwrap();
     let message = "replication_factor is 1, there are 0 brokers; lower it or add brokers";
     assert_rejected(
         &image,

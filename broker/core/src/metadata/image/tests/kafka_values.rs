@@ -13,10 +13,10 @@ fn create_with_setting(topic: &str, number: u128, key: &str, value: &str) -> Cre
 #[test]
 fn kafka_values_and_long_names_need_their_feature_level() {
     let image = level_2();
-    assert!(!image.supports(KAFKA_LEVEL));
+    assert!(!image.supports_feature_level(KAFKA_LEVEL));
     let hinted = create_with_setting("t", 9, "compression.type", "lz4");
     let long = create(&"n".repeat(NAME_BYTES_MAX), 9, 1);
-    assert!(!image.can_store(&long.name));
+    assert!(!image.supports_topic_name(&long.name));
     let with_factor = update(&image, "payments", |update| {
         update.replication_factor = Some(1);
         update.config = hinted.config.clone();
@@ -65,6 +65,6 @@ fn long_values_are_bounded_over_all_topics() {
     }
     let error = image.apply(&create(count)).unwrap_err();
     assert!(matches!(error, Rejected::LimitExceeded { .. }), "{error}");
-    let grow = update(&image, "t0", |update| update.partitions = Some(2));
+    let grow = update(&image, "t0", |update| update.partition_count = Some(2));
     image.apply(&grow).unwrap();
 }

@@ -1,6 +1,6 @@
 //! Partition moves and broker decommissioning.
 
-use super::elections::{fence, isr_change, propose_isr, restart, state, unfence};
+use super::elections::{fence, isr_change, partition_state, propose_isr, restart, unfence};
 use super::*;
 use crate::ids::{PartitionIdx, Peer};
 use crate::limits::REPLICAS_CATCHING_UP_MAX;
@@ -9,7 +9,7 @@ use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::testing::peer;
 
-const FIRST: headwater_log::PartitionKey = headwater_log::PartitionKey {
+const FIRST_PARTITION: headwater_log::PartitionKey = headwater_log::PartitionKey {
     topic: topic_id(1).0,
     index: 0,
 };
@@ -24,13 +24,13 @@ fn four_brokers() -> Image {
 
 /// The partition's current and target replicas.
 fn replicas(image: &Image) -> (Vec<u32>, Vec<u32>) {
-    let partition = image.partition(FIRST).unwrap();
+    let partition = image.partition(FIRST_PARTITION).unwrap();
     let numbers = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect();
     (numbers(&partition.replicas), numbers(&partition.moving_to))
 }
 
 fn replica_counts(image: &Image) -> Vec<usize> {
-    image.brokers().map(|broker| broker.replicas).collect()
+    image.brokers().map(|broker| broker.replica_count).collect()
 }
 
 fn replica_move(index: u32, replicas: &[u32]) -> ReplicaMove {
@@ -83,7 +83,7 @@ fn a_replica_leaves_once_the_new_one_is_in_sync() {
     set_isr(&mut image, 1, &[2, 3, 4]);
     assert_eq!(replicas(&image), ([1, 4, 3].into(), vec![]));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 1 under 1, in sync [1, 3, 4], eligible []"
     );
     assert_eq!(replica_counts(&image), [1, 0, 1, 1]);
@@ -96,7 +96,7 @@ fn a_removed_leader_yields_to_the_first_replica() {
     set_isr(&mut image, 1, &[2, 3, 4]);
     assert_eq!(replicas(&image), ([4, 3, 2].into(), vec![]));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 4 under 2, in sync [2, 3, 4], eligible []"
     );
 }
@@ -107,7 +107,7 @@ fn reordering_the_replicas_changes_the_leader_immediately() {
     move_to(&mut image, &[2, 1, 3]);
     assert_eq!(replicas(&image), ([2, 1, 3].into(), vec![]));
     let led_by_2 = "led by 2 under 1, in sync [1, 2, 3], eligible []";
-    assert_eq!(state(&image), led_by_2);
+    assert_eq!(partition_state(&image), led_by_2);
     assert_eq!(move_to(&mut image, &[2, 1, 3]), Applied::NoChange);
     // After broker 2 restarts, another replica leads until the same move is requested again.
     restart(&mut image, 2, LostWrites::None);
@@ -115,7 +115,7 @@ fn reordering_the_replicas_changes_the_leader_immediately() {
     set_isr(&mut image, 1, &[2, 3]);
     assert_eq!(move_to(&mut image, &[2, 1, 3]), Applied::ReplicasReassigned);
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 3, in sync [1, 2, 3], eligible []"
     );
 }
@@ -141,7 +141,7 @@ fn concurrent_catch_ups_per_broker_are_limited() {
     let mut topic = create("orders", 1, partitions);
     topic.replication_factor = Some(1);
     image.apply(&Command::CreateTopic(topic)).unwrap();
-    let on_4 = |image: &Image| image.broker(BrokerId(4)).unwrap().replicas;
+    let on_4 = |image: &Image| image.broker(BrokerId(4)).unwrap().replica_count;
     let before = on_4(&image);
     let moves: Vec<_> = (0..partitions)
         .map(|index| replica_move(index, &[4]))
@@ -182,20 +182,23 @@ fn an_invalid_move_is_rejected() {
 #[test]
 fn an_unclean_election_gives_a_leaderless_partition_a_leader() {
     let mut image = four_brokers();
-    let lead = |broker| Command::ElectUncleanLeader {
-        partition: FIRST,
+    let elect_unclean = |broker| Command::ElectUncleanLeader {
+        partition: FIRST_PARTITION,
         broker: BrokerId(broker),
     };
     let message = "partition is \"default/orders/0\"; broker 1 already leads the partition";
-    assert_rejected(&image, lead(2), "INVALID_FIELD", message);
+    assert_rejected(&image, elect_unclean(2), "INVALID_FIELD", message);
     for broker in [2, 3, 1] {
         restart(&mut image, broker, LostWrites::Any);
     }
     unfence(&mut image, 3);
     let message = "broker is \"2\"; name a live broker that holds a replica of default/orders/0";
-    assert_rejected(&image, lead(2), "INVALID_FIELD", message);
-    assert_eq!(image.apply(&lead(3)), Ok(Applied::UncleanLeaderElected));
-    let partition = image.partition(FIRST).unwrap();
+    assert_rejected(&image, elect_unclean(2), "INVALID_FIELD", message);
+    assert_eq!(
+        image.apply(&elect_unclean(3)),
+        Ok(Applied::UncleanLeaderElected)
+    );
+    let partition = image.partition(FIRST_PARTITION).unwrap();
     assert_eq!(partition.leader, Some(BrokerId(3)));
     assert_eq!(partition.loss_epoch, partition.leader_epoch);
     assert!(partition.last_known.is_empty());
@@ -206,20 +209,26 @@ fn electing_the_current_leader_drops_eligible_replicas_before_recording_a_loss()
     let mut image = four_brokers();
     fence(&mut image, 2);
     fence(&mut image, 3);
-    let (partition, broker) = (FIRST, BrokerId(1));
-    assert!(!image.partition(FIRST).unwrap().eligible.is_empty());
+    let (partition, broker) = (FIRST_PARTITION, BrokerId(1));
+    assert!(
+        !image
+            .partition(FIRST_PARTITION)
+            .unwrap()
+            .eligible
+            .is_empty()
+    );
     for is_lost in [false, true] {
         image
             .apply(&Command::ElectUncleanLeader { partition, broker })
             .unwrap();
-        let partition = image.partition(FIRST).unwrap();
+        let partition = image.partition(FIRST_PARTITION).unwrap();
         assert_eq!(partition.eligible, []);
         assert_eq!(partition.loss_epoch == partition.leader_epoch, is_lost);
     }
 }
 
 #[test]
-fn a_lower_replication_factor_keeps_the_target_that_is_up() {
+fn a_lower_replication_factor_keeps_the_live_target_replica() {
     let mut image = cluster(4);
     let mut topic = create("orders", 1, 1);
     topic.replication_factor = Some(2);
@@ -238,7 +247,7 @@ fn settings_can_change_with_fewer_remaining_brokers_than_replicas() {
     set_admin_state(&mut image, 3, AdminState::Leaving);
     let edit = update(&image, "orders", |it| it.config.segment_ms = Some(60_000));
     image.apply(&edit).unwrap();
-    let grow = update(&image, "orders", |it| it.partitions = Some(2));
+    let grow = update(&image, "orders", |it| it.partition_count = Some(2));
     assert!(matches!(
         image.apply(&grow),
         Err(Rejected::NotEnoughBrokers { .. })
@@ -253,11 +262,14 @@ fn the_replacement_of_a_lost_disk_starts_empty_if_loss_is_accepted() {
     image.apply(&Command::CreateTopic(topic)).unwrap();
     fence(&mut image, 1);
     move_to(&mut image, &[2]);
-    let (partition, broker) = (FIRST, BrokerId(2));
-    let lead = Command::ElectUncleanLeader { partition, broker };
-    image.apply(&lead).unwrap();
+    let (partition, broker) = (FIRST_PARTITION, BrokerId(2));
+    let elect_unclean = Command::ElectUncleanLeader { partition, broker };
+    image.apply(&elect_unclean).unwrap();
     assert_eq!(replicas(&image), ([2].into(), vec![]));
-    assert_eq!(state(&image), "led by 2 under 3, in sync [2], eligible []");
+    assert_eq!(
+        partition_state(&image),
+        "led by 2 under 3, in sync [2], eligible []"
+    );
 }
 
 #[test]

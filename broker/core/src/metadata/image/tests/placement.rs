@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::metadata::command::LostWrites;
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
+use crate::metadata::in_sync::{AlterIsr, IsrChange};
 use crate::metadata::testing::peer;
 
 /// Changes the replication factor of `orders`.
@@ -30,15 +30,15 @@ fn replicas(image: &Image) -> Vec<Vec<u32>> {
 /// Makes the leader, broker 1, set a partition's ISR to itself and `members`.
 fn set_isr(image: &mut Image, index: u32, members: &[u32]) {
     let partition = &partitions(image)[index as usize];
-    let change = InSyncChange {
+    let change = IsrChange {
         resign_in_favor_of: None,
         partition: topic_id(1).partition(crate::ids::PartitionIdx(index)),
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.epoch,
-        in_sync: members.iter().map(|broker| peer(image, *broker)).collect(),
+        in_sync_followers: members.iter().map(|broker| peer(image, *broker)).collect(),
     };
     let (broker, changes) = (BrokerId(1), vec![change]);
-    let change = Command::ChangeInSync(ChangeInSync { broker, changes });
+    let change = Command::AlterIsr(AlterIsr { broker, changes });
     let Applied::InSync(results) = image.apply(&change).unwrap() else {
         panic!("expected ISR results");
     };
@@ -74,7 +74,7 @@ fn partitions_are_spread_over_the_brokers() {
     let third = &image.topic(&name("a")).unwrap().partitions[2];
     assert_eq!(third.leader, Some(BrokerId(3)));
     assert_eq!(third.isr, [BrokerId(1), BrokerId(3), BrokerId(4)]);
-    let counts: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
+    let counts: Vec<_> = image.brokers().map(|broker| broker.replica_count).collect();
     assert_eq!(counts, [3, 4, 4, 4]);
 }
 
@@ -88,7 +88,7 @@ fn new_replicas_go_to_the_least_loaded_brokers_and_start_out_of_sync() {
         assert_eq!(partition.isr, [BrokerId(1)]);
         assert_eq!(partition.epoch, 1);
     }
-    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
+    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replica_count).collect();
     assert_eq!(replica_counts, [3, 2, 1]);
     set_replication_factor(&mut image, 3);
     assert_eq!(replicas(&image), [[1, 2, 3], [1, 3, 2], [1, 2, 3]]);
@@ -122,7 +122,7 @@ fn shrinking_removes_out_of_sync_replicas_first_and_never_the_leader() {
     set_replication_factor(&mut image, 1);
     assert_eq!(replicas(&image), [[1], [1]]);
     assert_eq!(partitions(&image)[1].isr, [BrokerId(1)]);
-    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
+    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replica_count).collect();
     assert_eq!(replica_counts, [2, 0, 0]);
 }
 

@@ -4,12 +4,12 @@ use std::ops::Range;
 
 use super::*;
 use crate::limits::{NAMED_PRODUCER_UNUSED_MS_MIN, NAMED_PRODUCERS_MAX, PRODUCER_ID_BLOCK_MAX};
-use crate::metadata::testing::{allocate, init_producer};
+use crate::metadata::testing::{allocate_producer_ids, init_producer};
 
 /// The wall-clock time in these tests.
 const NOW_MS: i64 = 1_700_000_000_000;
 
-fn named(id: i64, epoch: i16, last_used_ms: i64) -> Result<Applied, Rejected> {
+fn named_producer_result(id: i64, epoch: i16, last_used_ms: i64) -> Result<Applied, Rejected> {
     Ok(Applied::NamedProducer(NamedProducer {
         id: ProducerId(id),
         epoch,
@@ -25,17 +25,29 @@ fn producer_ids_are_unique() {
             ProducerId(range.start)..ProducerId(range.end),
         ))
     };
-    assert_eq!(image.apply(&allocate(1_000)), block(1..1_001));
-    assert_eq!(image.apply(&allocate(1)), block(1_001..1_002));
+    assert_eq!(image.apply(&allocate_producer_ids(1_000)), block(1..1_001));
+    assert_eq!(image.apply(&allocate_producer_ids(1)), block(1_001..1_002));
     for count in [0, PRODUCER_ID_BLOCK_MAX + 1] {
         let message = format!("count is \"{count}\"; give 1 to 1000000");
-        assert_rejected(&image, allocate(count), "INVALID_FIELD", &message);
+        assert_rejected(
+            &image,
+            allocate_producer_ids(count),
+            "INVALID_FIELD",
+            &message,
+        );
     }
-    assert_eq!(image.apply(&init_producer("p", 1)), named(1_002, 0, 1));
-    assert_eq!(image.apply(&allocate(1)), block(1_003..1_004));
-    image.next_producer = ProducerId(i64::MAX - 5);
     assert_eq!(
-        image.apply(&allocate(10)).unwrap_err().reason().name(),
+        image.apply(&init_producer("p", 1)),
+        named_producer_result(1_002, 0, 1)
+    );
+    assert_eq!(image.apply(&allocate_producer_ids(1)), block(1_003..1_004));
+    image.next_producer_id = ProducerId(i64::MAX - 5);
+    assert_eq!(
+        image
+            .apply(&allocate_producer_ids(10))
+            .unwrap_err()
+            .reason()
+            .name(),
         "LIMIT_EXCEEDED"
     );
 }
@@ -44,19 +56,32 @@ fn producer_ids_are_unique() {
 fn a_name_keeps_its_id_until_the_epochs_are_exhausted() {
     let mut image = cluster(1);
     let init = |time_ms| init_producer("p", time_ms);
-    assert_eq!(image.apply(&init(NOW_MS)), named(1, 0, NOW_MS));
-    assert_eq!(image.apply(&init(NOW_MS + 1)), named(1, 1, NOW_MS + 1));
+    assert_eq!(
+        image.apply(&init(NOW_MS)),
+        named_producer_result(1, 0, NOW_MS)
+    );
+    assert_eq!(
+        image.apply(&init(NOW_MS + 1)),
+        named_producer_result(1, 1, NOW_MS + 1)
+    );
     let earlier = "the proposer's clock is behind";
-    assert_eq!(image.apply(&init(5)), named(1, 2, NOW_MS + 1), "{earlier}");
+    assert_eq!(
+        image.apply(&init(5)),
+        named_producer_result(1, 2, NOW_MS + 1),
+        "{earlier}"
+    );
     let name = ProducerName::parse("shop/p", "").unwrap();
     let producers = Arc::make_mut(&mut image.named_producers);
     producers.get_mut(&name).unwrap().epoch = i16::MAX;
-    assert_eq!(image.apply(&init(NOW_MS)), named(2, 0, NOW_MS + 1));
+    assert_eq!(
+        image.apply(&init(NOW_MS)),
+        named_producer_result(2, 0, NOW_MS + 1)
+    );
 }
 
 /// A cluster at the limit of named producers. The n-th was last used n milliseconds after the
 /// first.
-fn full() -> Image {
+fn cluster_at_producer_limit() -> Image {
     let mut image = cluster(1);
     let producer = |number: usize| {
         let name = ProducerName::parse(&format!("p{number}"), "shop").unwrap();
@@ -68,13 +93,13 @@ fn full() -> Image {
         (name, producer)
     };
     image.named_producers = Arc::new((0..NAMED_PRODUCERS_MAX).map(producer).collect());
-    image.next_producer = ProducerId(1 + NAMED_PRODUCERS_MAX as i64);
+    image.next_producer_id = ProducerId(1 + NAMED_PRODUCERS_MAX as i64);
     image
 }
 
 #[test]
 fn a_new_name_evicts_the_least_recently_used_one_after_a_week() {
-    let mut image = full();
+    let mut image = cluster_at_producer_limit();
     let message = "named producers are limited to 100000; reuse names, or omit the name to get a new producer id";
     let week_later = NOW_MS + NAMED_PRODUCER_UNUSED_MS_MIN;
     for time_ms in [0, NOW_MS, week_later - 1] {
@@ -84,28 +109,33 @@ fn a_new_name_evicts_the_least_recently_used_one_after_a_week() {
     // An existing name evicts nothing.
     assert_eq!(
         image.apply(&init_producer("p1", NOW_MS + 9)),
-        named(2, 4, NOW_MS + 9)
+        named_producer_result(2, 4, NOW_MS + 9)
     );
 
     let new = init_producer("new", week_later);
-    assert_eq!(image.apply(&new), named(100_001, 0, week_later));
-    let known = |image: &Image, name: &str| {
+    assert_eq!(
+        image.apply(&new),
+        named_producer_result(100_001, 0, week_later)
+    );
+    let has_producer = |image: &Image, name: &str| {
         let name = ProducerName::parse(name, "shop").unwrap();
         image.named_producers.contains_key(&name)
     };
     assert_eq!(image.named_producers.len(), NAMED_PRODUCERS_MAX);
-    assert!(known(&image, "new") && known(&image, "p1") && !known(&image, "p0"));
+    assert!(
+        has_producer(&image, "new") && has_producer(&image, "p1") && !has_producer(&image, "p0")
+    );
     let newer = init_producer("newer", week_later + 1);
     assert_rejected(&image, newer, "LIMIT_EXCEEDED", message);
     image
         .apply(&init_producer("newer", week_later + 2))
         .unwrap();
-    assert!(known(&image, "p1") && !known(&image, "p2"));
+    assert!(has_producer(&image, "p1") && !has_producer(&image, "p2"));
 }
 
 #[test]
 fn names_without_a_last_use_time_are_evicted_first_oldest_first() {
-    let mut image = full();
+    let mut image = cluster_at_producer_limit();
     for name in ["p7", "p5"] {
         let name = ProducerName::parse(name, "shop").unwrap();
         let producers = Arc::make_mut(&mut image.named_producers);

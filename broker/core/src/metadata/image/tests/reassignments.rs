@@ -1,11 +1,11 @@
 //! Explicit assignments, reassignments and requested elections.
 
 use super::elections::{
-    KEY, fence, isr_change, propose_isr, restart, state, three_brokers, unfence,
+    KEY, fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
 };
 use super::*;
 use crate::metadata::command::{KAFKA_LEVEL, LostWrites, SAFETY_LEVEL};
-use crate::metadata::election::{ElectLeaders, Election, ElectionKind};
+use crate::metadata::election::{ElectLeaders, ElectionKind, ElectionOutcome};
 use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::testing::peer;
@@ -14,7 +14,7 @@ fn ids(numbers: &[u32]) -> Vec<BrokerId> {
     numbers.iter().copied().map(BrokerId).collect()
 }
 
-fn assigned(assignments: &[&[u32]]) -> Command {
+fn create_with_assignments(assignments: &[&[u32]]) -> Command {
     Command::CreateTopic(CreateTopic {
         assignments: assignments.iter().map(|replicas| ids(replicas)).collect(),
         ..create("orders", 1, assignments.len() as u32)
@@ -24,7 +24,7 @@ fn assigned(assignments: &[&[u32]]) -> Command {
 /// Four live brokers and the topic `orders`.
 fn with_topic(assignments: &[&[u32]]) -> Image {
     let mut image = cluster(4);
-    apply(&mut image, &assigned(assignments));
+    apply(&mut image, &create_with_assignments(assignments));
     image
 }
 
@@ -61,7 +61,7 @@ fn set_followers(image: &mut Image, leader: u32, followers: &[u32]) {
 
 /// Returns three lists for the first partition: its current replicas, the replicas being added, and
 /// the replicas being removed.
-fn progress(image: &Image) -> [Vec<BrokerId>; 3] {
+fn reassignment_progress(image: &Image) -> [Vec<BrokerId>; 3] {
     let partition = image.partition(KEY).unwrap();
     let changes = partition.reassignment().map(|it| (it.adding, it.removing));
     let (adding, removing) = changes.unwrap_or_default();
@@ -69,7 +69,7 @@ fn progress(image: &Image) -> [Vec<BrokerId>; 3] {
 }
 
 /// The topic's replication factor and minimum ISR.
-fn factors(image: &Image) -> (u32, u32) {
+fn factor_and_min_isr(image: &Image) -> (u32, u32) {
     let topic = image.topic(&name("orders")).unwrap();
     (topic.replication_factor, topic.min_in_sync())
 }
@@ -78,19 +78,19 @@ fn factors(image: &Image) -> (u32, u32) {
 fn partitions_get_the_assigned_replicas_and_a_live_leader() {
     let mut image = cluster(4);
     fence(&mut image, 4);
-    apply(&mut image, &assigned(&[&[4, 3, 1]]));
+    apply(&mut image, &create_with_assignments(&[&[4, 3, 1]]));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 3 under 0, in sync [1, 3], eligible []"
     );
-    assert_eq!(factors(&image), (3, 2));
+    assert_eq!(factor_and_min_isr(&image), (3, 2));
     let grow = update(&image, "orders", |update| {
-        (update.partitions, update.assignments) = (Some(2), vec![ids(&[2, 1, 3])]);
+        (update.partition_count, update.assignments) = (Some(2), vec![ids(&[2, 1, 3])]);
     });
     apply(&mut image, &grow);
     let topic = image.topic(&name("orders")).unwrap();
     assert_eq!(topic.partitions[1].replicas, ids(&[2, 1, 3]));
-    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
+    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replica_count).collect();
     assert_eq!(replica_counts, [2, 1, 2, 1]);
 }
 
@@ -131,7 +131,12 @@ fn invalid_assignments_are_rejected() {
     ];
     for (assignments, message) in cases {
         let message = format!("assignments is {message}");
-        assert_rejected(&image, assigned(assignments), "INVALID_FIELD", &message);
+        assert_rejected(
+            &image,
+            create_with_assignments(assignments),
+            "INVALID_FIELD",
+            &message,
+        );
     }
 }
 
@@ -142,13 +147,13 @@ fn a_cancellation_returns_to_the_replicas_before_the_move() {
     apply(&mut image, &reassign(&[1, 3, 4]));
     set_followers(&mut image, 2, &[1, 3]);
     assert_eq!(
-        progress(&image),
+        reassignment_progress(&image),
         [ids(&[2, 1, 3, 4]), ids(&[1, 3, 4]), ids(&[2])]
     );
-    assert_eq!(factors(&image), (3, 2));
+    assert_eq!(factor_and_min_isr(&image), (3, 2));
     apply(&mut image, &reassign(&[]));
-    assert_eq!(progress(&image), [ids(&[2]), vec![], vec![]]);
-    assert_eq!(factors(&image), (1, 1));
+    assert_eq!(reassignment_progress(&image), [ids(&[2]), vec![], vec![]]);
+    assert_eq!(factor_and_min_isr(&image), (1, 1));
     assert_eq!(apply(&mut image, &reassign(&[])), Applied::NoChange);
 }
 
@@ -159,10 +164,13 @@ fn a_cancellation_keeps_new_replicas_until_the_old_ones_are_in_sync() {
     set_followers(&mut image, 1, &[2]);
     fence(&mut image, 1);
     apply(&mut image, &reassign(&[]));
-    assert_eq!(progress(&image), [ids(&[1, 2, 3]), vec![], ids(&[2, 3])]);
+    assert_eq!(
+        reassignment_progress(&image),
+        [ids(&[1, 2, 3]), vec![], ids(&[2, 3])]
+    );
     unfence(&mut image, 1);
     set_followers(&mut image, 2, &[1]);
-    assert_eq!(progress(&image), [ids(&[1]), vec![], vec![]]);
+    assert_eq!(reassignment_progress(&image), [ids(&[1]), vec![], vec![]]);
 }
 
 #[test]
@@ -174,7 +182,7 @@ fn a_move_from_before_the_upgrade_is_listed_and_cancelled() {
     for command in [
         reassign(&[]),
         elect(ElectionKind::Preferred),
-        assigned(&[&[1]]),
+        create_with_assignments(&[&[1]]),
     ] {
         assert_eq!(command.feature_level(), KAFKA_LEVEL);
     }
@@ -182,17 +190,23 @@ fn a_move_from_before_the_upgrade_is_listed_and_cancelled() {
         &mut image,
         &Command::RaiseFeatureLevel { level: KAFKA_LEVEL },
     );
-    assert_eq!(progress(&image), [ids(&[1, 2, 3, 4]), ids(&[4]), ids(&[3])]);
+    assert_eq!(
+        reassignment_progress(&image),
+        [ids(&[1, 2, 3, 4]), ids(&[4]), ids(&[3])]
+    );
     apply(&mut image, &reassign(&[]));
-    assert_eq!(progress(&image), [ids(&[1, 2, 3]), vec![], vec![]]);
+    assert_eq!(
+        reassignment_progress(&image),
+        [ids(&[1, 2, 3]), vec![], vec![]]
+    );
 }
 
 #[test]
 fn the_replication_factor_follows_the_smallest_partition() {
     let mut image = with_topic(&[&[1, 2, 3], &[2, 3, 4]]);
     apply(&mut image, &reassign(&[3]));
-    assert_eq!(progress(&image), [ids(&[3]), vec![], vec![]]);
-    assert_eq!(factors(&image), (1, 1));
+    assert_eq!(reassignment_progress(&image), [ids(&[3]), vec![], vec![]]);
+    assert_eq!(factor_and_min_isr(&image), (1, 1));
     let even = update(&image, "orders", |it| it.replication_factor = Some(1));
     apply(&mut image, &even);
     assert!(
@@ -233,22 +247,22 @@ fn reordering_applies_immediately_and_guides_elections_while_a_replica_is_down()
     fence(&mut image, 3);
     apply(&mut image, &reassign(&[3, 2, 1]));
     assert_eq!(
-        image.election(KEY, ElectionKind::Preferred),
-        Some(Election::NoCandidate)
+        image.evaluate_election(KEY, ElectionKind::Preferred),
+        Some(ElectionOutcome::NoCandidate)
     );
     apply(&mut image, &reassign(&[2, 1, 3]));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 1 under 0, in sync [1, 2], eligible []"
     );
     apply(&mut image, &elect(ElectionKind::Preferred));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 1, in sync [1, 2], eligible []"
     );
     assert_eq!(
-        image.election(KEY, ElectionKind::Preferred),
-        Some(Election::NotNeeded)
+        image.evaluate_election(KEY, ElectionKind::Preferred),
+        Some(ElectionOutcome::NotNeeded)
     );
 }
 
@@ -262,8 +276,8 @@ fn only_an_unclean_election_without_a_leader_records_a_loss() {
     fence(&mut image, 1);
     fence(&mut image, 2);
     assert_eq!(
-        image.election(KEY, ElectionKind::Unclean),
-        Some(Election::NoCandidate)
+        image.evaluate_election(KEY, ElectionKind::Unclean),
+        Some(ElectionOutcome::NoCandidate)
     );
     restart(&mut image, 1, LostWrites::None);
     unfence(&mut image, 1);
@@ -272,6 +286,9 @@ fn only_an_unclean_election_without_a_leader_records_a_loss() {
         Applied::NoChange
     );
     apply(&mut image, &elect(ElectionKind::Unclean));
-    assert_eq!(state(&image), "led by 1 under 3, in sync [1], eligible []");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 3, in sync [1], eligible []"
+    );
     assert_eq!(image.partition(KEY).unwrap().loss_epoch, LeaderEpoch(3));
 }

@@ -2,16 +2,16 @@
 //! take over.
 
 use super::elections::{
-    KEY, fence, isr_change, propose_isr, restart, state, three_brokers, unfence,
+    KEY, fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
 };
 use super::*;
 use crate::metadata::command::LostWrites;
-use crate::metadata::in_sync::InSyncRejected;
-use crate::metadata::repair::Condition::{self, Damaged, Healthy, Unopened};
-use crate::metadata::repair::{Repair, ReportReplicas};
+use crate::metadata::in_sync::IsrChangeRejected;
+use crate::metadata::repair::ReplicaHealth::{self, Damaged, Healthy, OpenFailed};
+use crate::metadata::repair::{RepairAction, ReportReplicas};
 use crate::metadata::testing::peer;
 
-fn command(image: &Image, broker: u32, condition: Condition) -> Command {
+fn command(image: &Image, broker: u32, condition: ReplicaHealth) -> Command {
     Command::ReportReplicas(ReportReplicas {
         broker: peer(image, broker),
         conditions: vec![(KEY, condition)],
@@ -19,19 +19,19 @@ fn command(image: &Image, broker: u32, condition: Condition) -> Command {
 }
 
 /// Reports the condition of `broker`'s replica, and returns whether that changed the image.
-fn report(image: &mut Image, broker: u32, condition: Condition) -> bool {
+fn report(image: &mut Image, broker: u32, condition: ReplicaHealth) -> bool {
     let applied = image.apply(&command(image, broker, condition));
     applied.unwrap() == Applied::ReplicasReported
 }
 
-fn join(image: &mut Image, leader: u32, followers: &[u32]) -> Result<(), InSyncRejected> {
+fn set_isr(image: &mut Image, leader: u32, followers: &[u32]) -> Result<(), IsrChangeRejected> {
     let members: Vec<_> = followers.iter().map(|id| peer(image, *id)).collect();
     let change = isr_change(image, leader, &members);
     propose_isr(image, leader, change)
 }
 
-fn next_repair(image: &Image, broker: u32, condition: Condition) -> Option<Repair> {
-    image.repair(KEY, BrokerId(broker), condition)
+fn next_repair(image: &Image, broker: u32, condition: ReplicaHealth) -> Option<RepairAction> {
+    image.next_repair_step(KEY, BrokerId(broker), condition)
 }
 
 #[test]
@@ -39,21 +39,21 @@ fn a_damaged_leader_yields_and_returns_under_a_new_epoch() {
     let mut image = three_brokers();
     assert!(report(&mut image, 1, Damaged));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 1, in sync [2, 3], eligible []"
     );
-    assert_eq!(next_repair(&image, 1, Damaged), Some(Repair::Discard));
+    assert_eq!(next_repair(&image, 1, Damaged), Some(RepairAction::Discard));
     let broker = BrokerId(1);
     assert_eq!(
-        join(&mut image, 2, &[1, 3]),
-        Err(InSyncRejected::Offline { broker })
+        set_isr(&mut image, 2, &[1, 3]),
+        Err(IsrChangeRejected::Offline { broker })
     );
     assert!(report(&mut image, 1, Healthy));
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 2, in sync [2, 3], eligible []"
     );
-    assert_eq!(join(&mut image, 2, &[1, 3]), Ok(()));
+    assert_eq!(set_isr(&mut image, 2, &[1, 3]), Ok(()));
     assert!(!report(&mut image, 1, Healthy));
 }
 
@@ -61,24 +61,30 @@ fn a_damaged_leader_yields_and_returns_under_a_new_epoch() {
 fn a_damaged_replica_stays_in_sync_until_two_others_are() {
     let mut image = three_brokers();
     fence(&mut image, 3);
-    assert!(!report(&mut image, 1, Damaged), "the ISR needs this replica to accept writes");
+    assert!(
+        !report(&mut image, 1, Damaged),
+        "the ISR needs this replica to accept writes"
+    );
     unfence(&mut image, 3);
     assert!(
         report(&mut image, 1, Damaged),
         "3 may need the damaged range"
     );
     assert_eq!(
-        state(&image),
+        partition_state(&image),
         "led by 2 under 1, in sync [1, 2], eligible []"
     );
     assert_eq!(next_repair(&image, 1, Damaged), None);
     // Broker 1 may still have the records that are damaged on broker 2.
     assert_eq!(
         next_repair(&image, 2, Damaged),
-        Some(Repair::YieldLeadership)
+        Some(RepairAction::YieldLeadership)
     );
-    join(&mut image, 2, &[1, 3]).unwrap();
-    assert_eq!(next_repair(&image, 1, Damaged), Some(Repair::TakeOffline));
+    set_isr(&mut image, 2, &[1, 3]).unwrap();
+    assert_eq!(
+        next_repair(&image, 1, Damaged),
+        Some(RepairAction::TakeOffline)
+    );
 }
 
 #[test]
@@ -86,7 +92,10 @@ fn a_damaged_replica_is_not_discarded_once_it_is_needed_again() {
     let mut image = three_brokers();
     assert!(report(&mut image, 1, Damaged));
     fence(&mut image, 3);
-    assert_eq!(next_repair(&image, 1, Damaged), Some(Repair::BringOnline));
+    assert_eq!(
+        next_repair(&image, 1, Damaged),
+        Some(RepairAction::BringOnline)
+    );
 }
 
 #[test]
@@ -102,17 +111,23 @@ fn an_unopened_log_yields_to_any_complete_one_and_is_never_discarded() {
     let mut image = three_brokers();
     fence(&mut image, 3);
     fence(&mut image, 2);
-    assert_eq!(state(&image), "led by 1 under 0, in sync [1], eligible [2]");
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 0, in sync [1], eligible [2]"
+    );
     assert!(
-        !report(&mut image, 1, Unopened),
+        !report(&mut image, 1, OpenFailed),
         "no replica could take over"
     );
     unfence(&mut image, 2);
-    assert!(report(&mut image, 1, Unopened));
-    assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible []");
+    assert!(report(&mut image, 1, OpenFailed));
+    assert_eq!(
+        partition_state(&image),
+        "led by 2 under 1, in sync [2], eligible []"
+    );
     unfence(&mut image, 3);
-    join(&mut image, 2, &[3]).unwrap();
-    assert_eq!(next_repair(&image, 1, Unopened), None);
+    set_isr(&mut image, 2, &[3]).unwrap();
+    assert_eq!(next_repair(&image, 1, OpenFailed), None);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use super::*;
 use crate::ids::{PartitionIdx, StorageId};
 use crate::limits::{BROKER_PARTITIONS_MAX, COUNTER_MAX};
 use crate::metadata::command::CreateGroupsTopic;
-use crate::metadata::testing::{allocate, init_producer, topic_defaults};
+use crate::metadata::testing::{allocate_producer_ids, init_producer, topic_defaults};
 use crate::metadata::tier::{RestoredFrom, TierHead};
 
 /// The new cluster, in the data directory of test broker 3.
@@ -35,7 +35,7 @@ fn snapshot() -> Image {
             id: topic_id(4),
             create_time_ms: 1_700_000_000_000,
         }),
-        allocate(1_000),
+        allocate_producer_ids(1_000),
     ] {
         image.apply(&command).unwrap();
     }
@@ -98,7 +98,7 @@ fn a_restored_cluster_keeps_only_the_topics() {
 fn producer_ids_continue_after_the_highest_known() {
     for (at_least, first) in [(0, 1_002), (5_000, 5_000)] {
         let block = Applied::ProducerIds(ProducerId(first)..ProducerId(first + 1));
-        let allocate = allocate(1);
+        let allocate = allocate_producer_ids(1);
         assert_eq!(restored(at_least).apply(&allocate), Ok(block));
     }
 }
@@ -116,7 +116,7 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
             LeaderEpoch(2),
         )
     };
-    let expected = Applied::BrokerRegistered(Registered {
+    let expected = Applied::BrokerRegistered(BrokerRegistration {
         broker: BrokerId(3),
         epoch,
         rolled_back: false,
@@ -131,11 +131,11 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
         );
         assert_eq!(partition.leader, Some(BrokerId(3)));
     }
-    assert_eq!(image.broker(BrokerId(3)).unwrap().replicas, 3);
+    assert_eq!(image.broker(BrokerId(3)).unwrap().replica_count, 3);
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&image));
 
     let again = image.apply(&register(3, &[1, 2])).unwrap();
-    let Applied::BrokerRegistered(Registered {
+    let Applied::BrokerRegistered(BrokerRegistration {
         led_partitions: led,
         ..
     }) = again
@@ -144,7 +144,7 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
     };
     assert_eq!(led.len(), 3);
     image.apply(&register(4, &[1])).unwrap();
-    assert_eq!(image.broker(BrokerId(4)).unwrap().replicas, 0);
+    assert_eq!(image.broker(BrokerId(4)).unwrap().replica_count, 0);
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn head_commit(parent: Option<u64>, index: u32, head: TierHead) -> TierHeadCommi
     }
 }
 
-/// A command from the broker that leads every partition of [`tiered`].
+/// A command from the broker that leads every partition of [`tiered_image`].
 fn commit(heads: Vec<TierHeadCommit>) -> Command {
     Command::CommitTierHeads(CommitTierHeads {
         broker: BrokerId(1),
@@ -43,7 +43,7 @@ fn commit(heads: Vec<TierHeadCommit>) -> Command {
 }
 
 /// One broker, a topic of three partitions, and a head in the first of them.
-fn tiered() -> Image {
+fn tiered_image() -> Image {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 3);
     let command = commit(vec![head_commit(None, 0, head(4, 10, 20))]);
@@ -55,19 +55,19 @@ fn tiered() -> Image {
     image
 }
 
-fn tier(image: &Image, index: u32) -> Option<TierHead> {
+fn tier_head(image: &Image, index: u32) -> Option<TierHead> {
     image.partition(partition(index)).unwrap().tier
 }
 
 #[test]
 fn a_head_replaces_the_one_that_it_names_as_its_parent() {
-    let mut image = tiered();
-    assert_eq!(tier(&image, 0), Some(head(4, 10, 20)));
+    let mut image = tiered_image();
+    assert_eq!(tier_head(&image, 0), Some(head(4, 10, 20)));
     let next = head(9, 10, 35);
     let command = commit(vec![head_commit(Some(4), 0, next)]);
     let before = image.revision();
     image.apply(&command).unwrap();
-    assert_eq!(tier(&image, 0), Some(next));
+    assert_eq!(tier_head(&image, 0), Some(next));
     assert_eq!(image.revision(), Revision(before.0 + 1));
     let topic = image.topic(&name("orders")).unwrap();
     assert_eq!(
@@ -80,7 +80,7 @@ fn a_head_replaces_the_one_that_it_names_as_its_parent() {
 
 #[test]
 fn an_invalid_head_is_rejected_with_the_reason_and_changes_nothing() {
-    let mut image = tiered();
+    let mut image = tiered_image();
     create_topic(&mut image, "other", 2, 1);
     let check = |broker, commit: TierHeadCommit, reason: TierHeadRejected, message: &str| {
         let mut after = image.clone();
@@ -149,7 +149,7 @@ fn an_invalid_head_is_rejected_with_the_reason_and_changes_nothing() {
 
 #[test]
 fn a_head_of_an_earlier_leader_epoch_is_rejected() {
-    let mut image = tiered();
+    let mut image = tiered_image();
     image.apply(&register(1, &[1, 2])).unwrap();
     let stale = head_commit(Some(4), 0, head(5, 10, 30));
     let Ok(Applied::TierHeads(TierHeadResults { rejected, .. })) =
@@ -163,12 +163,12 @@ fn a_head_of_an_earlier_leader_epoch_is_rejected() {
     let mut fresh = stale;
     fresh.head.leader_epoch = current;
     image.apply(&commit(vec![fresh])).unwrap();
-    assert_eq!(tier(&image, 0), Some(fresh.head));
+    assert_eq!(tier_head(&image, 0), Some(fresh.head));
 }
 
 #[test]
 fn heads_of_one_command_are_validated_in_order() {
-    let mut image = tiered();
+    let mut image = tiered_image();
     let before = image.revision();
     let command = commit(vec![
         head_commit(None, 2, head(1, 0, 10)),
@@ -186,15 +186,15 @@ fn heads_of_one_command_are_validated_in_order() {
         rejected: vec![(partition(0), wrong(4)), (partition(2), wrong(2))],
     });
     assert_eq!(image.apply(&command), Ok(results));
-    assert_eq!(tier(&image, 0), Some(head(4, 10, 20)));
-    assert_eq!(tier(&image, 1), Some(head(1, 0, 0)));
-    assert_eq!(tier(&image, 2), Some(head(2, 0, 20)));
+    assert_eq!(tier_head(&image, 0), Some(head(4, 10, 20)));
+    assert_eq!(tier_head(&image, 1), Some(head(1, 0, 0)));
+    assert_eq!(tier_head(&image, 2), Some(head(2, 0, 20)));
     assert_eq!(image.revision(), Revision(before.0 + 1));
 }
 
 #[test]
 fn a_command_names_a_bounded_number_of_heads() {
-    let mut image = tiered();
+    let mut image = tiered_image();
     let nothing = Applied::TierHeads(TierHeadResults {
         committed: vec![],
         rejected: vec![],
@@ -235,12 +235,16 @@ fn a_deleted_topic_keeps_its_heads_until_broker_and_tier_confirm_in_either_order
         [confirm_by_broker(), confirm_by_tier()],
         [confirm_by_tier(), confirm_by_broker()],
     ] {
-        let mut image = tiered();
+        let mut image = tiered_image();
         image.apply(&delete(true)).unwrap();
         let deleted = image.deleted_topics().next().unwrap().1.clone();
         assert!(deleted.tiered);
         assert_eq!(deleted.heads, [(0, head(4, 10, 20))].into());
-        let confirmed = |last| Ok(Applied::TopicDeletionConfirmed { last });
+        let confirmed = |last| {
+            Ok(Applied::TopicDeletionConfirmed {
+                was_last_confirmation: last,
+            })
+        };
         assert_eq!(image.apply(&first), confirmed(false));
         assert_eq!(image.apply(&first), Ok(Applied::NoChange));
         let remaining = image.deleted_topics().next().unwrap().1.clone();
@@ -255,31 +259,33 @@ fn a_deleted_topic_keeps_its_heads_until_broker_and_tier_confirm_in_either_order
 
 #[test]
 fn a_deleted_topic_waits_for_the_tier_if_it_has_a_head_or_the_proposer_has_a_tier() {
-    let with_head = tiered();
-    let mut without = cluster(1);
-    create_topic(&mut without, "orders", 1, 3);
+    let with_head = tiered_image();
+    let mut without_head = cluster(1);
+    create_topic(&mut without_head, "orders", 1, 3);
     let cases = [
         (&with_head, false, true),
         (&with_head, true, true),
-        (&without, true, true),
-        (&without, false, false),
+        (&without_head, true, true),
+        (&without_head, false, false),
     ];
-    for (image, proposer, waits) in cases {
+    for (image, proposer_has_tier, waits_for_tier) in cases {
         let mut image = image.clone();
-        image.apply(&delete(proposer)).unwrap();
-        let last = !waits;
-        let confirmed = Applied::TopicDeletionConfirmed { last };
+        image.apply(&delete(proposer_has_tier)).unwrap();
+        let last = !waits_for_tier;
+        let confirmed = Applied::TopicDeletionConfirmed {
+            was_last_confirmation: last,
+        };
         assert_eq!(
             image.apply(&confirm_by_broker()),
             Ok(confirmed),
-            "{proposer}"
+            "{proposer_has_tier}"
         );
     }
 }
 
 #[test]
 fn heads_of_deleted_topics_are_bounded() {
-    let mut image = tiered();
+    let mut image = tiered_image();
     image.apply(&delete(true)).unwrap();
     let deleted = image.deleted_topics.get_mut(&topic_id(1)).unwrap();
     let heads_max = DELETED_TOPIC_HEADS_MAX as u32;
@@ -308,7 +314,7 @@ fn heads_of_deleted_topics_are_bounded() {
 
 #[test]
 fn only_the_source_cluster_can_be_adopted() {
-    let mut image = tiered();
+    let mut image = tiered_image();
     let adopt = |cluster| Command::AdoptTier { cluster };
     let message =
         format!("this cluster was not restored from cluster {CLUSTER}; name the one it comes from");
@@ -339,7 +345,7 @@ fn tier_commands() -> Vec<Command> {
     let settings = UpdateTopic {
         id: topic_id(1),
         expected_revision: Revision(3),
-        partitions: None,
+        partition_count: None,
         replication_factor: None,
         assignments: Vec::new(),
         config: crate::metadata::TopicConfig {
@@ -384,7 +390,8 @@ fn a_pre_tier_image_rejects_tier_commands_until_its_level_is_raised() {
     assert_eq!(image.apply(&raise(1)), Ok(Applied::NoChange));
     assert_eq!(image.feature_level(), 2);
     for command in tier_commands() {
-        let needs_more = |rejected: Rejected| matches!(rejected, Rejected::FeatureLevel { .. });
+        let needs_more =
+            |rejected: Rejected| matches!(rejected, Rejected::FeatureLevelTooLow { .. });
         assert!(!image.clone().apply(&command).is_err_and(needs_more));
     }
 }
@@ -400,7 +407,7 @@ fn a_level_is_raised_only_as_far_as_all_brokers_support() {
     image.apply(&Command::RegisterBroker(newer)).unwrap();
     assert_rejected(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut empty = Image::default();
-    empty.apply(&form()).unwrap();
+    empty.apply(&form_cluster()).unwrap();
     assert_rejected(&empty, raise, "FEATURE_LEVEL_UNKNOWN", message);
 }
 
@@ -408,12 +415,12 @@ fn a_level_is_raised_only_as_far_as_all_brokers_support() {
 #[test]
 fn no_command_is_encoded_that_a_broker_cannot_read() {
     let mut image = Image::empty_at(6);
-    image.apply(&form()).unwrap();
+    image.apply(&form_cluster()).unwrap();
     let mut released = registration(1, &[1]);
     released.feature_level_max = 6;
     image.apply(&Command::RegisterBroker(released)).unwrap();
     let raise = Command::RaiseFeatureLevel { level: 8 };
-    let rejection = Rejected::FeatureLevelUnknown {
+    let rejection = Rejected::FeatureLevelUnsupported {
         requested: 8,
         known: 6,
     };

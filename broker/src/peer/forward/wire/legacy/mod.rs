@@ -72,6 +72,7 @@ macro_rules! tagged {
     ),* $(,)? }) => {
         const _: () = {
             #[derive(Serialize, Deserialize)]
+            #[allow(clippy::enum_variant_names, reason = "the names are those of the domain type")]
             pub(in crate::peer::forward) enum Tagged {$(
                 #[serde(rename = $name)]
                 $variant

@@ -174,14 +174,14 @@ object!(Client { "id" => id: String, "address" => address: String });
 tagged!(Assignor { "Sticky" => Sticky, "Range" => Range, "RoundRobin" => RoundRobin });
 
 tagged!(classic::Request {
-    "Join" => Join { "join" => join: Box<classic::Join>, "new_id" => new_id: MemberId },
-    "Sync" => Sync(value: Box<classic::Sync>),
+    "Join" => Join { "join" => join: Box<classic::JoinRequest>, "new_id" => new_id: MemberId },
+    "Sync" => Sync(value: Box<classic::SyncRequest>),
     "Heartbeat" => Heartbeat(value: classic::Caller),
     "Leave" => Leave(value: Vec<classic::LeavingMember>),
     "Commit" => Commit { "by" => caller: classic::Caller, "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)> },
 });
 
-object!(classic::Join {
+object!(classic::JoinRequest {
     "member" => member: Option<MemberId>,
     "instance" => instance: Option<InstanceId>,
     "client" => client: Client,
@@ -202,7 +202,7 @@ object!(classic::Caller {
     "generation" => generation: GenerationId,
 });
 
-object!(classic::Sync {
+object!(classic::SyncRequest {
     "by" => caller: classic::Caller,
     "protocol_type" => protocol_type: Option<String>,
     "protocol" => protocol: Option<String>,
@@ -218,14 +218,14 @@ tagged!(classic::LeavingMember {
 
 tagged!(classic::Response {
     "IdGiven" => MemberIdRequired(value: MemberId),
-    "Joined" => Joined(value: Box<classic::Joined>),
-    "Synced" => Synced(value: classic::Synced),
+    "Joined" => Joined(value: Box<classic::JoinResponse>),
+    "Synced" => Synced(value: classic::SyncResponse),
     "Done" => Done,
     "Left" => Left(value: Vec<Result<(), group::Rejection>>),
     "Committed" => Committed(value: Vec<Result<(), group::Rejection>>),
 });
 
-object!(classic::Joined {
+object!(classic::JoinResponse {
     "member" => member: MemberId,
     "generation" => generation: GenerationId,
     "protocol_type" => protocol_type: String,
@@ -241,7 +241,7 @@ object!(classic::JoinedMember {
     "metadata" => metadata: Bytes,
 });
 
-object!(classic::Synced {
+object!(classic::SyncResponse {
     "protocol_type" => protocol_type: String,
     "protocol" => protocol: String,
     "assignment" => assignment: Bytes,
@@ -261,7 +261,7 @@ object!(GroupSummary {
     "state" => state: GroupState,
     "epoch" => epoch: GroupEpoch,
     "assignor" => assignor: Assignor,
-    "members" => members: usize,
+    "members" => member_count: usize,
     "empty_since_ms" => empty_since_ms: Option<i64>,
     "agreed" => classic_protocol: Option<ClassicProtocol>,
 });
@@ -340,5 +340,5 @@ tagged!(group::Rejection {
     "MetadataTooLarge" => MetadataTooLarge { "bytes" => bytes: usize },
     "AssignmentsTooLarge" => AssignmentsTooLarge { "bytes" => bytes: usize },
     "TooManyMembers" => TooManyMembers { "group" => group: GroupKey },
-    "TooManyGroups" => TooManyGroups { "bytes" => bytes: usize, "bytes_max" => bytes_max: usize },
+    "TooManyGroups" => MemoryLimitExceeded { "bytes" => bytes: usize, "bytes_max" => bytes_max: usize },
 });

@@ -107,7 +107,7 @@ oneof!(classic::Response => ClassicResponse in classic_response {
 
 message!(classic::Caller => ClassicIdentity { member => member_id, instance => instance_id, generation => generation });
 
-message!(classic::Join => ClassicJoin {
+message!(classic::JoinRequest => ClassicJoin {
     member => member_id,
     instance => instance_id,
     client => client,
@@ -122,7 +122,7 @@ message!(classic::Join => ClassicJoin {
 
 message!(classic::Protocol => ClassicProtocol { name => name, metadata => metadata });
 
-message!(classic::Joined => ClassicJoined {
+message!(classic::JoinResponse => ClassicJoined {
     member => member_id,
     generation => generation,
     protocol_type => protocol_type,
@@ -134,7 +134,7 @@ message!(classic::Joined => ClassicJoined {
 
 message!(classic::JoinedMember => ClassicMember { id => member_id, instance => instance_id, metadata => metadata });
 
-message!(classic::Sync => ClassicSync {
+message!(classic::SyncRequest => ClassicSync {
     caller => member,
     protocol_type => protocol_type,
     protocol => protocol,
@@ -145,7 +145,7 @@ pair!((MemberId, classic::MemberAssignment) => ClassicMemberAssignment { member_
 
 message!(classic::MemberAssignment => ClassicAssignment { bytes => data, partitions => partitions });
 
-message!(classic::Synced => ClassicSynced {
+message!(classic::SyncResponse => ClassicSynced {
     protocol_type => protocol_type,
     protocol => protocol,
     assignment => assignment,
@@ -174,7 +174,7 @@ message!(group::GroupSummary => GroupSummary {
     state => state,
     epoch => epoch,
     assignor => assignor,
-    members => member_count,
+    member_count => member_count,
     empty_since_ms => empty_since_ms,
     classic_protocol => protocol,
 });
@@ -228,5 +228,5 @@ oneof!(Rejection => GroupError in group_error {
     MetadataTooLarge { bytes } => GroupMetadataTooLarge(Size { bytes }),
     AssignmentsTooLarge { bytes } => AssignmentsTooLarge(Size { bytes }),
     TooManyMembers { group } => TooManyMembers(Group { group }),
-    TooManyGroups { bytes, bytes_max } => CoordinatorFull(CoordinatorFull { bytes, bytes_max }),
+    MemoryLimitExceeded { bytes, bytes_max } => CoordinatorFull(CoordinatorFull { bytes, bytes_max }),
 });

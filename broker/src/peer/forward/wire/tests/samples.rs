@@ -165,7 +165,7 @@ fn classic_requests() -> Vec<classic::Request> {
         instance: Some(instance()),
         generation: GenerationId(-1),
     };
-    let known = classic::Join {
+    let known = classic::JoinRequest {
         member: Some(member("m")),
         instance: Some(instance()),
         client: client(),
@@ -180,7 +180,7 @@ fn classic_requests() -> Vec<classic::Request> {
         require_known_member_id: true,
         can_skip_assignment: false,
     };
-    let new = classic::Join {
+    let new = classic::JoinRequest {
         member: None,
         instance: None,
         subscription: Subscription::from_topics(Vec::new()).unwrap(),
@@ -199,13 +199,13 @@ fn classic_requests() -> Vec<classic::Request> {
     vec![
         join(known),
         join(new),
-        Request::Sync(Box::new(classic::Sync {
+        Request::Sync(Box::new(classic::SyncRequest {
             caller: caller(),
             protocol_type: Some("consumer".into()),
             protocol: Some("range".into()),
             assignments: vec![(member("other"), assigned)],
         })),
-        Request::Sync(Box::new(classic::Sync {
+        Request::Sync(Box::new(classic::SyncRequest {
             caller: caller(),
             protocol_type: None,
             protocol: Some(String::new()),
@@ -258,7 +258,7 @@ pub(super) fn group_results() -> Vec<Result<group::Response, group::Rejection>> 
         Response::Group(Box::new(classic_group())),
         Response::Groups(states.map(consumer_group).into()),
         Response::Classic(classic::Response::MemberIdRequired(member("m"))),
-        Response::Classic(classic::Response::Joined(Box::new(classic::Joined {
+        Response::Classic(classic::Response::Joined(Box::new(classic::JoinResponse {
             member: member("m"),
             generation: GenerationId(1),
             protocol_type: "consumer".into(),
@@ -271,7 +271,7 @@ pub(super) fn group_results() -> Vec<Result<group::Response, group::Rejection>> 
                 metadata: METADATA.into(),
             }],
         }))),
-        Response::Classic(classic::Response::Synced(classic::Synced {
+        Response::Classic(classic::Response::Synced(classic::SyncResponse {
             protocol_type: "consumer".into(),
             protocol: "range".into(),
             assignment: ASSIGNMENT.into(),
@@ -295,7 +295,7 @@ fn consumer_group(state: GroupState) -> GroupDescription {
             state,
             epoch: GroupEpoch(1),
             assignor: Assignor::Sticky,
-            members: 2,
+            member_count: 2,
             empty_since_ms: Some(3),
             classic_protocol: None,
         },
@@ -404,7 +404,7 @@ fn group_errors() -> Vec<group::Rejection> {
         Rejection::MetadataTooLarge { bytes: 1 },
         Rejection::AssignmentsTooLarge { bytes: 1 },
         Rejection::TooManyMembers { group: key() },
-        Rejection::TooManyGroups {
+        Rejection::MemoryLimitExceeded {
             bytes: 2,
             bytes_max: 1,
         },

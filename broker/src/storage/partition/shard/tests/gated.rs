@@ -15,7 +15,7 @@ pub(super) struct GatedDisk {
 
 #[derive(Default)]
 pub(super) struct Gate {
-    pub(super) open: RwLock<()>,
+    pub(super) dir_syncs: RwLock<()>,
     /// Writes of sync marks block while this lock is held for writing.
     pub(super) marks: RwLock<()>,
     /// Set when a directory sync arrives at the gate.
@@ -54,7 +54,7 @@ impl Disk for GatedDisk {
     }
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         self.gate.reached.store(true, Ordering::SeqCst);
-        let _open = self.gate.open.read().unwrap();
+        let _open = self.gate.dir_syncs.read().unwrap();
         self.disk.sync_dir(dir)
     }
     fn space(&self) -> io::Result<DiskSpace> {

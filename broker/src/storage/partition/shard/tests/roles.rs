@@ -49,7 +49,7 @@ impl Fixture {
                 rejected_truncation: None,
                 is_leaving: false,
                 leader_epoch: LeaderEpoch(epoch),
-                from,
+                fetch_offset: from,
                 last_epoch,
                 stored_end: from,
             },
@@ -62,8 +62,8 @@ impl Fixture {
             .send(Message::Input(key, Input::Diverged(diverged)));
     }
 
-    fn until_end(&self, end: u64) {
-        self.until(|view| view.end() == Offset::new(end));
+    fn wait_for_log_end(&self, end: u64) {
+        self.wait_until(|view| view.end() == Offset::new(end));
     }
 }
 
@@ -81,7 +81,7 @@ fn a_truncated_record_never_reappears() {
         }
         let end = u64::from(2 + 3 * round);
         fixture.truncate(3 + 2 * round, end);
-        fixture.until_end(end);
+        fixture.wait_for_log_end(end);
         let kept = fixture
             .view()
             .read(Offset::ZERO, Offset::MAX, usize::MAX)
@@ -111,17 +111,17 @@ fn a_truncated_record_never_reappears() {
 
 #[test]
 fn a_log_is_not_truncated_while_its_sync_mark_may_still_be_raised() {
-    let (fixture, gate) = gated();
+    let (fixture, gate) = gated_fixture();
     fixture.lead(2);
     fixture.append().unwrap();
-    let closed = gate.marks.write().unwrap();
+    let gate_guard = gate.marks.write().unwrap();
     // This append is acknowledged even though the write of its sync mark is blocked.
     fixture.append().unwrap();
     fixture.truncate(3, 1);
     std::thread::sleep(Duration::from_millis(200));
     assert_eq!(fixture.view().end(), Offset::new(2));
-    drop(closed);
-    fixture.until_end(1);
+    drop(gate_guard);
+    fixture.wait_for_log_end(1);
     let mark = fixture.marks.get(fixture.handle.key);
     assert_eq!(
         mark,
@@ -132,7 +132,7 @@ fn a_log_is_not_truncated_while_its_sync_mark_may_still_be_raised() {
 }
 
 #[test]
-fn a_fetch_that_arrives_before_the_leader_role_counts() {
+fn a_fetch_that_arrives_before_the_leader_role_advances_the_high_watermark() {
     let fixture = Fixture::start();
     let key = fixture.handle.key;
     fixture.lead(2);
@@ -140,22 +140,22 @@ fn a_fetch_that_arrives_before_the_leader_role_counts() {
     fixture.follow(3);
     let fetch = Fetch {
         leader_epoch: LeaderEpoch(4),
-        from: Offset::new(1),
+        fetch_offset: Offset::new(1),
         last_epoch: Some(LeaderEpoch(2)),
         stored_end: Offset::new(1),
         log_start: None,
         rejected_truncation: None,
         is_leaving: false,
     };
-    let by = OTHER;
+    let other_broker = OTHER;
     fixture.shard.send(Message::FollowerFetch {
         key,
-        follower: by,
+        follower: other_broker,
         fetch,
     });
     fixture.lead(4);
     let committed = || fixture.handle.published().unwrap().high_watermark;
-    fixture.until(|_| committed() == Offset::new(1));
+    fixture.wait_until(|_| committed() == Offset::new(1));
 }
 
 #[test]

@@ -109,7 +109,7 @@ fn socket_name(dir: &Path) -> io::Result<PathBuf> {
 pub(super) struct Control {
     listener: UnixListener,
     /// Connections whose request has not arrived yet.
-    reading: JoinSet<io::Result<Request>>,
+    request_reads: JoinSet<io::Result<Request>>,
 }
 
 pub(super) struct Request {
@@ -127,20 +127,23 @@ impl Control {
             _ => Failure::new("cannot open the cluster's control socket").why(error.to_string()),
         })?;
         let reading = JoinSet::new();
-        Ok(Control { listener, reading })
+        Ok(Control {
+            listener,
+            request_reads: reading,
+        })
     }
 
     /// Waits for the next request. Cancel-safe.
-    pub(super) async fn next(&mut self) -> Request {
+    pub(super) async fn next_request(&mut self) -> Request {
         loop {
             tokio::select! {
-                Some(read) = self.reading.join_next() => {
+                Some(read) = self.request_reads.join_next() => {
                     if let Ok(Ok(request)) = read {
                         return request;
                     }
                 }
                 accepted = self.listener.accept() => match accepted {
-                    Ok((stream, _)) => drop(self.reading.spawn(Request::read(stream))),
+                    Ok((stream, _)) => drop(self.request_reads.spawn(Request::read(stream))),
                     Err(_) => tokio::time::sleep(ACCEPT_BACKOFF).await,
                 },
             }

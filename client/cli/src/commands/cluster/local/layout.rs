@@ -48,11 +48,11 @@ impl LocalBroker {
         format!("broker-{}", self.number)
     }
 
-    pub(super) fn config(&self) -> String {
+    pub(super) fn config_file_name(&self) -> String {
         format!("{}.yaml", self.name())
     }
 
-    pub(super) fn log(&self) -> String {
+    pub(super) fn log_file_name(&self) -> String {
         format!("{}.log", self.name())
     }
 }
@@ -69,7 +69,7 @@ impl Layout {
         fs::create_dir_all(dir).map_err(failed)?;
         let control = Control::bind(dir)?;
         let mut brokers = Vec::new();
-        while let Some(broker) = read(dir, brokers.len() as u16 + 1)? {
+        while let Some(broker) = read_broker_config(dir, brokers.len() as u16 + 1)? {
             brokers.push(broker);
         }
         if brokers.is_empty() && dir.join("identity").exists() {
@@ -80,7 +80,7 @@ impl Layout {
                 )),
             );
         }
-        make_secret(dir).map_err(failed)?;
+        ensure_secret_file(dir).map_err(failed)?;
         let existing = brokers.len() as u16;
         let wanted = requested.unwrap_or(if existing > 0 {
             existing
@@ -100,7 +100,7 @@ impl Layout {
             .map(|(number, listen)| LocalBroker { number, listen })
             .collect();
         for broker in &brokers[stored.len()..] {
-            write(dir, broker).map_err(failed)?;
+            write_broker_config(dir, broker).map_err(failed)?;
         }
         let dir = dir.to_owned();
         Ok((Layout { dir, brokers }, control))
@@ -111,8 +111,8 @@ impl Layout {
     /// All existing brokers start together, because the cluster needs a majority to recover. A new
     /// cluster starts with a single broker.
     pub(super) fn start_order(&self) -> (Vec<&LocalBroker>, VecDeque<&LocalBroker>) {
-        let is_known = |broker: &&LocalBroker| self.dir.join(broker.name()).exists();
-        let (mut existing, new): (Vec<_>, Vec<_>) = self.brokers.iter().partition(is_known);
+        let has_data_dir = |broker: &&LocalBroker| self.dir.join(broker.name()).exists();
+        let (mut existing, new): (Vec<_>, Vec<_>) = self.brokers.iter().partition(has_data_dir);
         let mut new = VecDeque::from(new);
         if existing.is_empty() {
             existing.extend(new.pop_front());
@@ -149,7 +149,7 @@ impl Layout {
     }
 }
 
-fn read(dir: &Path, number: u16) -> Outcome<Option<LocalBroker>> {
+fn read_broker_config(dir: &Path, number: u16) -> Outcome<Option<LocalBroker>> {
     let name = format!("broker-{number}.yaml");
     let path = dir.join(name);
     let malformed = |why: String| {
@@ -169,7 +169,7 @@ fn read(dir: &Path, number: u16) -> Outcome<Option<LocalBroker>> {
 
 /// Writes a broker's configuration file. Its paths are relative, so that the directory can be
 /// moved.
-fn write(dir: &Path, broker: &LocalBroker) -> io::Result<()> {
+fn write_broker_config(dir: &Path, broker: &LocalBroker) -> io::Result<()> {
     let config = json!({
         "data_dir": broker.name(),
         "node_name": broker.name(),
@@ -185,12 +185,12 @@ fn write(dir: &Path, broker: &LocalBroker) -> io::Result<()> {
     let text = serde_yaml::to_string(&config).map_err(io::Error::other)?;
     write_atomically(
         dir,
-        &broker.config(),
+        &broker.config_file_name(),
         &format!("# Read at each `headwater cluster start` and `cluster restart`.\n{text}"),
     )
 }
 
-fn make_secret(dir: &Path) -> io::Result<()> {
+fn ensure_secret_file(dir: &Path) -> io::Result<()> {
     if dir.join(SECRET_FILE).exists() {
         return Ok(());
     }
@@ -202,15 +202,15 @@ fn make_secret(dir: &Path) -> io::Result<()> {
 
 /// Writes a file atomically, readable only by its owner.
 fn write_atomically(dir: &Path, name: &str, text: &str) -> io::Result<()> {
-    let new = dir.join(format!("{name}.new"));
+    let temp_path = dir.join(format!("{name}.new"));
     let mut options = OpenOptions::new();
     let mut file = options
         .write(true)
         .create(true)
         .truncate(true)
         .mode(0o600)
-        .open(&new)?;
+        .open(&temp_path)?;
     file.write_all(text.as_bytes())?;
     file.sync_all()?;
-    fs::rename(new, dir.join(name))
+    fs::rename(temp_path, dir.join(name))
 }

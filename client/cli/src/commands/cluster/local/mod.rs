@@ -16,9 +16,9 @@ use headwater_client::{Client, ENDPOINT_ENV};
 
 pub(crate) use self::control::{RestartArgs, restart};
 use self::layout::{Layout, LocalBroker};
-use self::processes::{Exited, Processes};
+use self::processes::{BrokerExit, Processes};
 use self::restarts::{Restarts, first_ready};
-use crate::commands::local::{LocalArgs, advertised, program};
+use crate::commands::local::{LocalArgs, advertised, program_name};
 use crate::failure::{Failure, Outcome};
 use crate::output::{columns, line};
 use crate::session::Session;
@@ -77,18 +77,18 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
         .map_err(|error| Failure::from_client("find the brokers", &error))?;
     let mut processes = Processes::default();
     // New brokers join one at a time, so that their ids match their directory numbers.
-    let (existing, mut new): (Vec<_>, VecDeque<_>) = layout.start_order();
-    for broker in existing {
+    let (initial_brokers, mut new): (Vec<_>, VecDeque<_>) = layout.start_order();
+    for broker in initial_brokers {
         processes.start(&layout, broker)?;
     }
     let mut restarts = Restarts::default();
-    let (mut is_ready, mut is_late) = (false, false);
+    let (mut is_ready, mut slow_start_reported) = (false, false);
     loop {
         let poll = async {
             tokio::time::sleep(POLL_INTERVAL).await;
             client.admin().brokers().await.unwrap_or_default()
         };
-        let restarting = restarts.starting(&processes);
+        let restarting = restarts.starting_brokers(&processes);
         tokio::select! {
             _ = &mut stop => break,
             exit = processes.next_exit() => {
@@ -100,7 +100,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
                     return Err(all_brokers_exited(&exit));
                 }
             }
-            request = control.next() => {
+            request = control.next_request() => {
                 let (number, count) = (request.broker, layout.brokers.len());
                 match layout.brokers.iter().find(|broker| broker.number == number) {
                     None => request.respond(&Err(format!("the cluster has brokers 1 to {count}"))).await,
@@ -111,14 +111,14 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
                 }
             }
             broker = first_ready(restarting) => {
-                let process = processes.id(&broker);
+                let process = processes.pid(&broker);
                 console.print_restarted(&broker, process)?;
                 restarts.finish(&broker, Ok(process)).await;
             }
             brokers = poll, if !is_ready => {
                 let is_live = |broker: &&LocalBroker| id_of(broker, &brokers).is_some();
                 if !processes.running().all(|broker| is_live(&broker)) {
-                    if started.elapsed() > SLOW_START_THRESHOLD && !std::mem::replace(&mut is_late, true) {
+                    if started.elapsed() > SLOW_START_THRESHOLD && !std::mem::replace(&mut slow_start_reported, true) {
                         let logs = layout.dir.join("broker-*.log");
                         let logs = logs.display();
                         session.ui.note(format!("some brokers are not ready yet; see {logs}"));
@@ -138,14 +138,14 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     // Close the control socket and the pending requests, so that callers of `cluster restart` learn
     // immediately that the cluster is shutting down.
     drop((control, restarts));
-    let stopping = Instant::now();
+    let shutdown_started_at = Instant::now();
     tokio::select! {
         () = processes.stop() => {}
         _ = stop_signal() => {
             return Err(Failure::new("interrupted while the brokers were stopping").why("the brokers finish stopping in the background"));
         }
     }
-    let took = format_duration(stopping.elapsed());
+    let took = format_duration(shutdown_started_at.elapsed());
     line(&format!(
         "\nAll brokers have stopped in {took}. The data stays in {dir}."
     ))
@@ -153,7 +153,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
 
 /// Runs one broker until stdin closes, which also happens when the parent process exits.
 pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
-    let (raw, settings) = settings(&args.broker).map_err(|error| {
+    let (raw, settings) = load_settings(&args.broker).map_err(|error| {
         // Keep the error on a single line: `cluster start` reads the last line of the broker's log
         // and shows it to the user.
         Failure::usage(format!(
@@ -164,11 +164,11 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
         return line(print(&raw, &settings).trim_end());
     }
     let stop = async {
-        let orphaned = tokio::task::spawn_blocking(|| {
+        let stdin_closed = tokio::task::spawn_blocking(|| {
             drop(std::io::copy(&mut std::io::stdin(), &mut std::io::sink()));
         });
         tokio::select! {
-            _ = orphaned => {}
+            _ = stdin_closed => {}
             _ = stop_signal() => {}
         }
     };
@@ -179,7 +179,7 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
 
 /// Reads settings from the file and flags only. Environment variables are ignored, because all
 /// brokers would inherit the same ones.
-fn settings(
+fn load_settings(
     args: &headwater_broker::program::args::Args,
 ) -> Result<(RawConfig, Settings), ConfigError> {
     let layers = args.layers(std::iter::empty())?;
@@ -196,7 +196,7 @@ fn id_of(local: &LocalBroker, brokers: &[Broker]) -> Option<i32> {
     (found.state() != BrokerState::Fenced).then_some(found.broker_id)
 }
 
-fn all_brokers_exited(last: &Exited) -> Failure {
+fn all_brokers_exited(last: &BrokerExit) -> Failure {
     Failure::new("no broker is left")
         .why(&last.cause)
         .fix(format!("see {}", last.log.display()))
@@ -209,18 +209,14 @@ struct Console<'a> {
 }
 
 impl Console<'_> {
-    fn print_exit(&self, print_exit: &Exited, is_last: bool) -> Outcome {
+    fn print_exit(&self, exit: &BrokerExit, is_last: bool) -> Outcome {
         let paint = self.session.ui.out;
         let others = if is_last {
             ""
         } else {
             "; the others keep running"
         };
-        let (name, why, log) = (
-            print_exit.broker.name(),
-            &print_exit.cause,
-            print_exit.log.display(),
-        );
+        let (name, why, log) = (exit.broker.name(), &exit.cause, exit.log.display());
         line(&format!(
             "{} {name} has ended{others} ({why}; its log is {log})",
             paint.red("✗")
@@ -228,7 +224,7 @@ impl Console<'_> {
         if is_last {
             return Ok(());
         }
-        let command = paint.cyan(self.restart_command(&print_exit.broker));
+        let command = paint.cyan(self.restart_command(&exit.broker));
         line(&format!("  start it again with: {command}"))
     }
 
@@ -248,15 +244,20 @@ impl Console<'_> {
         let dir = shell_quote(&dir.to_string_lossy());
         format!(
             "{} cluster restart {} --data-dir {dir}",
-            program(),
+            program_name(),
             broker.number
         )
     }
 
-    fn print_ready(&self, since: Instant, processes: &Processes, brokers: &[Broker]) -> Outcome {
+    fn print_ready(
+        &self,
+        started_at: Instant,
+        processes: &Processes,
+        brokers: &[Broker],
+    ) -> Outcome {
         let paint = self.session.ui.out;
         let count = pluralize(processes.running().count(), "broker");
-        let took = paint.dim(format_duration(since.elapsed()));
+        let took = paint.dim(format_duration(started_at.elapsed()));
         line(&format!(
             "{} {} ready  {took}\n",
             paint.green("✓"),
@@ -268,14 +269,14 @@ impl Console<'_> {
                 broker.listen.client.to_string(),
                 broker.listen.kafka.to_string(),
                 broker.listen.http.to_string(),
-                processes.id(broker).to_string(),
+                processes.pid(broker).to_string(),
                 self.layout.dir.join(broker.name()).display().to_string(),
             ]
         };
         let header = ["id", "clients", "kafka", "metrics", "process", "data"];
         line(&columns(&header, &[0, 4], processes.running().map(row)))?;
-        let program = program();
-        let next = [
+        let program = program_name();
+        let suggested_commands = [
             format!("export {ENDPOINT_ENV}={}", self.layout.endpoint()),
             format!("{program} cluster brokers"),
             format!("{program} topic create orders --partitions 6"),
@@ -285,7 +286,7 @@ impl Console<'_> {
             "\n{} in another terminal:\n",
             paint.bold("Try next")
         ))?;
-        for command in next {
+        for command in suggested_commands {
             line(&format!("  {}", paint.cyan(command)))?;
         }
         if let Some(broker) = self.layout.brokers.last() {

@@ -25,21 +25,21 @@ pub(super) struct Listen {
 /// unless its flag specifies another.
 pub(super) fn assign(args: &LocalArgs, stored: &[Listen], count: u16) -> Outcome<Vec<Listen>> {
     args.check_addresses()?;
-    let kept = |flag: Option<SocketAddr>, field: fn(&Listen) -> SocketAddr| {
+    let initial_addresses = |flag: Option<SocketAddr>, field: fn(&Listen) -> SocketAddr| {
         let addresses: Vec<_> = stored.iter().map(field).collect();
         match flag {
             Some(flag) if addresses.first() != Some(&flag) => vec![flag],
             _ => addresses,
         }
     };
-    let mut client = kept(args.listen, |listen| listen.client);
-    let mut kafka = kept(args.kafka, |listen| listen.kafka);
-    let mut http = kept(args.http, |listen| listen.http);
-    let mut internal = kept(None, |listen| listen.internal);
+    let mut client = initial_addresses(args.listen, |listen| listen.client);
+    let mut kafka = initial_addresses(args.kafka, |listen| listen.kafka);
+    let mut http = initial_addresses(args.http, |listen| listen.http);
+    let mut internal = initial_addresses(None, |listen| listen.internal);
     let fixed = [&client, &kafka, &http, &internal].into_iter().flatten();
-    let mut ports = Ports {
+    let mut ports = PortAllocator {
         taken: fixed.map(SocketAddr::port).collect(),
-        count: count.into(),
+        broker_count: count.into(),
     };
 
     let first = client.first().copied().unwrap_or(local::CLIENT_DEFAULT);
@@ -58,15 +58,15 @@ pub(super) fn assign(args: &LocalArgs, stored: &[Listen], count: u16) -> Outcome
         http: http[index],
         kafka: kafka[index],
     };
-    Ok((0..ports.count).map(listen).collect())
+    Ok((0..ports.broker_count).map(listen).collect())
 }
 
-struct Ports {
+struct PortAllocator {
     taken: BTreeSet<u16>,
-    count: usize,
+    broker_count: usize,
 }
 
-impl Ports {
+impl PortAllocator {
     /// Extends `addresses` until there is one for each broker. The search for free ports starts at
     /// the first address in the list, or at `default` if the list is empty.
     fn fill(
@@ -80,8 +80,8 @@ impl Ports {
         if first.port() == 0 {
             addresses.clear();
         }
-        while addresses.len() < self.count {
-            let address = self.take(first, step).ok_or_else(|| {
+        while addresses.len() < self.broker_count {
+            let address = self.allocate(first, step).ok_or_else(|| {
                 Failure::new(format!(
                     "cannot find a free port for each broker, starting at {first}"
                 ))
@@ -92,7 +92,7 @@ impl Ports {
         Ok(())
     }
 
-    fn take(&mut self, first: SocketAddr, step: usize) -> Option<SocketAddr> {
+    fn allocate(&mut self, first: SocketAddr, step: usize) -> Option<SocketAddr> {
         let ports = (first.port()..=u16::MAX).step_by(step).take(ATTEMPTS_MAX);
         // With port 0 the system picks one at each attempt.
         ports

@@ -34,7 +34,7 @@ struct Process {
 }
 
 /// A broker process that has exited.
-pub(super) struct Exited {
+pub(super) struct BrokerExit {
     pub(super) broker: LocalBroker,
     /// Whether the exit was requested through [`Processes::request_stop`].
     pub(super) was_requested: bool,
@@ -45,7 +45,7 @@ pub(super) struct Exited {
 impl Processes {
     /// Spawns the current executable as a broker.
     pub(super) fn start(&mut self, layout: &Layout, broker: &LocalBroker) -> Outcome {
-        let log = layout.dir.join(broker.log());
+        let log = layout.dir.join(broker.log_file_name());
         let failed = |error: io::Error| {
             Failure::new(format!("cannot start {}", broker.name())).why(error.to_string())
         };
@@ -54,7 +54,12 @@ impl Processes {
         let program = self.program.clone().map_or_else(std::env::current_exe, Ok);
         let mut command = Command::new(self.program.insert(program.map_err(failed)?));
         command
-            .args(["cluster", "run-broker", "--config", &broker.config()])
+            .args([
+                "cluster",
+                "run-broker",
+                "--config",
+                &broker.config_file_name(),
+            ])
             .arg("--set")
             .arg(format!(
                 "memory.limit_bytes={}",
@@ -116,7 +121,7 @@ impl Processes {
     }
 
     /// Returns the broker's process id, or 0 if it is not running.
-    pub(super) fn id(&self, broker: &LocalBroker) -> u32 {
+    pub(super) fn pid(&self, broker: &LocalBroker) -> u32 {
         let mut running = self.running.iter();
         let process = running.find(|process| process.broker.name() == broker.name());
         process.map_or(0, |process| process.id)
@@ -137,7 +142,7 @@ impl Processes {
     }
 
     /// Waits for the next broker to exit.
-    pub(super) async fn next_exit(&mut self) -> Exited {
+    pub(super) async fn next_exit(&mut self) -> BrokerExit {
         loop {
             let Some(joined) = self.exits.join_next().await else {
                 return std::future::pending().await;
@@ -154,7 +159,7 @@ impl Processes {
                     None => status,
                 };
                 let was_requested = stdin.is_none();
-                return Exited {
+                return BrokerExit {
                     broker,
                     was_requested,
                     cause,

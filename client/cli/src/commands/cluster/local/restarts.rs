@@ -8,7 +8,7 @@ use tokio::net::TcpStream;
 
 use super::control::{Request, Response};
 use super::layout::{Layout, LocalBroker};
-use super::processes::{Exited, Processes};
+use super::processes::{BrokerExit, Processes};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -37,7 +37,7 @@ impl Restarts {
     /// any pending restart request for that broker.
     pub(super) async fn on_exit(
         &mut self,
-        exit: &Exited,
+        exit: &BrokerExit,
         layout: &Layout,
         processes: &mut Processes,
     ) {
@@ -67,7 +67,7 @@ impl Restarts {
 
     /// Returns the brokers that have a pending restart request and whose new process is already
     /// running.
-    pub(super) fn starting(&self, processes: &Processes) -> Vec<LocalBroker> {
+    pub(super) fn starting_brokers(&self, processes: &Processes) -> Vec<LocalBroker> {
         self.pending
             .iter()
             .map(|(broker, _)| broker)

@@ -25,22 +25,26 @@ pub(super) struct Bundle {
 impl Bundle {
     /// Returns the value of a successful read. After a failed read, records the error under the
     /// label `what` and returns `None`.
-    pub(super) fn read<T>(&mut self, what: &str, read: Result<T, impl Into<Failure>>) -> Option<T> {
+    pub(super) fn ok_or_record_error<T>(
+        &mut self,
+        what: &str,
+        ok_or_record_error: Result<T, impl Into<Failure>>,
+    ) -> Option<T> {
         let note = |failure| {
             self.read_errors
                 .push(format!("{what}: {}", in_one_line(&failure)))
         };
-        read.map_err(Into::into).map_err(note).ok()
+        ok_or_record_error.map_err(Into::into).map_err(note).ok()
     }
 
     pub(super) fn add_yaml(&mut self, path: &str, document: Outcome<Value>) {
-        if let Some(document) = self.read(path, document) {
+        if let Some(document) = self.ok_or_record_error(path, document) {
             self.documents.push((path.to_owned(), document));
         }
     }
 
     pub(super) fn add_text(&mut self, path: &str, text: Outcome<String>) {
-        if let Some(text) = self.read(path, text) {
+        if let Some(text) = self.ok_or_record_error(path, text) {
             self.texts.push((path.to_owned(), text));
         }
     }

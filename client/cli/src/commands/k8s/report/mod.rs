@@ -51,10 +51,10 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
         .note(format!("collecting Cluster {namespace}/{name}"));
 
     let mut bundle = Bundle::default();
-    let version = bundle.read("Kubernetes version", kubernetes.version().await);
+    let version = bundle.ok_or_record_error("Kubernetes version", kubernetes.version().await);
     let collected = resources::collect(kubernetes, &cluster, &mut bundle).await;
-    let all = [collected.brokers.as_slice(), &collected.operators].concat();
-    pods::collect(kubernetes, session, &all, args.log_lines, &mut bundle).await;
+    let all_pods = [collected.brokers.as_slice(), &collected.operators].concat();
+    pods::collect(kubernetes, session, &all_pods, args.log_lines, &mut bundle).await;
     let metadata = pods::metadata(kubernetes, session, &collected.brokers).await;
     bundle.add_yaml("metadata.yaml", metadata);
     let status = status::collect(kubernetes, session, vec![cluster]).await;
@@ -69,10 +69,10 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     let path = args
         .file
         .unwrap_or_else(|| format!("{directory}.tar.gz").into());
-    let unread = bundle.error_count();
+    let read_error_count = bundle.error_count();
     bundle.write(&path, &directory, heading, now)?;
-    if unread > 0 {
-        let parts = pluralize(unread, "part");
+    if read_error_count > 0 {
+        let parts = pluralize(read_error_count, "part");
         session.ui.note(format!(
             "{parts} could not be read; see summary.txt in the bundle"
         ));

@@ -42,7 +42,7 @@ pub(super) async fn collect(
             path("metrics.txt"),
             metrics(kubernetes, session, &namespace, &name).await,
         )];
-        for (file, params) in logs_of(pod, log_lines) {
+        for (file, params) in log_requests(pod, log_lines) {
             parts.push((path(&file), log(kubernetes, session, pod, &params).await));
         }
         parts
@@ -58,7 +58,7 @@ pub(super) async fn collect(
 
 /// Returns the log requests for Headwater's containers, by file name. A restarted container also
 /// has a previous log.
-fn logs_of(pod: &Pod, lines: u32) -> Vec<(String, LogParams)> {
+fn log_requests(pod: &Pod, lines: u32) -> Vec<(String, LogParams)> {
     let mut logs = Vec::new();
     for container in pod.spec.iter().flat_map(|spec| &spec.containers) {
         let program = container.command.iter().flatten().next();
@@ -163,15 +163,15 @@ pub(super) async fn metadata(
     session: &Session,
     brokers: &[Pod],
 ) -> Outcome<Value> {
-    let mut last = Failure::new("no broker is ready");
+    let mut last_failure = Failure::new("no broker is ready");
     for pod in brokers.iter().filter(|pod| is_ready(pod)) {
         let namespace = pod.namespace().unwrap_or_default();
         match call_broker(kubernetes, session, &namespace, &pod.name_any(), describe).await {
             Ok(metadata) => return Ok(metadata),
-            Err(failure) => last = failure,
+            Err(failure) => last_failure = failure,
         }
     }
-    Err(last)
+    Err(last_failure)
 }
 
 async fn describe(admin: Admin) -> Result<Value, Error> {

@@ -11,7 +11,7 @@ const REDACTED: &str = "REDACTED";
 const CREDENTIAL: &str = r"(?:secret|passw|passphrase|pwd|token|credential|authorization|signature|cookie|(?:access|account|api|private|shared|encryption)[_.-]?key)[\w.-]*";
 /// Suffixes of setting names that refer to a credential's location (such as `secret_file`) rather
 /// than hold its value.
-const REFERENCES: [&str; 4] = ["name", "file", "dir", "path"];
+const REFERENCE_SUFFIXES: [&str; 4] = ["name", "file", "dir", "path"];
 /// Query parameters of `tier.url` that hold no credentials and are not redacted.
 const PUBLIC_PARAMETERS: [&str; 3] = ["region", "endpoint", "account"];
 /// Prefixes of annotations whose values are kept. Any other annotation may hold a credential or a
@@ -23,7 +23,7 @@ const PUBLIC_ANNOTATIONS: [&str; 3] = [
 ];
 /// Minimum length of a credential that is also searched for in other text. Shorter ones would match
 /// ordinary words.
-const KNOWN_BYTES_MIN: usize = 6;
+const SEARCHED_CREDENTIAL_BYTES_MIN: usize = 6;
 
 /// Whether a container's command is one of Headwater's programs.
 pub(super) fn is_headwater_program(path: &str) -> bool {
@@ -42,7 +42,7 @@ pub(super) struct Redactor {
     assignment: Regex,
     /// A quoted string, or else the rest of the line.
     value: Regex,
-    known: BTreeSet<String>,
+    known_credentials: BTreeSet<String>,
 }
 
 impl Redactor {
@@ -62,7 +62,7 @@ impl Redactor {
                 r#"({CREDENTIAL})[\\"']* *[:=] *|--[\w-]*?({CREDENTIAL}) +"#
             )),
             value: regex(r#"\A(?:"(?:[^"\\\n]|\\.)*"|.*)"#),
-            known: BTreeSet::new(),
+            known_credentials: BTreeSet::new(),
         }
     }
 
@@ -76,23 +76,23 @@ impl Redactor {
         }
     }
 
-    fn redact_object(&mut self, redact_object: &mut Map<String, Value>) {
-        redact_object.remove("managedFields");
-        let name = redact_object
+    fn redact_object(&mut self, object: &mut Map<String, Value>) {
+        object.remove("managedFields");
+        let name = object
             .get("name")
             .and_then(Value::as_str)
             .map(str::to_owned);
-        let program = redact_object
+        let program = object
             .get("command")
             .and_then(|command| command[0].as_str());
-        let is_ours = program.is_some_and(is_headwater_program);
-        for (key, value) in redact_object {
+        let is_headwater_container = program.is_some_and(is_headwater_program);
+        for (key, value) in object {
             match (key.as_str(), &name) {
                 // An environment variable, or a header of a probe.
                 ("value", Some(name)) => {
                     self.redact_setting(name, value, name.starts_with("HEADWATER_"))
                 }
-                ("command" | "args", _) if !is_ours => *value = REDACTED.into(),
+                ("command" | "args", _) if !is_headwater_container => *value = REDACTED.into(),
                 // Join the arguments into one string, so that the text patterns can match a flag
                 // together with its value.
                 ("args", _) => {
@@ -132,11 +132,12 @@ impl Redactor {
         let is_credential =
             self.credential.is_match(name.as_bytes()) && !is_reference(name.as_bytes());
         if is_credential {
-            let long = value
+            let searchable_value = value
                 .as_str()
                 .map(str::trim)
-                .filter(|text| text.len() >= KNOWN_BYTES_MIN);
-            self.known.extend(long.map(str::to_owned));
+                .filter(|text| text.len() >= SEARCHED_CREDENTIAL_BYTES_MIN);
+            self.known_credentials
+                .extend(searchable_value.map(str::to_owned));
         }
         if is_credential || !is_public {
             *value = REDACTED.into();
@@ -156,35 +157,29 @@ impl Redactor {
     }
 
     /// Redacts remembered credentials and anything that looks like one.
-    pub(super) fn redact_text(&self, redact_text: &str) -> String {
-        let redact_text = self
-            .token
-            .replace_all(redact_text.as_bytes(), REDACTED.as_bytes());
-        let redact_text = self
-            .userinfo
-            .replace_all(&redact_text, |captures: &Captures<'_>| {
-                [&captures[1], REDACTED.as_bytes(), &captures[2]].concat()
-            });
-        let redact_text = redact_after(&self.parameter, &redact_text, |name, rest| {
+    pub(super) fn redact_text(&self, text: &str) -> String {
+        let text = self.token.replace_all(text.as_bytes(), REDACTED.as_bytes());
+        let text = self.userinfo.replace_all(&text, |captures: &Captures<'_>| {
+            [&captures[1], REDACTED.as_bytes(), &captures[2]].concat()
+        });
+        let text = redact_after(&self.parameter, &text, |name, rest| {
             let is_public = PUBLIC_PARAMETERS
                 .iter()
                 .any(|public| public.as_bytes() == name);
             let value = rest.iter().take_while(|byte| !b"&\"\\ \n".contains(byte));
             (!is_public).then(|| value.count())
         });
-        let redact_text = redact_after(&self.assignment, &redact_text, |name, rest| {
+        let text = redact_after(&self.assignment, &text, |name, rest| {
             let value = self.value.find(rest).filter(|_| !is_reference(name));
             value.map(|value| value.len())
         });
-        let redact_text = String::from_utf8_lossy(&redact_text).into_owned();
+        let text = String::from_utf8_lossy(&text).into_owned();
         // Iterate in reverse sort order, so that a credential is replaced before any shorter
         // credential that is a prefix of it.
-        self.known
+        self.known_credentials
             .iter()
             .rev()
-            .fold(redact_text, |redact_text, known| {
-                redact_text.replace(known, REDACTED)
-            })
+            .fold(text, |text, known| text.replace(known, REDACTED))
     }
 }
 
@@ -214,7 +209,7 @@ fn redact_after(
 
 fn is_reference(name: &[u8]) -> bool {
     let name = name.to_ascii_lowercase();
-    REFERENCES
+    REFERENCE_SUFFIXES
         .iter()
         .any(|ending| name.ends_with(ending.as_bytes()))
 }

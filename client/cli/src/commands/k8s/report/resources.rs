@@ -25,7 +25,7 @@ use crate::kubernetes::brokers::{BROKER_LABELS, INSTANCE_LABEL};
 const OPERATOR_LABELS: &str =
     "app.kubernetes.io/part-of=headwater,app.kubernetes.io/component=operator";
 
-trait Object:
+trait NamespacedObject:
     Resource<DynamicType = (), Scope = NamespaceResourceScope>
     + Clone
     + Debug
@@ -33,7 +33,7 @@ trait Object:
     + Serialize
 {
 }
-impl<K> Object for K where
+impl<K> NamespacedObject for K where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
         + Clone
         + Debug
@@ -60,7 +60,7 @@ pub(super) async fn collect(
         kubernetes,
         bundle,
         namespace: &namespace,
-        added: BTreeSet::new(),
+        added_objects: BTreeSet::new(),
     };
     collector.add("cluster", std::slice::from_ref(cluster));
     let mut topics: Vec<Topic> = collector.list_all_namespaces(&ListParams::default()).await;
@@ -93,11 +93,11 @@ struct Collector<'a> {
     /// The Cluster's namespace.
     namespace: &'a str,
     /// Namespace, kind and name of each object in the bundle.
-    added: BTreeSet<[String; 3]>,
+    added_objects: BTreeSet<[String; 3]>,
 }
 
 impl Collector<'_> {
-    fn add<K: Object>(&mut self, file: &str, objects: &[K]) {
+    fn add<K: NamespacedObject>(&mut self, file: &str, objects: &[K]) {
         let key = |object: &K| {
             [
                 object.namespace().unwrap_or_default(),
@@ -105,14 +105,14 @@ impl Collector<'_> {
                 object.name_any(),
             ]
         };
-        self.added.extend(objects.iter().map(key));
+        self.added_objects.extend(objects.iter().map(key));
         if !objects.is_empty() {
             self.bundle
                 .add_yaml(&format!("resources/{file}.yaml"), Ok(json!(objects)));
         }
     }
 
-    async fn add_kind<K: Object>(&mut self, params: &ListParams) -> Vec<K> {
+    async fn add_kind<K: NamespacedObject>(&mut self, params: &ListParams) -> Vec<K> {
         let objects = self
             .list(Some(self.namespace), params)
             .await
@@ -123,7 +123,7 @@ impl Collector<'_> {
 
     async fn add_events(&mut self) {
         let namespaces: BTreeSet<_> = self
-            .added
+            .added_objects
             .iter()
             .map(|[namespace, ..]| namespace.clone())
             .collect();
@@ -135,13 +135,14 @@ impl Collector<'_> {
         events.retain(|event| {
             let object = event.involved_object.clone();
             let key = [event.namespace(), object.kind, object.name];
-            self.added.contains(&key.map(Option::unwrap_or_default))
+            self.added_objects
+                .contains(&key.map(Option::unwrap_or_default))
         });
         self.add("events", &events);
     }
 
     /// Lists objects in all namespaces, falling back to the Cluster's namespace on failure.
-    async fn list_all_namespaces<K: Object>(&mut self, params: &ListParams) -> Vec<K> {
+    async fn list_all_namespaces<K: NamespacedObject>(&mut self, params: &ListParams) -> Vec<K> {
         match self.list(None, params).await {
             Some(objects) => objects,
             None => self
@@ -151,7 +152,7 @@ impl Collector<'_> {
         }
     }
 
-    async fn list<K: Object>(
+    async fn list<K: NamespacedObject>(
         &mut self,
         namespace: Option<&str>,
         params: &ListParams,
@@ -163,6 +164,6 @@ impl Collector<'_> {
         let scope = namespace.map_or("all namespaces".to_owned(), |name| {
             format!("namespace {name}")
         });
-        self.bundle.read(&scope, listed)
+        self.bundle.ok_or_record_error(&scope, listed)
     }
 }

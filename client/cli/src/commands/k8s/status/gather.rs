@@ -31,8 +31,12 @@ pub(super) struct Snapshot {
 impl Snapshot {
     /// Returns the objects of a successful read. After a failed read, records the error and returns
     /// an empty list.
-    fn read<T>(&mut self, what: &str, read: Result<Vec<T>, ApiError>) -> Vec<T> {
-        read.unwrap_or_else(|error| {
+    fn items_or_record_error<T>(
+        &mut self,
+        what: &str,
+        items_or_record_error: Result<Vec<T>, ApiError>,
+    ) -> Vec<T> {
+        items_or_record_error.unwrap_or_else(|error| {
             let Failure {
                 summary: failed,
                 why,
@@ -60,9 +64,9 @@ pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> S
         ..Snapshot::default()
     };
     let all = ListParams::default();
-    let everywhere = kubernetes.list::<Topic>("Topics", None, &all).await;
-    let topics_by_namespace = everywhere.is_err();
-    snapshot.topics = snapshot.read("Topics of all namespaces", everywhere);
+    let all_topics = kubernetes.list::<Topic>("Topics", None, &all).await;
+    let topics_by_namespace = all_topics.is_err();
+    snapshot.topics = snapshot.items_or_record_error("Topics of all namespaces", all_topics);
     for namespace in &namespaces {
         let scope = Some(namespace.as_str());
         let brokers = ListParams::default().labels(BROKER_LABELS);
@@ -73,15 +77,15 @@ pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> S
             kubernetes.list("events", scope, &warnings),
         );
         let named = |what: &str| format!("{what} of namespace {namespace}");
-        let pods = snapshot.read(&named("pods"), pods);
+        let pods = snapshot.items_or_record_error(&named("pods"), pods);
         snapshot.pods.extend(pods);
-        let claims = snapshot.read(&named("volume claims"), claims);
+        let claims = snapshot.items_or_record_error(&named("volume claims"), claims);
         snapshot.claims.extend(claims);
-        let events = snapshot.read(&named("events"), events);
+        let events = snapshot.items_or_record_error(&named("events"), events);
         snapshot.events.extend(events);
         if topics_by_namespace {
             let topics = kubernetes.list("Topics", scope, &all).await;
-            let topics = snapshot.read(&named("Topics"), topics);
+            let topics = snapshot.items_or_record_error(&named("Topics"), topics);
             snapshot.topics.extend(topics);
         }
     }

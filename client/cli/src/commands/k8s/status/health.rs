@@ -61,7 +61,7 @@ fn warning(finding: &headwater_crds::Finding) -> Finding {
 
 /// Deduplicates findings and sorts them by descending severity. Unless every broker reports a
 /// finding, its message lists the pods that reported it.
-fn merge(responses: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealthResponse {
+fn merge(responses: Vec<(String, GetHealthResponse)>, broker_count: usize) -> GetHealthResponse {
     let healthy = responses.iter().all(|(_, health)| health.healthy);
     let mut merged: Vec<(Finding, Vec<String>)> = Vec::new();
     for (pod, health) in responses {
@@ -74,7 +74,7 @@ fn merge(responses: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHeal
     }
     merged.sort_by_key(|(finding, _)| std::cmp::Reverse(finding.severity()));
     let findings = merged.into_iter().map(|(mut finding, pods)| {
-        if pods.len() < brokers {
+        if pods.len() < broker_count {
             finding.message += &format!(" (reported by {})", pods.join(", "));
         }
         finding

@@ -21,7 +21,7 @@ use kube::ResourceExt as _;
 use self::gather::gather;
 use self::health::add_health;
 use self::view::StatusView;
-use super::AllArgs;
+use super::NamespaceArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::kubernetes::{Kubernetes, no_cluster};
 use crate::output::{Format, OutputArgs, print};
@@ -37,7 +37,7 @@ pub(super) struct Args {
     /// Only this Cluster
     cluster: Option<String>,
     #[command(flatten)]
-    all_namespaces: AllArgs,
+    all_namespaces: NamespaceArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -45,12 +45,12 @@ pub(super) struct Args {
 pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) -> Outcome {
     let namespace = args.all_namespaces.namespace(kubernetes, session)?;
     let mut clusters = kubernetes.clusters(namespace.as_deref()).await?;
-    let known: Vec<_> = clusters.iter().map(|cluster| cluster.name_any()).collect();
+    let cluster_names: Vec<_> = clusters.iter().map(|cluster| cluster.name_any()).collect();
     let name = args.cluster.as_deref();
     clusters.retain(|cluster| name.is_none_or(|name| cluster.name_any() == name));
     if clusters.is_empty() {
         return Err(match (namespace, name) {
-            (Some(namespace), _) => no_cluster(&namespace, name, &known),
+            (Some(namespace), _) => no_cluster(&namespace, name, &cluster_names),
             (None, Some(name)) => {
                 let failure = Failure::new(format!("there is no Cluster {name} in any namespace"));
                 let failure = failure.fix("`headwater k8s status -A -o name` lists all Clusters");

@@ -50,17 +50,22 @@ pub(super) fn belongs_to<K: kube::Resource>(object: &K, cluster: &Cluster) -> bo
 
 /// Returns one view per pod, plus one for each broker in the status that has no pod.
 pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
-    let known: Vec<&BrokerStatus> = cluster
+    let broker_statuses: Vec<&BrokerStatus> = cluster
         .status
         .iter()
         .flat_map(|status| &status.brokers)
         .collect();
-    let status_of = |name: &str| known.iter().find(|broker| broker.pod == name).copied();
+    let status_of = |name: &str| {
+        broker_statuses
+            .iter()
+            .find(|broker| broker.pod == name)
+            .copied()
+    };
     let mut views: Vec<_> = pods
         .iter()
         .map(|pod| view(pod, status_of(&pod.name_any())))
         .collect();
-    for broker in known {
+    for broker in broker_statuses {
         if !views.iter().any(|view| view.pod == broker.pod) {
             views.push(BrokerView {
                 pod: broker.pod.clone(),
@@ -146,7 +151,7 @@ pub(super) fn claims(
     pods: &[&Pod],
     claims: &[PersistentVolumeClaim],
 ) -> Vec<ClaimView> {
-    let known: Vec<&str> = cluster
+    let claims_in_status: Vec<&str> = cluster
         .status
         .iter()
         .flat_map(|status| &status.brokers)
@@ -159,9 +164,10 @@ pub(super) fn claims(
         .filter_map(|claim| {
             let name = claim.name_any();
             let user = pods.iter().find(|pod| uses(pod, &name));
-            let ours =
-                belongs_to(claim, cluster) || known.contains(&name.as_str()) || user.is_some();
-            ours.then(|| claim_view(claim, user.map(|pod| pod.name_any())))
+            let is_cluster_claim = belongs_to(claim, cluster)
+                || claims_in_status.contains(&name.as_str())
+                || user.is_some();
+            is_cluster_claim.then(|| claim_view(claim, user.map(|pod| pod.name_any())))
         })
         .collect();
     views.sort_by(|a, b| (a.claim.len(), &a.claim).cmp(&(b.claim.len(), &b.claim)));

@@ -52,7 +52,7 @@ fn topic(name: &str, conditions: Value, in_sync: i32) -> Topic {
     }))
 }
 
-fn healthy() -> Snapshot {
+fn healthy_snapshot() -> Snapshot {
     let labels = json!({"app.kubernetes.io/instance": "demo"});
     Snapshot {
         clusters: vec![cluster(conditions(true, false, "Ready", "1 broker serves"))],
@@ -87,7 +87,7 @@ fn view(snapshot: &Snapshot) -> StatusView {
 
 #[test]
 fn healthy_cluster_fits_on_one_screen() {
-    let status = view(&healthy());
+    let status = view(&healthy_snapshot());
     assert_eq!(status.problems(), Vec::<String>::new());
     assert_eq!(
         status.table(),
@@ -120,7 +120,7 @@ fn healthy_cluster_fits_on_one_screen() {
 
 #[test]
 fn every_broker_has_a_row_even_without_a_pod() {
-    let mut snapshot = healthy();
+    let mut snapshot = healthy_snapshot();
     let cluster = &mut snapshot.clusters[0];
     cluster.spec.replicas = 3;
     cluster
@@ -149,7 +149,7 @@ fn every_broker_has_a_row_even_without_a_pod() {
 
 #[test]
 fn problems_are_shown_with_reasons_and_fail_the_command() {
-    let mut snapshot = healthy();
+    let mut snapshot = healthy_snapshot();
     let not_ready = conditions(false, true, "ImagePullFailed", "pull access denied");
     snapshot.clusters = vec![cluster(not_ready)];
     let not_ready = conditions(
@@ -195,10 +195,10 @@ fn problems_are_shown_with_reasons_and_fail_the_command() {
 #[test]
 fn missing_or_outdated_status_is_not_ready() {
     let check = |change: &dyn Fn(&mut Cluster), reason: &str| {
-        let mut snapshot = healthy();
+        let mut snapshot = healthy_snapshot();
         change(&mut snapshot.clusters[0]);
         let status = view(&snapshot);
-        let readiness = &status.clusters[0].standing;
+        let readiness = &status.clusters[0].readiness;
         assert_eq!(
             (readiness.ready, readiness.reason.as_str()),
             (false, reason)
@@ -217,7 +217,7 @@ fn missing_or_outdated_status_is_not_ready() {
 
 #[test]
 fn ready_topics_are_only_counted_when_there_are_many() {
-    let mut snapshot = healthy();
+    let mut snapshot = healthy_snapshot();
     let ready = conditions(true, false, "Ready", "");
     snapshot.topics = (0..30)
         .map(|number| topic(&format!("t{number}"), ready.clone(), 6))
@@ -239,7 +239,7 @@ fn ready_topics_are_only_counted_when_there_are_many() {
 
 #[test]
 fn only_topics_that_reference_the_cluster_are_listed() {
-    let mut snapshot = healthy();
+    let mut snapshot = healthy_snapshot();
     let mut other_namespace = snapshot.topics[0].clone();
     other_namespace.metadata.namespace = Some("bank".into());
     let mut cross_namespace = other_namespace.clone();
@@ -264,7 +264,7 @@ fn event(kind: &str, name: &str, at: &str, message: &str) -> Event {
 
 #[test]
 fn warnings_of_the_last_hour_are_shown_newest_first() {
-    let mut snapshot = healthy();
+    let mut snapshot = healthy_snapshot();
     let not_ready = conditions(false, false, "BrokerNotReady", "pod demo-0 starts");
     snapshot.clusters = vec![cluster(not_ready)];
     snapshot.events = vec![
@@ -295,7 +295,7 @@ fn warnings_of_the_last_hour_are_shown_newest_first() {
 
 #[test]
 fn pod_warnings_from_before_the_cluster_was_ready_are_hidden() {
-    let mut snapshot = healthy();
+    let mut snapshot = healthy_snapshot();
     let ready = |at: &str| {
         let text = conditions(true, false, "Ready", "1 broker serves").to_string();
         cluster(serde_json::from_str(&text.replace(NOW, at)).expect("it is JSON"))
@@ -316,7 +316,7 @@ fn pod_warnings_from_before_the_cluster_was_ready_are_hidden() {
 
 #[test]
 fn json_output_uses_the_api_field_names() {
-    let value = serde_json::to_value(view(&healthy())).expect("it is JSON");
+    let value = serde_json::to_value(view(&healthy_snapshot())).expect("it is JSON");
     let cluster = &value["clusters"][0];
     assert_eq!(cluster["ready"], true);
     assert_eq!(cluster["brokers"][0]["broker_id"], 1);

@@ -63,14 +63,14 @@ fn operator_notes(operators: &[Operator], paint: Paint) -> Vec<String> {
 impl ClusterView {
     fn text(&self, paint: Paint) -> String {
         let mut parts = vec![self.heading(paint), indent(&self.summary())];
-        parts.push(indent(&brokers(&self.brokers)));
+        parts.push(indent(&brokers_table(&self.brokers)));
         if !self.claims.is_empty() {
-            parts.push(indent(&claims(&self.claims)));
+            parts.push(indent(&claims_table(&self.claims)));
         }
-        parts.push(indent(&topics(&self.topics, paint)));
+        parts.push(indent(&topics_table(&self.topics, paint)));
         parts.push(indent(&self.health_text()));
         if !self.warnings.is_empty() {
-            parts.push(indent(&warnings(&self.warnings, paint)));
+            parts.push(indent(&warnings_text(&self.warnings, paint)));
         }
         parts.join("\n\n")
     }
@@ -79,10 +79,10 @@ impl ClusterView {
         let name = paint.bold(format!("Cluster {}/{}", self.namespace, self.name));
         let mut text = format!(
             "{} {name} {}",
-            status_symbol(&self.standing, paint),
-            state_phrase(&self.standing)
+            status_symbol(&self.readiness, paint),
+            state_phrase(&self.readiness)
         );
-        if self.standing.deleting {
+        if self.readiness.deleting {
             text.push_str(
                 "\n  it is being deleted; if the operator is gone, `headwater k8s \
                  unstick` removes the finalizer",
@@ -91,8 +91,8 @@ impl ClusterView {
         if self.paused {
             text.push_str("\n  spec.paused is set: the operator changes nothing");
         }
-        let message = one_line(&self.standing.message);
-        let label = if self.standing.ready { "" } else { "why: " };
+        let message = one_line(&self.readiness.message);
+        let label = if self.readiness.ready { "" } else { "why: " };
         if !message.is_empty() {
             text.push_str(&format!("\n  {label}{message}"));
         }
@@ -139,8 +139,8 @@ fn state_phrase(readiness: &Readiness) -> String {
     }
 }
 
-fn brokers(brokers: &[BrokerView]) -> String {
-    if brokers.is_empty() {
+fn brokers_table(brokers_table: &[BrokerView]) -> String {
+    if brokers_table.is_empty() {
         return "there is no broker pod".to_owned();
     }
     let row = |broker: &BrokerView| {
@@ -157,8 +157,8 @@ fn brokers(brokers: &[BrokerView]) -> String {
         ]
     };
     let header = ["pod", "state", "broker", "restarts", "version", "node"];
-    let mut text = columns(&header, &[2, 3], brokers.iter().map(row));
-    for broker in brokers {
+    let mut text = columns(&header, &[2, 3], brokers_table.iter().map(row));
+    for broker in brokers_table {
         for remark in &broker.remarks {
             text.push_str(&format!("\n{}: {}", broker.pod, one_line(remark)));
         }
@@ -166,7 +166,7 @@ fn brokers(brokers: &[BrokerView]) -> String {
     text
 }
 
-fn claims(claims: &[ClaimView]) -> String {
+fn claims_table(claims_table: &[ClaimView]) -> String {
     let row = |claim: &ClaimView| {
         vec![
             claim.claim.clone(),
@@ -178,21 +178,24 @@ fn claims(claims: &[ClaimView]) -> String {
         ]
     };
     let header = ["claim", "state", "asked", "capacity", "class", "used by"];
-    columns(&header, &[2, 3], claims.iter().map(row))
+    columns(&header, &[2, 3], claims_table.iter().map(row))
 }
 
-fn topics(topics: &[TopicView], paint: Paint) -> String {
-    let ready = topics.iter().filter(|topic| topic.standing.ready).count();
-    let total = pluralize(topics.len(), "Topic");
-    let mut text = match (topics.len(), topics.len() - ready) {
+fn topics_table(topics_table: &[TopicView], paint: Paint) -> String {
+    let ready_count = topics_table
+        .iter()
+        .filter(|topic| topic.readiness.ready)
+        .count();
+    let total = pluralize(topics_table.len(), "Topic");
+    let mut text = match (topics_table.len(), topics_table.len() - ready_count) {
         (0, _) => return "this Cluster has no Topics".to_owned(),
         (_, 0) => format!("{total}: all Ready"),
         (_, not_ready) => format!("{total}: {}", paint.red(format!("{not_ready} not Ready"))),
     };
-    let all = topics.len() <= TOPICS_SHOWN_MAX;
-    let shown: Vec<_> = topics
+    let show_all = topics_table.len() <= TOPICS_SHOWN_MAX;
+    let shown: Vec<_> = topics_table
         .iter()
-        .filter(|topic| all || !topic.standing.ready)
+        .filter(|topic| show_all || !topic.readiness.ready)
         .take(TOPICS_SHOWN_MAX)
         .collect();
     if shown.is_empty() {
@@ -200,7 +203,7 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
     }
     let count = |count: Option<i32>| count.map(|count| count.to_string()).unwrap_or_default();
     let row = |topic: &&TopicView| {
-        let Readiness { state, reason, .. } = &topic.standing;
+        let Readiness { state, reason, .. } = &topic.readiness;
         vec![
             topic.topic.clone(),
             count(topic.partitions),
@@ -216,17 +219,17 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
     let header = ["topic", "partitions", "in sync", "state", "reason"];
     text.push('\n');
     text.push_str(&columns(&header, &[1, 2], shown.iter().map(row)));
-    for topic in shown.iter().filter(|topic| !topic.standing.ready) {
-        let deleting = if topic.standing.deleting {
+    for topic in shown.iter().filter(|topic| !topic.readiness.ready) {
+        let deleting = if topic.readiness.deleting {
             "being deleted; "
         } else {
             ""
         };
-        let message = one_line(&topic.standing.message);
+        let message = one_line(&topic.readiness.message);
         text.push_str(&format!("\n{}: {deleting}{message}", topic.topic));
     }
-    let hidden = (topics.len() - ready).saturating_sub(shown.len());
-    if !all && hidden > 0 {
+    let hidden = (topics_table.len() - ready_count).saturating_sub(shown.len());
+    if !show_all && hidden > 0 {
         text.push_str(&format!(
             "\nand {hidden} more that are not Ready; -o json lists all"
         ));
@@ -234,9 +237,9 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
     text
 }
 
-fn warnings(warnings: &[WarningView], paint: Paint) -> String {
+fn warnings_text(warnings_text: &[WarningView], paint: Paint) -> String {
     let mut text = paint.yellow("Warnings of the last hour");
-    for warning in warnings.iter().take(WARNINGS_SHOWN_MAX) {
+    for warning in warnings_text.iter().take(WARNINGS_SHOWN_MAX) {
         let times = match warning.count {
             1 => String::new(),
             count => format!(" ({count} times)"),
@@ -253,7 +256,7 @@ fn warnings(warnings: &[WarningView], paint: Paint) -> String {
             warning.reason,
         ));
     }
-    match warnings.len().saturating_sub(WARNINGS_SHOWN_MAX) {
+    match warnings_text.len().saturating_sub(WARNINGS_SHOWN_MAX) {
         0 => text,
         more => format!(
             "{text}\nand {}; -o json lists all",

@@ -32,7 +32,7 @@ pub(super) struct ClusterView {
     pub(super) namespace: String,
     pub(super) name: String,
     #[serde(flatten)]
-    pub(super) standing: Readiness,
+    pub(super) readiness: Readiness,
     pub(super) paused: bool,
     pub(super) version: Option<String>,
     pub(super) image: Option<String>,
@@ -63,7 +63,7 @@ pub(super) struct TopicView {
     /// The topic's full name in the cluster.
     pub(super) topic: String,
     #[serde(flatten)]
-    pub(super) standing: Readiness,
+    pub(super) readiness: Readiness,
     pub(super) partitions: Option<i32>,
     pub(super) in_sync_partitions: Option<i32>,
 }
@@ -143,10 +143,13 @@ impl StatusView {
         let mut problems = Vec::new();
         for cluster in &self.clusters {
             let name = format!("Cluster {}/{}", cluster.namespace, cluster.name);
-            if !cluster.standing.ready {
-                problems.push(format!("{name} is not Ready ({})", cluster.standing.reason));
+            if !cluster.readiness.ready {
+                problems.push(format!(
+                    "{name} is not Ready ({})",
+                    cluster.readiness.reason
+                ));
             }
-            let topics = cluster.topics.iter().filter(|topic| !topic.standing.ready);
+            let topics = cluster.topics.iter().filter(|topic| !topic.readiness.ready);
             match topics.count() {
                 0 => {}
                 count => {
@@ -197,7 +200,7 @@ impl ClusterView {
             .as_ref()
             .and_then(|image| image.reference.clone());
         ClusterView {
-            standing: Readiness::new(&cluster.metadata, &status.conditions),
+            readiness: Readiness::new(&cluster.metadata, &status.conditions),
             paused: spec.paused,
             version: status.version.or_else(|| spec.version.clone()),
             image: status.image.or(reference),
@@ -224,7 +227,7 @@ impl ClusterView {
 
 /// Returns the Topics that reference the Cluster. Topics that are not Ready are sorted first.
 fn topics(namespace: &str, name: &str, topics: &[Topic]) -> Vec<TopicView> {
-    let ours = topics
+    let cluster_topics = topics
         .iter()
         .filter(|topic| topic.cluster() == (namespace, name));
     let view = |topic: &Topic| {
@@ -233,14 +236,14 @@ fn topics(namespace: &str, name: &str, topics: &[Topic]) -> Vec<TopicView> {
             namespace: topic.namespace().unwrap_or_default(),
             name: topic.name_any(),
             topic: topic.full_name(),
-            standing: Readiness::new(&topic.metadata, &status.conditions),
+            readiness: Readiness::new(&topic.metadata, &status.conditions),
             partitions: status.partitions,
             in_sync_partitions: status.in_sync_partitions,
         }
     };
-    let mut views: Vec<_> = ours.map(view).collect();
+    let mut views: Vec<_> = cluster_topics.map(view).collect();
     views.sort_by(|a, b| {
-        let key = |view: &TopicView| (view.standing.ready, view.topic.clone());
+        let key = |view: &TopicView| (view.readiness.ready, view.topic.clone());
         key(a).cmp(&key(b))
     });
     views

@@ -42,7 +42,7 @@ pub(super) fn warnings(
         let object = &event.involved_object;
         let object_name = object.name.as_deref().unwrap_or_default();
         let kind = object.kind.as_deref().unwrap_or_default();
-        let ours = match kind {
+        let belongs_to_cluster = match kind {
             "Topic" => topics.contains(&object_name),
             "PersistentVolumeClaim" => claims.contains(&object_name),
             "Pod" => object_name
@@ -55,7 +55,7 @@ pub(super) fn warnings(
         };
         let is_resolved = !matches!(kind, "Cluster" | "Topic")
             && ready_since.is_some_and(|ready| last_seen(event) <= ready);
-        ours && !is_resolved && event.metadata.namespace == cluster.metadata.namespace
+        belongs_to_cluster && !is_resolved && event.metadata.namespace == cluster.metadata.namespace
     };
     let warning = |event: &Event| {
         let last_seen = last_seen(event);
@@ -67,7 +67,7 @@ pub(super) fn warnings(
             ),
             reason: event.reason.clone().unwrap_or_default(),
             message: event.message.clone().unwrap_or_default(),
-            count: count(event),
+            count: occurrence_count(event),
             last_seen,
             age: now.duration_since(last_seen).try_into().unwrap_or_default(),
         }
@@ -129,7 +129,7 @@ fn last_seen(event: &Event) -> Timestamp {
         .unwrap_or(Timestamp::UNIX_EPOCH)
 }
 
-fn count(event: &Event) -> i32 {
+fn occurrence_count(event: &Event) -> i32 {
     event
         .series
         .as_ref()

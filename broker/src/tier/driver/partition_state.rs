@@ -8,7 +8,7 @@ use headwater_tier::{Head, LogState, Partition};
 
 use crate::storage::partition::published::PublishedState;
 
-pub(super) struct Slot {
+pub(super) struct PartitionState {
     pub(super) partition: Partition,
     /// Whether a job has completed since the last plan.
     pub(super) is_dirty: bool,
@@ -17,19 +17,19 @@ pub(super) struct Slot {
     pub(super) revision: Revision,
     pub(super) tiering: bool,
     pub(super) backlog: (u64, u64, Option<i64>),
-    pub(super) garbage: u64,
+    pub(super) garbage_objects: u64,
 }
 
-impl Slot {
-    pub(super) fn new(partition: Partition, revision: Revision) -> Slot {
-        Slot {
+impl PartitionState {
+    pub(super) fn new(partition: Partition, revision: Revision) -> PartitionState {
+        PartitionState {
             partition,
             is_dirty: true,
             poll_at_ms: 0,
             revision,
             tiering: true,
             backlog: (0, 0, None),
-            garbage: 0,
+            garbage_objects: 0,
         }
     }
 
@@ -48,12 +48,12 @@ impl Slot {
         now_ms: u64,
     ) -> bool {
         let log_start = published.view.log_start();
-        let reached = self
+        let uploaded_end = self
             .partition
             .upload_end()
             .unwrap_or(log_start)
             .max(log_start);
-        let has_sealed_segments = self.tiering && published.sealed_end > reached;
+        let has_sealed_segments = self.tiering && published.sealed_end > uploaded_end;
         let has_changed = head != self.partition.head() || revision != self.revision;
         let has_work = self.is_dirty || has_sealed_segments || has_changed;
         now_ms >= self.poll_at_ms || (has_work && !self.is_backing_off(now_ms))
@@ -68,7 +68,7 @@ pub(super) fn log_state(view: &TierView) -> LogState {
     LogState {
         log_start: view.log_start,
         local_start: view.local_start,
-        committed: view.limit,
+        high_watermark: view.upload_limit,
         sealed: view.sealed.clone(),
         active_bytes: view.remaining_bytes,
     }

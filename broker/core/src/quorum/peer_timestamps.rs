@@ -4,16 +4,16 @@ use super::message::{Body, Message};
 
 /// Timestamps of the message exchange with one peer.
 #[derive(Clone, Copy, Default, Debug)]
-pub(super) struct Contact {
+pub(super) struct PeerTimestamps {
     /// Local arrival time of the peer's last message.
     received_ms: Option<u64>,
     /// Send time of that message, by the peer's clock.
-    last_sent_ms: u64,
+    peer_sent_ms: u64,
     /// Local arrival time of the peer's last response. Unlike a request, a response proves that the
     /// peer also receives messages.
     responded_ms: Option<u64>,
     /// Send time of that response, by the peer's clock.
-    response_sent_ms: u64,
+    peer_response_sent_ms: u64,
     /// The echo in the peer's last message: the local send time of a message that the peer had
     /// received from this broker.
     echo_ms: Option<u64>,
@@ -22,18 +22,18 @@ pub(super) struct Contact {
     confirmed_ms: Option<u64>,
 }
 
-impl Contact {
+impl PeerTimestamps {
     /// Records an incoming message. `term` is this broker's current term. The echo in a message
     /// from a later term is ignored, because that peer may already follow another leader.
     pub(super) fn record_message(&mut self, now_ms: u64, term: u64, message: &Message) {
         self.received_ms = Some(now_ms);
-        self.last_sent_ms = message.sent_ms;
+        self.peer_sent_ms = message.sent_ms;
         if matches!(
             message.body,
             Body::AppendResponse { .. } | Body::Vote { .. }
         ) {
             self.responded_ms = Some(now_ms);
-            self.response_sent_ms = message.sent_ms;
+            self.peer_response_sent_ms = message.sent_ms;
         }
         // Ignore an echo that is ahead of the local clock: it refers to a message that this broker
         // sent before it restarted.
@@ -58,10 +58,10 @@ impl Contact {
     pub(super) fn echo_for(&self, body: &Body) -> u64 {
         match body {
             Body::RequestVote { .. } | Body::Vote { .. } | Body::AppendResponse { .. } => {
-                self.last_sent_ms
+                self.peer_sent_ms
             }
             Body::Append { .. } | Body::InstallSnapshot(_) | Body::TimeoutNow => {
-                self.response_sent_ms
+                self.peer_response_sent_ms
             }
         }
     }

@@ -6,7 +6,7 @@ use super::{WireError, malformed};
 use crate::metadata::entities::AdminState;
 use crate::pb::metadata as pb;
 
-pub(super) fn duty_number(admin_state: AdminState) -> i32 {
+pub(super) fn admin_state_number(admin_state: AdminState) -> i32 {
     match admin_state {
         AdminState::Active => pb::AdminState::Active.into(),
         AdminState::Drained => pb::AdminState::Drained.into(),
@@ -14,7 +14,7 @@ pub(super) fn duty_number(admin_state: AdminState) -> i32 {
     }
 }
 
-pub(super) fn read_duty(number: i32) -> Result<AdminState, WireError> {
+pub(super) fn read_admin_state(number: i32) -> Result<AdminState, WireError> {
     match number.try_into() {
         Ok(pb::AdminState::Active) => Ok(AdminState::Active),
         Ok(pb::AdminState::Drained) => Ok(AdminState::Drained),
