@@ -78,15 +78,16 @@ pub const VERSION_BYTES_MAX: usize = 64;
 pub const TIER_HEADS_PER_COMMAND_MAX: usize = 10_000;
 /// Maximum ISR changes per command. They are about as large as tier heads. Larger sets are split.
 pub const IN_SYNC_CHANGES_PER_COMMAND_MAX: usize = 10_000;
-/// Maximum partition reassignments per command. Larger sets are split.
+/// Maximum partition reassignments per command. Each is smaller than a tier head. Larger sets are
+/// split.
 pub const MOVES_PER_COMMAND_MAX: usize = 10_000;
 /// Maximum number of replicas that catch up on one broker at a time during reassignments. The limit
 /// lets the first replicas finish early, and leaves the source disks with bandwidth for clients.
 /// Equal to the groups topic's partition count.
 pub const REPLICAS_CATCHING_UP_MAX: usize = GROUPS_TOPIC_PARTITIONS as usize;
-/// Maximum log end reports per command. Larger sets are split.
+/// Maximum log end reports per command. Each is smaller than a tier head. Larger sets are split.
 pub const LOG_ENDS_PER_COMMAND_MAX: usize = 10_000;
-/// Maximum replica condition reports per command.
+/// Maximum replica condition reports per command. Each is smaller than a tier head.
 pub const REPLICA_REPORTS_PER_COMMAND_MAX: usize = 10_000;
 /// Maximum tier heads held for all deleted topics, about 40 bytes each. Bounds the image if topics
 /// are created and deleted while the tier is down.
@@ -152,9 +153,9 @@ pub const QUORUM_HEARTBEAT_MS: u64 = 200;
 pub const QUORUM_ELECTION_TIMEOUT_MS_MIN: u64 = 1_000;
 /// Maximum election timeout. Timeouts are randomized so that two brokers rarely campaign at once.
 pub const QUORUM_ELECTION_TIMEOUT_MS_MAX: u64 = 2_000;
-/// A broker that sends nothing to the quorum's leader for this long is fenced and stops leading its
-/// partitions. Longer than any election timeout, so that after a leader change all live brokers can
-/// reach the new leader before they are fenced.
+/// A broker that does not respond to the quorum's leader for this long is fenced and stops leading
+/// its partitions. Longer than any election timeout, so that after a leader change all live brokers
+/// can reach the new leader before they are fenced.
 pub const QUORUM_SESSION_MS: u64 = 3_000;
 /// A voter that has not responded for this long is replaced by a learner, if one has caught up.
 /// Longer than a normal restart.

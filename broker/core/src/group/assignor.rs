@@ -14,8 +14,8 @@ pub enum Assignor {
     /// Balances the load while moving as few partitions as possible.
     #[default]
     Sticky,
-    /// Assigns a contiguous range of each topic. Topics with the same subscribers are
-    /// co-partitioned: equal partition indexes go to the same member.
+    /// Assigns a contiguous range of each topic. Topics with the same subscribers and partition
+    /// count are co-partitioned: equal partition indexes go to the same member.
     Range,
     /// Assigns partitions to members in rotation.
     RoundRobin,

@@ -29,8 +29,8 @@ pub struct GroupConfig {
     /// Memory limit for the groups of all coordinators on this broker. Only requests that would
     /// increase memory use are rejected at the limit.
     pub state_bytes_max: usize,
-    /// All groups are rewritten at the end of the log once the log is larger than this threshold
-    /// and also more than three times the size of the groups.
+    /// All groups are rewritten at the end of the log once the log exceeds this threshold plus
+    /// three times the size of the groups.
     pub rewrite_threshold_bytes: u64,
     /// Time that the initial rebalance of a classic group waits for more members.
     pub first_rebalance_delay_ms: u64,

@@ -59,7 +59,7 @@ impl Coordinator {
     }
 
     /// Schedules the timers of all groups, and restarts the rebalance timeout of each member that
-    /// still has partitions to revoke.
+    /// has not yet released its revoked partitions.
     pub(super) fn schedule_all_timers(&mut self) {
         if planted::substitute(Bug::GroupTimersForgotten, false, true) {
             return;

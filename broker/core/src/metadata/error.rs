@@ -51,7 +51,8 @@ pub enum MetadataError {
         /// The highest version that this build supports.
         max_supported_version: u64,
     },
-    /// Metadata already exists where new metadata was to be created.
+    /// Metadata already exists where new metadata was to be created. `path` is relative to the data
+    /// directory.
     #[error("{} already exists; use an empty data directory", path.display())]
     AlreadyExists { path: PathBuf },
     /// An earlier write of the metadata or the identity failed, so the state on disk is unknown.

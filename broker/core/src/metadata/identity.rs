@@ -2,7 +2,7 @@
 //!
 //! Every change replaces the small `identity` file atomically: write a temporary file, sync,
 //! rename, sync the directory. `docs/format/identity.md` describes the format and the order of
-//! steps at start and stop. A failed sync is recorded in a separate `poison_reason` file, because a disk
+//! steps at start and stop. A failed sync is recorded in a separate `poisoned` file, because a disk
 //! that cannot sync should not be trusted to replace the identity.
 
 mod file;

@@ -7,8 +7,8 @@ use crate::ids::BrokerId;
 /// See [`super::Command::MoveReplicas`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MoveReplicas {
-    /// At most [`crate::limits::MOVES_PER_COMMAND_MAX`]. Partitions that no longer exist are
-    /// ignored.
+    /// At most [`crate::limits::MOVES_PER_COMMAND_MAX`]. `MoveReplicas` ignores partitions that no
+    /// longer exist, and `ReassignPartitions` rejects them.
     pub moves: Vec<ReplicaMove>,
 }
 
@@ -16,9 +16,10 @@ pub struct MoveReplicas {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReplicaMove {
     pub partition: PartitionKey,
-    /// The target replicas, the preferred leader first. Their number must equal the partition's
-    /// current replica count. An empty list cancels the move in progress and keeps the replicas
-    /// that have all records.
+    /// The target replicas, the preferred leader first. For `MoveReplicas`, the replica count must
+    /// stay the same, and an empty list cancels the move in progress and prefers to keep the
+    /// replicas that have all committed records. `ReassignPartitions` follows Kafka's rules
+    /// instead.
     pub replicas: Vec<BrokerId>,
 }
 

@@ -57,7 +57,7 @@ pub enum Rejected {
     )]
     NotEnoughBrokers {
         requested: u32,
-        /// Number of available brokers.
+        /// Number of brokers that are not being decommissioned, whether or not they are live.
         brokers: usize,
     },
     /// A broker cannot be decommissioned, because the remaining brokers would be too few to hold

@@ -107,7 +107,9 @@ pub struct FetchedRecords {
     pub batches: VecDeque<Batch>,
     /// Upper bound on the batches' append times, by the leader's wall clock.
     pub append_time_ms: i64,
+    /// The leader's high watermark.
     pub high_watermark: Offset,
+    /// The leader's log start.
     pub log_start: Offset,
 }
 
@@ -117,7 +119,7 @@ pub struct Diverged {
     /// The request that this responds to.
     pub fetch: Fetch,
     /// The largest epoch in the leader's log at or below [`Fetch::last_epoch`], or `None` if all
-    /// are later.
+    /// are later or the fetch offset is below the first offset that the leader can replicate.
     pub epoch: Option<LeaderEpoch>,
     /// The offset at which `epoch` ends in the leader's log. If `epoch` is `None`, this is instead
     /// the first offset that the leader can replicate, and the follower resets its log to this

@@ -65,7 +65,7 @@ pub struct JoinRequest {
     /// If set, a new dynamic member first receives only a member id and must rejoin with it. A
     /// client that misses the first response therefore leaves no orphaned member in the group.
     pub require_known_member_id: bool,
-    /// Whether the client understands [`Joined::skip_assignment`].
+    /// Whether the client understands [`JoinResponse::skip_assignment`].
     pub can_skip_assignment: bool,
 }
 
@@ -91,9 +91,9 @@ pub struct Caller {
 #[derive(Clone, Debug)]
 pub struct SyncRequest {
     pub caller: Caller,
-    /// The [`Joined::protocol_type`] that the member expects.
+    /// The [`JoinResponse::protocol_type`] that the member expects.
     pub protocol_type: Option<String>,
-    /// The [`Joined::protocol`] that the member expects.
+    /// The [`JoinResponse::protocol`] that the member expects.
     pub protocol: Option<String>,
     /// The assignments of all members. Only the leader sets this.
     pub assignments: Vec<(MemberId, MemberAssignment)>,

@@ -13,8 +13,8 @@ impl Image {
     /// partition records that it may have lost data. Topics keep their replication factors.
     ///
     /// The lost majority may have committed changes that this image does not contain, so every
-    /// counter is advanced past any value that they could have used. Named producers are dropped,
-    /// because their epochs may have been bumped by such changes.
+    /// counter skips a gap. Named producers are dropped, because their epochs may have been bumped
+    /// by such changes.
     pub fn into_recovered(mut self, survivor: BrokerId) -> Result<Image, Rejected> {
         let mut replica_count = 0;
         for topic in self.all_topics_mut().map(Arc::make_mut) {

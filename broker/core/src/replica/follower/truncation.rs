@@ -18,7 +18,7 @@ pub enum LogMatch {
     LeaderMissingRecords {
         /// The first offset at which the logs differ.
         from: Offset,
-        /// This replica's high watermark.
+        /// This replica's commit mark: the highest high watermark that it has seen.
         committed: Offset,
     },
     /// After a recorded data loss, the logs differ below the local start offset, where the follower
