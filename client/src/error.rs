@@ -178,7 +178,7 @@ pub enum Error {
         /// The producer name.
         name: String,
     },
-    /// A record exceeds the maximum batch size or the producer's buffer size.
+    /// A record exceeds the topic's `message_bytes_max` or the producer's `buffer_bytes_max`.
     #[error("a record of {bytes} bytes is larger than the limit of {limit} bytes ({limit_name})")]
     RecordTooLarge {
         /// The size of the record in bytes.

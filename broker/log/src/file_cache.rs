@@ -19,7 +19,7 @@ pub struct FileCache {
 #[derive(Default)]
 struct State {
     open_files: HashMap<PathBuf, Entry>,
-    /// The paths in `open`, ordered by last use.
+    /// The paths in `open_files`, ordered by last use.
     lru_order: BTreeMap<u64, PathBuf>,
     /// Logical clock for `lru_order`: the number of uses so far.
     use_count: u64,

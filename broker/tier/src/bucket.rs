@@ -62,8 +62,8 @@ impl Tier {
             .await
     }
 
-    /// Writes the committed offsets of a coordinator's groups, and deletes all but the previous
-    /// version.
+    /// Writes the committed offsets of a coordinator's groups, and deletes all earlier versions
+    /// except the most recent one.
     pub async fn put_groups(&self, partition: u32, snapshot: &Snapshot) -> Result<(), TierError> {
         let cluster = self.cluster();
         let message = wire::Snapshot {

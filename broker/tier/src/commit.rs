@@ -1,4 +1,4 @@
-//! Writes a manifest that references the uploaded segments (steps 3 and 4 of an upload in
+//! Writes a manifest that references the uploaded segments (steps 2 and 3 of an upload in
 //! `docs/format/tier.md`). The metadata then commits it as the partition's head.
 
 use bytes::Bytes;

@@ -52,7 +52,7 @@ impl FenceWatch {
     ///
     /// # Errors
     /// [`TierError::Superseded`] if the objects are already owned by a process with a higher broker
-    /// epoch, or by one whose metadata has diverged from ours and is newer.
+    /// epoch, or by one from a diverged copy of the metadata.
     pub async fn take_over(&self, tier: &Tier, owner: Owner) -> Result<(), TierError> {
         let members = locked(&self.members).clone();
         let ownership = tier.take_over(owner, &members).await?;

@@ -19,9 +19,9 @@ use crate::store::{StoreError, StoreErrorKind};
 use crate::tier::Tier;
 
 impl Tier {
-    /// Reads whole batches, starting with the one that contains `from` and ending below `limit`.
-    /// Returns at most `bytes_max` but at least one batch, or nothing at `limit`. Every batch is
-    /// verified against its CRC and context. A read can span objects.
+    /// Reads whole batches, starting with the one that contains `from` and omitting those that
+    /// start at or above `limit`. Returns at most `bytes_max` but at least one batch, or nothing at
+    /// `limit`. Every batch is verified against its CRC and context. A read can span objects.
     ///
     /// # Errors
     /// [`TierError::DataLoss`] if the object that contains `from` is missing, or truncated or
@@ -319,7 +319,7 @@ impl ObjectReader<'_> {
         }
     }
 
-    /// Like `bytes`, but returns a slice of each chunk. Fetches several chunks concurrently.
+    /// Like `read_bytes`, but returns a slice of each chunk. Fetches several chunks concurrently.
     async fn chunks(&self, position: u64, len: usize) -> Result<Vec<Bytes>, TierError> {
         let end = (position + len as u64).min(self.entry.segment_bytes);
         if position >= end {

@@ -33,6 +33,7 @@ pub struct Entry {
     pub base_offset: Offset,
     /// The leader epoch that uploaded it.
     pub leader_epoch: LeaderEpoch,
+    /// Generated for this upload attempt: no two objects share it.
     pub upload_id: Uuid,
     /// The cluster that wrote it.
     pub origin_cluster: Uuid,
@@ -84,6 +85,7 @@ impl Entry {
 pub struct PageRef {
     /// Number of the manifest that it was created for.
     pub number: u64,
+    /// Unique to this page.
     pub upload_id: Uuid,
     /// The cluster that wrote it.
     pub origin_cluster: Uuid,

@@ -1,5 +1,5 @@
-//! The first two steps of an upload: writes a local segment as an object, then reads it back to
-//! verify it. Committing it to a manifest is a separate step.
+//! Step 1 of an upload in `docs/format/tier.md`: writes a local segment as an object, then reads it
+//! back to verify it. Committing it to a manifest is a separate step.
 
 use async_trait::async_trait;
 use bytes::Bytes;

@@ -1,4 +1,5 @@
-//! The persisted messages of the tier. `cargo xtask codegen` generates them from `proto/headwater/storage/tier`.
+//! The persisted messages of the tier. `cargo xtask codegen` generates them from
+//! `proto/headwater/storage/tier`. Fields may be added, but are never renumbered.
 
 #[cfg(test)]
 mod golden;

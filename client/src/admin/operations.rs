@@ -73,8 +73,8 @@ impl Admin {
     }
 
     /// Reassigns the replicas of a broker whose disk is lost to the broker `replacement`. If that
-    /// is `None`, the cluster picks the new broker with the same node name, or else the only empty
-    /// one.
+    /// is `None`, the cluster picks the live broker with the same node name, or else the only
+    /// broker without replicas.
     ///
     /// If the lost disk held the only complete copy of a partition, the request is rejected unless
     /// `accept_loss` is set. With `validate_only`, nothing is changed.

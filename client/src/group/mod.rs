@@ -127,7 +127,8 @@ impl GroupConsumer {
     }
 
     /// Commits the offsets of all records returned so far, including the last batch, and waits
-    /// until they are stored.
+    /// until they are stored. If `mark` was called for the last batch, that batch is committed only
+    /// up to the marked record.
     ///
     /// # Errors
     ///
@@ -141,7 +142,8 @@ impl GroupConsumer {
         self.shared.wait(|member| member.poll_commit()).await
     }
 
-    /// Moves one of this member's partitions to a new position.
+    /// Moves one of this member's partitions to a new position. `topic` must be the full name,
+    /// `namespace/name`.
     ///
     /// # Errors
     ///

@@ -31,8 +31,8 @@ pub struct ProducerConfig {
     pub acks: Acks,
     /// The codec with which the client compresses batches. Default: none.
     pub compression: Compression,
-    /// Maximum batch size in bytes, before compression. The topic's own limit also applies.
-    /// Default: 256 KiB.
+    /// The size in bytes, before compression, at which a batch is closed. A larger record is sent
+    /// in a batch of its own. The topic's own limit also applies. Default: 256 KiB.
     pub batch_bytes_max: usize,
     /// The time an open batch waits for more records.
     ///
@@ -102,7 +102,7 @@ impl ProducerConfig {
         self
     }
 
-    /// Sets the maximum batch size in bytes, before compression.
+    /// Sets the size in bytes, before compression, at which a batch is closed.
     pub fn batch_bytes_max(mut self, bytes: usize) -> ProducerConfig {
         self.batch_bytes_max = bytes;
         self
