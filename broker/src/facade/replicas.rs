@@ -14,7 +14,7 @@ impl Broker {
         }
     }
 
-    /// Returns the disk space measured by the last disk check.
+    /// Measures the size and free space of the data directory's file system.
     pub(crate) fn disk_space(&self) -> DiskSpace {
         self.storage.space()
     }

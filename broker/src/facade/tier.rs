@@ -55,8 +55,8 @@ impl Broker {
         self.tier.as_ref().map(|tier| tier.state.status())
     }
 
-    /// Returns the tier status of the local partitions of `topics`, or of all topics if it is
-    /// empty.
+    /// Returns the tier status of the partitions that this broker leads in `topics`, or in all
+    /// topics if it is empty.
     pub async fn tier_status(
         &self,
         principal: &Principal,

@@ -120,7 +120,7 @@ impl Reconciler {
             self.configure(*topic);
         }
         // Tiered ranges are also sent before roles, because a new leader must continue after the
-        // tier's end offset, and tiered records may no longer be on the local disk.
+        // tier's end offset, and tiered records need not stay on the local disk.
         changes
             .changed_tier_heads
             .iter()

@@ -1,4 +1,4 @@
-//! System clocks. Only the async drivers read them. The state machines take the time as a [`Now`]
+//! System clocks. Only the drivers read them. The state machines take the time as a [`Now`]
 //! argument, which keeps them deterministic.
 
 use std::sync::Arc;

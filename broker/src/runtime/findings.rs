@@ -19,7 +19,7 @@ const TOPICS_NAMED_MAX: usize = 8;
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Informational; no action is needed.
+    /// Worth knowing, but not urgent.
     Info,
     /// Needs an operator's attention soon.
     Warning,

@@ -120,8 +120,9 @@ pub const LIST_PAGE_SIZE_MAX: usize = 500;
 pub const DECODED_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize;
 
 /// Maximum number of batches decoded concurrently for responses. Each decode needs extra memory
-/// outside the response budget: its decoded size once more, plus up to 28 MiB for the codec. A low
-/// limit costs little, because encoding a response takes longer than decoding its batches.
+/// outside the response budget: its decoded size once more plus the codec's memory, at most 28 MiB
+/// in total. A low limit costs little, because encoding a response takes longer than decoding its
+/// batches.
 pub const CONCURRENT_DECODES_MAX: usize = 2;
 
 /// Maximum decompressed size of a produced batch that is validated directly on an async worker

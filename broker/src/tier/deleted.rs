@@ -19,6 +19,7 @@ pub(super) struct TopicDeletions {
 
 #[derive(Clone, Copy, Default)]
 struct DeletionState {
+    /// Monotonic time since which no object of the topic has been found.
     empty_since_ms: Option<u64>,
     /// Earliest time to retry after a failure.
     retry_at_ms: u64,

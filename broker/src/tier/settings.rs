@@ -15,7 +15,7 @@ pub struct Tier {
     pub cache_bytes: u64,
     /// Interval between commits of uploaded segments.
     pub commit_interval: Duration,
-    /// Minimum age of an unreferenced object before it is deleted.
+    /// Minimum time for which an object is kept after it has become unreferenced.
     pub gc_grace: Duration,
     /// Interval between garbage collections of each partition.
     pub gc_interval: Duration,

@@ -1,5 +1,5 @@
-//! Pod evictions. Before the operator evicts a pod, it takes a restart token from the quorum. The
-//! PodDisruptionBudget limits all evictions, including those of node drains.
+//! Pod evictions. Before the operator evicts a pod, it takes a disruption token from the quorum.
+//! The PodDisruptionBudget limits all evictions, including those of node drains.
 
 use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
@@ -83,7 +83,7 @@ pub(super) async fn evict(
     }
 }
 
-/// Last step of a reconciliation that ended with `reason`. Gives the restart token back to the
+/// Last step of a reconciliation that ended with `reason`. Gives the disruption token back to the
 /// quorum if it is no longer needed, and updates the PodDisruptionBudget so that it allows an
 /// eviction only if the quorum would. Returns a `Readiness` if either request fails in a way that
 /// should be reported.
@@ -97,7 +97,7 @@ pub(super) async fn update_budget(
     let Some(set) = set.filter(|set| apply::ownership(*set, cluster) == Ownership::Ours) else {
         return Ok(None);
     };
-    // Keep the restart token and the budget as they are, because the rejected eviction will be
+    // Keep the disruption token and the budget as they are, because the rejected eviction will be
     // retried.
     if reason == Reason::EvictionRefused {
         return Ok(None);

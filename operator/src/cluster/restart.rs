@@ -31,8 +31,8 @@ pub(super) struct Eviction {
     pub(super) uid: String,
     /// Human-readable description of the change that the new pod gets.
     pub(super) change: String,
-    /// The broker for which a restart token must be taken from the quorum first. `None` if no token
-    /// is needed, because it is the only broker or is already out of service.
+    /// The broker for which the disruption token must be taken from the quorum first. `None` if no
+    /// token is needed, because it is the only broker or is already out of service.
     pub(super) token_broker_id: Option<i32>,
 }
 

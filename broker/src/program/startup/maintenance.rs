@@ -52,8 +52,7 @@ impl Maintenance {
     /// in the metadata. This lets the cluster detect a data directory that is later replaced by an
     /// older copy.
     async fn confirm_incarnation(self: Arc<Self>) {
-        // The identity file holds a failure marker for the next start, which another write would
-        // erase.
+        // Confirming an incarnation would remove the failure marker that the next start needs.
         if self.storage.has_failed() {
             return;
         }

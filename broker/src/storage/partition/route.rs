@@ -55,7 +55,7 @@ impl Route {
         })
     }
 
-    /// Returns the partition's offsets if it is local and open.
+    /// Returns the partition's offsets if this broker leads it and serves its readers.
     pub fn bounds(&self) -> Option<Bounds> {
         match self {
             Route::Local(partition) => partition.bounds().ok(),

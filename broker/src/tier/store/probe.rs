@@ -8,8 +8,8 @@ use uuid::Uuid;
 use super::PART_BYTES;
 
 /// Checks that the store can write, read, list and delete an object, rejects a second write of the
-/// same key, and reports a missing object as not found instead of denied. The test object is under
-/// `cluster`'s prefix, so garbage collection deletes it if the broker stops first.
+/// same key, and reports a missing object as not found instead of denied. The test object is one of
+/// `cluster`'s temporary clock objects, which garbage collection deletes if the broker stops first.
 pub async fn probe(store: &dyn Store, cluster: Uuid) -> Result<(), StoreError> {
     let key = keys::clock(cluster, Uuid::new_v4());
     let first = Bytes::from(format!("first {key}"));
