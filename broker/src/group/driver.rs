@@ -125,12 +125,12 @@ impl Driver {
             groups: groups.clone(),
             parts: parts.clone(),
             partition,
+            memory: parts.state_memory.new_account(coordinator.memory_bytes()),
             coordinator,
             pending_replies: HashMap::new(),
             next_ticket: 0,
             append_outcomes: outcome_sender,
             appends_in_flight: 0,
-            memory: parts.state_memory.new_account(),
             last_memory_warning: None,
         };
         let mut tick = interval(COORDINATOR_TICK);
@@ -222,12 +222,17 @@ impl ActiveCoordinator {
             .published()
             .map(|published| published.high_watermark);
         let inputs = committed.map(Input::Committed).into_iter().chain(inputs);
+        let is_restoring = self.groups.is_restoring.load(Ordering::Acquire);
         self.coordinator.set_memory_context(MemoryContext {
             other_bytes: self.memory.other_bytes(),
-            is_restoring: self.groups.is_restoring.load(Ordering::Acquire),
+            stored_bytes: self.memory.stored_bytes(),
+            is_restoring,
         });
         let outputs = self.coordinator.step(&context(&self.parts), inputs);
         self.memory.set(self.coordinator.memory_bytes());
+        if is_restoring {
+            self.memory.count_as_stored();
+        }
         for output in outputs {
             match output {
                 Output::Append {

@@ -62,4 +62,10 @@ async fn new_groups_are_rejected_at_the_limit_and_stored_ones_work_above_it() {
         .receive_until(|member| !member.positions.is_empty())
         .await;
     assert_eq!(member.commit().await, []);
+    // All members of one group have the same coordinator, which may use the whole headroom.
+    let mut members = Vec::new();
+    for _ in 0..100 {
+        let member = Member::join(&harness, open("group-1", &["orders"]));
+        members.push(member.await.unwrap());
+    }
 }

@@ -69,8 +69,6 @@ pub struct Coordinator {
     /// Context of the current step.
     pub(super) context: StepContext,
     pub(super) memory: MemoryContext,
-    /// Memory use of the groups at the time when they were read from the log or restored.
-    pub(super) loaded_bytes: usize,
 }
 
 /// Progress of rewriting all groups at the end of the log.
@@ -109,10 +107,8 @@ impl Coordinator {
             rewrite: None,
             context: *context,
             memory: MemoryContext::default(),
-            loaded_bytes: 0,
         };
         coordinator.restore_classic();
-        coordinator.loaded_bytes = coordinator.memory_bytes();
         coordinator.schedule_all_timers();
         coordinator
     }

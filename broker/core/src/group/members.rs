@@ -147,7 +147,7 @@ impl Coordinator {
     /// count as a new member.
     fn check_join_limits(&self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
         let Some(group) = self.groups.get(key) else {
-            return self.check_new_group();
+            return self.admit_group();
         };
         let static_member = join
             .instance
@@ -159,7 +159,7 @@ impl Coordinator {
             .or_else(|| group.members.get(static_member?));
         let existing_bytes = existing.map_or(0, |member| member.membership.subscription.bytes());
         if existing_bytes < join.subscription.bytes() {
-            self.check_growth()?;
+            self.admit_member()?;
         }
         if existing.is_none() && group.members.len() >= MEMBERS_MAX {
             Err(Rejection::TooManyMembers { group: key.clone() })

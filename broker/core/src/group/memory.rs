@@ -1,18 +1,28 @@
-//! Admission of requests that make groups use more memory. Stored groups always load, whatever their size.
+//! Admission of requests that make groups use more memory. Stored groups always load, whatever
+//! their size.
+//!
+//! Each kind of growth stops at its own threshold, so that it leaves memory for the more important
+//! kinds: new groups stop first, then new offsets, then new members.
 
 use super::coordinator::Coordinator;
 use super::messages::Rejection;
-use crate::limits::GROUPS_TOPIC_PARTITIONS;
 
-/// A new group is admitted only while `1 / RESERVE_DIVISOR` of the memory limit is free. That part
-/// is reserved for new members and offsets of existing groups.
-const RESERVE_DIVISOR: usize = 4;
+/// The threshold for new groups, in eighths of the memory limit.
+const NEW_GROUP_EIGHTHS: usize = 6;
+const NEW_OFFSET_EIGHTHS: usize = 7;
+const NEW_MEMBER_EIGHTHS: usize = 8;
+/// A classic member's metadata lists its partitions, so it grows in ordinary rebalances, and these
+/// must not evict the member.
+const REJOIN_EIGHTHS: usize = 12;
 
 /// Broker-wide inputs to the memory check. All coordinators on a broker share one memory limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct MemoryContext {
     /// Memory used by the groups of the broker's other coordinators.
     pub other_bytes: usize,
+    /// Memory used by all of the broker's groups when it last loaded or restored any. It can exceed
+    /// the limit after a failover, an upgrade, or a reduction of the limit.
+    pub stored_bytes: usize,
     /// Whether offsets from a backup are being committed. They are treated like groups loaded from
     /// the log, so the limit does not apply.
     pub is_restoring: bool,
@@ -26,52 +36,38 @@ impl Coordinator {
 
     /// Sets the memory context that all later steps use.
     pub fn set_memory_context(&mut self, context: MemoryContext) {
-        if self.memory.is_restoring {
-            self.loaded_bytes = self.memory_bytes();
-        }
         self.memory = context;
     }
 
-    /// Checks that there is enough memory for a new group.
-    pub(super) fn check_new_group(&self) -> Result<(), Rejection> {
-        self.check_total(self.config.state_bytes_max - self.reserve_bytes())
+    pub(super) fn admit_group(&self) -> Result<(), Rejection> {
+        self.check_total(self.threshold(NEW_GROUP_EIGHTHS))
     }
 
-    /// Checks that there is enough memory for a new member or offset in an existing group.
-    pub(super) fn check_growth(&self) -> Result<(), Rejection> {
-        self.check_total_unless_guaranteed(self.config.state_bytes_max, self.guaranteed_bytes())
+    pub(super) fn admit_offset(&self) -> Result<(), Rejection> {
+        self.check_existing_group(NEW_OFFSET_EIGHTHS)
     }
 
-    /// Checks that there is enough memory for a classic member that rejoins with larger metadata.
-    /// The limits are 50% higher here: the metadata lists the member's partitions, so it grows in
-    /// ordinary rebalances, and these must not evict the member.
-    pub(super) fn check_rejoin(&self) -> Result<(), Rejection> {
-        self.check_total_unless_guaranteed(
-            self.config.state_bytes_max / 2 * 3,
-            self.guaranteed_bytes() / 2 * 3,
-        )
+    pub(super) fn admit_member(&self) -> Result<(), Rejection> {
+        self.check_existing_group(NEW_MEMBER_EIGHTHS)
     }
 
-    fn reserve_bytes(&self) -> usize {
-        self.config.state_bytes_max / RESERVE_DIVISOR
+    /// Admits a classic member that rejoins with larger metadata.
+    pub(super) fn admit_rejoin(&self) -> Result<(), Rejection> {
+        self.check_existing_group(REJOIN_EIGHTHS)
     }
 
-    /// Returns the memory that this coordinator's existing groups may use even if the broker is
-    /// above its limit, as it can be after a failover or after the limit was lowered. Without this
-    /// guarantee, the consumers of those groups could not restart.
-    fn guaranteed_bytes(&self) -> usize {
-        self.loaded_bytes + self.reserve_bytes() / GROUPS_TOPIC_PARTITIONS as usize
+    /// Stored groups above the threshold for new groups raise the other thresholds by their excess.
+    /// Otherwise the consumers of those groups could not restart.
+    fn check_existing_group(&self, eighths: usize) -> Result<(), Rejection> {
+        let excess_bytes = self
+            .memory
+            .stored_bytes
+            .saturating_sub(self.threshold(NEW_GROUP_EIGHTHS));
+        self.check_total(self.threshold(eighths).saturating_add(excess_bytes))
     }
 
-    fn check_total_unless_guaranteed(
-        &self,
-        total_bytes_max: usize,
-        guaranteed_bytes: usize,
-    ) -> Result<(), Rejection> {
-        if self.memory_bytes() < guaranteed_bytes {
-            return Ok(());
-        }
-        self.check_total(total_bytes_max)
+    fn threshold(&self, eighths: usize) -> usize {
+        (self.config.state_bytes_max / 8).saturating_mul(eighths)
     }
 
     fn check_total(&self, bytes_max: usize) -> Result<(), Rejection> {

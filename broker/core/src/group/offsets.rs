@@ -87,7 +87,7 @@ impl Coordinator {
                 {
                     Ok(())
                 }
-                Some(_) => self.check_growth(),
+                Some(_) => self.admit_offset(),
                 None => Ok(()),
             }
         });
@@ -103,7 +103,7 @@ impl Coordinator {
             offsets.push((PartitionIdx(partition.index), Some(offset)));
         }
         if group.is_none() && !topics.is_empty() {
-            self.check_new_group()?;
+            self.admit_group()?;
         }
         if matches!(committer, Committer::NonMember) && !topics.is_empty() {
             // Restart the group's retention period.

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 pub struct GroupMemory {
     limit_bytes: usize,
     used_bytes: Arc<AtomicUsize>,
+    stored_bytes: Arc<AtomicUsize>,
 }
 
 impl GroupMemory {
@@ -15,6 +16,7 @@ impl GroupMemory {
         GroupMemory {
             limit_bytes: usize::try_from(limit_bytes).unwrap_or(usize::MAX / 2),
             used_bytes: Arc::default(),
+            stored_bytes: Arc::default(),
         }
     }
 
@@ -29,12 +31,16 @@ impl GroupMemory {
         self.used_bytes.load(Ordering::Relaxed)
     }
 
-    /// Returns a handle through which one more coordinator reports its memory usage.
-    pub fn new_account(&self) -> GroupAccount {
-        GroupAccount {
+    /// Returns a handle through which one more coordinator reports its memory usage. `loaded_bytes`
+    /// is the size of the groups that it has read from its log.
+    pub fn new_account(&self, loaded_bytes: usize) -> GroupAccount {
+        let mut account = GroupAccount {
             memory: self.clone(),
             own_bytes: 0,
-        }
+        };
+        account.set(loaded_bytes);
+        account.count_as_stored();
+        account
     }
 }
 
@@ -51,6 +57,19 @@ impl GroupAccount {
         self.memory.used_bytes.fetch_add(change, Ordering::Relaxed);
     }
 
+    /// Records the current usage of all coordinators as the size of the stored groups.
+    pub fn count_as_stored(&self) {
+        let memory = &self.memory;
+        memory
+            .stored_bytes
+            .fetch_max(memory.used_bytes(), Ordering::Relaxed);
+    }
+
+    /// See [`headwater_core::group::MemoryContext::stored_bytes`].
+    pub fn stored_bytes(&self) -> usize {
+        self.memory.stored_bytes.load(Ordering::Relaxed)
+    }
+
     /// Usage of the other coordinators.
     pub fn other_bytes(&self) -> usize {
         self.memory.used_bytes() - self.own_bytes
@@ -60,6 +79,10 @@ impl GroupAccount {
 impl Drop for GroupAccount {
     fn drop(&mut self) {
         self.set(0);
+        let memory = &self.memory;
+        memory
+            .stored_bytes
+            .fetch_min(memory.used_bytes(), Ordering::Relaxed);
     }
 }
 
@@ -70,12 +93,12 @@ mod tests {
     #[test]
     fn a_coordinator_counts_until_it_stops() {
         let memory = GroupMemory::new(100);
-        let (mut first, mut second) = (memory.new_account(), memory.new_account());
-        first.set(70);
+        let (mut first, mut second) = (memory.new_account(70), memory.new_account(40));
         second.set(50);
         first.set(60);
+        assert_eq!(first.stored_bytes(), 110);
         assert_eq!((first.other_bytes(), second.other_bytes()), (50, 60));
         drop(first);
-        assert_eq!(memory.used_bytes(), 50);
+        assert_eq!((memory.used_bytes(), second.stored_bytes()), (50, 50));
     }
 }

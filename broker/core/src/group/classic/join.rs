@@ -59,8 +59,8 @@ impl Coordinator {
             return Err(unknown_member(key, member));
         }
         match existing {
-            Some(_) => self.check_growth()?,
-            None => self.check_new_group()?,
+            Some(_) => self.admit_member()?,
+            None => self.admit_group()?,
         }
         let (epoch, now_ms) = (self.epoch(key), self.context.now.wall_ms);
         self.write(key, Change::group(GroupKind::Classic, epoch, Some(now_ms)));
@@ -141,8 +141,8 @@ impl Coordinator {
         }
         let existing = existing_id.and_then(|id| group.members.get(id));
         match existing {
-            None => self.check_growth(),
-            Some(existing) if existing.bytes() < new_member.bytes() => self.check_rejoin(),
+            None => self.admit_member(),
+            Some(existing) if existing.bytes() < new_member.bytes() => self.admit_rejoin(),
             Some(_) => Ok(()),
         }
     }

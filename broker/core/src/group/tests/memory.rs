@@ -16,7 +16,7 @@ fn new_harness() -> Harness {
 fn set_other_bytes(harness: &mut Harness, other_bytes: usize) {
     harness.coordinator.set_memory_context(MemoryContext {
         other_bytes,
-        is_restoring: false,
+        ..MemoryContext::default()
     });
 }
 
@@ -61,34 +61,46 @@ fn new_groups_are_rejected_before_existing_ones_stop_growing() {
 }
 
 #[test]
-fn groups_stored_above_the_limit_still_load_and_accept_commits_and_one_member() {
+fn consumers_of_groups_stored_above_the_limit_can_restart_after_offsets_have_grown() {
     let mut harness = new_harness();
-    harness.config.state_bytes_max = LIMIT_BYTES / 16;
     commit(&mut harness, "old", 0..1_000).unwrap();
-    harness.restart();
-    assert!(harness.coordinator.memory_bytes() > harness.config.state_bytes_max);
-
-    assert_eq!(commit(&mut harness, "old", 0..1_000), Ok(vec![true; 1_000]));
+    let other_bytes = 2 * LIMIT_BYTES;
+    let stored_bytes = other_bytes + harness.coordinator.memory_bytes();
+    let grow_others = |harness: &mut Harness, bytes| {
+        harness.coordinator.set_memory_context(MemoryContext {
+            other_bytes: other_bytes + bytes,
+            stored_bytes,
+            is_restoring: false,
+        });
+    };
+    grow_others(&mut harness, 0);
     assert!(commit(&mut harness, "new", [0]).is_err());
-    let member = Consumer::join(&mut harness, "old", join("first", &["orders"]));
-    assert_eq!(member.assigned.len(), 1_000);
-    let second = Request::Join(Box::new(join("second", &["orders"])));
-    let rejected = harness.request("old", second);
+
+    grow_others(&mut harness, LIMIT_BYTES / 8);
+    assert_eq!(commit(&mut harness, "old", 0..1_000), Ok(vec![true; 1_000]));
+    for number in 0..20 {
+        Consumer::join(
+            &mut harness,
+            "old",
+            join(&format!("m{number}"), &["orders"]),
+        );
+    }
+
+    grow_others(&mut harness, LIMIT_BYTES / 4);
+    let request = Request::Join(Box::new(join("last", &["orders"])));
     assert!(matches!(
-        rejected,
+        harness.request("old", request),
         Err(Rejection::MemoryLimitExceeded { .. })
     ));
 }
 
 #[test]
-fn restored_groups_count_as_stored() {
+fn a_restore_ignores_the_limit() {
     let mut harness = new_harness();
     harness.coordinator.set_memory_context(MemoryContext {
         other_bytes: LIMIT_BYTES,
+        stored_bytes: 0,
         is_restoring: true,
     });
     assert_eq!(commit(&mut harness, "old", 0..500), Ok(vec![true; 500]));
-    set_other_bytes(&mut harness, LIMIT_BYTES);
-    assert_eq!(commit(&mut harness, "old", [500]), Ok(vec![true]));
-    assert!(commit(&mut harness, "new", [0]).is_err());
 }
