@@ -3,6 +3,7 @@
 #[cfg(test)]
 mod tests;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::timeout;
 
 use crate::runtime::lifecycle::Readiness;
@@ -50,15 +51,28 @@ pub(crate) async fn serve(
         .route("/readyz", get(readyz))
         .route("/version", get(version))
         .with_state(state);
-    let connection_limit =
-        ConnectionLimit::new(HTTP_CONNECTIONS_MAX, Default::default(), Default::default());
+    // The spare permit admits a connection while the oldest one is being closed.
+    let connection_limit = ConnectionLimit::new(
+        HTTP_CONNECTIONS_MAX + 1,
+        Default::default(),
+        Default::default(),
+    );
     let mut incoming = Incoming::new(listener, connection_limit);
     let mut connections = JoinSet::new();
+    let mut oldest_first = VecDeque::new();
     tokio::pin!(stop);
     loop {
         tokio::select! {
-            Some(Ok(connection)) = incoming.next() => {
-                connections.spawn(serve_connection(connection, app.clone(), connection_timeout));
+            Some(Ok(connection)) = incoming.next(), if connections.len() <= HTTP_CONNECTIONS_MAX => {
+                let served = serve_connection(connection, app.clone(), connection_timeout);
+                oldest_first.retain(|task: &AbortHandle| !task.is_finished());
+                oldest_first.push_back(connections.spawn(served));
+                // Closing the oldest connection keeps idle clients from locking out the probes.
+                if oldest_first.len() > HTTP_CONNECTIONS_MAX
+                    && let Some(oldest) = oldest_first.pop_front()
+                {
+                    oldest.abort();
+                }
             }
             Some(_) = connections.join_next() => {}
             () = &mut stop => break,
@@ -69,8 +83,7 @@ pub(crate) async fn serve(
     drop(timeout(STOP_GRACE, finished).await);
 }
 
-/// Serves one request within a deadline, so that idle connections cannot exhaust the connection
-/// limit.
+/// Serves one request, and closes the connection after `lifetime` at the latest.
 async fn serve_connection(connection: Connection, app: Router, lifetime: Duration) {
     let served = http1::Builder::new()
         .keep_alive(false)

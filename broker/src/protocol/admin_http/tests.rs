@@ -112,15 +112,15 @@ async fn a_stalled_client_does_not_delay_shutdown() {
 }
 
 #[tokio::test]
-async fn a_connection_beyond_the_limit_is_closed() {
+async fn idle_connections_do_not_lock_out_a_probe() {
     let server = start().await;
     let mut idle = Vec::new();
-    for _ in 0..HTTP_CONNECTIONS_MAX {
+    for _ in 0..HTTP_CONNECTIONS_MAX + 10 {
         idle.push(TcpStream::connect(server.address).await.unwrap());
     }
-    let mut excess = TcpStream::connect(server.address).await.unwrap();
-    assert_eq!(excess.read(&mut [0]).await.unwrap(), 0);
-    let still_open = idle[0].try_read(&mut [0]).unwrap_err();
+    assert_eq!(get(&server, "/livez").await.0, 200);
+    assert_eq!(idle[0].read(&mut [0]).await.unwrap(), 0);
+    let still_open = idle[20].try_read(&mut [0]).unwrap_err();
     assert_eq!(still_open.kind(), std::io::ErrorKind::WouldBlock);
 }
 
