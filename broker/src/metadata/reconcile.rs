@@ -114,6 +114,14 @@ impl Reconciler {
     /// no recovery is needed.
     pub(crate) fn reconcile(&mut self, image: Arc<Image>, clean: bool) -> Changes {
         let changes = Changes::diff(&self.image, &image, self.own_id);
+        let (from, to) = (self.image.feature_level(), image.feature_level());
+        if from < to {
+            tracing::info!(
+                from,
+                to,
+                "the feature level rose; a broker that does not support it can no longer run in this cluster"
+            );
+        }
         self.image = image;
         // Apply settings before roles, because a new leader needs the current minimum ISR.
         for topic in &changes.reconfigured_topics {
