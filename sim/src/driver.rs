@@ -131,7 +131,7 @@ impl Simulation {
                                 let allowed = simulation.check.retained(&job, start);
                                 simulation.expect(allowed);
                             }
-                            simulation.turn(id, vec![Input::Retain { start }]);
+                            simulation.turn(id, vec![Input::ApplyRetention { start }]);
                         }
                     });
                 });

@@ -112,7 +112,7 @@ impl TopicName {
 
     /// Whether the name exceeds the limit when its namespace is included. Brokers below feature
     /// level 8 reject such names.
-    pub fn is_long(&self) -> bool {
+    pub fn exceeds_legacy_length(&self) -> bool {
         self.0.len() > NAME_BYTES_MAX
     }
 
@@ -250,11 +250,15 @@ mod tests {
     #[test]
     fn a_name_may_take_249_bytes_and_no_more() {
         let longest = "n".repeat(NAME_BYTES_MAX);
-        assert!(TopicName::parse(&longest, "default").unwrap().is_long());
+        assert!(
+            TopicName::parse(&longest, "default")
+                .unwrap()
+                .exceeds_legacy_length()
+        );
         assert!(
             !TopicName::parse(&longest[8..], "default")
                 .unwrap()
-                .is_long()
+                .exceeds_legacy_length()
         );
         assert!(ProducerName::parse(&longest[8..], "default").is_ok());
         assert!(ProducerName::parse(&longest[7..], "default").is_err());

@@ -253,7 +253,7 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         name: "tier.gc_grace",
         default: "1h",
         form: Some(Form::Time(MINUTE, TIME_MS_MAX)),
-        help: "Minimum age of an unreferenced object before it is deleted.",
+        help: "Time for which an object must be unreferenced before it is deleted.",
     },
     Key {
         name: "tier.gc_interval",

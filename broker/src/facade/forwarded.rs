@@ -38,7 +38,7 @@ impl ForwardHandler for Broker {
             acks: options.acks,
             expected_offset: options.expected_offset,
             order: options.order,
-            duplicate_match: options.duplicate_if,
+            duplicate_match: options.duplicate_match,
             pipeline: options.pipeline,
         };
         Broker::append(self, request, route, memory);

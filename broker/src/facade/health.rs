@@ -187,13 +187,13 @@ impl Broker {
         // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.
         let image = self.image();
         for (key, cause) in &status.blocked {
-            let has_copies = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
+            let has_in_sync_follower = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
             let remedy = match cause.damage {
                 None => continue,
                 Some(Damage::Object) => {
                     "run `headwater tier verify`, and restore the objects that it names"
                 }
-                Some(Damage::Segment) if has_copies => {
+                Some(Damage::Segment) if has_in_sync_follower => {
                     "check the disk; run `headwater broker drain` on this broker, so that another replica uploads"
                 }
                 Some(Damage::Segment) => {

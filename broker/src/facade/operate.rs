@@ -28,10 +28,10 @@ impl Broker {
         let image = self.image();
         // If the tier is stored on a broker's own disk, it was lost together with the broker being
         // replaced, so a replacement does not require a shared tier.
-        let keeps_tier = !matches!(operation, Operation::Replace { .. });
+        let requires_shared_tier = !matches!(operation, Operation::Replace { .. });
         let planned = operation.plan(&image)?;
         let copied = planned.plan.moves.iter().filter(|replica_move| {
-            keeps_tier
+            requires_shared_tier
                 && replica_move
                     .after
                     .replicas

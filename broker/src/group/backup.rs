@@ -70,7 +70,7 @@ impl Backup {
                 revision: parts.clock.now().wall_ms.unsigned_abs(),
                 image: bytes.clone(),
             };
-            let put = tier.tier.put_groups(partition, &snapshot);
+            let put = tier.tier.put_offset_snapshot(partition, &snapshot);
             match timeout(GROUP_BACKUP_TIMEOUT, put).await {
                 Ok(Ok(())) => drop(self.written.insert(partition, (Instant::now(), bytes))),
                 // Store failures are reported as tier findings.

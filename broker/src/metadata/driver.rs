@@ -16,7 +16,7 @@ use tokio::time::timeout;
 
 use super::failure::{Failure, PanicGuard};
 use super::member::{Member, MemberEvent, MemberParts};
-use super::{Proposal, Reply};
+use super::{BackendMessage, Reply};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{METADATA_COMMANDS_PER_GROUP_MAX, QUORUM_TICK};
 use crate::storage::data_dir::Storage;
@@ -49,7 +49,11 @@ pub(super) struct Driver {
 }
 
 impl Driver {
-    pub(super) fn run(mut self, mut mailbox: UnboundedReceiver<Proposal>, runtime: Option<Handle>) {
+    pub(super) fn run(
+        mut self,
+        mut mailbox: UnboundedReceiver<BackendMessage>,
+        runtime: Option<Handle>,
+    ) {
         let _guard = PanicGuard(self.failure.clone(), "metadata");
         // The loop ends at the first failure, because a failed write or sync is never retried.
         while self.failure.reason().is_none() {
@@ -73,13 +77,13 @@ impl Driver {
                 .take(METADATA_COMMANDS_PER_GROUP_MAX - 1);
             for proposal in first.into_iter().chain(rest) {
                 match proposal {
-                    Proposal::Command { command, reply } => group.push((*command, reply)),
-                    Proposal::Quorum(event) => self.handle_event(event),
-                    Proposal::ClaimedByOtherCluster {
+                    BackendMessage::Command { command, reply } => group.push((*command, reply)),
+                    BackendMessage::Quorum(event) => self.handle_event(event),
+                    BackendMessage::ClaimedByOtherCluster {
                         cluster: by,
                         broker,
                     } => self.stop_if_single_broker(by, broker),
-                    Proposal::Stop { done } => stop = Some(done),
+                    BackendMessage::Stop { done } => stop = Some(done),
                 }
             }
             self.propose(group);

@@ -9,7 +9,7 @@ use headwater_core::replica::Ticket;
 use tokio::sync::mpsc;
 
 use super::member::MemberEvent;
-use super::{ForwardOutcome, Outgoing, Proposal};
+use super::{BackendMessage, ForwardOutcome, Outgoing};
 
 /// Spawns a task that delivers the queue's messages until it closes.
 pub(crate) type StartTransport =
@@ -20,7 +20,7 @@ pub(crate) type StartTransport =
 pub(crate) struct QuorumLink {
     pub(crate) own_id: BrokerId,
     pub(crate) image: Arc<ArcSwap<Image>>,
-    pub(super) proposals: mpsc::WeakUnboundedSender<Proposal>,
+    pub(super) proposals: mpsc::WeakUnboundedSender<BackendMessage>,
 }
 
 impl QuorumLink {
@@ -28,7 +28,7 @@ impl QuorumLink {
     pub(crate) fn complete(&self, ticket: Ticket, forwarded: ForwardOutcome) {
         if let Some(proposals) = self.proposals.upgrade() {
             let forwarded = MemberEvent::Forwarded { ticket, forwarded };
-            drop(proposals.send(Proposal::Quorum(forwarded)));
+            drop(proposals.send(BackendMessage::Quorum(forwarded)));
         }
     }
 }

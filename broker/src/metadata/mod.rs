@@ -53,11 +53,11 @@ pub struct MetadataHandle {
     topology: watch::Receiver<u64>,
     /// The last reconciled revision.
     reconciled: watch::Receiver<u64>,
-    proposals: mpsc::UnboundedSender<Proposal>,
+    proposals: mpsc::UnboundedSender<BackendMessage>,
     quorum: watch::Receiver<Status>,
     own_id: BrokerId,
     failure: Arc<Failure>,
-    logged_addresses: Arc<BTreeSet<String>>,
+    metadata_log_addresses: Arc<BTreeSet<String>>,
     /// The unused producer ids of this broker's current block.
     producer_ids: Arc<Mutex<Range<i64>>>,
 }
@@ -79,7 +79,7 @@ type Decision = Result<Applied, BrokerError>;
 type Reply = oneshot::Sender<Decision>;
 
 /// A message to the backend's thread.
-enum Proposal {
+enum BackendMessage {
     Command {
         command: Box<Command>,
         reply: Reply,
@@ -103,7 +103,7 @@ pub(crate) enum InitialBackend {
 }
 
 /// Everything that a broker needs to join or bootstrap a quorum.
-pub(crate) struct Membership {
+pub(crate) struct QuorumJoinConfig {
     /// This broker's registration.
     pub(crate) registration: RegisterBroker,
     pub(crate) start_transport: StartTransport,
@@ -141,12 +141,12 @@ impl PendingReconciler {
 
 /// Sends a command to the backend's thread, and returns the receiver for its result.
 fn send(
-    proposals: &mpsc::UnboundedSender<Proposal>,
+    proposals: &mpsc::UnboundedSender<BackendMessage>,
     command: Command,
 ) -> oneshot::Receiver<Result<Applied, BrokerError>> {
     let (reply, response) = oneshot::channel();
     let command = Box::new(command);
-    drop(proposals.send(Proposal::Command { command, reply }));
+    drop(proposals.send(BackendMessage::Command { command, reply }));
     response
 }
 
@@ -154,7 +154,7 @@ impl MetadataHandle {
     /// Starts the backend's thread.
     pub(crate) fn start(
         initial: InitialBackend,
-        membership: Option<Membership>,
+        membership: Option<QuorumJoinConfig>,
         own_id: BrokerId,
         clock: Clock,
         session: Session,
@@ -164,7 +164,7 @@ impl MetadataHandle {
             InitialBackend::Quorum(quorum) => quorum.image(),
         };
         let image = Arc::new(ArcSwap::new(image.clone()));
-        let logged_addresses = Arc::new(match &initial {
+        let metadata_log_addresses = Arc::new(match &initial {
             InitialBackend::Local(_) => BTreeSet::new(),
             InitialBackend::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
         });
@@ -232,7 +232,7 @@ impl MetadataHandle {
             quorum,
             own_id,
             failure: failure.clone(),
-            logged_addresses,
+            metadata_log_addresses,
             producer_ids: Arc::default(),
         };
         Ok((handle, PendingReconciler { failure, link }))
@@ -251,7 +251,7 @@ impl MetadataHandle {
     pub(crate) fn deliver(&self, from: BrokerId, message: Bytes) -> Result<(), WireError> {
         let message = Message::decode(message)?;
         let input = MemberEvent::Input(Input::Message { from, message });
-        drop(self.proposals.send(Proposal::Quorum(input)));
+        drop(self.proposals.send(BackendMessage::Quorum(input)));
         Ok(())
     }
 
@@ -259,7 +259,7 @@ impl MetadataHandle {
     /// If this broker is a single-broker cluster, it shuts down.
     pub(crate) fn report_claimed_by(&self, cluster: ClusterId) {
         let (by, broker) = (cluster, self.own_id);
-        drop(self.proposals.send(Proposal::ClaimedByOtherCluster {
+        drop(self.proposals.send(BackendMessage::ClaimedByOtherCluster {
             cluster: by,
             broker,
         }));
@@ -270,7 +270,7 @@ impl MetadataHandle {
     pub(crate) async fn append(&self, command: EncodedCommand) -> Option<Position> {
         let (reply, appended) = oneshot::channel();
         let append = MemberEvent::Append { command, reply };
-        drop(self.proposals.send(Proposal::Quorum(append)));
+        drop(self.proposals.send(BackendMessage::Quorum(append)));
         appended.await.ok().flatten()
     }
 
@@ -340,7 +340,7 @@ impl MetadataHandle {
         })
     }
 
-    /// Raises the cluster's feature level to at least `level`, which rules out a return to an older version.
+    /// Raises the cluster's feature level to at least `level`, which prevents a downgrade.
     pub async fn raise_feature_level(&self, level: u32) -> Result<(), BrokerError> {
         if level > self.image().feature_level() {
             self.propose_idempotent(Command::RaiseFeatureLevel { level })
@@ -399,7 +399,7 @@ impl MetadataHandle {
     pub(crate) async fn resign(&self) {
         let (reply, has_successor) = oneshot::channel();
         let resign = MemberEvent::Resign { reply };
-        drop(self.proposals.send(Proposal::Quorum(resign)));
+        drop(self.proposals.send(BackendMessage::Quorum(resign)));
         if has_successor.await == Ok(true) {
             let has_new_leader =
                 |status: &Status| status.leader.is_some_and(|id| id != self.own_id);
@@ -408,14 +408,14 @@ impl MetadataHandle {
     }
 
     /// Returns the internal addresses that the metadata log contained at startup.
-    pub(crate) fn logged_addresses(&self) -> &BTreeSet<String> {
-        &self.logged_addresses
+    pub(crate) fn metadata_log_addresses(&self) -> &BTreeSet<String> {
+        &self.metadata_log_addresses
     }
 
     /// Stops both threads after all earlier proposals are processed.
     pub async fn stop(&self) {
         let (done, stopped) = oneshot::channel();
-        drop(self.proposals.send(Proposal::Stop { done }));
+        drop(self.proposals.send(BackendMessage::Stop { done }));
         drop(stopped.await);
         let mut reconciled = self.reconciled.clone();
         // The reconciler exits once its notification channel is closed.

@@ -21,7 +21,7 @@ use tokio::sync::mpsc::WeakUnboundedSender;
 use tokio::sync::{oneshot, watch};
 
 use super::changes::Changes;
-use super::{Proposal, send};
+use super::{BackendMessage, send};
 use crate::runtime::findings::{Finding, FindingReason, Findings, Severity};
 use crate::runtime::limits::{INDEX_INTERVAL_BYTES, REPAIR_INTERVAL, TRASH_FILES_PER_STEP};
 use crate::runtime::metrics::Metrics;
@@ -58,7 +58,7 @@ pub(super) struct Link {
     /// Signals a new image.
     pub(super) image_changed: mpsc::Receiver<()>,
     /// Weak, because the metadata thread may exit before the reconciler.
-    pub(super) proposals: WeakUnboundedSender<Proposal>,
+    pub(super) proposals: WeakUnboundedSender<BackendMessage>,
     /// Publishes the revision of each reconciled change of topics, leaders or brokers.
     pub(super) topology: watch::Sender<u64>,
     /// Publishes the last reconciled revision.
@@ -101,6 +101,14 @@ impl Reconciler {
             let image = link.image.load_full();
             let revision = image.revision().0;
             has_trash |= !self.removed_replicas.is_empty();
+            let (from, to) = (self.image.feature_level(), image.feature_level());
+            if from < to {
+                tracing::info!(
+                    from,
+                    to,
+                    "the feature level rose; a broker that does not support it can no longer run in this cluster"
+                );
+            }
             let changes = self.reconcile(image, false);
             has_trash |= changes.needs_cleanup();
             if changes.has_topology_changed {
@@ -114,14 +122,6 @@ impl Reconciler {
     /// no recovery is needed.
     pub(crate) fn reconcile(&mut self, image: Arc<Image>, clean: bool) -> Changes {
         let changes = Changes::diff(&self.image, &image, self.own_id);
-        let (from, to) = (self.image.feature_level(), image.feature_level());
-        if from < to {
-            tracing::info!(
-                from,
-                to,
-                "the feature level rose; a broker that does not support it can no longer run in this cluster"
-            );
-        }
         self.image = image;
         // Apply settings before roles, because a new leader needs the current minimum ISR.
         for topic in &changes.reconfigured_topics {
@@ -346,18 +346,13 @@ impl Reconciler {
     }
 
     /// Raises findings for a recovery report.
-    fn raise_recovery_findings(
-        &self,
-        topic: &str,
-        partition: u32,
-        raise_recovery_findings: &RecoveryReport,
-    ) {
+    fn raise_recovery_findings(&self, topic: &str, partition: u32, report: &RecoveryReport) {
         let finding =
             |reason, message: String| Finding::new(reason, format!("{topic}/{partition}"), message);
-        for range in &raise_recovery_findings.damaged {
+        for range in &report.damaged {
             self.findings.add(Finding::damage(topic, partition, range));
         }
-        if let Some(truncation) = raise_recovery_findings
+        if let Some(truncation) = report
             .truncation
             .as_ref()
             .filter(|truncation| truncation.nonzero_bytes > 0)
@@ -366,7 +361,7 @@ impl Reconciler {
                 "{} bytes after offset {} were not a complete batch and were truncated",
                 truncation.bytes, truncation.offset
             );
-            self.findings.add(if raise_recovery_findings.mark_lost {
+            self.findings.add(if report.mark_lost {
 Finding {
                     severity: Severity::Critical,
                     remedy: "check the disk; compare with the producers' records".to_owned(),
@@ -384,17 +379,17 @@ finding(
                 )
 });
         }
-        if raise_recovery_findings.start_lost {
+        if report.start_lost {
             let message = "the recorded log start could not be read; deleted records may reappear";
             self.findings
                 .add(finding(FindingReason::LogStartLost, message.to_owned()));
         }
-        if raise_recovery_findings.epochs_rebuilt {
+        if report.epochs_rebuilt {
             let message = "the epochs file was damaged and has been rebuilt from the batches";
             self.findings
                 .add(finding(FindingReason::EpochsRebuilt, message.to_owned()));
         }
-        if raise_recovery_findings.mark_lost {
+        if report.mark_lost {
             let message = "both sync marks were damaged; the whole log is treated as synced";
             self.findings
                 .add(finding(FindingReason::SyncMarkLost, message.to_owned()));

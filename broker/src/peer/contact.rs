@@ -139,13 +139,14 @@ async fn probe(parts: &MonitorParts, peer: BrokerId) -> ProbeResult {
 
 /// Whether the peer rejected the request or refused the connection, or its name does not resolve.
 fn is_down(status: &Status) -> bool {
-    let is_rejected = |error: &(dyn Error + 'static)| {
+    let is_connection_refused = |error: &(dyn Error + 'static)| {
         let kind = error.downcast_ref().map(io::Error::kind);
         kind == Some(io::ErrorKind::ConnectionRefused)
     };
     // Only transport errors have a source. Hyper has no public type for a failed lookup.
     let mut causes = std::iter::successors(status.source(), |error| (*error).source());
-    status.source().is_none() || causes.any(|it| is_rejected(it) || it.to_string() == "dns error")
+    status.source().is_none()
+        || causes.any(|it| is_connection_refused(it) || it.to_string() == "dns error")
 }
 
 #[cfg(test)]

@@ -59,7 +59,7 @@ impl ReplicaService for ReplicaServer {
         &self,
         request: Request<v1::ListProducersRequest>,
     ) -> Result<Response<v1::ListProducersResponse>, Status> {
-        let key = key(request.into_inner().key);
+        let key = key_from_wire(request.into_inner().key);
         let key = key.ok_or_else(|| Status::invalid_argument("key: a topic id has 16 bytes"))?;
         let producers = self
             .0
@@ -90,7 +90,8 @@ impl RemoteBrokers<'_> {
         let responses = self.fan_out(others, REPORT_TIMEOUT, request, call).await;
         let mut dirs = vec![(self.metadata.own_id(), Some(local))];
         for (id, response) in responses.succeeded {
-            let size = |replica: v1::ReplicaSize| Some((key(replica.key)?, replica.size_bytes));
+            let size =
+                |replica: v1::ReplicaSize| Some((key_from_wire(replica.key)?, replica.size_bytes));
             let dir = LogDir {
                 path: response.path,
                 total_bytes: response.total_bytes,
@@ -137,7 +138,7 @@ fn key_to_wire(key: PartitionKey) -> v1::ReplicaKey {
     }
 }
 
-fn key(wire: Option<v1::ReplicaKey>) -> Option<PartitionKey> {
+fn key_from_wire(wire: Option<v1::ReplicaKey>) -> Option<PartitionKey> {
     let wire = wire?;
     Some(PartitionKey {
         topic: Uuid::from_slice(&wire.topic_id).ok()?,

@@ -205,7 +205,7 @@ impl Storage {
 
     /// Reserves space for a copy of `bytes`. Returns `None` if, with the other reservations, it
     /// would cause records to be rejected.
-    pub fn reserve(self: &Arc<Storage>, bytes: u64) -> Option<SpaceReservation> {
+    pub fn reserve_for_copy(self: &Arc<Storage>, bytes: u64) -> Option<SpaceReservation> {
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
         let reserved_bytes = self.reserved_bytes.fetch_add(bytes, Ordering::SeqCst);
         let headroom_bytes = self.headroom_bytes.load(Ordering::SeqCst);
@@ -359,23 +359,26 @@ mod tests {
         let disk = SimDisk::new(1);
         disk.set_capacity(1 << 30);
         let storage = Storage::with_headroom(Arc::new(disk), HEADROOM);
-        let first = storage.reserve(HEADROOM / 2).unwrap();
-        let second = storage.reserve(HEADROOM / 4).unwrap();
-        assert!(storage.reserve(HEADROOM / 3).is_none(), "a quarter is left");
+        let first = storage.reserve_for_copy(HEADROOM / 2).unwrap();
+        let second = storage.reserve_for_copy(HEADROOM / 4).unwrap();
+        assert!(
+            storage.reserve_for_copy(HEADROOM / 3).is_none(),
+            "a quarter is left"
+        );
         drop(second);
         assert!(
-            storage.reserve(HEADROOM / 3).is_none(),
+            storage.reserve_for_copy(HEADROOM / 3).is_none(),
             "the copy's size is not measured yet"
         );
         storage.check_space().unwrap();
-        let third = storage.reserve(HEADROOM / 3).unwrap();
+        let third = storage.reserve_for_copy(HEADROOM / 3).unwrap();
         assert!(
-            storage.reserve(HEADROOM / 4).is_none(),
+            storage.reserve_for_copy(HEADROOM / 4).is_none(),
             "a disk check keeps active reservations"
         );
         drop((first, third));
         storage.check_space().unwrap();
-        assert!(storage.reserve(HEADROOM / 2).is_some());
+        assert!(storage.reserve_for_copy(HEADROOM / 2).is_some());
         assert!(!storage.is_full(), "records are accepted throughout");
     }
 
@@ -385,7 +388,7 @@ mod tests {
         let disk = SimDisk::new(1);
         disk.set_capacity(1 << 30);
         let storage = Storage::with_headroom(Arc::new(disk.clone()), HEADROOM);
-        let copy = storage.reserve(HEADROOM / 2).unwrap();
+        let copy = storage.reserve_for_copy(HEADROOM / 2).unwrap();
         let file = disk.open(Path::new("copy"), true).unwrap();
         file.write_at(&[&vec![7; HEADROOM as usize / 2]], 0)
             .unwrap();

@@ -192,9 +192,10 @@ impl Driver {
         self.commit();
         let image = self.refresh_image();
         let (state, broker) = (&self.parts.tier.state, self.parts.broker);
-        self.partitions.retain(|key, slot| {
+        self.partitions.retain(|key, partition_state| {
             let partition = image.partition(*key);
-            let is_led = partition.is_some_and(|partition| slot.is_led_by(partition, broker));
+            let is_led =
+                partition.is_some_and(|partition| partition_state.is_led_by(partition, broker));
             if !is_led {
                 state.set_blocked(*key, None);
             }
@@ -205,7 +206,7 @@ impl Driver {
         self.publish_status();
     }
 
-    /// Plans the woken partitions, or all that may have work.
+    /// Plans jobs for all partitions that may have work, or with `only_woken` for the woken ones.
     async fn poll_partitions(&mut self, image: &Image, only_woken: bool) {
         self.wake_at = None;
         let keys = std::mem::take(&mut self.woken);
@@ -270,26 +271,28 @@ impl Driver {
                 continue;
             }
             let current_head = partition.tier.map(head_from_metadata);
-            let slot = self.partitions.get(&key);
-            if slot.is_none_or(|slot| slot.partition.leader_epoch() != epoch) {
+            let partition_state = self.partitions.get(&key);
+            if partition_state
+                .is_none_or(|partition_state| partition_state.partition.leader_epoch() != epoch)
+            {
                 let policy = self.policy(image, topic);
                 let jitter_ms = rand::rng().random_range(0..=policy.gc_interval_ms / 4);
                 let partition = Partition::new(key, epoch, current_head, now, &policy, jitter_ms);
                 self.partitions
                     .insert(key, PartitionState::new(partition, topic.revision));
             }
-            let Some(slot) = self.partitions.get_mut(&key) else {
+            let Some(partition_state) = self.partitions.get_mut(&key) else {
                 continue;
             };
-            if slot.is_due(&published, current_head, topic.revision, now.monotonic_ms) {
+            if partition_state.is_due(&published, current_head, topic.revision, now.monotonic_ms) {
                 // Add jitter, so that partitions created together do not stay synchronized.
                 let interval_ms = TIER_POLL_INTERVAL.as_millis() as u64;
                 let jitter_ms = rand::rng().random_range(0..=interval_ms / 4);
-                slot.poll_at_ms = now.monotonic_ms + interval_ms - jitter_ms;
-                slot.revision = topic.revision;
+                partition_state.poll_at_ms = now.monotonic_ms + interval_ms - jitter_ms;
+                partition_state.revision = topic.revision;
                 // During a backoff, planning starts no jobs and only updates the backlog. Keep the
                 // partition dirty, so that it is planned again as soon as the backoff ends.
-                slot.is_dirty = slot.is_backing_off(now.monotonic_ms);
+                partition_state.is_dirty = partition_state.is_backing_off(now.monotonic_ms);
                 due.push(handle);
             }
         }
@@ -325,22 +328,27 @@ impl Driver {
         };
         let mut policy = self.policy(image, topic);
         policy.tiering &= !self.parts.tier.is_private || partition.replicas.len() == 1;
-        let Some(slot) = self.partitions.get_mut(&key) else {
+        let Some(partition_state) = self.partitions.get_mut(&key) else {
             return;
         };
         let log = log_state(&view);
         let current_head = partition.tier.map(head_from_metadata);
-        slot.backlog = backlog(&log, current_head, policy.tiering);
-        slot.tiering = policy.tiering;
+        partition_state.backlog = backlog(&log, current_head, policy.tiering);
+        partition_state.tiering = policy.tiering;
         // If many uploads are already waiting, defer this one instead of queueing it in memory.
         policy.tiering &= self.upload_count < TIER_UPLOADS_WAITING_MAX;
         let now = self.parts.clock.now();
         let new_uuid = &mut Uuid::new_v4;
         let confirmed_ms = self.leadership.confirmed_at_ms;
-        let actions = slot
-            .partition
-            .plan(current_head, confirmed_ms, &log, &policy, now, new_uuid);
-        let reason = slot.partition.last_error();
+        let actions = partition_state.partition.plan(
+            current_head,
+            confirmed_ms,
+            &log,
+            &policy,
+            now,
+            new_uuid,
+        );
+        let reason = partition_state.partition.last_error();
         self.parts.tier.state.set_blocked(key, reason);
         for action in actions {
             self.start(action, handle, &view);
@@ -349,8 +357,8 @@ impl Driver {
 
     /// Schedules a partition to be polled soon.
     fn wake(&mut self, key: PartitionKey) {
-        if let Some(slot) = self.partitions.get_mut(&key) {
-            slot.is_dirty = true;
+        if let Some(partition_state) = self.partitions.get_mut(&key) {
+            partition_state.is_dirty = true;
             self.woken.insert(key);
             self.wake_at
                 .get_or_insert_with(|| Instant::now() + TIER_WAKE_DELAY);
@@ -378,8 +386,8 @@ impl Driver {
 
     fn publish_status(&self) {
         let mut backlog = (0, 0, None::<i64>);
-        for slot in self.partitions.values() {
-            let (bytes, segments, since_ms) = slot.backlog;
+        for partition_state in self.partitions.values() {
+            let (bytes, segments, since_ms) = partition_state.backlog;
             backlog.0 += bytes;
             backlog.1 += segments;
             backlog.2 = backlog.2.into_iter().chain(since_ms).min();
@@ -391,12 +399,12 @@ impl Driver {
         let garbage = self
             .partitions
             .values()
-            .map(|slot| slot.garbage_objects)
+            .map(|partition_state| partition_state.garbage_objects)
             .sum();
         let uploading = self
             .partitions
             .iter()
-            .map(|(&key, slot)| (key, slot.partition.pending_upload_count()))
+            .map(|(&key, partition_state)| (key, partition_state.partition.pending_upload_count()))
             .filter(|(_, segments)| *segments > 0)
             .collect();
         self.parts.tier.state.set_pending(garbage, uploading);

@@ -184,13 +184,13 @@ pub(crate) fn members(image: &Image, confirmed_ms: u64) -> Members {
 }
 
 /// Converts a head from the metadata's type to the tier's.
-pub fn head_from_metadata(head_from_metadata: TierHead) -> Head {
+pub fn head_from_metadata(head: TierHead) -> Head {
     let TierHead {
         number,
         leader_epoch,
         start,
         end,
-    } = head_from_metadata;
+    } = head;
     Head {
         number,
         leader_epoch,

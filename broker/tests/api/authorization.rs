@@ -190,19 +190,19 @@ fn public_methods() -> BTreeSet<String> {
 
 #[tokio::test]
 async fn kafka_clients_get_the_error_code_of_the_denied_resource() {
-    const TOPIC: i16 = 29;
-    const GROUP: i16 = 30;
-    const CLUSTER: i16 = 31;
+    const TOPIC_AUTHORIZATION_FAILED: i16 = 29;
+    const GROUP_AUTHORIZATION_FAILED: i16 = 30;
+    const CLUSTER_AUTHORIZATION_FAILED: i16 = 31;
     let harness = start_denying(&[""]).await;
     let mut client = Client::connect(&harness).await;
     assert_eq!(metadata(&mut client, None).await.topics, []);
     assert_eq!(
         metadata(&mut client, Some(&["t"])).await.topics[0].error_code,
-        TOPIC
+        TOPIC_AUTHORIZATION_FAILED
     );
     assert_eq!(
         produce(&mut client, "t", &[batch(&["x"]).bytes().clone()]).await,
-        [(TOPIC, -1)]
+        [(TOPIC_AUTHORIZATION_FAILED, -1)]
     );
     let topic = kafka::fetch_request::FetchTopic::default()
         .with_topic(topic_name("t"))
@@ -210,20 +210,32 @@ async fn kafka_clients_get_the_error_code_of_the_denied_resource() {
     let fetch = kafka::FetchRequest::default().with_topics(vec![topic]);
     assert_eq!(
         client.call(12, &fetch).await.responses[0].partitions[0].error_code,
-        TOPIC
+        TOPIC_AUTHORIZATION_FAILED
     );
     let delete = kafka::DeleteTopicsRequest::default().with_topic_names(vec![topic_name("t")]);
-    assert_eq!(client.call(5, &delete).await.responses[0].error_code, TOPIC);
+    assert_eq!(
+        client.call(5, &delete).await.responses[0].error_code,
+        TOPIC_AUTHORIZATION_FAILED
+    );
 
     let group = || kafka::GroupId("g".into());
     let find = kafka::FindCoordinatorRequest::default().with_key("g".into());
-    assert_eq!(client.call(3, &find).await.error_code, GROUP);
+    assert_eq!(
+        client.call(3, &find).await.error_code,
+        GROUP_AUTHORIZATION_FAILED
+    );
     let offsets = kafka::OffsetFetchRequest::default().with_group_id(group());
-    assert_eq!(client.call(7, &offsets).await.error_code, GROUP);
+    assert_eq!(
+        client.call(7, &offsets).await.error_code,
+        GROUP_AUTHORIZATION_FAILED
+    );
     let heartbeat = kafka::HeartbeatRequest::default()
         .with_group_id(group())
         .with_member_id("m".into());
-    assert_eq!(client.call(4, &heartbeat).await.error_code, GROUP);
+    assert_eq!(
+        client.call(4, &heartbeat).await.error_code,
+        GROUP_AUTHORIZATION_FAILED
+    );
     assert_eq!(
         client
             .call(4, &kafka::ListGroupsRequest::default())
@@ -237,17 +249,20 @@ async fn kafka_clients_get_the_error_code_of_the_denied_resource() {
             .call(0, &kafka::DescribeClusterRequest::default())
             .await
             .error_code,
-        CLUSTER
+        CLUSTER_AUTHORIZATION_FAILED
     );
     assert_eq!(
         client
             .call(4, &kafka::DescribeLogDirsRequest::default())
             .await
             .error_code,
-        CLUSTER
+        CLUSTER_AUTHORIZATION_FAILED
     );
     let init_producer = kafka::InitProducerIdRequest::default().with_transactional_id(None);
-    assert_eq!(client.call(4, &init_producer).await.error_code, CLUSTER);
+    assert_eq!(
+        client.call(4, &init_producer).await.error_code,
+        CLUSTER_AUTHORIZATION_FAILED
+    );
 }
 
 #[tokio::test]

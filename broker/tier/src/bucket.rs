@@ -15,16 +15,16 @@ use crate::tier::Tier;
 use crate::wire::uuid;
 use crate::{frame, keys, wire};
 
-const SNAPSHOT: [u8; 4] = *b"HWTI";
-const TOPIC: [u8; 4] = *b"HWTT";
-const GROUPS: [u8; 4] = *b"HWTG";
+const SNAPSHOT_MAGIC: [u8; 4] = *b"HWTI";
+const TOPIC_MAGIC: [u8; 4] = *b"HWTT";
+const GROUP_OFFSETS_MAGIC: [u8; 4] = *b"HWTG";
 
 /// Number of snapshots kept. The older ones are fallbacks in case the newest is unreadable.
 const SNAPSHOTS_KEPT: usize = 8;
 
 /// Number of offset snapshots kept per group coordinator. The older one is a fallback in case the
 /// newest is unreadable.
-const GROUPS_KEPT: usize = 2;
+const OFFSET_SNAPSHOTS_KEPT: usize = 2;
 
 /// Number of topic objects kept per topic. The older ones are fallbacks in case the newest is
 /// unreadable.
@@ -57,14 +57,19 @@ impl Tier {
             image: snapshot.image.clone(),
         };
         let key = keys::snapshot(cluster, snapshot.revision);
-        self.put(&key, frame::encode(SNAPSHOT, &message)).await?;
+        self.put(&key, frame::encode(SNAPSHOT_MAGIC, &message))
+            .await?;
         self.prune(&format!("{cluster}/metadata/"), &key, SNAPSHOTS_KEPT)
             .await
     }
 
     /// Writes the committed offsets of a coordinator's groups, and deletes all earlier versions
     /// except the most recent one.
-    pub async fn put_groups(&self, partition: u32, snapshot: &Snapshot) -> Result<(), TierError> {
+    pub async fn put_offset_snapshot(
+        &self,
+        partition: u32,
+        snapshot: &Snapshot,
+    ) -> Result<(), TierError> {
         let cluster = self.cluster();
         let message = wire::Snapshot {
             cluster: cluster.into(),
@@ -72,9 +77,14 @@ impl Tier {
             image: snapshot.image.clone(),
         };
         let key = keys::groups(cluster, partition, snapshot.revision);
-        self.put(&key, frame::encode(GROUPS, &message)).await?;
-        self.prune(&keys::groups_prefix(cluster, partition), &key, GROUPS_KEPT)
-            .await
+        self.put(&key, frame::encode(GROUP_OFFSETS_MAGIC, &message))
+            .await?;
+        self.prune(
+            &keys::groups_prefix(cluster, partition),
+            &key,
+            OFFSET_SNAPSHOTS_KEPT,
+        )
+        .await
     }
 
     /// Deletes all but the newest `count` objects under a prefix. Never deletes `just_written`.
@@ -98,7 +108,7 @@ impl Tier {
             image: snapshot.image.clone(),
         };
         let key = keys::topic(self.cluster(), topic, snapshot.revision);
-        self.put(&key, frame::encode(TOPIC, &message)).await
+        self.put(&key, frame::encode(TOPIC_MAGIC, &message)).await
     }
 
     /// Deletes a topic's superseded topic objects, except the newest few. An object is deleted only
@@ -198,19 +208,22 @@ pub async fn newest_snapshot(
 ) -> Result<Newest<Snapshot>, TierError> {
     let objects = list_all(store, &format!("{cluster}/metadata/")).await?;
     newest(store, objects, SNAPSHOT_BYTES_MAX, |bytes| {
-        let message: wire::Snapshot = frame::decode(SNAPSHOT, bytes)?;
+        let message: wire::Snapshot = frame::decode(SNAPSHOT_MAGIC, bytes)?;
         snapshot_of(cluster, &message.cluster, message.revision, message.image)
     })
     .await
 }
 
 /// Returns the newest readable offsets snapshot of each group coordinator.
-pub async fn groups(store: &dyn Store, cluster: Uuid) -> Result<Vec<Newest<Snapshot>>, TierError> {
+pub async fn newest_offset_snapshots(
+    store: &dyn Store,
+    cluster: Uuid,
+) -> Result<Vec<Newest<Snapshot>>, TierError> {
     let mut groups = Vec::new();
     for directory in store.directories(&format!("{cluster}/groups/")).await? {
         let objects = list_all(store, &format!("{cluster}/groups/{directory}/")).await?;
         let newest = newest(store, objects, SNAPSHOT_BYTES_MAX, |bytes| {
-            let message: wire::Snapshot = frame::decode(GROUPS, bytes)?;
+            let message: wire::Snapshot = frame::decode(GROUP_OFFSETS_MAGIC, bytes)?;
             snapshot_of(cluster, &message.cluster, message.revision, message.image)
         });
         groups.push(newest.await?);
@@ -237,7 +250,7 @@ pub async fn topics(
             }
         }
         let newest = newest(store, objects, FRAME_BYTES_MAX, |bytes| {
-            let message: wire::Topic = frame::decode(TOPIC, bytes)?;
+            let message: wire::Topic = frame::decode(TOPIC_MAGIC, bytes)?;
             snapshot_of(cluster, &message.cluster, message.revision, message.image)
         });
         topics.push((topic, newest.await?));

@@ -16,12 +16,12 @@ mod generated {
 }
 
 /// Converts epochs to their wire form.
-pub(crate) fn epochs_to_wire(epochs_to_wire: &Epochs) -> Vec<Epoch> {
+pub(crate) fn epochs_to_wire(epochs: &Epochs) -> Vec<Epoch> {
     let epoch = |&(epoch, start): &(LeaderEpoch, Offset)| Epoch {
         epoch: epoch.0,
         start: start.get(),
     };
-    epochs_to_wire.entries().iter().map(epoch).collect()
+    epochs.entries().iter().map(epoch).collect()
 }
 
 /// Converts epochs from their wire form. As with the other decoders here, the error is a phrase

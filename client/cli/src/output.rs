@@ -57,11 +57,11 @@ pub(crate) fn print(format: Format, output: &impl Printable) -> Outcome {
     if text.is_empty() {
         return Ok(());
     }
-    line(text.trim_end_matches('\n'))
+    print_line(text.trim_end_matches('\n'))
 }
 
 /// Prints one line of data.
-pub(crate) fn line(text: &str) -> Outcome {
+pub(crate) fn print_line(text: &str) -> Outcome {
     let mut out = std::io::stdout().lock();
     out.write_all(text.as_bytes())?;
     out.write_all(b"\n")?;

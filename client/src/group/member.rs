@@ -35,7 +35,7 @@ pub(super) enum Queued {
     Event(GroupEvent),
     Data(GroupPartition, v1::PartitionData),
     /// A batch fetched from a partition leader other than the group's coordinator.
-    Batch(ConsumerBatch),
+    RemoteBatch(ConsumerBatch),
     Failed(Error),
 }
 
@@ -88,7 +88,7 @@ pub(super) struct Member {
     leave_sent: bool,
     heartbeat_interval: Duration,
     heartbeat_at: Instant,
-    commit_at: Option<Instant>,
+    next_auto_commit_at: Option<Instant>,
     /// The earliest time for the next commit, after a failure.
     commit_after: Instant,
     /// The offsets of the commit in flight.
@@ -129,7 +129,7 @@ impl Member {
             leave_sent: false,
             heartbeat_interval: Duration::MAX,
             heartbeat_at: now,
-            commit_at: settings.auto_commit.map(|interval| now + interval),
+            next_auto_commit_at: settings.auto_commit.map(|interval| now + interval),
             commit_after: now,
             commit_in_flight: None,
             commit_requested: false,
@@ -191,7 +191,7 @@ impl Member {
             match self.queue.pop_front()? {
                 Queued::Event(event) => break Ok(event),
                 Queued::Failed(error) => break Err(error),
-                Queued::Batch(batch) => {
+                Queued::RemoteBatch(batch) => {
                     if let Some(event) = self.deliver_remote_batch(batch) {
                         break Ok(event);
                     }
@@ -259,7 +259,7 @@ impl Member {
 
     /// Marks all records below `next_offset` as processed. If the batch in progress is from this
     /// partition, it is no longer marked as processed automatically.
-    pub(super) fn mark(&mut self, partition: &GroupPartition, next_offset: u64) {
+    pub(super) fn mark_processed(&mut self, partition: &GroupPartition, next_offset: u64) {
         if matches!(&self.in_progress, Some(InProgress::Batch(taken, _)) if taken == partition) {
             self.in_progress = None;
         }
@@ -320,7 +320,7 @@ impl Member {
         Some(self.seek_error.take().map_or(Ok(()), Err))
     }
 
-    pub(super) fn pause(&mut self, partitions: Vec<GroupPartition>) {
+    pub(super) fn set_paused(&mut self, partitions: Vec<GroupPartition>) {
         self.paused = partitions.into_iter().collect();
         self.pause_update_pending = true;
         self.reconcile_remote();
@@ -351,7 +351,7 @@ impl Member {
     pub(super) fn drop_queued(&mut self, should_drop: impl Fn(&GroupPartition) -> bool) {
         let mut dropped_bytes = 0;
         self.queue.retain(|item| match item {
-            Queued::Batch(batch) => !should_drop(&GroupPartition {
+            Queued::RemoteBatch(batch) => !should_drop(&GroupPartition {
                 topic: batch.topic.clone(),
                 partition: batch.partition,
             }),
@@ -654,13 +654,13 @@ impl Member {
         let is_final_commit =
             self.revocation_processed || matches!(self.state, MemberState::Leaving);
         let is_due = match self.settings.auto_commit {
-            Some(_) => is_final_commit || self.commit_at.is_some_and(|at| now >= at),
+            Some(_) => is_final_commit || self.next_auto_commit_at.is_some_and(|at| now >= at),
             None => false,
         };
         if !std::mem::take(&mut self.commit_requested) && !is_due {
             return None;
         }
-        self.commit_at = self.settings.auto_commit.map(|interval| now + interval);
+        self.next_auto_commit_at = self.settings.auto_commit.map(|interval| now + interval);
         let owned = self.partitions.iter();
         let uncommitted =
             owned.filter(|(_, owned)| owned.processed_offset != owned.committed_offset);
@@ -703,7 +703,7 @@ impl Member {
         let commit = if self.commit_requested {
             Some(self.commit_after)
         } else {
-            self.commit_at
+            self.next_auto_commit_at
         };
         let times = [Some(self.heartbeat_at), commit, processing_deadline];
         times

@@ -123,7 +123,7 @@ impl GroupConsumer {
             partition: record.partition,
         };
         self.shared
-            .update(|member| member.mark(&partition, record.offset + 1));
+            .update(|member| member.mark_processed(&partition, record.offset + 1));
     }
 
     /// Commits the offsets of all records returned so far, including the last batch, and waits
@@ -172,7 +172,7 @@ impl GroupConsumer {
     ///
     /// Pass an empty list to resume all partitions.
     pub fn pause(&mut self, partitions: Vec<GroupPartition>) {
-        self.shared.update(|member| member.pause(partitions));
+        self.shared.update(|member| member.set_paused(partitions));
     }
 
     /// Returns the partitions that are assigned to this member.

@@ -66,7 +66,7 @@ impl Member {
 
     /// Whether the member can accept a batch from the reader. It buffers at most one.
     pub(super) fn can_accept_batch(&self) -> bool {
-        let is_batch = |item: &Queued| matches!(item, Queued::Batch(_));
+        let is_batch = |item: &Queued| matches!(item, Queued::RemoteBatch(_));
         !self.queue.iter().any(is_batch)
     }
 
@@ -99,7 +99,7 @@ impl Member {
                     self.start_offsets.insert(partition, offset);
                 }
             }
-            ReadEvent::Batch(batch) => self.queue.push_back(Queued::Batch(batch)),
+            ReadEvent::Batch(batch) => self.queue.push_back(Queued::RemoteBatch(batch)),
             ReadEvent::Failed(error) if owned.is_stopped => {
                 owned.is_stopped = false;
                 self.seek_error = Some(error);

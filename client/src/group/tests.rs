@@ -317,8 +317,8 @@ async fn partition_follows_its_new_leader_and_can_pause_and_seek_there() {
     };
     receive(&mut member, ResponseMessage::Data(moved));
     assert_eq!(commands(&mut member), ["1: from Offset(6)"]);
-    member.pause(partitions(&[0]));
-    member.pause(Vec::new());
+    member.set_paused(partitions(&[0]));
+    member.set_paused(Vec::new());
     assert_eq!(commands(&mut member), ["leave", "2: from Offset(6)"]);
     member.begin_seek(partitions(&[0]).remove(0), Position::Earliest);
     assert_eq!(commands(&mut member), ["3: from Earliest"]);

@@ -256,9 +256,9 @@ impl Bench {
 
     /// Returns the best of several consecutive runs. A floor represents the machine's best case,
     /// and the first run may pay for page faults on the VM host.
-    fn measure_floor(&self, measure_floor: &Floor) -> Result<Sample> {
+    fn measure_floor(&self, floor: &Floor) -> Result<Sample> {
         let tries: Vec<Sample> = (0..FLOOR_ATTEMPTS)
-            .map(|_| self.measure_floor_once(measure_floor))
+            .map(|_| self.measure_floor_once(floor))
             .collect::<Result<_>>()?;
         let rate = |sample: &Sample| sample[&Metric::RecordsPerSecond];
         tries
@@ -305,8 +305,8 @@ impl Bench {
     }
 
     /// Scales a count by the effort's divisor.
-    pub(crate) fn scaled_count(&self, scaled_count: u64) -> u64 {
-        (scaled_count / self.effort.divisor).max(1)
+    pub(crate) fn scaled_count(&self, count: u64) -> u64 {
+        (count / self.effort.divisor).max(1)
     }
 
     pub(crate) fn divisor(&self) -> u64 {

@@ -93,7 +93,7 @@ impl KafkaClient {
     }
 
     /// Starts the client process for one test step, such as producing or consuming.
-    pub(crate) fn start(&self, bootstrap: &str, args: &[&str]) -> Step {
+    pub(crate) fn start(&self, bootstrap: &str, args: &[&str]) -> ClientProcess {
         let scratch = tempfile::tempdir().unwrap();
         let stderr = File::create(scratch.path().join(STDERR_FILE)).unwrap();
         let mut command = Command::new(repository().join("clients/kafka/run"));
@@ -114,7 +114,7 @@ impl KafkaClient {
                 let _ = sender.send(line.unwrap());
             }
         });
-        Step {
+        ClientProcess {
             name: format!("{} {}", self.name, args.join(" ")),
             process,
             input,
@@ -133,7 +133,7 @@ impl KafkaClient {
 const STDERR_FILE: &str = "stderr";
 
 /// A running client process. Killed on drop.
-pub(crate) struct Step {
+pub(crate) struct ClientProcess {
     name: String,
     process: Process,
     input: Option<ChildStdin>,
@@ -141,7 +141,7 @@ pub(crate) struct Step {
     scratch: tempfile::TempDir,
 }
 
-impl Step {
+impl ClientProcess {
     /// Writes records to the client's stdin.
     pub(crate) fn send(&mut self, records: &[InputRecord]) {
         let input = self.input.as_mut().expect("it is not finished");
@@ -203,7 +203,7 @@ impl Step {
     }
 }
 
-impl Drop for Step {
+impl Drop for ClientProcess {
     #[expect(clippy::print_stderr, reason = "a failed test shows the client's log")]
     fn drop(&mut self) {
         if std::thread::panicking() {

@@ -6,7 +6,7 @@ use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
-use crate::client::{KafkaClient, Step, TIMEOUT};
+use crate::client::{ClientProcess, KafkaClient, TIMEOUT};
 use crate::fixture::{PARTITIONS, TOPIC};
 
 pub(crate) const GROUP: &str = "billing";
@@ -99,7 +99,7 @@ impl Cluster {
     }
 
     /// Starts a member of the group that commits automatically.
-    pub(crate) fn start_member(&self, client: &KafkaClient) -> Step {
+    pub(crate) fn start_member(&self, client: &KafkaClient) -> ClientProcess {
         client.start(&self.bootstrap, &["follow", TOPIC, GROUP])
     }
 

@@ -4,7 +4,7 @@ use headwater_client::{Position, ResetTo};
 use headwater_e2e::{free_port, headwater};
 use headwater_wait::observe;
 
-use crate::client::{ConsumedRecord, KafkaClient, Step};
+use crate::client::{ClientProcess, ConsumedRecord, KafkaClient};
 use crate::cluster::{Cluster, GROUP, WAIT};
 use crate::fixture::{PARTITIONS, TOPIC};
 use crate::proxy::{Fault, Proxy};
@@ -60,7 +60,7 @@ pub(crate) async fn a_member_retries_an_offset_fetch_at_the_new_coordinator(clie
 
 /// A running member, and the offsets that it may deliver next.
 struct Member {
-    step: Step,
+    step: ClientProcess,
     /// For each partition, the first offset that the member has not delivered yet.
     next_offsets: [u64; PARTITIONS as usize],
     /// The group's offset in all partitions at the end of the last round.

@@ -4,13 +4,13 @@
 use headwater_client::types::TopicConfig;
 use headwater_wait::observe;
 
-use crate::client::{ConsumedRecord, Delivery, KafkaClient, Step};
+use crate::client::{ClientProcess, ConsumedRecord, Delivery, KafkaClient};
 use crate::cluster::{Cluster, GROUP, WAIT};
 use crate::fixture::{PARTITIONS, TOPIC};
 
 const LIBRDKAFKA: KafkaClient = KafkaClient::named("librdkafka");
 
-async fn assert_stored(producer: &mut Step, count: usize) {
+async fn assert_stored(producer: &mut ClientProcess, count: usize) {
     for response in producer.take(count).await {
         assert!(matches!(response, Delivery::Stored { .. }), "{response:?}");
     }

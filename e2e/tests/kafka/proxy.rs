@@ -97,10 +97,7 @@ async fn forward(
 /// A request or a response, with its length prefix.
 async fn read_frame(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
     let length = stream.read_u32().await?;
-    let mut read_frame = length.to_be_bytes().to_vec();
-    stream
-        .take(length.into())
-        .read_to_end(&mut read_frame)
-        .await?;
-    Ok(read_frame)
+    let mut frame = length.to_be_bytes().to_vec();
+    stream.take(length.into()).read_to_end(&mut frame).await?;
+    Ok(frame)
 }

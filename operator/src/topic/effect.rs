@@ -6,7 +6,7 @@ use headwater_crds::Topic;
 use headwater_proto::v1;
 use headwater_settings::{RETENTION_PATHS, Units, delete_effect, format_time, tiering_effect};
 
-use super::status::size;
+use super::status::format_quantity;
 use crate::context::Context;
 use crate::events;
 
@@ -16,7 +16,7 @@ const EVENT_REASON: &str = "RetentionChanges";
 /// Formats durations and sizes as in a resource spec.
 const UNITS: Units = Units {
     time: format_time,
-    size,
+    size: format_quantity,
 };
 
 /// The event that describes the effect of a config change on stored records.

@@ -1,4 +1,4 @@
-//! Pure functions that compute a Topic's status. It has no fields that change with traffic.
+//! Pure functions that compute a Topic's status. It omits volatile values such as offsets.
 
 use headwater_crds::{
     EffectiveTopic, ProblemPartition, Readiness, Reason, ReplicationPlan, Topic, TopicStatus,
@@ -146,7 +146,7 @@ pub(super) fn status(
 fn effective(topic: &v1::Topic) -> EffectiveTopic {
     let config = topic.effective_config.unwrap_or_default();
     let time = |ms: i64| u64::try_from(ms).map_or("forever".to_owned(), format_time);
-    let bytes = |bytes: i64| u64::try_from(bytes).map_or("unlimited".to_owned(), size);
+    let bytes = |bytes: i64| u64::try_from(bytes).map_or("unlimited".to_owned(), format_quantity);
     EffectiveTopic {
         replication_factor: topic.replication_factor,
         min_in_sync_replicas: config.min_in_sync_replicas(),
@@ -163,7 +163,7 @@ fn effective(topic: &v1::Topic) -> EffectiveTopic {
 }
 
 /// Formats bytes as a Kubernetes quantity, such as `64Mi`.
-pub(super) fn size(bytes: u64) -> String {
+pub(super) fn format_quantity(bytes: u64) -> String {
     format_size(bytes).trim_end_matches('B').to_owned()
 }
 

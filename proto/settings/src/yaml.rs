@@ -62,7 +62,9 @@ impl Artifact {
         [
             is_fence.then_some(Artifact::CodeFence),
             line.contains('\t').then_some(Artifact::Tab),
-            line.chars().find(|c| is_space(*c)).map(Artifact::Space),
+            line.chars()
+                .find(|c| is_non_ascii_space(*c))
+                .map(Artifact::Space),
             line.chars()
                 .find(|c| is_invisible(*c))
                 .map(Artifact::Invisible),
@@ -76,7 +78,7 @@ impl Artifact {
         match self {
             Artifact::CodeFence => String::new(),
             Artifact::Tab => line.replace('\t', " "),
-            Artifact::Space(_) => line.replace(is_space, " "),
+            Artifact::Space(_) => line.replace(is_non_ascii_space, " "),
             Artifact::Invisible(_) => line.replace(is_invisible, ""),
             Artifact::CurlyQuotes => line
                 .chars()
@@ -109,7 +111,7 @@ impl Display for Artifact {
     }
 }
 
-fn is_space(c: char) -> bool {
+fn is_non_ascii_space(c: char) -> bool {
     c.is_whitespace() && !c.is_ascii()
 }
 

@@ -37,7 +37,7 @@ impl Following {
     pub(super) fn reports(&self) -> Vec<Input> {
         self.reports
             .values()
-            .map(|&Report { by, fetch, .. }| Input::Fetched {
+            .map(|&Report { by, fetch, .. }| Input::FetchReceived {
                 follower: by,
                 fetch,
             })
@@ -117,7 +117,7 @@ impl Simulation {
         self.turn(
             id,
             key,
-            vec![Input::Fetched {
+            vec![Input::FetchReceived {
                 follower: by,
                 fetch,
             }],

@@ -284,7 +284,7 @@ impl Simulation {
     /// Closes a replica and deletes its files.
     pub(super) fn delete_replica(&mut self, id: BrokerId, key: PartitionKey) -> Slot {
         self.note(format_args!("{id} discards {key:?}"));
-        self.turn(id, key, vec![Input::Abandon]);
+        self.turn(id, key, vec![Input::StopWrites]);
         let storage = self.storage(id).expect("it was opened");
         let slot = storage.slots.remove(&key).expect("it is open");
         storage.rounds.forget(key);
@@ -345,7 +345,7 @@ impl Simulation {
         let keys = storage.slots.keys().copied();
         let closed: Vec<_> = keys.filter(|key| image.partition(*key).is_none()).collect();
         for key in closed {
-            self.turn(id, key, vec![Input::Abandon]);
+            self.turn(id, key, vec![Input::StopWrites]);
             let storage = self.storage(id).expect("it was opened");
             storage.slots.remove(&key);
             storage.rounds.forget(key);

@@ -260,12 +260,8 @@ impl Group {
     }
 
     /// Returns the static member with this instance id.
-    pub(super) fn member_with_instance_id(
-        &self,
-        member_with_instance_id: &InstanceId,
-    ) -> Option<&MemberId> {
-        let has_instance =
-            |member: &Member| member.membership.instance.as_ref() == Some(member_with_instance_id);
+    pub(super) fn member_with_instance_id(&self, instance: &InstanceId) -> Option<&MemberId> {
+        let has_instance = |member: &Member| member.membership.instance.as_ref() == Some(instance);
         self.members
             .iter()
             .find(|(_, member)| has_instance(member))

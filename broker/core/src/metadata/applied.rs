@@ -35,7 +35,7 @@ pub enum Applied {
         id: TopicId,
         partition_count: u32,
     },
-    /// A broker or the tier has removed its data of a deleted topic.
+    /// A broker or the tier has removed its copy of a deleted topic's data.
     TopicDeletionConfirmed {
         /// Whether this was the last confirmation, so that the deleted-topic marker was dropped.
         was_last_confirmation: bool,
@@ -67,7 +67,7 @@ pub enum Applied {
     /// The broker was elected leader despite possible data loss.
     UncleanLeaderElected,
     /// The results of proposed ISR changes.
-    InSync(IsrChangeResults),
+    IsrChanges(IsrChangeResults),
     /// Log ends were recorded. A leader was elected for each partition that now has all the reports
     /// that it needs.
     LogEndsReported,
@@ -104,7 +104,7 @@ impl Applied {
         match self {
             Applied::NoChange => false,
             Applied::TierHeads(results) => !results.committed.is_empty(),
-            Applied::InSync(results) => !results.changed.is_empty(),
+            Applied::IsrChanges(results) => !results.changed.is_empty(),
             _ => true,
         }
     }

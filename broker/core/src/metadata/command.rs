@@ -186,7 +186,7 @@ impl Command {
             }
             Command::RegisterBroker(register) if !register.addresses.is_empty() => GROUPS_LEVEL,
             Command::InitNamedProducer(init) if init.time_ms != 0 => GROUPS_LEVEL,
-            Command::CreateTopic(create) if create.name.is_long() => KAFKA_LEVEL,
+            Command::CreateTopic(create) if create.name.exceeds_legacy_length() => KAFKA_LEVEL,
             Command::CreateTopic(create) if !create.assignments.is_empty() => KAFKA_LEVEL,
             Command::UpdateTopic(update) if !update.assignments.is_empty() => KAFKA_LEVEL,
             Command::ReassignPartitions(_) | Command::ElectLeaders(_) => KAFKA_LEVEL,

@@ -124,7 +124,7 @@ impl Image {
             Command::CreateGroupsTopic(create) => self.create_groups_topic(create)?,
             Command::FenceBroker(broker) => self.fence_broker(*broker)?,
             Command::UnfenceBroker(broker) => self.unfence_broker(*broker)?,
-            Command::AlterIsr(change) => Applied::InSync(self.alter_isr(change)?),
+            Command::AlterIsr(change) => Applied::IsrChanges(self.alter_isr(change)?),
             Command::ReportLogEnds(report) => self.report_log_ends(report)?,
             Command::ReportReplicas(report) => self.report_replicas(report)?,
             Command::SetImpairment { broker, impairment } => {
@@ -180,7 +180,7 @@ impl Image {
     /// Whether the current feature level allows this topic name. Long names need `KAFKA_LEVEL`,
     /// because older brokers cannot read them. Always true for the name of an existing topic.
     pub fn supports_topic_name(&self, name: &TopicName) -> bool {
-        !name.is_long() || self.feature_level >= KAFKA_LEVEL
+        !name.exceeds_legacy_length() || self.feature_level >= KAFKA_LEVEL
     }
 
     /// The cluster, once it is formed.

@@ -52,5 +52,5 @@ typed_commands! {
     AllocateProducerIds => ProducerIds(Range<ProducerId>);
     InitNamedProducer => NamedProducer(NamedProducer);
     CommitTierHeads => TierHeads(TierHeadResults);
-    AlterIsr => InSync(IsrChangeResults);
+    AlterIsr => IsrChanges(IsrChangeResults);
 }

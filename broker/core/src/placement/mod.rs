@@ -138,8 +138,8 @@ impl Layout {
         let mut counts: BTreeMap<_, _> =
             self.target_brokers.iter().map(|host| (*host, 0)).collect();
         for id in ids {
-            if let Some(count_per_broker) = counts.get_mut(id) {
-                *count_per_broker += 1;
+            if let Some(count) = counts.get_mut(id) {
+                *count += 1;
             }
         }
         counts

@@ -280,15 +280,15 @@ impl Draft {
     /// Formats the first few topic names and the number of remaining ones.
     fn format_topic_names(&self, topics: &BTreeSet<TopicId>) -> String {
         const NAMED_MAX: usize = 5;
-        let format_topic_names: Vec<&str> = topics
+        let names: Vec<&str> = topics
             .iter()
             .filter_map(|id| self.image.topic_by_id(*id))
             .take(NAMED_MAX)
             .map(|it| it.name.as_str())
             .collect();
-        let more = topics.len() - format_topic_names.len();
+        let more = topics.len() - names.len();
         let more = (more > 0).then(|| format!(" and {more} more"));
-        format_topic_names.join(", ") + &more.unwrap_or_default()
+        names.join(", ") + &more.unwrap_or_default()
     }
 }
 

@@ -114,7 +114,7 @@ pub enum Input {
         is_leaving: bool,
     },
     /// A follower has sent a fetch to this leader.
-    Fetched {
+    FetchReceived {
         follower: Peer,
         /// The requested position and the follower's progress.
         fetch: Fetch,
@@ -147,14 +147,14 @@ pub enum Input {
     /// Advances the log start for retention, which the tier's planner computes over both the local
     /// disk and the tier. Ignored if `start` is beyond the high watermark, or if this broker is not
     /// the leader.
-    Retain {
+    ApplyRetention {
         /// The new log start. Has no effect unless it is above the current one.
         start: Offset,
     },
     /// Drives segment rolling, background sync, and total or local retention.
     Tick,
     /// Stops all writes, because storage has failed or the partition is being closed.
-    Abandon,
+    StopWrites,
 }
 
 /// The time and broker state for one step.
@@ -257,7 +257,7 @@ pub enum Rejection {
         /// The topic's `timestamp_ahead_ms_max`.
         ahead_ms_max: u64,
     },
-    /// A record is too old. Only topics of feature level 8 have such a limit.
+    /// A record is too old. This limit requires feature level 8.
     #[error(
         "record timestamp {timestamp_ms} is more than {behind_ms_max} ms behind the broker's clock"
     )]

@@ -207,7 +207,7 @@ impl Replica {
                     leader.tick(local, context, outputs);
                 }
             }
-            (Input::Abandon, _) => local.failed = true,
+            (Input::StopWrites, _) => local.failed = true,
 
             (Input::Append(append), Role::Leader(leader)) if may_write => {
                 leader.append(local, context, append, outputs);
@@ -219,9 +219,9 @@ impl Replica {
                 outputs.push(Output::Complete(ticket, Err(Rejection::NotLeader)));
             }
             (Input::StreamClosed(stream), Role::Leader(leader)) => leader.stream_closed(stream),
-            (Input::Retain { start }, Role::Leader(_)) => local.retain(start, outputs),
+            (Input::ApplyRetention { start }, Role::Leader(_)) => local.retain(start, outputs),
             (
-                Input::Fetched {
+                Input::FetchReceived {
                     follower: peer,
                     fetch,
                 },
@@ -238,8 +238,8 @@ impl Replica {
             // Stale input for a previous role.
             (
                 Input::StreamClosed(_)
-                | Input::Retain { .. }
-                | Input::Fetched { .. }
+                | Input::ApplyRetention { .. }
+                | Input::FetchReceived { .. }
                 | Input::Replicate(_)
                 | Input::Diverged(_),
                 _,
@@ -309,7 +309,7 @@ impl Replica {
     }
 
     /// Returns the pending sync work, unless a sync is running. The driver runs the job outside the
-    /// step and reports back with [`Input::Synced`] or [`Input::Abandon`].
+    /// step and reports back with [`Input::Synced`] or [`Input::StopWrites`].
     pub fn take_sync_job(&mut self) -> Option<SyncJob> {
         self.local.take_sync_job()
     }

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_oldest_open_batch_is_first_or_resent() {
+    fn only_the_oldest_outstanding_batch_is_first_or_resent() {
         let mut pipeline = Pipeline::default();
         assert_eq!([pipeline.begin(5), pipeline.begin(6)], [First, Behind]);
         pipeline.complete(5, 6, true);

@@ -465,7 +465,7 @@ fn a_storage_failure_makes_outcomes_unknown_and_blocks_appends() {
     let request = harness.request(batch_of(1, None));
     harness.append(request);
     let job = harness.replica.take_sync_job().unwrap();
-    let failed = responses(harness.step([Input::Abandon]));
+    let failed = responses(harness.step([Input::StopWrites]));
     assert_eq!(failed, [(1, Err(Rejection::OutcomeUnknown))]);
     assert!(
         responses(harness.step([Input::Synced(job.end)])).is_empty(),

@@ -189,7 +189,7 @@ fn a_listing_is_sorted_and_flags_directories(disk: &dyn Disk) {
     create(disk, "d/z");
     create(disk, "d/a");
     let expected =
-        [("a", false), ("b", true), ("z", false)].map(|(name, is)| (name.to_owned(), is));
+        [("a", false), ("b", true), ("z", false)].map(|(name, is_dir)| (name.to_owned(), is_dir));
     assert_eq!(disk.list(dir).expect("a list"), expected);
     assert!(
         disk.list(Path::new(""))

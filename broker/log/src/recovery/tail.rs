@@ -188,7 +188,7 @@ impl<'a> Recovery<'a> {
         self.restore_producers(scan_from)?;
         let mut ends_in_damage = false;
         for at in scan_from..self.segment_files.len() {
-            if !self.enter_segment(at)? {
+            if !self.accept_or_remove_segment(at)? {
                 break;
             }
             match self.scan(at)? {
@@ -261,7 +261,7 @@ impl<'a> Recovery<'a> {
             header.filter(|header| header.segment_bytes == len && is_contiguous(header.end_offset));
         let Some(header) = matching_header else {
             self.report.indexes_rebuilt += 1;
-            self.enter_segment(at)?;
+            self.accept_or_remove_segment(at)?;
             self.scan(at)?;
             return Ok(());
         };
@@ -282,7 +282,7 @@ impl<'a> Recovery<'a> {
     }
 
     /// Returns whether segment `at` continues the log. If not, removes it and all later segments.
-    fn enter_segment(&mut self, at: usize) -> Result<bool, LogError> {
+    fn accept_or_remove_segment(&mut self, at: usize) -> Result<bool, LogError> {
         let Some(&SegmentFile { base, .. }) = self.segment_files.get(at) else {
             return Ok(false);
         };

@@ -66,9 +66,9 @@ impl History {
         self.disk_snapshots.extend(with_guarantees);
     }
 
-    fn start_epoch(&mut self, start_epoch: u32) {
+    fn start_epoch(&mut self, epoch: u32) {
         let log = self.log.as_mut().unwrap();
-        self.fixture.start_epoch(log, start_epoch);
+        self.fixture.start_epoch(log, epoch);
         self.collect_snapshots();
     }
 

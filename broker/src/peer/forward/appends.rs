@@ -48,7 +48,7 @@ impl Forwarding {
             acks: append.acks,
             expected_offset: append.expected_offset,
             order: append.order,
-            duplicate_if: append.duplicate_match,
+            duplicate_match: append.duplicate_match,
             pipeline: append.pipeline,
         };
         let outbound = Outbound::Batch(Box::new(OutboundBatch {

@@ -29,7 +29,7 @@ impl RestoredGroups {
         image: &Image,
         partition_scans: &[PartitionScan],
     ) -> anyhow::Result<RestoredGroups> {
-        let found = bucket::groups(old.store(), old.cluster()).await;
+        let found = bucket::newest_offset_snapshots(old.store(), old.cluster()).await;
         let mut groups = RestoredGroups::default();
         for newest in found.context("reading committed offsets")? {
             let object = |(object, reason)| UnreadableObject {

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use super::join::discover_peers;
 use super::registration::{ClusterMembership, RetiredError, registration};
 use crate::config::Settings;
-use crate::metadata::{InitialBackend, Membership, MetadataHandle, PendingReconciler};
+use crate::metadata::{InitialBackend, MetadataHandle, PendingReconciler, QuorumJoinConfig};
 use crate::peer::{Peers, quorum_transport};
 use crate::runtime::clock::{Clock, wall_ms};
 use crate::runtime::error::BrokerError;
@@ -40,8 +40,8 @@ impl Network {
         &self,
         registration: &RegisterBroker,
         disk: &Arc<dyn Disk>,
-    ) -> Option<Membership> {
-        Some(Membership {
+    ) -> Option<QuorumJoinConfig> {
+        Some(QuorumJoinConfig {
             registration: registration.clone(),
             start_transport: quorum_transport::transport_factory(
                 self.peers.clone()?,

@@ -63,7 +63,7 @@ pub(super) async fn discover_peers(
     let Ok(command) = EncodedCommand::encode(&registration.into(), &metadata.image()) else {
         return;
     };
-    let logged_addresses = metadata.logged_addresses();
+    let logged_addresses = metadata.metadata_log_addresses();
     let addresses: BTreeSet<&String> = settings.join.iter().chain(logged_addresses).collect();
     while metadata.quorum().leader.is_none() {
         let identities = join_all(

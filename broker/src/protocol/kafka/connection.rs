@@ -112,9 +112,9 @@ pub(super) async fn serve(
     };
     match ended {
         Ok(_) | Err(ConnectionError::Connection(_)) => {}
-        Err(broken) => {
+        Err(error) => {
             let client = client.map(tracing::field::display);
-            tracing::warn!(client, %broken, "closed a Kafka client's connection");
+            tracing::warn!(client, %error, "closed a Kafka client's connection");
         }
     }
 }

@@ -129,8 +129,8 @@ pub(super) fn coordinators(
 }
 
 /// Returns Kafka's name for a group state.
-fn state_name(state_name: GroupState) -> &'static str {
-    match state_name {
+fn state_name(state: GroupState) -> &'static str {
+    match state {
         GroupState::Empty => "Empty",
         GroupState::Reconciling | GroupState::Preparing => "PreparingRebalance",
         GroupState::Completing => "CompletingRebalance",
@@ -139,8 +139,8 @@ fn state_name(state_name: GroupState) -> &'static str {
 }
 
 /// Returns Kafka's name for an assignor.
-fn assignor_name(assignor_name: Assignor) -> &'static str {
-    match assignor_name {
+fn assignor_name(assignor: Assignor) -> &'static str {
+    match assignor {
         Assignor::Range => "range",
         Assignor::RoundRobin => "roundrobin",
         Assignor::Sticky => "sticky",

@@ -90,10 +90,10 @@ fn quorum_partition(caller: &Caller, image: &Image, view: &QuorumView) -> Partit
         let contact_ms = voter.and_then(|voter| Some(wall_ms - voter.last_contact_ms?));
         // Report a directory id only for observers. That is how Kafka reports a static quorum,
         // whose voters Kafka's tools cannot change either.
-        let directory = image.broker(id).filter(|_| voter.is_none());
+        let observer = image.broker(id).filter(|_| voter.is_none());
         ReplicaState {
             replica_id: id.0 as i32,
-            replica_directory_id: directory.map(|it| it.storage.0).unwrap_or_default(),
+            replica_directory_id: observer.map(|it| it.storage.0).unwrap_or_default(),
             log_end_offset: lag.map_or(-1, |lag| (high_watermark - lag).max(0)),
             last_fetch_timestamp: contact_ms.unwrap_or(-1),
             last_caught_up_timestamp: contact_ms.filter(|_| lag == Some(0)).unwrap_or(-1),

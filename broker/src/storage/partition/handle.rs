@@ -94,7 +94,7 @@ impl PartitionHandle {
     /// Advances the log start as decided by retention over both disk and tier.
     pub fn retain(&self, start: Offset) {
         self.mailbox
-            .send(Message::Input(self.key, Input::Retain { start }));
+            .send(Message::Input(self.key, Input::ApplyRetention { start }));
     }
 }
 

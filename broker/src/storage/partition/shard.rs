@@ -408,7 +408,7 @@ impl Shard {
         self.is_round_running = false;
         let keys: Vec<PartitionKey> = self.slots.keys().copied().collect();
         for key in keys {
-            self.push_input(key, Input::Abandon);
+            self.push_input(key, Input::StopWrites);
         }
     }
 }

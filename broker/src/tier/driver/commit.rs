@@ -47,10 +47,10 @@ impl Driver {
         self.is_committing = false;
         let now = self.parts.clock.now();
         for proposal in proposals {
-            let Some(slot) = self.partitions.get_mut(&proposal.key) else {
+            let Some(partition_state) = self.partitions.get_mut(&proposal.key) else {
                 continue;
             };
-            if slot.partition.leader_epoch() != proposal.head.leader_epoch {
+            if partition_state.partition.leader_epoch() != proposal.head.leader_epoch {
                 continue;
             }
             let reason = match result {
@@ -61,7 +61,8 @@ impl Driver {
                 tracing::warn!(partition = ?proposal.key, why = reason, "cannot commit a tier head");
             }
             let reason = reason.map(String::as_str);
-            slot.partition
+            partition_state
+                .partition
                 .on_commit_result(reason, now, rand::rng().random());
             self.wake(proposal.key);
         }

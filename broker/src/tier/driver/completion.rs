@@ -23,19 +23,21 @@ impl Driver {
                         .tier_uploaded_bytes
                         .inc_by(uploaded.entry.segment_bytes);
                 }
-                if let Some(slot) = self.partitions.get_mut(&job.key) {
-                    slot.partition.on_uploaded(&job, result, now, jitter);
+                if let Some(partition_state) = self.partitions.get_mut(&job.key) {
+                    partition_state
+                        .partition
+                        .on_uploaded(&job, result, now, jitter);
                 }
                 self.wake(job.key);
             }
             Completion::WriteManifest(job, result) => {
                 self.end_write(job.key);
                 self.handle_error(result.as_ref().err());
-                if let Some(slot) = self.partitions.get_mut(&job.key)
+                if let Some(partition_state) = self.partitions.get_mut(&job.key)
                     // Ignore a manifest written under an earlier leader epoch.
-                    && slot.partition.leader_epoch() == job.leader_epoch
+                    && partition_state.partition.leader_epoch() == job.leader_epoch
                 {
-                    let proposal = slot
+                    let proposal = partition_state
                         .partition
                         .on_manifest_written(&job, result, now, jitter);
                     self.proposals.extend(proposal);
@@ -44,8 +46,10 @@ impl Driver {
             }
             Completion::Retain(job, result) => {
                 self.handle_error(result.as_ref().err());
-                if let Some(slot) = self.partitions.get_mut(&job.key)
-                    && let Some(start) = slot.partition.on_retention_checked(result, now, jitter)
+                if let Some(partition_state) = self.partitions.get_mut(&job.key)
+                    && let Some(start) = partition_state
+                        .partition
+                        .on_retention_checked(result, now, jitter)
                     && let Some(handle) = self.parts.registry.get(job.key)
                 {
                     handle.retain(start);
@@ -54,17 +58,19 @@ impl Driver {
             }
             Completion::CollectGarbage(job, result) => {
                 self.handle_error(result.as_ref().err());
-                let Some(slot) = self.partitions.get_mut(&job.key) else {
+                let Some(partition_state) = self.partitions.get_mut(&job.key) else {
                     return;
                 };
                 if let Ok(report) = &result {
-                    slot.garbage_objects = report.waiting + report.held;
+                    partition_state.garbage_objects = report.waiting + report.held;
                     self.parts
                         .metrics
                         .tier_objects_deleted
                         .inc_by(report.deleted);
                 }
-                slot.partition.on_gc_finished(&job, result, now, jitter);
+                partition_state
+                    .partition
+                    .on_gc_finished(&job, result, now, jitter);
             }
             Completion::Commit(proposals, result) => self.on_commit_completed(&proposals, &result),
             Completion::DeleteTopic(topic, result) => {

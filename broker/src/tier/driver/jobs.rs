@@ -59,7 +59,7 @@ impl Driver {
                             let _permit = permits.acquire().await;
                             // If the tier is on the same disk as the log, the upload is a second
                             // copy of the segment on that disk. Reserve space for it first.
-                            match tier.shares_disk.then(|| storage.reserve(bytes)) {
+                            match tier.shares_disk.then(|| storage.reserve_for_copy(bytes)) {
                                 Some(None) => Err(unavailable(
                                     &tier.url,
                                     "the disk that the tier shares with the log has no free \

@@ -104,7 +104,7 @@ impl UrlParts {
         let bucket = url
             .as_ref()
             .and_then(Url::host_str)
-            .filter(|bucket| !bucket.is_empty() && bucket.bytes().all(is_plain));
+            .filter(|bucket| !bucket.is_empty() && bucket.bytes().all(is_name_char));
         let (Some(url), Some(bucket)) = (&url, bucket) else {
             bail!(
                 "tier.url: {redacted_url} names no bucket of letters, digits, '-', '_' and '.'; write {scheme}://BUCKET/PREFIX"
@@ -113,7 +113,7 @@ impl UrlParts {
         let prefix = url.path().trim_matches('/');
         // The parser resolves `..` and drops tabs, which would silently select another prefix.
         let is_verbatim = &url[..Position::AfterPath] == location;
-        let is_name = |name: &str| !name.is_empty() && name.bytes().all(is_plain);
+        let is_name = |name: &str| !name.is_empty() && name.bytes().all(is_name_char);
         ensure!(
             is_verbatim
                 && prefix.len() <= PREFIX_BYTES_MAX
@@ -167,7 +167,7 @@ impl UrlParts {
             );
         } else {
             ensure!(
-                value.bytes().all(is_plain),
+                value.bytes().all(is_name_char),
                 "tier.url: {name} of {redacted_url} may only contain letters, digits, '-', '_' and '.'"
             );
         }
@@ -222,7 +222,7 @@ fn parameters(scheme: &str) -> &'static [&'static str] {
     }
 }
 
-fn is_plain(byte: u8) -> bool {
+fn is_name_char(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.')
 }
 
@@ -248,7 +248,7 @@ pub fn redacted(url: &str) -> String {
     {
         return redacted(&format!("{scheme}://***@{host}"));
     }
-    let mut result = format!("{scheme}:{}", without_user(location));
+    let mut result = format!("{scheme}:{}", mask_userinfo(location));
     if !url.contains(':') {
         result = scheme.to_owned();
     }
@@ -258,19 +258,19 @@ pub fn redacted(url: &str) -> String {
             "endpoint" => {
                 let (_, value) = query_pairs(pair).pop().unwrap_or_default();
                 let value = value.split(['?', '#']).next().unwrap_or_default();
-                without_user(value)
+                mask_userinfo(value)
             }
             "region" | "account" => value.to_owned(),
             _ => "***".to_owned(),
         };
-        let sign = if at == 0 { '?' } else { '&' };
-        result.push_str(&format!("{sign}{name}={value}"));
+        let separator = if at == 0 { '?' } else { '&' };
+        result.push_str(&format!("{separator}{name}={value}"));
     }
     result
 }
 
 /// Masks everything before the last `@` in `//user:password@host/path`.
-fn without_user(location: &str) -> String {
+fn mask_userinfo(location: &str) -> String {
     match location.rsplit_once('@') {
         None => location.to_owned(),
         Some((before, after)) => {
@@ -337,7 +337,7 @@ mod tests {
 
     /// A changed bucket, prefix or directory would orphan an existing tier.
     #[test]
-    fn released_urls_are_not_normalized() {
+    fn urls_of_earlier_releases_parse_unchanged() {
         for (url, bucket, prefix) in [
             ("s3://My_Bucket/Logs", "My_Bucket", "Logs"),
             ("s3://0x7f.1/a", "0x7f.1", "a"),

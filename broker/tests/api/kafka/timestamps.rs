@@ -49,7 +49,7 @@ async fn assert_timestamp_lookups(kafka: &mut Client) {
 }
 
 #[tokio::test]
-async fn records_with_an_unset_maximum_are_found() {
+async fn lookups_find_records_in_batches_without_max_timestamp() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     produce_timestamped_records(&mut kafka).await;

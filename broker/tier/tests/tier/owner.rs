@@ -21,11 +21,11 @@ impl Fixture {
     }
 
     fn owner_keys(&self) -> Vec<String> {
-        let owner_keys = keys::owner_prefix(CLUSTER);
+        let prefix = keys::owner_prefix(CLUSTER);
         self.store
             .keys()
             .into_iter()
-            .filter(|key| key.starts_with(&owner_keys))
+            .filter(|key| key.starts_with(&prefix))
             .collect()
     }
 }

@@ -79,7 +79,7 @@ impl FromStr for Template {
         let mut chars = template.chars().peekable();
         while let Some(char) = chars.next() {
             match char {
-                '\\' => text.push(escape(chars.next())?),
+                '\\' => text.push(unescape_char(chars.next())?),
                 '{' | '}' if chars.peek() == Some(&char) => {
                     chars.next();
                     text.push(char);
@@ -114,14 +114,14 @@ pub(crate) fn unescape(text: &str) -> Result<String, String> {
     let mut unescaped = String::new();
     while let Some(char) = chars.next() {
         unescaped.push(match char {
-            '\\' => escape(chars.next())?,
+            '\\' => unescape_char(chars.next())?,
             char => char,
         });
     }
     Ok(unescaped)
 }
 
-fn escape(char: Option<char>) -> Result<char, String> {
+fn unescape_char(char: Option<char>) -> Result<char, String> {
     match char {
         Some('n') => Ok('\n'),
         Some('t') => Ok('\t'),

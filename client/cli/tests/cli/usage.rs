@@ -33,7 +33,7 @@ fn usage_errors_exit_with_2_and_print_nothing_to_stdout() {
 }
 
 #[test]
-fn max_format_and_file_have_no_short_form_and_f_is_follow() {
+fn short_flag_f_means_follow_and_m_is_rejected() {
     run(&["produce", "t", "-f", "x"]).exits(2);
     run(&["consume", "t", "-m", "1"]).exits(2);
     let help = run(&["consume", "--help"]).exits(0).stdout;

@@ -205,13 +205,13 @@ fn record_arguments(records: Records) -> Vec<String> {
 }
 
 /// Parses the report of `headwater perf`.
-fn parse_perf_report(parse_perf_report: &Value) -> Result<LoadReport> {
-    let latency = |name: &str| parse_perf_report["latency_us"][name].as_f64();
+fn parse_perf_report(report: &Value) -> Result<LoadReport> {
+    let latency = |name: &str| report["latency_us"][name].as_f64();
     Ok(LoadReport {
-        records: parse_perf_report["records"]
+        records: report["records"]
             .as_u64()
             .context("the report has no record count")?,
-        seconds: parse_perf_report["elapsed_s"]
+        seconds: report["elapsed_s"]
             .as_f64()
             .context("the report has no elapsed time")?,
         p50_us: latency("p50"),

@@ -221,9 +221,8 @@ impl ClassicGroup {
     }
 
     /// Returns the static member with this instance id.
-    pub(super) fn find_static_member(&self, find_static_member: &InstanceId) -> Option<&MemberId> {
-        let has_instance =
-            |member: &Member| member.info.instance.as_ref() == Some(find_static_member);
+    pub(super) fn find_static_member(&self, instance: &InstanceId) -> Option<&MemberId> {
+        let has_instance = |member: &Member| member.info.instance.as_ref() == Some(instance);
         self.members
             .iter()
             .find(|(_, member)| has_instance(member))

@@ -185,11 +185,11 @@ impl Image {
                         (replication_factor, self.remaining_brokers().count());
                     return Err(Rejected::NotEnoughBrokers { requested, brokers });
                 };
-                let replica_counts = replica_counts.entry(id).or_default();
-                if *replica_counts >= BROKER_PARTITIONS_MAX {
+                let count = replica_counts.entry(id).or_default();
+                if *count >= BROKER_PARTITIONS_MAX {
                     return Err(too_many_partitions());
                 }
-                *replica_counts += 1;
+                *count += 1;
                 replicas.push(id);
             }
             plan.push(replicas);

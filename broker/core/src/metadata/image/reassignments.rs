@@ -57,9 +57,9 @@ impl Image {
                 .partition(*key)
                 .expect("the reassignment was validated");
             for new in target.iter().filter(|id| !partition.replicas.contains(id)) {
-                let replica_counts = replica_counts.entry(*new).or_default();
-                *replica_counts += 1;
-                if *replica_counts > BROKER_PARTITIONS_MAX {
+                let count = replica_counts.entry(*new).or_default();
+                *count += 1;
+                if *count > BROKER_PARTITIONS_MAX {
                     return Err(too_many_partitions());
                 }
             }

@@ -15,7 +15,7 @@ use crate::metadata::repair::{RepairAction, ReplicaHealth, ReportReplicas};
 
 /// Number of other replicas that must be in sync before a damaged replica is discarded. If the
 /// partition has fewer other replicas, all of them must be in sync.
-const COPIES_BEFORE_DISCARD: usize = 2;
+const IN_SYNC_PEERS_TO_DISCARD: usize = 2;
 
 impl Image {
     /// Returns the next repair step for `broker`'s replica, given its `condition`, or `None` if
@@ -53,8 +53,8 @@ impl Image {
             let has_successor = in_sync_peer_count + count_usable_peers(&partition.eligible) > 0;
             return (has_successor && !is_offline).then_some(RepairAction::TakeOffline);
         }
-        let has_enough_copies =
-            in_sync_peer_count >= (partition.replicas.len() - 1).clamp(1, COPIES_BEFORE_DISCARD);
+        let has_enough_in_sync_peers =
+            in_sync_peer_count >= (partition.replicas.len() - 1).clamp(1, IN_SYNC_PEERS_TO_DISCARD);
         let is_healthy = |id| {
             self.broker(id)
                 .is_some_and(|registered| !registered.is_impaired())
@@ -66,7 +66,7 @@ impl Image {
         let any_catching_up =
             out_of_sync.any(|id| is_healthy(*id) && count_usable_peers(&[*id]) > 0);
         let can_yield = partition.leader == Some(broker) && in_sync_peer_count > 0;
-        match (is_offline, has_enough_copies) {
+        match (is_offline, has_enough_in_sync_peers) {
             (false, false) => {
                 (can_yield && any_catching_up).then_some(RepairAction::YieldLeadership)
             }

@@ -117,7 +117,9 @@ impl Image {
             });
         }
         self.check_new_id(create.id)?;
-        if create.name.is_long() && create.name.namespace() != create.default_namespace {
+        if create.name.exceeds_legacy_length()
+            && create.name.namespace() != create.default_namespace
+        {
             let allowed = format!(
                 "outside the default namespace, give at most {NAME_BYTES_MAX} bytes with the namespace"
             );

@@ -89,7 +89,7 @@ fn an_unverified_leader_resigns_for_a_complete_follower_with_a_longer_log() {
             .unwrap()
             .is_behind_follower(&fetch)
     );
-    leader.run(Input::Fetched {
+    leader.run(Input::FetchReceived {
         follower: peer,
         fetch,
     });
@@ -102,7 +102,7 @@ fn an_empty_log_is_served_only_after_a_complete_follower_has_confirmed_it() {
     leader.lead(2, &[FOLLOWER]);
     assert_eq!(leader.replica.leader_epoch(), None);
     let (peer, fetch) = (FOLLOWER, empty_replica().follow(2));
-    leader.run(Input::Fetched {
+    leader.run(Input::FetchReceived {
         follower: peer,
         fetch,
     });

@@ -137,7 +137,7 @@ pub(super) fn catch_up(
         let peer = FOLLOWER;
         responses.extend(
             leader
-                .run(Input::Fetched {
+                .run(Input::FetchReceived {
                     follower: peer,
                     fetch,
                 })
@@ -198,7 +198,7 @@ fn follower_progress_counts_only_for_the_current_registration_and_leader_epoch()
     let mut leader = empty_replica();
     leader.lead(3, &[FOLLOWER]);
     let (peer, fetch) = (FOLLOWER, empty_replica().follow(3));
-    leader.run(Input::Fetched {
+    leader.run(Input::FetchReceived {
         follower: peer,
         fetch,
     });
@@ -230,14 +230,14 @@ fn follower_progress_counts_only_for_the_current_registration_and_leader_epoch()
         (FOLLOWER, in_epoch(4)),
         (FOLLOWER, other_records),
     ] {
-        leader.run(Input::Fetched {
+        leader.run(Input::FetchReceived {
             follower: peer,
             fetch,
         });
         assert_eq!(leader.replica.high_watermark(), Offset::ZERO, "{fetch:?}");
     }
     let (peer, fetch) = (FOLLOWER, current);
-    leader.run(Input::Fetched {
+    leader.run(Input::FetchReceived {
         follower: peer,
         fetch,
     });

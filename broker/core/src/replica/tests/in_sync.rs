@@ -53,7 +53,7 @@ fn a_follower_joins_only_once_it_has_the_new_leaders_initial_log() {
     };
     let fetch = follower.run(Input::Replicate(records)).0.unwrap_or(fetch);
     assert_eq!(fetch.stored_end, at(3));
-    new_leader.run(Input::Fetched {
+    new_leader.run(Input::FetchReceived {
         follower: FOLLOWER,
         fetch,
     });

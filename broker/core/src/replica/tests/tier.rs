@@ -85,7 +85,7 @@ fn tier_head_with_eager_deletion(end: u64) -> Input {
 }
 
 fn retain(start: u64) -> Input {
-    Input::Retain {
+    Input::ApplyRetention {
         start: segment_start(start),
     }
 }
@@ -396,7 +396,7 @@ fn an_unclean_leader_discards_only_a_tail_that_a_later_leader_may_have_replaced_
 #[test]
 fn a_failed_replica_drops_nothing() {
     let mut harness = replica_with_segments(tiered_config(), 2);
-    harness.step([Input::Abandon]);
+    harness.step([Input::StopWrites]);
     assert!(
         harness
             .step([tier_head_with_eager_deletion(2), retain(1), Input::Tick])

@@ -24,7 +24,7 @@ pub(crate) struct AppendOptions {
     pub(crate) acks: Acks,
     pub(crate) expected_offset: Option<Offset>,
     pub(crate) order: Option<Order>,
-    pub(crate) duplicate_if: DuplicateMatch,
+    pub(crate) duplicate_match: DuplicateMatch,
     pub(crate) pipeline: PipelinePosition,
 }
 

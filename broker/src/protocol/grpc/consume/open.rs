@@ -165,13 +165,13 @@ fn parse_subscription(
     Subscription::new(topics, pattern).map_err(invalid("topics"))
 }
 
-fn parse_assignor(parse_assignor: i32) -> Result<Assignor, BrokerError> {
-    match v1::Assignor::try_from(parse_assignor) {
+fn parse_assignor(assignor: i32) -> Result<Assignor, BrokerError> {
+    match v1::Assignor::try_from(assignor) {
         Ok(v1::Assignor::Unspecified | v1::Assignor::Sticky) => Ok(Assignor::Sticky),
         Ok(v1::Assignor::Range) => Ok(Assignor::Range),
         Ok(v1::Assignor::RoundRobin) => Ok(Assignor::RoundRobin),
         Err(_) => {
-            let message = format!("{parse_assignor} is not in the range 0 to 3");
+            let message = format!("{assignor} is not in the range 0 to 3");
             Err(BrokerError::invalid("assignor", message))
         }
     }

@@ -35,8 +35,9 @@ pub(super) fn cluster_configs(caller: &Caller) -> Vec<DescribeConfigsResourceRes
 
 fn topic_defaults(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let image = caller.broker.image();
-    let two_in_sync = image.default_min_in_sync_is_two(image.default_replication_factor());
-    let defaults = Defaults::new(caller, two_in_sync);
+    let default_min_isr_is_two =
+        image.default_min_in_sync_is_two(image.default_replication_factor());
+    let defaults = Defaults::new(caller, default_min_isr_is_two);
     KAFKA_KEYS
         .iter()
         .filter_map(|key| {

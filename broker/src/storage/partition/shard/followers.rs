@@ -17,7 +17,7 @@ impl Shard {
             slot.last_fetches
                 .retain(|(peer, _)| peer.broker != follower.broker);
             slot.last_fetches.push((follower, fetch));
-            self.push_input(key, Input::Fetched { follower, fetch });
+            self.push_input(key, Input::FetchReceived { follower, fetch });
         }
     }
 

@@ -41,7 +41,7 @@ impl Shard {
                 }
                 self.push_input(key, role.into());
                 if self.env.storage.has_failed() {
-                    self.push_input(key, Input::Abandon);
+                    self.push_input(key, Input::StopWrites);
                 }
                 self.step_replicas();
                 self.publish(key);
@@ -71,7 +71,7 @@ impl Shard {
         let last_fetches = slot.last_fetches.clone();
         self.push_input(key, role.into());
         for (follower, fetch) in last_fetches {
-            self.push_input(key, Input::Fetched { follower, fetch });
+            self.push_input(key, Input::FetchReceived { follower, fetch });
         }
         self.step_replicas();
         self.publish(key);
@@ -93,7 +93,7 @@ impl Shard {
 
     pub(super) fn close(&mut self, key: PartitionKey) {
         if let Some(slot) = self.slots.get_mut(&key) {
-            slot.inbox.push(Input::Abandon);
+            slot.inbox.push(Input::StopWrites);
             self.needs_step.push(key);
             self.step_replicas();
             let slot = self

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::{group_failure, views::LagView};
 use crate::failure::Outcome;
-use crate::output::{Format, OutputArgs, line, print};
+use crate::output::{Format, OutputArgs, print, print_line};
 use crate::session::Session;
 use crate::units::parse_duration;
 
@@ -44,7 +44,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             .await
             .map_err(|error| group_failure("describe", &name, &error))?;
         if args.watch.is_some() && is_terminal_table {
-            line(CLEAR)?;
+            print_line(CLEAR)?;
         }
         print(args.output.output, &LagView::from(group))?;
         match args.watch {

@@ -270,11 +270,11 @@ impl Printable for LagView {
     }
 }
 
-fn partitions_table(partitions_table: &[PartitionView]) -> String {
+fn partitions_table(partitions: &[PartitionView]) -> String {
     let count = |count: Option<i64>| {
         count.map_or(NONE.to_owned(), |count| format_count(count.unsigned_abs()))
     };
-    let rows = partitions_table.iter().map(|partition| {
+    let rows = partitions.iter().map(|partition| {
         let time_lag = partition
             .lag_ms
             .map(|ms| Duration::from_millis(ms.unsigned_abs()));

@@ -12,7 +12,7 @@ use super::NamespaceArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::kubernetes::lease::{Operator, operators};
 use crate::kubernetes::{ApiError, Kubernetes};
-use crate::output::line;
+use crate::output::print_line;
 use crate::session::Session;
 use crate::units::{format_age, pluralize};
 
@@ -91,7 +91,7 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     }
     let now = Timestamp::now();
     for resource in &stuck {
-        line(&resource.describe(now))?;
+        print_line(&resource.describe(now))?;
     }
     // Without permission to read Leases, the warning is skipped.
     let known_operators = operators(kubernetes).await.unwrap_or_default();

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::ReportFormat;
 use crate::failure::Outcome;
-use crate::output::{key_values, line};
+use crate::output::{key_values, print_line};
 use crate::units::{format_bytes, format_count, format_duration, pluralize};
 
 /// The results of one measurement. Field names give the units.
@@ -88,9 +88,9 @@ impl Report {
 
     pub(super) fn print(&self, format: ReportFormat) -> Outcome {
         match format {
-            ReportFormat::Text => line(&self.text()),
+            ReportFormat::Text => print_line(&self.text()),
             ReportFormat::Json => {
-                line(&serde_json::to_string_pretty(self).expect("plain numbers and text"))
+                print_line(&serde_json::to_string_pretty(self).expect("plain numbers and text"))
             }
         }
     }

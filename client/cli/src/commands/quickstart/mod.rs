@@ -16,7 +16,7 @@ use self::flights::{ReadBack, SAMPLE, format_record};
 use super::local::{self, LocalArgs};
 use super::produce::send::{Defaults, Sender};
 use crate::failure::{Failure, Outcome};
-use crate::output::line;
+use crate::output::print_line;
 use crate::position::StartPosition;
 use crate::records::format::InputLayout;
 use crate::records::read::{ReadPlan, Sink, read};
@@ -94,7 +94,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         if let Some(failure) = failed {
             return Err(failure);
         }
-        line("")?;
+        print_line("")?;
     }
     let stopping = Instant::now();
     let stopped = broker.stop().await;
@@ -127,18 +127,18 @@ impl Console<'_> {
     fn title(&self, name: &str, detail: &str) -> Outcome {
         let paint = self.session.ui.out;
         let name = paint.bold(format_args!("{name:10}"));
-        line(&format!("{} {name} {detail}", paint.green("✓")))
+        print_line(&format!("{} {name} {detail}", paint.green("✓")))
     }
 
     /// Prints a detail line below the last step.
     fn detail(&self, text: &str) -> Outcome {
-        line(&format!("             {text}"))
+        print_line(&format!("             {text}"))
     }
 
     fn next_commands(&self) -> Outcome {
         let paint = self.session.ui.out;
         let program = local::program_name();
-        line(&format!(
+        print_line(&format!(
             "\n{} in another terminal:\n",
             paint.bold("Try next")
         ))?;
@@ -148,14 +148,14 @@ impl Console<'_> {
                 headwater_client::ENDPOINT_ENV,
                 self.endpoint
             );
-            line(&format!("  {}", paint.cyan(export)))?;
+            print_line(&format!("  {}", paint.cyan(export)))?;
         }
         for (command, about) in NEXT_COMMANDS {
             let command = format!("{program} {command}");
-            line(&format!("  {}", paint.dim(format_args!("# {about}"))))?;
-            line(&format!("  {}", paint.cyan(command)))?;
+            print_line(&format!("  {}", paint.dim(format_args!("# {about}"))))?;
+            print_line(&format!("  {}", paint.cyan(command)))?;
         }
-        line(&format!(
+        print_line(&format!(
             "\nServing on {} until Ctrl-C.",
             paint.bold(&self.endpoint)
         ))

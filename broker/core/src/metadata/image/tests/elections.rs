@@ -88,7 +88,7 @@ pub(super) fn propose_isr(
     });
     let before = image.clone();
     match image.apply(&command).unwrap() {
-        Applied::InSync(IsrChangeResults { rejected, .. }) => match rejected.first() {
+        Applied::IsrChanges(IsrChangeResults { rejected, .. }) => match rejected.first() {
             Some((_, reason)) => {
                 assert_eq!(image, &before);
                 Err(*reason)

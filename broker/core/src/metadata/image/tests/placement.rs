@@ -39,7 +39,7 @@ fn set_isr(image: &mut Image, index: u32, members: &[u32]) {
     };
     let (broker, changes) = (BrokerId(1), vec![change]);
     let change = Command::AlterIsr(AlterIsr { broker, changes });
-    let Applied::InSync(results) = image.apply(&change).unwrap() else {
+    let Applied::IsrChanges(results) = image.apply(&change).unwrap() else {
         panic!("expected ISR results");
     };
     assert_eq!(results.rejected, []);

@@ -29,7 +29,7 @@ object!(AppendOptions {
     "acks" => acks: Acks,
     "expected_offset" => expected_offset: Option<Offset>,
     "order" => order: Option<Order>,
-    "duplicate_if" => duplicate_if: DuplicateMatch,
+    "duplicate_if" => duplicate_match: DuplicateMatch,
     // Released brokers neither send nor read it.
     #[serde(default = "unknown_position", skip_serializing_if = "is_unknown")]
     "pipeline" => pipeline: PipelinePosition,

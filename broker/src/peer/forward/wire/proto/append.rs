@@ -10,7 +10,7 @@ message!(AppendOptions => AppendOptions {
     acks => acks,
     expected_offset => expected_offset,
     order => order,
-    duplicate_if => duplicate_match,
+    duplicate_match => duplicate_match,
     pipeline => pipeline,
 });
 

@@ -22,7 +22,7 @@ pub(super) fn append_options() -> Vec<AppendOptions> {
         acks,
         expected_offset: None,
         order: None,
-        duplicate_if,
+        duplicate_match: duplicate_if,
         pipeline: PipelinePosition::Unknown,
     };
     vec![

@@ -20,7 +20,7 @@ use self::processes::{BrokerExit, Processes};
 use self::restarts::{Restarts, first_ready};
 use crate::commands::local::{LocalArgs, advertised, program_name};
 use crate::failure::{Failure, Outcome};
-use crate::output::{columns, line};
+use crate::output::{columns, print_line};
 use crate::session::Session;
 use crate::signal::stop_signal;
 use crate::units::{format_duration, pluralize};
@@ -146,7 +146,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
         }
     }
     let took = format_duration(shutdown_started_at.elapsed());
-    line(&format!(
+    print_line(&format!(
         "\nAll brokers have stopped in {took}. The data stays in {dir}."
     ))
 }
@@ -161,7 +161,7 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
         ))
     })?;
     if args.broker.print_config {
-        return line(print(&raw, &settings).trim_end());
+        return print_line(print(&raw, &settings).trim_end());
     }
     let stop = async {
         let stdin_closed = tokio::task::spawn_blocking(|| {
@@ -217,7 +217,7 @@ impl Console<'_> {
             "; the others keep running"
         };
         let (name, why, log) = (exit.broker.name(), &exit.cause, exit.log.display());
-        line(&format!(
+        print_line(&format!(
             "{} {name} has ended{others} ({why}; its log is {log})",
             paint.red("✗")
         ))?;
@@ -225,12 +225,12 @@ impl Console<'_> {
             return Ok(());
         }
         let command = paint.cyan(self.restart_command(&exit.broker));
-        line(&format!("  start it again with: {command}"))
+        print_line(&format!("  start it again with: {command}"))
     }
 
     fn print_restarted(&self, broker: &LocalBroker, process: u32) -> Outcome {
         let mark = self.session.ui.out.green("✓");
-        line(&format!(
+        print_line(&format!(
             "{mark} {} restarted, as process {process}",
             broker.name()
         ))
@@ -258,7 +258,7 @@ impl Console<'_> {
         let paint = self.session.ui.out;
         let count = pluralize(processes.running().count(), "broker");
         let took = paint.dim(format_duration(started_at.elapsed()));
-        line(&format!(
+        print_line(&format!(
             "{} {} ready  {took}\n",
             paint.green("✓"),
             paint.bold(count)
@@ -274,7 +274,7 @@ impl Console<'_> {
             ]
         };
         let header = ["id", "clients", "kafka", "metrics", "process", "data"];
-        line(&columns(&header, &[0, 4], processes.running().map(row)))?;
+        print_line(&columns(&header, &[0, 4], processes.running().map(row)))?;
         let program = program_name();
         let suggested_commands = [
             format!("export {ENDPOINT_ENV}={}", self.layout.endpoint()),
@@ -282,20 +282,20 @@ impl Console<'_> {
             format!("{program} topic create orders --partitions 6"),
             format!("{program} topic describe orders"),
         ];
-        line(&format!(
+        print_line(&format!(
             "\n{} in another terminal:\n",
             paint.bold("Try next")
         ))?;
         for command in suggested_commands {
-            line(&format!("  {}", paint.cyan(command)))?;
+            print_line(&format!("  {}", paint.cyan(command)))?;
         }
         if let Some(broker) = self.layout.brokers.last() {
-            line(
+            print_line(
                 "\nKill a process to see the others take over. To restart one broker, killed or not:\n",
             )?;
-            line(&format!("  {}", paint.cyan(self.restart_command(broker))))?;
+            print_line(&format!("  {}", paint.cyan(self.restart_command(broker))))?;
         }
-        line("\nServing until Ctrl-C.")
+        print_line("\nServing until Ctrl-C.")
     }
 }
 

@@ -28,13 +28,13 @@ impl Bundle {
     pub(super) fn ok_or_record_error<T>(
         &mut self,
         what: &str,
-        ok_or_record_error: Result<T, impl Into<Failure>>,
+        result: Result<T, impl Into<Failure>>,
     ) -> Option<T> {
         let note = |failure| {
             self.read_errors
                 .push(format!("{what}: {}", in_one_line(&failure)))
         };
-        ok_or_record_error.map_err(Into::into).map_err(note).ok()
+        result.map_err(Into::into).map_err(note).ok()
     }
 
     pub(super) fn add_yaml(&mut self, path: &str, document: Outcome<Value>) {

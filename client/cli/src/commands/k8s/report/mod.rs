@@ -18,7 +18,7 @@ use self::bundle::Bundle;
 use super::status;
 use crate::failure::Outcome;
 use crate::kubernetes::Kubernetes;
-use crate::output::line;
+use crate::output::print_line;
 use crate::session::Session;
 use crate::units::pluralize;
 
@@ -80,5 +80,5 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     session
         .ui
         .note("credentials are redacted by pattern; read the bundle before you share it");
-    line(&path.display().to_string())
+    print_line(&path.display().to_string())
 }

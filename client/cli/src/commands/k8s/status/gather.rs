@@ -31,12 +31,8 @@ pub(super) struct Snapshot {
 impl Snapshot {
     /// Returns the objects of a successful read. After a failed read, records the error and returns
     /// an empty list.
-    fn items_or_record_error<T>(
-        &mut self,
-        what: &str,
-        items_or_record_error: Result<Vec<T>, ApiError>,
-    ) -> Vec<T> {
-        items_or_record_error.unwrap_or_else(|error| {
+    fn items_or_record_error<T>(&mut self, what: &str, result: Result<Vec<T>, ApiError>) -> Vec<T> {
+        result.unwrap_or_else(|error| {
             let Failure {
                 summary: failed,
                 why,

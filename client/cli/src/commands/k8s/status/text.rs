@@ -139,8 +139,8 @@ fn state_phrase(readiness: &Readiness) -> String {
     }
 }
 
-fn brokers_table(brokers_table: &[BrokerView]) -> String {
-    if brokers_table.is_empty() {
+fn brokers_table(brokers: &[BrokerView]) -> String {
+    if brokers.is_empty() {
         return "there is no broker pod".to_owned();
     }
     let row = |broker: &BrokerView| {
@@ -157,8 +157,8 @@ fn brokers_table(brokers_table: &[BrokerView]) -> String {
         ]
     };
     let header = ["pod", "state", "broker", "restarts", "version", "node"];
-    let mut text = columns(&header, &[2, 3], brokers_table.iter().map(row));
-    for broker in brokers_table {
+    let mut text = columns(&header, &[2, 3], brokers.iter().map(row));
+    for broker in brokers {
         for remark in &broker.remarks {
             text.push_str(&format!("\n{}: {}", broker.pod, one_line(remark)));
         }
@@ -166,7 +166,7 @@ fn brokers_table(brokers_table: &[BrokerView]) -> String {
     text
 }
 
-fn claims_table(claims_table: &[ClaimView]) -> String {
+fn claims_table(claims: &[ClaimView]) -> String {
     let row = |claim: &ClaimView| {
         vec![
             claim.claim.clone(),
@@ -178,22 +178,19 @@ fn claims_table(claims_table: &[ClaimView]) -> String {
         ]
     };
     let header = ["claim", "state", "asked", "capacity", "class", "used by"];
-    columns(&header, &[2, 3], claims_table.iter().map(row))
+    columns(&header, &[2, 3], claims.iter().map(row))
 }
 
-fn topics_table(topics_table: &[TopicView], paint: Paint) -> String {
-    let ready_count = topics_table
-        .iter()
-        .filter(|topic| topic.readiness.ready)
-        .count();
-    let total = pluralize(topics_table.len(), "Topic");
-    let mut text = match (topics_table.len(), topics_table.len() - ready_count) {
+fn topics_table(topics: &[TopicView], paint: Paint) -> String {
+    let ready_count = topics.iter().filter(|topic| topic.readiness.ready).count();
+    let total = pluralize(topics.len(), "Topic");
+    let mut text = match (topics.len(), topics.len() - ready_count) {
         (0, _) => return "this Cluster has no Topics".to_owned(),
         (_, 0) => format!("{total}: all Ready"),
         (_, not_ready) => format!("{total}: {}", paint.red(format!("{not_ready} not Ready"))),
     };
-    let show_all = topics_table.len() <= TOPICS_SHOWN_MAX;
-    let shown: Vec<_> = topics_table
+    let show_all = topics.len() <= TOPICS_SHOWN_MAX;
+    let shown: Vec<_> = topics
         .iter()
         .filter(|topic| show_all || !topic.readiness.ready)
         .take(TOPICS_SHOWN_MAX)
@@ -228,7 +225,7 @@ fn topics_table(topics_table: &[TopicView], paint: Paint) -> String {
         let message = one_line(&topic.readiness.message);
         text.push_str(&format!("\n{}: {deleting}{message}", topic.topic));
     }
-    let hidden = (topics_table.len() - ready_count).saturating_sub(shown.len());
+    let hidden = (topics.len() - ready_count).saturating_sub(shown.len());
     if !show_all && hidden > 0 {
         text.push_str(&format!(
             "\nand {hidden} more that are not Ready; -o json lists all"
@@ -237,9 +234,9 @@ fn topics_table(topics_table: &[TopicView], paint: Paint) -> String {
     text
 }
 
-fn warnings_text(warnings_text: &[WarningView], paint: Paint) -> String {
+fn warnings_text(warnings: &[WarningView], paint: Paint) -> String {
     let mut text = paint.yellow("Warnings of the last hour");
-    for warning in warnings_text.iter().take(WARNINGS_SHOWN_MAX) {
+    for warning in warnings.iter().take(WARNINGS_SHOWN_MAX) {
         let times = match warning.count {
             1 => String::new(),
             count => format!(" ({count} times)"),
@@ -256,7 +253,7 @@ fn warnings_text(warnings_text: &[WarningView], paint: Paint) -> String {
             warning.reason,
         ));
     }
-    match warnings_text.len().saturating_sub(WARNINGS_SHOWN_MAX) {
+    match warnings.len().saturating_sub(WARNINGS_SHOWN_MAX) {
         0 => text,
         more => format!(
             "{text}\nand {}; -o json lists all",
