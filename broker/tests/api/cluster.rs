@@ -142,15 +142,23 @@ pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32
     values
 }
 
+/// Also turns retention off. The fixtures are older than the default retention, and only the
+/// broker that opens one pauses retention, so a new leader would delete their records.
 async fn raise_replication_factor(harness: &mut Harness, topic: &str) {
     let update = v1::UpdateTopicRequest {
         topic: Some(v1::Topic {
             name: topic.to_owned(),
             replication_factor: 3,
+            config: Some(v1::TopicConfig {
+                retention_ms: Some(-1),
+                ..v1::TopicConfig::default()
+            }),
             ..v1::Topic::default()
         }),
         update_mask: Some(prost_types::FieldMask {
-            paths: vec!["replication_factor".to_owned()],
+            paths: ["replication_factor", "config.retention_ms"]
+                .map(String::from)
+                .into(),
         }),
         ..v1::UpdateTopicRequest::default()
     };
