@@ -21,7 +21,7 @@ use crate::runtime::error::BrokerError;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ClassicJoin {
     /// The member was assigned an id and must rejoin with it. Returned only if it set
-    /// [`Join::require_known_member_id`].
+    /// [`JoinRequest::require_known_member_id`].
     MemberIdRequired(MemberId),
     Joined(Box<JoinResponse>),
 }

@@ -265,7 +265,7 @@ async fn check_health(client: &Client) -> Outcome<((), String)> {
             let unresponsive: String = health
                 .unanswered
                 .iter()
-                .map(|it| format!("; broker {} did not answer", it.broker_id))
+                .map(|it| format!("; broker {} did not respond", it.broker_id))
                 .collect();
             Ok((
                 (),

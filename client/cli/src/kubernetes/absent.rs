@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 
 use crate::failure::{Failure, Outcome};
-use crate::place::{Context, KubernetesCluster};
+use crate::location::{Context, KubernetesCluster};
 use crate::session::Session;
 
 /// Not part of this build
@@ -26,21 +26,21 @@ impl Tunnel {
         _to: &KubernetesCluster,
         _session: &Session,
     ) -> Outcome<String> {
-        Err(absent())
+        Err(unsupported())
     }
 }
 
 /// `headwater k8s`.
 pub(crate) async fn run(_args: Args, _session: &Session) -> Outcome {
-    Err(absent())
+    Err(unsupported())
 }
 
 /// `headwater context import`.
 pub(crate) async fn resolve(_args: Args, _session: &Session) -> Outcome<(Context, bool)> {
-    Err(absent())
+    Err(unsupported())
 }
 
-fn absent() -> Failure {
+fn unsupported() -> Failure {
     Failure::new("this build of headwater cannot talk to Kubernetes")
         .why("`cargo quickstart` leaves that out to build faster")
         .fix("install the full build: cargo install --path client/cli")

@@ -36,7 +36,7 @@ impl ApiError {
     pub(super) fn timeout(action: &str, after: Duration, server: &str) -> ApiError {
         let failure = Failure::new(format!("cannot {action}"))
             .exit(Exit::Timeout)
-            .why(format!("{server} did not answer within {after:?}"))
+            .why(format!("{server} did not respond within {after:?}"))
             .fix(
                 "wait longer with --timeout 2m, or choose another context with --kube-context NAME",
             );

@@ -228,7 +228,7 @@ impl Verification {
         let unreadable = "run the same command again: the object store may have been unreachable";
         Err(match self.lost {
             0 => failure
-                .why("nothing is lost: the brokers' disks hold the records, or the store did not answer")
+                .why("nothing is lost: the brokers' disks hold the records, or the store did not respond")
                 .fix(unreadable),
             lost => failure
                 .why(format!(
