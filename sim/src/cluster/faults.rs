@@ -178,7 +178,7 @@ impl Simulation {
             },
             Fault::LargeMessagesLost => {
                 self.network.loses_records.insert(victim);
-                self.after(long_ms + 5_000, Event::MendMtu(victim));
+                self.after(long_ms + 5_000, Event::HealMtu(victim));
             }
             Fault::ReplicaDamaged => return self.damage_replica(victim),
             Fault::RecordsDeleted => return self.delete_records(victim),

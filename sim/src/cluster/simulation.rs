@@ -38,7 +38,7 @@ pub(super) enum Event {
     /// A directed link is healed.
     Heal(BrokerId, BrokerId),
     /// A broker's large messages arrive again.
-    MendMtu(BrokerId),
+    HealMtu(BrokerId),
 }
 
 pub(super) struct Simulation {
@@ -118,7 +118,7 @@ impl Simulation {
                 Event::Produce(producer) => self.produce(producer),
                 Event::Consume(consumer) => self.consume(consumer),
                 Event::LookAfterTopics => self.look_after_topics(),
-                Event::MendMtu(broker) => _ = self.network.loses_records.remove(&broker),
+                Event::HealMtu(broker) => _ = self.network.loses_records.remove(&broker),
                 Event::Strike => self.strike(),
                 Event::Heal(from, to) => self.network.heal(from, to),
             }

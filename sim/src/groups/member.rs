@@ -164,7 +164,7 @@ impl Simulation {
         if member.joined.is_some() {
             if self.rng.per_mille(300) {
                 let all: Vec<_> = self.members[place].reading.keys().copied().collect();
-                self.commit(place, &all, Why::GoOn);
+                self.commit(place, &all, Why::Continue);
             }
             let member = &self.members[place];
             if member.beat_ms + u64::from(member.session_timeout_ms) / 3 <= now_ms {

@@ -11,7 +11,7 @@ pub(super) enum Why {
     /// The group has not read these partitions before, so this commits their start offsets.
     Begin,
     /// The member has made progress.
-    GoOn,
+    Continue,
     /// The member is releasing the partitions.
     End,
 }
