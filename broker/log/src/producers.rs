@@ -7,7 +7,7 @@ use crate::limits::{
     PRODUCER_BATCHES_MAX, PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN, PRODUCERS_RETAINED_MIN,
 };
 use headwater_record::{BatchHeader, Offset, ProducerIdentity};
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const MAGIC: [u8; 4] = *b"HWPR";
 
@@ -101,7 +101,7 @@ pub fn highest_producer_id(snapshot: &[u8]) -> Option<i64> {
 /// batch's offset, not by time, so that all replicas and recovery evict the same ones.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Producers {
-    by_id: HashMap<i64, Producer>,
+    by_id: BTreeMap<i64, Producer>,
     /// The offset of each producer's newest batch, with its id.
     by_recency: BTreeSet<(Offset, i64)>,
     /// The highest id that has expired.
@@ -188,7 +188,7 @@ impl Producers {
         Producers::new(self.by_id, self.expired_id_max)
     }
 
-    fn new(by_id: HashMap<i64, Producer>, expired_id_max: Option<i64>) -> Producers {
+    fn new(by_id: BTreeMap<i64, Producer>, expired_id_max: Option<i64>) -> Producers {
         let recency = |(id, producer): (&i64, &Producer)| (producer.newest().base_offset, *id);
         let history = |producer: &Producer| producer.batches.len() - 1;
         Producers {
@@ -354,7 +354,6 @@ impl Producers {
         let (below, since_ms) = *self.idle_sample.get_or_insert((log_end, monotonic_ms));
         if monotonic_ms.saturating_sub(since_ms) >= PRODUCER_IDLE_MS_MIN.unsigned_abs() {
             self.evict(PRODUCERS_RETAINED_MIN, below);
-            self.by_id.shrink_to_fit();
             self.idle_sample = Some((log_end, monotonic_ms));
         }
     }
@@ -365,9 +364,7 @@ impl Producers {
             payload.extend_from_slice(&id.to_le_bytes());
             payload.extend_from_slice(&EXPIRED_ID_MARKER);
         }
-        let mut ids: Vec<_> = self.by_id.iter().collect();
-        ids.sort_by_key(|(id, _)| **id);
-        for (id, producer) in ids {
+        for (id, producer) in &self.by_id {
             payload.extend_from_slice(&id.to_le_bytes());
             payload.extend_from_slice(&producer.epoch.to_le_bytes());
             payload.push(producer.batches.len() as u8);
@@ -385,7 +382,7 @@ impl Producers {
     /// Returns `None` unless the bytes are an output of [`Producers::encode`].
     pub(crate) fn decode(bytes: &[u8]) -> Option<Producers> {
         let mut fields = FieldReader(unframe(MAGIC, bytes).ok()?);
-        let (mut by_id, mut expired_id_max) = (HashMap::new(), None);
+        let (mut by_id, mut expired_id_max) = (BTreeMap::new(), None);
         while !fields.is_empty() {
             let id = fields.i64()?;
             let [e, p, count] = fields.array()?;
