@@ -152,7 +152,9 @@ impl State {
             .copied();
         let Some(backend) = backend else {
             // The client may have disconnected.
-            let _ = client.write_all(b"HTTP/1.1 403 Forbidden\r\ncontent-length: 0\r\n\r\n");
+            let _ = client.write_all(
+                b"HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n",
+            );
             return;
         };
         let key = header(head, "sec-websocket-key").expect("a websocket");
