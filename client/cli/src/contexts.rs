@@ -138,8 +138,8 @@ impl Selection {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Target {
     pub(crate) location: Location,
-    /// Where the selection came from (a flag, an environment variable, a context or the default),
-    /// for display.
+    /// The source of the selection, for display: a flag, an environment variable, a context or the
+    /// default.
     pub(crate) origin: String,
     /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,

@@ -28,9 +28,8 @@ impl Form {
     /// -1 for unlimited; 1 for `true` and 0 for `false`; or the one-based index of a choice.
     ///
     /// # Errors
-    /// Returns a description of the problem and its fix, such as "is not a whole number". The
-    /// caller
-    /// puts the rejected value in front of it.
+    /// Returns a description of the problem and its fix, such as "is not a whole number".
+    /// The caller puts the rejected value in front of it.
     pub fn parse(self, text: &str) -> Result<i64, String> {
         let number = match self {
             Form::SizeOrUnlimited(..) | Form::TimeOrForever(..) if is_unbounded(text) => {

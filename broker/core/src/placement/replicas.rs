@@ -8,9 +8,8 @@ use crate::ids::{BrokerId, TopicId};
 
 impl Layout {
     /// Moves a broker's replicas to the least loaded brokers, and stops placing replicas on it.
-    /// Where it
-    /// was the preferred leader, the replica that leads the fewest partitions becomes the preferred
-    /// one.
+    /// If it was a partition's preferred leader, the replica that leads the fewest partitions
+    /// becomes the preferred one.
     ///
     /// # Errors
     /// Fails if a partition would lose a replica.
@@ -47,8 +46,7 @@ impl Layout {
     }
 
     /// Moves all replicas of `old` to `new`. If `new` already has a replica of a partition, the
-    /// replica
-    /// of `old` goes to another broker.
+    /// replica of `old` goes to another broker.
     ///
     /// # Errors
     /// Fails if a partition would lose a replica.

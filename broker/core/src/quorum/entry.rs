@@ -12,7 +12,7 @@ use crate::pb::quorum as pb;
 
 /// An entry's term and index, which identify it uniquely.
 ///
-/// Of two logs, the one with the greater last position is more up to date.
+/// The log with the greater last position is the more up-to-date one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Position {
     /// The term of the leader that wrote the entry.
