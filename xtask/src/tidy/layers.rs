@@ -27,6 +27,10 @@ fn the_broker_imports_only_lower_layers() {
         if is_test(&path) {
             continue;
         }
+        // A group would hide its layers from the check below.
+        if imports(&text, "{") {
+            findings.push(format!("{}: split `crate::{{…}}` by layer", path.display()));
+        }
         for upper in &layers[..level] {
             if imports(&text, upper) {
                 findings.push(format!("{} imports {upper}", path.display()));

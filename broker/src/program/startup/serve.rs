@@ -18,13 +18,13 @@ use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
 use crate::peer::replication::{Leaders, MoveThrottle};
 use crate::protocol::grpc::internal::ServingHandles;
+use crate::protocol::{grpc, kafka};
 use crate::runtime::auth::Authorizer;
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
 use crate::runtime::memory::Memory;
 use crate::runtime::net::{ConnectionLimit, Incoming};
 use crate::tier::{BrokerTier, Driver, DriverParts};
-use crate::{protocol::grpc, protocol::kafka};
 
 /// The startup stage in which every log is open.
 pub(super) struct LogsOpen {
