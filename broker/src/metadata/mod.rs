@@ -412,6 +412,18 @@ impl MetadataHandle {
         &self.metadata_log_addresses
     }
 
+    /// Spawns a task that is cancelled when the metadata thread exits. A task that outlived the
+    /// thread with a handle would keep the data directory locked.
+    pub(crate) fn spawn_until_stopped(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let proposals = self.proposals.clone();
+        tokio::spawn(async move {
+            tokio::select! {
+                () = task => {}
+                () = proposals.closed() => {}
+            }
+        });
+    }
+
     /// Stops both threads after all earlier proposals are processed.
     pub async fn stop(&self) {
         let (done, stopped) = oneshot::channel();

@@ -174,13 +174,14 @@ pub(super) fn open(
     )?;
     network.metadata.send_replace(Some(metadata.clone()));
     let retired = Arc::default();
-    tokio::spawn(discover_peers(
+    let discovery = discover_peers(
         settings.clone(),
         peers,
         metadata.clone(),
         registration.clone(),
         Arc::clone(&retired),
-    ));
+    );
+    metadata.spawn_until_stopped(discovery);
     Ok((
         Metadata::Quorum(metadata, reconciler_starter, retired),
         registration,
