@@ -88,6 +88,8 @@ pub enum Bug {
     ResumesBehind,
     /// Quorum votes are not persisted.
     VoteUnwritten,
+    /// A voter stops campaigning as soon as its log has the entry that removes it.
+    RemovedVoterDoesNotCampaign,
     /// Group responses do not wait for their records to be committed.
     GroupResponseUncommitted,
     /// Requests on a member's superseded connections are accepted.

@@ -202,6 +202,11 @@ const TABLE: &[Rule] = &[
         // Nothing with its own threads, clocks or randomness.
         external: Only(&["anyhow", "async-trait", "bytes", "clap", "futures", "uuid"]),
     },
+    Rule {
+        krate: "headwater-model",
+        internal: &["headwater-core", "headwater-log", "headwater-record"],
+        external: Only(&["bytes", "stateright", "uuid"]),
+    },
     // No large dependencies, because every image build compiles this crate first.
     Rule {
         krate: "xtask",

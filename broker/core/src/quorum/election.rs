@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use headwater_log::planted::{self, Bug};
+
 use super::message::Body;
 use super::{Context, Position, Quorum, Role, Voters};
 use crate::ids::BrokerId;
@@ -52,9 +54,10 @@ impl Quorum {
     /// Its own vote does not count (section 4.2.2 of the Raft thesis).
     fn may_campaign(&self) -> bool {
         let was_voter = |voters: &Voters| voters.contains(self.id);
+        let is_being_removed = self.commit_index < self.log.voters_since_index()
+            && self.log.previous_voters().is_some_and(was_voter);
         self.log.voters().contains(self.id)
-            || (self.commit_index < self.log.voters_since_index()
-                && self.log.previous_voters().is_some_and(was_voter))
+            || planted::substitute(Bug::RemovedVoterDoesNotCampaign, is_being_removed, false)
     }
 
     pub(super) fn campaign(&mut self, context: &Context, kind: Campaign) {
