@@ -1,9 +1,9 @@
 //! Bugs that can be enabled at run time, to prove that the simulator finds them (feature
 //! `planted`).
 //!
-//! Each bug has one call site, where it either replaces a value with a wrong one ([`substitute`])
-//! or skips a step ([`unless`]). These calls have no effect without the feature, or while the bug
-//! is not planted.
+//! Each bug has one call site per safeguard that it disables, where it either replaces a value with
+//! a wrong one ([`substitute`]) or skips a step ([`unless`]). These calls have no effect without the
+//! feature, or while the bug is not planted.
 
 /// A plausible bug that the simulator must detect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,6 +86,20 @@ pub enum Bug {
     ServesAtOnce,
     /// An unknown producer resumes with a batch whose predecessor is not stored.
     ResumesBehind,
+    /// A fetch that a broker sent before its replica was moved away counts for the empty replica
+    /// that is later moved back to it, and a removed replica is deleted without confirmation.
+    StaleFetchAfterMove,
+    /// A follower keeps the records below the leader's local start, although the leader knows none
+    /// of their epochs.
+    UnknownEpochKeepsLog,
+    /// Deleting records succeeds as soon as the leader has stored the new log start.
+    DeleteRecordsOnLeaderOnly,
+    /// A follower ignores a truncation below its local start, and so never rejoins the ISR.
+    TruncationBelowStartIgnored,
+    /// The owner object of a retired broker is attributed to a copy of the cluster.
+    RetiredOwnerIsForeign,
+    /// Requests also keep a broker unfenced, although they do not show that it can receive.
+    AnyMessageRenewsSession,
     /// Quorum votes are not persisted.
     VoteUnwritten,
     /// A voter stops campaigning as soon as its log has the entry that removes it.

@@ -66,9 +66,12 @@ impl Members {
     /// longer has their epochs to compare with.
     pub(crate) fn check_peer(&self, other: Owner) -> Result<(), TierError> {
         let Owner { broker, epoch, .. } = other;
+        let was_allocated = broker < self.next_broker_id;
         let registered = match self.epochs.get(&broker) {
             Some(registered) => *registered,
-            None if broker < self.next_broker_id => return Ok(()),
+            None if planted::substitute(Bug::RetiredOwnerIsForeign, was_allocated, false) => {
+                return Ok(());
+            }
             None => 0,
         };
         if planted::substitute(Bug::OwnerOfAnyHistory, epoch <= registered, true) {

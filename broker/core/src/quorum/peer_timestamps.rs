@@ -1,5 +1,7 @@
 //! Tracks when brokers last exchanged messages.
 
+use headwater_log::planted::{self, Bug};
+
 use super::message::{Body, Message};
 
 /// Timestamps of the message exchange with one peer.
@@ -28,10 +30,11 @@ impl PeerTimestamps {
     pub(super) fn record_message(&mut self, now_ms: u64, term: u64, message: &Message) {
         self.received_ms = Some(now_ms);
         self.peer_sent_ms = message.sent_ms;
-        if matches!(
+        let is_response = matches!(
             message.body,
             Body::AppendResponse { .. } | Body::Vote { .. }
-        ) {
+        );
+        if planted::substitute(Bug::AnyMessageRenewsSession, is_response, true) {
             self.responded_ms = Some(now_ms);
             self.peer_response_sent_ms = message.sent_ms;
         }

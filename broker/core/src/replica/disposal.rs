@@ -1,5 +1,7 @@
 //! The decision to delete a replica's files.
 
+use headwater_log::planted::{self, Bug};
+
 use super::LogMatch;
 use crate::ids::BrokerId;
 use crate::metadata::Partition;
@@ -23,6 +25,9 @@ impl Disposal {
         match log_match {
             LogMatch::Confirmed | LogMatch::DiffersBelowStart if !is_replica => Disposal::Delete,
             LogMatch::DiffersBelowStart if !is_complete => Disposal::Reset,
+            _ if planted::substitute(Bug::StaleFetchAfterMove, false, !is_replica) => {
+                Disposal::Delete
+            }
             _ => Disposal::Keep,
         }
     }

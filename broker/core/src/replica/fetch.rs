@@ -69,7 +69,9 @@ impl Fetch {
         // any of the follower's records, so the logs count as diverged. Followers of older
         // versions, which send no `log_start`, are exempt if the leader has only later epochs: they
         // cannot reset their log at its end offset, and would repeat the same fetch forever.
-        let same_epoch = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
+        let is_exempt =
+            planted::substitute(Bug::UnknownEpochKeepsLog, self.log_start.is_none(), true);
+        let same_epoch = epoch == self.last_epoch || (epoch.is_none() && is_exempt);
         let is_prefix = same_epoch && (copy_start..=end).contains(&self.fetch_offset);
         planted::substitute(
             Bug::DivergenceIgnored,

@@ -7,6 +7,7 @@
 
 mod truncation;
 
+use headwater_log::planted::{self, Bug};
 use headwater_log::{LogError, Now};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -49,7 +50,9 @@ impl Follower {
 
     /// Returns the fetch to send to the leader now, if any.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
-        let is_ready = self.pending_truncation.is_none() && !local.failed;
+        let is_ready = self.pending_truncation.is_none()
+            && !local.failed
+            && planted::substitute(Bug::StaleFetchAfterMove, true, !self.is_leaving);
         is_ready.then(|| Fetch {
             leader_epoch: self.epoch,
             fetch_offset: local.log.end(),

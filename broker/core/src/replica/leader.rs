@@ -203,7 +203,8 @@ impl Leader {
         self.deletions.record_log_start(follower, log_start);
         // A follower that has not yet stored the new log start must not join the ISR. If it were
         // elected leader, deleted records would reappear.
-        if log_start < local.durable_log_start
+        let lacks_start = log_start < local.durable_log_start;
+        if planted::substitute(Bug::DeleteRecordsOnLeaderOnly, lacks_start, false)
             && self.in_sync.effective_isr().all(|peer| peer != follower)
         {
             return;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
 
 use super::Image;
 use super::brokers::invalid;
@@ -116,7 +117,11 @@ impl Image {
         for id in moving.flat_map(Partition::catching_up_replicas) {
             *catching_up.entry(id).or_default() += 1;
         }
-        let raises_epoch = self.feature_level >= SAFETY_LEVEL;
+        let raises_epoch = planted::substitute(
+            Bug::StaleFetchAfterMove,
+            self.feature_level >= SAFETY_LEVEL,
+            false,
+        );
         let (mut added, mut removed) = (Vec::new(), Vec::new());
         for topic in self.all_topics_mut() {
             let can_advance = |partition: &Partition| {

@@ -1,6 +1,7 @@
 //! Plans and applies a follower's truncation after it diverges from the leader.
 
 use headwater_log::LogError;
+use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
 
 use crate::replica::fetch::Diverged;
@@ -32,7 +33,11 @@ pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, LogM
     if from < committed {
         Err(LogMatch::LeaderMissingRecords { from, committed })
     } else if from < local.log.local_start() {
-        Err(LogMatch::DiffersBelowStart)
+        Err(planted::substitute(
+            Bug::TruncationBelowStartIgnored,
+            LogMatch::DiffersBelowStart,
+            LogMatch::Unknown,
+        ))
     } else {
         Ok(from)
     }
@@ -47,8 +52,12 @@ pub(super) fn apply(
     end: Offset,
 ) -> Result<(), LogError> {
     local.log.truncate(end)?;
-    let has_more = local.log.end() < end || local.log.last_epoch().is_some();
-    if diverged.epoch.is_none() && has_more {
+    let has_epochs = planted::substitute(
+        Bug::UnknownEpochKeepsLog,
+        local.log.last_epoch().is_some(),
+        false,
+    );
+    if diverged.epoch.is_none() && (local.log.end() < end || has_epochs) {
         local.reset(diverged.log_start, end, &diverged.producers)?;
     }
     Ok(())

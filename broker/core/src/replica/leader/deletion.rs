@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
 
 use crate::ids::Peer;
@@ -63,6 +64,8 @@ impl Deletions {
                 .unwrap_or_default()
         });
         let low_watermark = starts.fold(leader_start, Offset::min);
+        let low_watermark =
+            planted::substitute(Bug::DeleteRecordsOnLeaderOnly, low_watermark, leader_start);
         self.pending.retain(|pending| {
             let is_overdue = now_ms.saturating_sub(pending.queued_at_ms) > REPLICA_LAG_MS_MAX;
             let result = match pending.before_offset <= low_watermark {
