@@ -7,14 +7,13 @@ mod start;
 mod view;
 
 pub use classic::ClassicJoin;
-use headwater_core::group::classic::Request as ClassicRequest;
 use headwater_core::group::limits::GROUP_NAME_BYTES_MAX;
 use headwater_core::group::{
-    GroupDescription, GroupKey, KeyError, MemberId, Progress, Rejection, Request, Response,
+    self, GroupDescription, GroupKey, KeyError, Lookup, MemberId, Request, Response,
 };
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
-use headwater_core::metadata::{Command, CreateGroupsTopic, GROUPS_LEVEL, KAFKA_LEVEL};
+use headwater_core::metadata::{Command, CreateGroupsTopic};
 pub use reset::{OffsetReset, ResetTo};
 pub use start::{RemoteRead, StartPositions};
 use uuid::Uuid;
@@ -70,30 +69,19 @@ impl Broker {
             Request::DeleteOffsets(_) | Request::Delete => Action::Administer,
         };
         self.authorize(principal, action, Resource::Group(group))?;
-        if needs_kafka_level(group, &request) {
-            self.metadata.raise_feature_level(KAFKA_LEVEL).await?;
+        let route = match group::look_up(&self.image(), group, &request) {
+            Lookup::Coordinator(route) => route,
+            Lookup::Respond(response) => return Ok(response?),
+        };
+        if let Some(level) = route.feature_level {
+            self.metadata.raise_feature_level(level).await?;
         }
-        if self.image().groups_topic().is_none() {
-            match request {
-                Request::Join(_) | Request::Commit { .. } | Request::Classic(_) => {
-                    self.create_groups_topic().await?;
-                }
-                Request::FetchOffsets { partitions } => {
-                    let partitions = partitions.unwrap_or_default().into_iter();
-                    let no_offsets = partitions.map(|partition| (partition, Progress::NoOffset));
-                    return Ok(Response::Offsets(no_offsets.collect()));
-                }
-                _ => {
-                    return Err(Rejection::GroupNotFound {
-                        group: group.clone(),
-                    }
-                    .into());
-                }
-            }
+        if route.creates_topic {
+            self.create_groups_topic().await?;
         }
-        let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
         let query = CoordinatorRequest::Group(group.clone(), request);
-        self.query_coordinator(principal, partition, query).await
+        self.query_coordinator(principal, route.partition, query)
+            .await
     }
 
     /// Sends a query to the local or remote coordinator of a partition of the groups topic.
@@ -136,9 +124,7 @@ impl Broker {
     /// Returns the coordinator for a partition of the groups topic, or `None` if it currently has
     /// none.
     pub fn coordinator(&self, partition: PartitionIdx) -> Option<BrokerId> {
-        let image = self.image();
-        let topic = image.topic_by_id(image.groups_topic()?)?;
-        topic.partitions.get(partition.0 as usize)?.leader
+        group::coordinator_of(&self.image(), partition)
     }
 
     /// Lists up to `max` groups visible to the principal whose keys sort after `after`. Covers all
@@ -206,9 +192,8 @@ impl Broker {
         Ok(groups)
     }
 
-    /// Creates the internal topic that stores group state. Older broker versions cannot read it.
+    /// Creates the internal topic that stores group state.
     async fn create_groups_topic(&self) -> Result<(), BrokerError> {
-        self.metadata.raise_feature_level(GROUPS_LEVEL).await?;
         let create = CreateGroupsTopic {
             id: TopicId(Uuid::new_v4()),
             create_time_ms: self.clock.now().wall_ms,
@@ -217,18 +202,5 @@ impl Broker {
             .propose_idempotent(Command::CreateGroupsTopic(create))
             .await?;
         Ok(())
-    }
-}
-
-/// Whether the request needs the feature level `KAFKA_LEVEL`. Older brokers cannot replay a group
-/// with an empty name, and would read a sentinel (a negative offset committed by a Kafka client) as
-/// offset 0.
-fn needs_kafka_level(group: &GroupKey, request: &Request) -> bool {
-    match request {
-        Request::Commit { offsets, .. }
-        | Request::Classic(ClassicRequest::Commit { offsets, .. }) => {
-            group.name().is_empty() || offsets.iter().any(|(_, it)| it.sentinel.is_some())
-        }
-        _ => false,
     }
 }

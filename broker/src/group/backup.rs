@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use headwater_core::group::{GroupDescription, GroupOffsets};
+use headwater_core::group::{GroupDescription, GroupOffsets, coordinator_of};
 use headwater_core::ids::PartitionIdx;
-use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_tier::bucket::Snapshot;
 use tokio::time::{Instant, timeout};
 
@@ -16,6 +15,9 @@ use crate::runtime::limits::GROUP_BACKUP_TIMEOUT;
 /// it first starts.
 pub(crate) const RESTORED_OFFSETS_FILE: &str = "restored-groups";
 
+/// All groups of each coordinator that responded, by partition of the groups topic.
+pub(super) type Listings = BTreeMap<u32, Vec<GroupDescription>>;
+
 /// The time and content of the last backup of each local coordinator.
 #[derive(Default)]
 pub(super) struct Backup {
@@ -24,7 +26,7 @@ pub(super) struct Backup {
 
 impl Backup {
     /// Writes each coordinator's offsets if they have changed, at most once per snapshot interval.
-    pub(super) async fn write(&mut self, parts: &MonitorParts, groups: &[GroupDescription]) {
+    pub(super) async fn write(&mut self, parts: &MonitorParts, listed: &Listings) {
         let Some(tier) = parts
             .tier
             .as_ref()
@@ -38,28 +40,12 @@ impl Backup {
             return;
         }
         let image = parts.metadata.image();
-        let is_leader_of = |partition: u32| {
-            let topic = image.groups_topic();
-            let key = topic.map(|topic| topic.partition(PartitionIdx(partition)));
-            let partition = key.and_then(|key| image.partition(key));
-            partition.is_some_and(|partition| partition.leader == Some(parts.metadata.own_id()))
-        };
+        let own_id = Some(parts.metadata.own_id());
+        let is_leader_of = |partition| coordinator_of(&image, PartitionIdx(partition)) == own_id;
         self.written.retain(|&partition, _| is_leader_of(partition));
-        let mut coordinators: BTreeMap<u32, Vec<GroupOffsets>> = BTreeMap::new();
-        for group in groups {
-            let partition = group.summary.key.partition(GROUPS_TOPIC_PARTITIONS);
-            coordinators
-                .entry(partition.0)
-                .or_default()
-                .push(group.into());
-        }
-        // Also back up a coordinator whose last group was deleted.
-        for partition in self.written.keys() {
-            coordinators.entry(*partition).or_default();
-        }
-        coordinators.retain(|&partition, _| is_leader_of(partition));
-        for (partition, offsets) in coordinators {
-            let bytes = Bytes::from(GroupOffsets::encode(&offsets));
+        let mut contents = self.contents(listed);
+        contents.retain(|&partition, _| is_leader_of(partition));
+        for (partition, bytes) in contents {
             let is_due = self.written.get(&partition).is_none_or(|(at, written)| {
                 at.elapsed() >= tier.settings.snapshot_interval && *written != bytes
             });
@@ -80,5 +66,35 @@ impl Backup {
                 Err(_) => return,
             }
         }
+    }
+
+    /// Encodes the offsets of each listed coordinator that has groups, or had some at its last
+    /// backup. A coordinator that did not respond keeps its last backup.
+    fn contents(&self, listed: &Listings) -> BTreeMap<u32, Bytes> {
+        listed
+            .iter()
+            .filter(|(partition, groups)| {
+                !groups.is_empty() || self.written.contains_key(partition)
+            })
+            .map(|(&partition, groups)| {
+                let offsets: Vec<GroupOffsets> = groups.iter().map(Into::into).collect();
+                (partition, GroupOffsets::encode(&offsets).into())
+            })
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_coordinator_that_responds_can_empty_its_backup() {
+        let written = |partition| (partition, (Instant::now(), Bytes::from("offsets")));
+        let backup = Backup {
+            written: [written(1), written(2)].into(),
+        };
+        let listed = [(2, Vec::new()), (3, Vec::new())].into();
+        assert!(backup.contents(&listed).keys().eq(&[2]));
     }
 }

@@ -1,31 +1,30 @@
-//! Starts and stops the local coordinators, and routes queries to them.
+//! Runs a driver for each partition of the groups topic, and routes queries to them.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use headwater_core::group::limits::QUEUED_REQUESTS_MAX;
 use headwater_core::group::{GroupKey, Input, MemberId, Rejection, Response};
 use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::replica::Ticket;
-use headwater_record::LeaderEpoch;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
-use tokio::time::timeout;
 
-use super::driver::Driver;
+use super::driver::DriverTask;
 use super::parts::CoordinatorParts;
 use super::query::Query;
 use super::topics::TopologyCache;
 use super::watchers::{AssignmentWatch, MemberWatchers};
-use crate::metadata::MetadataHandle;
 use crate::runtime::findings::Finding;
-use crate::runtime::limits::{COORDINATOR_QUERIES_MAX, COORDINATOR_WAIT};
 
 /// Handle to this broker's coordinators.
-#[derive(Default)]
 pub struct Groups {
-    coordinators: watch::Sender<BTreeMap<u32, Coordinator>>,
+    /// Indexed by partition.
+    queries: Vec<mpsc::Sender<Query>>,
+    /// Taken by [`run`].
+    receivers: Mutex<Vec<mpsc::Receiver<Query>>>,
     pub(super) watchers: MemberWatchers,
     pub(super) topics: TopologyCache,
     /// Set while offsets from a backup are committed.
@@ -33,11 +32,19 @@ pub struct Groups {
     findings: Mutex<Vec<Finding>>,
 }
 
-/// A running coordinator. Its task ends when all query senders are dropped.
-struct Coordinator {
-    /// The leader epoch under which it writes.
-    epoch: LeaderEpoch,
-    queries: mpsc::Sender<Query>,
+impl Default for Groups {
+    fn default() -> Groups {
+        let channels = (0..GROUPS_TOPIC_PARTITIONS).map(|_| mpsc::channel(QUEUED_REQUESTS_MAX));
+        let (queries, receivers) = channels.unzip();
+        Groups {
+            queries,
+            receivers: Mutex::new(receivers),
+            watchers: MemberWatchers::default(),
+            topics: TopologyCache::default(),
+            is_restoring: AtomicBool::default(),
+            findings: Mutex::default(),
+        }
+    }
 }
 
 impl Groups {
@@ -48,12 +55,8 @@ impl Groups {
         partition: PartitionIdx,
         input: impl FnOnce(Ticket) -> Input + Send + 'static,
     ) -> Result<Response, Rejection> {
-        let mut running = self.coordinators.subscribe();
-        let started = running.wait_for(|running| running.contains_key(&partition.0));
-        let queries = match timeout(COORDINATOR_WAIT, started).await {
-            Ok(Ok(running)) => running[&partition.0].queries.clone(),
-            _ => return Err(Rejection::NotCoordinator),
-        };
+        let queries = self.queries.get(partition.0 as usize);
+        let queries = queries.ok_or(Rejection::NotCoordinator)?;
         let (reply, response) = oneshot::channel();
         let input = Box::new(input);
         drop(queries.send(Query { input, reply }).await);
@@ -63,11 +66,6 @@ impl Groups {
     /// Suspends the memory limit while offsets from a backup are committed.
     pub(crate) fn set_restoring(&self, is_restoring: bool) {
         self.is_restoring.store(is_restoring, Ordering::Release);
-    }
-
-    /// Returns the partitions of the groups topic whose coordinators run on this broker.
-    pub(super) fn partitions(&self) -> Vec<u32> {
-        self.coordinators.borrow().keys().copied().collect()
     }
 
     /// Returns the group findings of the last evaluation.
@@ -85,59 +83,23 @@ impl Groups {
     }
 }
 
-/// Runs a coordinator for each partition of the groups topic that this broker leads, until
-/// `stopped` completes.
+/// Runs the drivers until `stopped` completes, and then until their appends have completed.
 pub(crate) async fn run(
     groups: Arc<Groups>,
     parts: Arc<CoordinatorParts>,
     stopped: impl Future<Output = ()>,
 ) {
-    let mut topology = parts.metadata.watch_topology();
+    let (stop, _) = watch::channel(());
     let mut drivers = JoinSet::new();
-    tokio::pin!(stopped);
-    loop {
-        topology.mark_unchanged();
-        let led = led_partitions(&parts.metadata);
-        groups.coordinators.send_if_modified(|running| {
-            let before = running.len();
-            running.retain(|partition, running| led.get(partition) == Some(&running.epoch));
-            let mut is_changed = running.len() != before;
-            for (&partition, &epoch) in &led {
-                running.entry(partition).or_insert_with(|| {
-                    is_changed = true;
-                    let (queries, receiver) = mpsc::channel(COORDINATOR_QUERIES_MAX);
-                    let driver = Driver::new(
-                        groups.clone(),
-                        parts.clone(),
-                        PartitionIdx(partition),
-                        receiver,
-                    );
-                    drivers.spawn(driver.run());
-                    Coordinator { epoch, queries }
-                });
-            }
-            is_changed
-        });
-        tokio::select! {
-            changed = topology.changed() => if changed.is_err() { break },
-            Some(ended) = drivers.join_next() => ended.expect("a coordinator does not panic"),
-            () = &mut stopped => break,
-        }
+    let receivers = std::mem::take(&mut *groups.receivers.lock());
+    for (partition, queries) in (0..).zip(receivers) {
+        let task = DriverTask::new(groups.clone(), parts.clone(), PartitionIdx(partition));
+        drivers.spawn(task.run(queries, stop.subscribe()));
     }
-    groups.coordinators.send_replace(BTreeMap::new());
+    tokio::select! {
+        Some(ended) = drivers.join_next() => ended.expect("a coordinator does not panic"),
+        () = stopped => {}
+    }
+    stop.send_replace(());
     drivers.join_all().await;
-}
-
-/// Returns the partitions of the groups topic that this broker leads, with their leader epochs.
-fn led_partitions(metadata: &MetadataHandle) -> BTreeMap<u32, LeaderEpoch> {
-    let image = metadata.image();
-    let topic = image.groups_topic().and_then(|id| image.topic_by_id(id));
-    let partitions = topic
-        .into_iter()
-        .flat_map(|topic| (0..).zip(&topic.partitions));
-    let own_id = Some(metadata.own_id());
-    partitions
-        .filter(|(_, partition)| partition.leader == own_id)
-        .map(|(index, partition)| (index, partition.leader_epoch))
-        .collect()
 }

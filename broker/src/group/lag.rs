@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_core::group::{GroupDescription, GroupKey, Input, Response};
+use futures::future::join_all;
+use headwater_core::group::{GroupDescription, GroupKey, Input, Response, coordinator_of};
 use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use tokio::time::interval;
 
-use super::backup::Backup;
+use super::backup::{Backup, Listings};
 use super::coordinators::Groups;
 use super::parts::MonitorParts;
 use super::windows::{GroupSample, PartitionSample, Windows};
@@ -37,8 +39,9 @@ pub(crate) async fn run_monitor(
             _ = samples.tick() => {}
             () = &mut stopped => return,
         }
-        let groups = list_local_groups(&coordinators).await;
-        backup.write(&parts, &groups).await;
+        let listed = list_local_groups(&coordinators, &parts).await;
+        backup.write(&parts, &listed).await;
+        let groups: Vec<_> = listed.into_values().flatten().collect();
         let remote = tokio::select! {
             offsets = remote_offsets(&parts, &groups) => offsets,
             () = &mut stopped => return,
@@ -55,32 +58,42 @@ pub(crate) async fn run_monitor(
     }
 }
 
-/// Lists all groups that this broker coordinates.
-async fn list_local_groups(coordinators: &Groups) -> Vec<GroupDescription> {
-    let mut groups = Vec::new();
-    for partition in coordinators.partitions() {
-        let mut after: Option<GroupKey> = None;
-        loop {
-            let cursor = after.clone();
-            let input = move |ticket| Input::List {
-                ticket,
-                namespace: None,
-                after: cursor,
-                max: GROUP_SAMPLE_PAGE_SIZE,
-            };
-            let listed = coordinators.query_partition(PartitionIdx(partition), input);
-            let Ok(Response::Groups(page)) = listed.await else {
-                break;
-            };
-            let is_last = page.len() < GROUP_SAMPLE_PAGE_SIZE;
-            after = page.last().map(|group| group.summary.key.clone());
-            groups.extend(page);
-            if is_last {
-                break;
-            }
+/// Lists the groups that this broker coordinates, by partition of the groups topic. Omits a
+/// partition whose coordinator is unavailable.
+async fn list_local_groups(coordinators: &Groups, parts: &MonitorParts) -> Listings {
+    let (image, own_id) = (parts.metadata.image(), parts.metadata.own_id());
+    let lists = (0..GROUPS_TOPIC_PARTITIONS)
+        .map(PartitionIdx)
+        .filter(|&partition| coordinator_of(&image, partition) == Some(own_id))
+        .map(|partition| async move {
+            Some((partition.0, list_groups(coordinators, partition).await?))
+        });
+    join_all(lists).await.into_iter().flatten().collect()
+}
+
+async fn list_groups(
+    coordinators: &Groups,
+    partition: PartitionIdx,
+) -> Option<Vec<GroupDescription>> {
+    let mut groups: Vec<GroupDescription> = Vec::new();
+    loop {
+        let after = groups.last().map(|group| group.summary.key.clone());
+        let input = move |ticket| Input::List {
+            ticket,
+            namespace: None,
+            after,
+            max: GROUP_SAMPLE_PAGE_SIZE,
+        };
+        let Ok(Response::Groups(page)) = coordinators.query_partition(partition, input).await
+        else {
+            return None;
+        };
+        let is_last = page.len() < GROUP_SAMPLE_PAGE_SIZE;
+        groups.extend(page);
+        if is_last {
+            return Some(groups);
         }
     }
-    groups
 }
 
 /// Returns the log start and high watermark of the groups' partitions that have no local replica.

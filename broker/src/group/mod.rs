@@ -1,8 +1,7 @@
 //! This broker's group coordinators: one for each partition of the groups topic that it leads.
 //!
-//! All group logic is in `headwater_core::group`. Here each coordinator gets a task that feeds it
-//! requests, time and topic metadata, appends its records, and replays the log after a failed
-//! append or a change of leader.
+//! All group logic is in `headwater_core::group`. Here each partition gets a task that feeds its
+//! driver requests, time and metadata, and performs the reads and appends that the driver outputs.
 
 mod backup;
 mod coordinators;

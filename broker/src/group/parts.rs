@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use headwater_core::group::GroupConfig;
+use headwater_core::group::{GroupConfig, GroupMemory};
 
 use crate::metadata::MetadataHandle;
 use crate::peer::forward::Forwarding;
 use crate::runtime::clock::Clock;
-use crate::runtime::memory::{GroupMemory, PeerBudget};
+use crate::runtime::memory::PeerBudget;
 use crate::runtime::metrics::GroupMetrics;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;

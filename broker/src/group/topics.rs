@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_core::group::{TopicInfo, Topology};
+use headwater_core::group::Topology;
 use headwater_core::metadata::Image;
 use parking_lot::Mutex;
 
@@ -15,17 +15,7 @@ impl TopologyCache {
         let mut newest = self.0.lock();
         let revision = image.revision().0;
         if newest.0 < revision {
-            let topics = image.topics().map(|topic| {
-                let (id, partitions) = (topic.id, topic.partitions.len() as u32);
-                (
-                    topic.name.clone(),
-                    TopicInfo {
-                        id,
-                        partition_count: partitions,
-                    },
-                )
-            });
-            *newest = (revision, Arc::new(Topology::new(topics)));
+            *newest = (revision, Arc::new(Topology::from_image(image)));
         }
         newest.1.clone()
     }

@@ -40,18 +40,6 @@ pub const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize + 64 * 1024;
 /// partitions.
 pub const READ_REQUEST_BYTES_MAX: usize = 4 << 20;
 
-/// Maximum number of queries queued for one group coordinator, and processed in one step.
-pub const COORDINATOR_QUERIES_MAX: usize = 1_024;
-/// Interval at which a coordinator checks its timers. Sessions last at least a second.
-pub const COORDINATOR_TICK: Duration = Duration::from_millis(250);
-/// Maximum time that a query waits for a coordinator to start.
-pub const COORDINATOR_WAIT: Duration = Duration::from_secs(5);
-/// Time for which a coordinator rejects all queries after failing to write or read its log, before
-/// it retries.
-pub const COORDINATOR_BACKOFF: Duration = Duration::from_millis(200);
-/// Read size when a coordinator replays its log.
-pub const COORDINATOR_READ_BYTES: usize = 4 << 20;
-
 /// Interval at which all groups are sampled for metrics and findings.
 pub const GROUP_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 /// Timeout for backing up committed offsets to the tier.
@@ -60,9 +48,6 @@ pub const GROUP_BACKUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// consumers can still commit offsets. The rest of the reserve is kept for operations that free
 /// space.
 pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
-
-/// Minimum time between a coordinator's warnings about the groups' memory limit.
-pub const GROUP_MEMORY_WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Number of groups that a coordinator lists in one step during sampling.
 pub const GROUP_SAMPLE_PAGE_SIZE: usize = 500;

@@ -6,7 +6,6 @@
 
 mod detect;
 mod followers;
-mod groups;
 mod held;
 mod overdraft;
 mod requests;
@@ -17,7 +16,7 @@ mod split;
 mod tests;
 
 pub use followers::FollowerMemory;
-pub use groups::{GroupAccount, GroupMemory};
+use headwater_core::group::GroupMemory;
 pub use held::HeldMemory;
 pub use requests::{IngestBudget, PeerBudget};
 pub use responses::{ResponseBudget, ResponseMemory};

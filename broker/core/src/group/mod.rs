@@ -26,26 +26,22 @@
 //! advances to the start of the rewrite. Records hold complete values, so replay may begin at any
 //! such start. `docs/format/groups.md` describes the records.
 //!
-//! The driver of a coordinator must:
-//!
-//! - read the whole log into a [`Replay`] and build the [`Coordinator`] from it;
-//! - report the high watermark ([`Input::Committed`]) at the start and whenever it changes;
-//! - step the coordinator at least once a second, with an [`Input::Tick`] if idle;
-//! - append each [`Output::Append`] at its offset, in order;
-//! - if an append fails, stop appending and deliver the outputs of [`Coordinator::abandon`];
-//! - after such a failure, start a new replay if the broker still leads the partition;
-//! - deliver no response once another broker may lead the partition.
+//! A [`Driver`] loads a coordinator while its broker leads the partition, and abandons it after a
+//! failed append or a leader change. [`look_up`] finds the coordinator for a request.
 
+mod account;
 mod assignor;
 mod backup;
 pub mod classic;
 mod coordinator;
 mod describe;
 mod description;
+mod driver;
 #[cfg(test)]
 mod golden;
 mod key;
 pub mod limits;
+mod lookup;
 mod members;
 mod memory;
 mod messages;
@@ -65,18 +61,21 @@ mod tests;
 mod timers;
 mod topology;
 
+pub use account::GroupMemory;
 pub use assignor::Assignor;
 pub use backup::GroupOffsets;
 pub use coordinator::{Coordinator, GroupConfig};
 pub use description::{
     ClassicPayloads, ClassicProtocol, GroupDescription, GroupState, GroupSummary, MemberDescription,
 };
+pub use driver::{Driver, DriverContext, DriverInput, DriverOutput, ReplicaStatus};
 pub use key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
+pub use lookup::{Lookup, Route, coordinator_of, led_epoch, look_up, partition_key};
 pub use memory::MemoryContext;
 pub use messages::{
     Assignment, Caller, Input, Join, Output, Progress, Rejection, Request, Response,
 };
-pub use replay::{Replay, ReplayError};
+pub use replay::{LoadError, Replay, ReplayError};
 pub use state::{Client, CommittedOffset, GroupKind};
 pub use subscription::{Subscription, SubscriptionError, TopicPattern};
 pub use topology::{TopicInfo, Topology};

@@ -1,7 +1,9 @@
 //! Rebuilds the groups from the log.
 
-use headwater_record::{Batch, Offset, RecordError};
+use headwater_log::{LogError, LogView};
+use headwater_record::{Batch, Offset, RecordError, batches};
 
+use super::limits::REPLAY_READ_BYTES;
 use super::record::decode;
 use super::state::Groups;
 use crate::metadata::WireError;
@@ -30,6 +32,15 @@ pub enum ReplayError {
     Record { at: Offset, error: WireError },
 }
 
+/// A failure to read or replay the log.
+#[derive(Debug, thiserror::Error)]
+pub enum LoadError {
+    #[error(transparent)]
+    Log(#[from] LogError),
+    #[error(transparent)]
+    Replay(#[from] ReplayError),
+}
+
 /// The group state built from the batches replayed so far.
 #[derive(Debug)]
 pub struct Replay {
@@ -46,6 +57,18 @@ impl Replay {
             end: log_start,
             log_bytes: 0,
         }
+    }
+
+    /// Replays a whole log. Blocking.
+    pub fn load(view: &LogView) -> Result<Replay, LoadError> {
+        let mut replay = Replay::new(view.log_start());
+        while replay.end < view.end() {
+            let slice = view.read(replay.end, view.end(), REPLAY_READ_BYTES)?;
+            for batch in batches(slice.bytes) {
+                replay.apply(&batch.expect("the log has verified the batch"))?;
+            }
+        }
+        Ok(replay)
     }
 
     /// Applies the next batch. All batches from the log start to the log end are required,

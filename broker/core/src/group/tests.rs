@@ -1,4 +1,5 @@
 mod classic;
+mod driver;
 mod members;
 mod memory;
 mod offsets;

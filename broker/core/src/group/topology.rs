@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use headwater_log::PartitionKey;
 
 use crate::ids::{PartitionIdx, TopicId};
+use crate::metadata::Image;
 use crate::names::TopicName;
 
 /// A topic's id and partition count.
@@ -28,6 +29,16 @@ impl Topology {
         let by_id = |(name, info): (&TopicName, &TopicInfo)| (info.id, name.clone());
         let names = topics.iter().map(by_id).collect();
         Topology { topics, names }
+    }
+
+    pub fn from_image(image: &Image) -> Topology {
+        Topology::new(image.topics().map(|topic| {
+            let info = TopicInfo {
+                id: topic.id,
+                partition_count: topic.partitions.len() as u32,
+            };
+            (topic.name.clone(), info)
+        }))
     }
 
     pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicInfo)> {

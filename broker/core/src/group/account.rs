@@ -1,4 +1,5 @@
-//! Accounting of the memory that the coordinators of one broker share. `headwater_core::group` enforces the limit.
+//! Accounting of the memory that the coordinators of one broker share.
+//! [`MemoryContext`](super::MemoryContext) passes it to the check of the limit.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -12,7 +13,7 @@ pub struct GroupMemory {
 }
 
 impl GroupMemory {
-    pub(super) fn new(limit_bytes: u64) -> GroupMemory {
+    pub fn new(limit_bytes: u64) -> GroupMemory {
         GroupMemory {
             limit_bytes: usize::try_from(limit_bytes).unwrap_or(usize::MAX / 2),
             used_bytes: Arc::default(),
@@ -33,7 +34,7 @@ impl GroupMemory {
 
     /// Returns a handle through which one more coordinator reports its memory usage. `loaded_bytes`
     /// is the size of the groups that it has read from its log.
-    pub fn new_account(&self, loaded_bytes: usize) -> GroupAccount {
+    pub(super) fn new_account(&self, loaded_bytes: usize) -> GroupAccount {
         let mut account = GroupAccount {
             memory: self.clone(),
             own_bytes: 0,
@@ -45,33 +46,33 @@ impl GroupMemory {
 }
 
 /// One coordinator's usage, counted until this is dropped.
-pub struct GroupAccount {
+pub(super) struct GroupAccount {
     memory: GroupMemory,
     own_bytes: usize,
 }
 
 impl GroupAccount {
     /// Replaces the usage reported before.
-    pub fn set(&mut self, bytes: usize) {
+    pub(super) fn set(&mut self, bytes: usize) {
         let change = bytes.wrapping_sub(std::mem::replace(&mut self.own_bytes, bytes));
         self.memory.used_bytes.fetch_add(change, Ordering::Relaxed);
     }
 
     /// Records the current usage of all coordinators as the size of the stored groups.
-    pub fn count_as_stored(&self) {
+    pub(super) fn count_as_stored(&self) {
         let memory = &self.memory;
         memory
             .stored_bytes
             .fetch_max(memory.used_bytes(), Ordering::Relaxed);
     }
 
-    /// See [`headwater_core::group::MemoryContext::stored_bytes`].
-    pub fn stored_bytes(&self) -> usize {
+    /// See [`super::MemoryContext::stored_bytes`].
+    pub(super) fn stored_bytes(&self) -> usize {
         self.memory.stored_bytes.load(Ordering::Relaxed)
     }
 
     /// Usage of the other coordinators.
-    pub fn other_bytes(&self) -> usize {
+    pub(super) fn other_bytes(&self) -> usize {
         self.memory.used_bytes() - self.own_bytes
     }
 }

@@ -1,0 +1,114 @@
+//! A loaded coordinator, which is valid for one leader epoch.
+
+use std::sync::Arc;
+
+use headwater_record::{Batch, LeaderEpoch, Offset};
+
+use super::messages::{DriverContext, DriverOutput};
+use crate::group::account::{GroupAccount, GroupMemory};
+use crate::group::limits::MEMORY_WARNING_INTERVAL_MS;
+use crate::group::{
+    Coordinator, GroupConfig, Input, MemoryContext, Output, Rejection, Replay, Response, Topology,
+    classic,
+};
+use crate::replica::{Acks, Append, DuplicateMatch, PipelinePosition, StepContext, Ticket};
+
+pub(super) struct ActiveCoordinator {
+    pub(super) epoch: LeaderEpoch,
+    coordinator: Coordinator,
+    memory: GroupAccount,
+    next_memory_warning_ms: u64,
+}
+
+impl ActiveCoordinator {
+    pub(super) fn new(
+        epoch: LeaderEpoch,
+        (config, memory): (GroupConfig, &GroupMemory),
+        replay: Replay,
+        topology: Arc<Topology>,
+        context: &StepContext,
+    ) -> ActiveCoordinator {
+        let coordinator = Coordinator::new(config, replay, topology, context);
+        ActiveCoordinator {
+            epoch,
+            memory: memory.new_account(coordinator.memory_bytes()),
+            coordinator,
+            next_memory_warning_ms: 0,
+        }
+    }
+
+    pub(super) fn step(
+        &mut self,
+        context: &DriverContext,
+        inputs: impl IntoIterator<Item = Input>,
+    ) -> Vec<DriverOutput> {
+        self.coordinator.set_memory_context(MemoryContext {
+            other_bytes: self.memory.other_bytes(),
+            stored_bytes: self.memory.stored_bytes(),
+            is_restoring: context.is_restoring,
+        });
+        let outputs = self.coordinator.step(&context.step, inputs);
+        self.memory.set(self.coordinator.memory_bytes());
+        if context.is_restoring {
+            self.memory.count_as_stored();
+        }
+        let translate = |output| match output {
+            Output::Append { base_offset, batch } => {
+                DriverOutput::Append(conditional_append(base_offset, batch))
+            }
+            // Without a lease, another broker may already coordinate these groups.
+            Output::Response(ticket, Ok(_)) if context.step.lease_expired => super::reject(ticket),
+            Output::Response(ticket, response) => {
+                self.warn_if_out_of_memory(&response, context.step.now.monotonic_ms);
+                DriverOutput::Response(ticket, response)
+            }
+            Output::Assigned { group, member, .. } => DriverOutput::Assigned { group, member },
+            Output::AdvanceLogStart(start) => DriverOutput::AdvanceLogStart(start),
+        };
+        outputs.into_iter().map(translate).collect()
+    }
+
+    /// Rejects all pending requests.
+    pub(super) fn abandon(self) -> impl Iterator<Item = DriverOutput> {
+        let outputs = self.coordinator.abandon().into_iter();
+        outputs.filter_map(|output| match output {
+            Output::Response(ticket, _) => Some(super::reject(ticket)),
+            _ => None,
+        })
+    }
+
+    /// Logs a rate-limited warning if a request hit the group memory limit. Kafka clients receive
+    /// only an error code, so the broker's log is the only place that shows the remedy.
+    fn warn_if_out_of_memory(&mut self, response: &Result<Response, Rejection>, now_ms: u64) {
+        let is_limit = |error: &&Rejection| matches!(error, Rejection::MemoryLimitExceeded { .. });
+        let error = match response {
+            Ok(
+                Response::Partitions(results)
+                | Response::Classic(classic::Response::Committed(results)),
+            ) => results
+                .iter()
+                .filter_map(|result| result.as_ref().err())
+                .find(is_limit),
+            other => other.as_ref().err().filter(is_limit),
+        };
+        if let Some(error) = error
+            && now_ms >= self.next_memory_warning_ms
+        {
+            self.next_memory_warning_ms = now_ms + MEMORY_WARNING_INTERVAL_MS;
+            tracing::warn!(%error, "rejected a consumer group request");
+        }
+    }
+}
+
+/// The expected offset makes all appends after a rejected one fail too, so the log has no gaps.
+fn conditional_append(base_offset: Offset, batch: Batch) -> Append {
+    Append {
+        ticket: Ticket(0),
+        batch,
+        acks: Acks::All,
+        expected_offset: Some(base_offset),
+        order: None,
+        duplicate_match: DuplicateMatch::SameBytes,
+        pipeline: PipelinePosition::Unknown,
+    }
+}

@@ -1,0 +1,79 @@
+//! The context, inputs and outputs of a [`Driver`](super::Driver).
+
+use std::sync::Arc;
+
+use headwater_record::{LeaderEpoch, Offset};
+
+use crate::group::{GroupKey, Input, LoadError, MemberId, Rejection, Replay, Response, Topology};
+use crate::replica::{self, Append, StepContext, Ticket};
+
+/// The broker's state at the start of a step.
+#[derive(Clone, Copy, Debug)]
+pub struct DriverContext {
+    pub step: StepContext,
+    /// From [`led_epoch`](crate::group::led_epoch). The image may be ahead of the replica.
+    pub led_epoch: Option<LeaderEpoch>,
+    pub replica: ReplicaStatus,
+    /// See [`MemoryContext::is_restoring`](crate::group::MemoryContext::is_restoring).
+    pub is_restoring: bool,
+}
+
+impl DriverContext {
+    /// Returns the leader epoch and the high watermark, if image and replica agree that this broker
+    /// leads. A follower's high watermark may cover other records than the coordinator wrote.
+    pub(super) fn leadership(&self) -> Option<(LeaderEpoch, Offset)> {
+        match self.replica {
+            ReplicaStatus::Serving {
+                epoch,
+                high_watermark,
+            } if self.led_epoch == Some(epoch) => Some((epoch, high_watermark)),
+            _ => None,
+        }
+    }
+}
+
+/// The published state of the local replica of a groups partition.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ReplicaStatus {
+    /// The log is being opened, which includes recovery.
+    Opening,
+    /// The log could not be opened, or was closed.
+    Offline,
+    /// The replica does not exist yet, follows, or leads with a log that may be incomplete.
+    NotServing,
+    /// See [`Replica::leader_epoch`](crate::replica::Replica::leader_epoch).
+    Serving {
+        epoch: LeaderEpoch,
+        high_watermark: Offset,
+    },
+}
+
+/// An input to the driver.
+#[derive(Debug)]
+pub enum DriverInput {
+    /// A request, a cancellation or a new topology for the coordinator.
+    Coordinator(Input),
+    /// The result of [`DriverOutput::Load`], with the current topology.
+    Loaded(Result<Replay, LoadError>, Arc<Topology>),
+    /// The result of a [`DriverOutput::Append`]. Each append must get exactly one.
+    Appended(Result<(), replica::Rejection>),
+    /// The broker is shutting down.
+    Stop,
+}
+
+/// An action for the broker. Actions must be started in order.
+#[derive(Debug)]
+pub enum DriverOutput {
+    /// Runs [`Replay::load`] on the view that was published with this step's [`ReplicaStatus`].
+    Load,
+    /// Passes an append to the local replica. The caller replaces the ticket.
+    Append(Append),
+    /// Each request gets exactly one response, unless it was cancelled.
+    Response(Ticket, Result<Response, Rejection>),
+    /// See [`Output::Assigned`](crate::group::Output::Assigned).
+    Assigned { group: GroupKey, member: MemberId },
+    /// Deletes the records before this offset. A failure only lengthens the next replay.
+    AdvanceLogStart(Offset),
+    /// Frees a part of the disk reserve, so that consumers can commit on a full disk.
+    ReleaseReserve,
+}

@@ -1,0 +1,94 @@
+//! Finds a group's coordinator in the metadata, and decides when the groups topic is created.
+
+use headwater_log::PartitionKey;
+use headwater_record::LeaderEpoch;
+
+use super::{GroupKey, Progress, Rejection, Request, Response, classic};
+use crate::ids::{BrokerId, PartitionIdx};
+use crate::limits::GROUPS_TOPIC_PARTITIONS;
+use crate::metadata::{GROUPS_LEVEL, Image, KAFKA_LEVEL};
+
+/// The steps that the broker takes, in this order, before it sends a request to the coordinator.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Route {
+    /// The feature level to which the cluster must be raised.
+    pub feature_level: Option<u32>,
+    /// Whether the groups topic must be created.
+    pub creates_topic: bool,
+    /// The partition of the groups topic whose leader is the coordinator.
+    pub partition: PartitionIdx,
+}
+
+/// The result of [`look_up`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Lookup {
+    Coordinator(Route),
+    /// There is no groups topic, and the request would not store anything in it.
+    Respond(Result<Response, Rejection>),
+}
+
+/// Decides how a broker with this image handles a request. The groups topic is created on first
+/// use, because older broker versions cannot read it.
+pub fn look_up(image: &Image, group: &GroupKey, request: &Request) -> Lookup {
+    let creates_topic = image.groups_topic().is_none();
+    if creates_topic && let Some(response) = response_without_topic(group, request) {
+        return Lookup::Respond(response);
+    }
+    let kafka_level = needs_kafka_level(group, request).then_some(KAFKA_LEVEL);
+    Lookup::Coordinator(Route {
+        feature_level: kafka_level.max(creates_topic.then_some(GROUPS_LEVEL)),
+        creates_topic,
+        partition: group.partition(GROUPS_TOPIC_PARTITIONS),
+    })
+}
+
+/// Returns the key of a partition of the groups topic, once that exists.
+pub fn partition_key(image: &Image, partition: PartitionIdx) -> Option<PartitionKey> {
+    Some(image.groups_topic()?.partition(partition))
+}
+
+/// Returns the broker that coordinates the groups of a partition, unless it has no leader.
+pub fn coordinator_of(image: &Image, partition: PartitionIdx) -> Option<BrokerId> {
+    image.partition(partition_key(image, partition)?)?.leader
+}
+
+/// Returns the leader epoch under which `broker` coordinates the groups of a partition, if it does.
+pub fn led_epoch(image: &Image, broker: BrokerId, partition: PartitionIdx) -> Option<LeaderEpoch> {
+    let partition = image.partition(partition_key(image, partition)?)?;
+    (partition.leader == Some(broker)).then_some(partition.leader_epoch)
+}
+
+fn response_without_topic(
+    group: &GroupKey,
+    request: &Request,
+) -> Option<Result<Response, Rejection>> {
+    match request {
+        Request::Join(_) | Request::Commit { .. } | Request::Classic(_) => None,
+        Request::FetchOffsets { partitions } => {
+            let partitions = partitions.iter().flatten();
+            let no_offsets = partitions.map(|&partition| (partition, Progress::NoOffset));
+            Some(Ok(Response::Offsets(no_offsets.collect())))
+        }
+        Request::Heartbeat(_)
+        | Request::Leave(_)
+        | Request::DeleteOffsets(_)
+        | Request::Describe
+        | Request::Delete => {
+            let group = group.clone();
+            Some(Err(Rejection::GroupNotFound { group }))
+        }
+    }
+}
+
+/// Whether the request needs the feature level `KAFKA_LEVEL`. Older brokers cannot replay a group
+/// with an empty name, and would read a sentinel (a negative offset committed by a Kafka client) as
+/// offset 0.
+fn needs_kafka_level(group: &GroupKey, request: &Request) -> bool {
+    match request {
+        Request::Commit { offsets, .. }
+        | Request::Classic(classic::Request::Commit { offsets, .. }) => {
+            group.name().is_empty() || offsets.iter().any(|(_, it)| it.sentinel.is_some())
+        }
+        _ => false,
+    }
+}
