@@ -82,12 +82,15 @@ const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-core",
         internal: &["headwater-log", "headwater-record", "headwater-settings"],
+        // immutable-chunkmap: successive metadata images share their unchanged parts.
         // prost: for messages that the core itself keeps on disk, never for the wire contract.
         // regex: groups subscribe to topics by pattern, and matching takes time linear in the
         // name's length.
         // strsim: the error for an unknown topic suggests the most similar existing name.
         external: Only(&[
             "bytes",
+            "crc-fast",
+            "immutable-chunkmap",
             "prost",
             "regex",
             "strsim",

@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_log::Log;
+use headwater_log::{Log, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::impairment::Impairment;
 use super::tier::TierHead;
 use super::topic_config::TopicConfig;
 use crate::ids::{
-    BrokerEpoch, BrokerId, ClusterId, IncarnationId, Peer, ProducerId, Revision, StorageId, TopicId,
+    BrokerEpoch, BrokerId, ClusterId, IncarnationId, PartitionIdx, Peer, ProducerId, Revision,
+    StorageId, TopicId,
 };
 use crate::names::TopicName;
 
@@ -116,6 +117,12 @@ pub struct Topic {
 }
 
 impl Topic {
+    /// Returns every partition with its storage key.
+    pub fn keyed_partitions(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
+        let keys = (0..).map(|index| self.id.partition(PartitionIdx(index)));
+        keys.zip(&self.partitions)
+    }
+
     /// Returns the number of replicas per partition once all moves are complete.
     pub fn final_replica_count(&self) -> usize {
         self.partitions

@@ -3,6 +3,7 @@
 mod admin_state;
 mod assignments;
 mod brokers;
+mod diff;
 mod disruption;
 mod elections;
 mod groups;
@@ -23,21 +24,22 @@ mod tests;
 mod tier;
 mod topics;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 
+pub use self::diff::TopicChange;
 use super::applied::Applied;
 use super::command::{Command, FEATURE_LEVEL, FormCluster, KAFKA_LEVEL};
 use super::entities::{
     Broker, Cluster, DeletedTopic, DisruptionToken, NamedProducer, Partition, Topic, TopicDefaults,
 };
 use super::rejected::Rejected;
+use super::shared_map::SharedMap;
 use super::tier::RestoredFrom;
 use super::topic_config::EffectiveConfig;
-use crate::ids::{BrokerId, PartitionIdx, ProducerId, Revision, StorageId, TopicId};
+use crate::ids::{BrokerId, ProducerId, Revision, StorageId, TopicId};
 use crate::names::{ProducerName, TopicName};
 
 /// The cluster's metadata after a sequence of commands. It depends only on those commands, so all
@@ -48,18 +50,18 @@ pub struct Image {
     pub(super) revision: Revision,
     pub(super) feature_level: u32,
     pub(super) cluster: Option<Cluster>,
-    pub(super) brokers: BTreeMap<BrokerId, Broker>,
+    pub(super) brokers: SharedMap<BrokerId, Broker>,
     /// Ids of permanently removed brokers, keyed by the id of their data directory.
-    pub(super) retired_brokers: BTreeMap<StorageId, BrokerId>,
-    pub(super) topics: BTreeMap<TopicName, Arc<Topic>>,
+    pub(super) retired_brokers: SharedMap<StorageId, BrokerId>,
+    pub(super) topics: SharedMap<TopicName, Arc<Topic>>,
     /// The internal topic that stores consumer groups. It is kept out of `topics`, so that lookups
     /// by name and listings do not return it.
     pub(super) groups_topic: Option<Arc<Topic>>,
     pub(super) topic_defaults: Option<TopicDefaults>,
     /// Maps the id of each topic in `topics` to its name.
-    pub(super) topic_names: BTreeMap<TopicId, TopicName>,
-    pub(super) deleted_topics: BTreeMap<TopicId, DeletedTopic>,
-    pub(super) named_producers: Arc<BTreeMap<ProducerName, NamedProducer>>,
+    pub(super) topic_names: SharedMap<TopicId, TopicName>,
+    pub(super) deleted_topics: SharedMap<TopicId, Arc<DeletedTopic>>,
+    pub(super) named_producers: SharedMap<ProducerName, NamedProducer>,
     pub(super) next_broker_id: BrokerId,
     pub(super) next_producer_id: ProducerId,
     /// The initial leader epoch of new partitions. It exceeds the epochs of deleted topics, because
@@ -67,6 +69,9 @@ pub struct Image {
     pub(super) first_leader_epoch: LeaderEpoch,
     pub(super) restored_from: Option<RestoredFrom>,
     pub(super) disruption_token: Option<DisruptionToken>,
+    /// The user topics with a partition that is moving, has no leader, or has replicas that may
+    /// have lost writes. Derived, so that frequent commands need not visit the other topics.
+    pub(super) unsettled: SharedMap<TopicName, ()>,
 }
 
 impl Default for Image {
@@ -75,19 +80,20 @@ impl Default for Image {
             revision: Revision(0),
             feature_level: FEATURE_LEVEL,
             cluster: None,
-            brokers: BTreeMap::new(),
-            retired_brokers: BTreeMap::new(),
-            topics: BTreeMap::new(),
+            brokers: SharedMap::default(),
+            retired_brokers: SharedMap::default(),
+            topics: SharedMap::default(),
             groups_topic: None,
             topic_defaults: None,
-            topic_names: BTreeMap::new(),
-            deleted_topics: BTreeMap::new(),
-            named_producers: Arc::default(),
+            topic_names: SharedMap::default(),
+            deleted_topics: SharedMap::default(),
+            named_producers: SharedMap::default(),
             next_broker_id: BrokerId(1),
             next_producer_id: ProducerId(1),
             first_leader_epoch: LeaderEpoch(0),
             restored_from: None,
             disruption_token: None,
+            unsettled: SharedMap::default(),
         }
     }
 }
@@ -100,6 +106,7 @@ impl Image {
             return Err(Rejected::NotFormed);
         }
         self.check_feature_level(command)?;
+        let before = self.clone();
         let applied = match command {
             Command::FormCluster(form) => self.form_cluster(form)?,
             Command::RegisterBroker(register) => {
@@ -151,6 +158,7 @@ impl Image {
         if applied.changes_image() {
             self.revision = self.next_revision();
         }
+        self.update_derived(&before);
         Ok(applied)
     }
 
@@ -246,6 +254,11 @@ impl Image {
         self.topics.values().map(Arc::as_ref)
     }
 
+    /// Returns the number of user topics.
+    pub fn topic_count(&self) -> usize {
+        self.topics.len()
+    }
+
     /// Returns the user topics, followed by the groups topic.
     pub fn all_topics(&self) -> impl Iterator<Item = &Topic> {
         self.topics().chain(self.groups_topic.as_deref())
@@ -253,11 +266,7 @@ impl Image {
 
     /// Returns every partition with its storage key.
     pub fn all_partitions(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
-        self.all_topics().flat_map(|topic| {
-            (0..)
-                .zip(&topic.partitions)
-                .map(|(index, partition)| (topic.id.partition(PartitionIdx(index)), partition))
-        })
+        self.all_topics().flat_map(Topic::keyed_partitions)
     }
 
     /// Returns the cluster-wide topic defaults, or `None` if each broker uses its own.
@@ -293,7 +302,7 @@ impl Image {
     pub fn deleted_topics(&self) -> impl Iterator<Item = (TopicId, &DeletedTopic)> {
         self.deleted_topics
             .iter()
-            .map(|(id, deleted)| (*id, deleted))
+            .map(|(id, deleted)| (*id, deleted.as_ref()))
     }
 
     /// Returns an image with only the cluster and one user topic, as stored in the bucket for each
@@ -319,7 +328,7 @@ impl Image {
         Revision(self.revision.0 + 1)
     }
 
-    /// As [`Image::all_topics`].
+    /// As [`Image::all_topics`]. Only for commands that may change any topic.
     fn all_topics_mut(&mut self) -> impl Iterator<Item = &mut Arc<Topic>> {
         self.topics.values_mut().chain(&mut self.groups_topic)
     }

@@ -23,6 +23,7 @@ mod moves;
 mod racks;
 mod rejected;
 mod repair;
+mod shared_map;
 #[cfg(test)]
 pub(crate) mod testing;
 mod tier;
@@ -45,7 +46,7 @@ pub use entities::{
 };
 pub use error::MetadataError;
 pub use identity::{Identity, StartupState};
-pub use image::Image;
+pub use image::{Image, TopicChange};
 pub use impairment::Impairment;
 pub use in_sync::{AlterIsr, IsrChange, IsrChangeRejected, IsrChangeResults};
 pub use kafka_config::{KAFKA_KEYS, KafkaConfigError, KafkaKey, KafkaValues, Syntax};

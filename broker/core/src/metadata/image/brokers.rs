@@ -36,11 +36,9 @@ impl Image {
         }
         self.check_registration(register)?;
         let keeps_rack = register.rack.is_empty() && self.feature_level >= OPERATOR_LEVEL;
-        let id = match self
-            .brokers
-            .values_mut()
-            .find(|broker| broker.storage == register.storage)
-        {
+        let known = self.brokers().find(|it| it.storage == register.storage);
+        let known = known.map(|broker| broker.id);
+        let id = match known.and_then(|id| self.brokers.get_mut(&id)) {
             Some(broker) if broker.incarnation == incarnation => {
                 broker.addresses = register.addresses.clone();
                 if !keeps_rack {

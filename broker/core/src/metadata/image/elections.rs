@@ -6,7 +6,7 @@ use headwater_log::PartitionKey;
 
 use super::Image;
 use super::live::LiveBrokers;
-use crate::ids::{BrokerId, Peer};
+use crate::ids::{BrokerId, Peer, TopicId};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::LostWrites;
 use crate::metadata::entities::{Partition, Topic};
@@ -97,13 +97,15 @@ impl Image {
         let has_last_known = |partition: &Partition| {
             partition.leader == Some(leader) && !partition.last_known.is_empty()
         };
-        for topic in self.all_topics_mut() {
-            if topic.partitions.iter().any(has_last_known) {
-                Arc::make_mut(topic)
-                    .partitions
-                    .iter_mut()
-                    .filter(|partition| has_last_known(partition))
-                    .for_each(|partition| partition.last_known.clear());
+        let affected: Vec<TopicId> = self
+            .unsettled_topics()
+            .filter(|topic| topic.partitions.iter().any(has_last_known))
+            .map(|topic| topic.id)
+            .collect();
+        for id in affected {
+            let topic = Arc::make_mut(self.topic_mut(id).expect("the topic exists"));
+            for partition in topic.partitions.iter_mut().filter(|it| has_last_known(it)) {
+                partition.last_known.clear();
             }
         }
     }

@@ -9,14 +9,15 @@ use super::elections::ElectionSettings;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::LOG_ENDS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
-use crate::metadata::entities::Partition;
+use crate::metadata::entities::{Partition, Topic};
 use crate::metadata::log_ends::ReportLogEnds;
 use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Returns the partitions that wait for this broker's log end.
     pub fn awaited_log_ends(&self, broker: BrokerId) -> impl Iterator<Item = PartitionKey> {
-        self.all_partitions()
+        self.unsettled_topics()
+            .flat_map(Topic::keyed_partitions)
             .filter(move |(_, partition)| partition.awaits_log_end_from(broker))
             .map(|(key, _)| key)
     }

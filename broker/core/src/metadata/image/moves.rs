@@ -15,7 +15,7 @@ use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{KAFKA_LEVEL, SAFETY_LEVEL};
-use crate::metadata::entities::{Broker, Partition};
+use crate::metadata::entities::{Broker, Partition, Topic};
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::rejected::Rejected;
 
@@ -39,7 +39,7 @@ impl Image {
             }
         }
         self.update_groups_replication_factor();
-        self.advance_moves();
+        self.start_moves(moves.moves.iter().map(|it| TopicId(it.partition.topic)));
         Ok(if *self == before {
             Applied::NoChange
         } else {
@@ -111,10 +111,20 @@ impl Image {
     /// has the maximum number of replicas catching up. A reassignment completes once all its target
     /// replicas are in sync.
     pub(super) fn advance_moves(&mut self) {
+        self.start_moves([]);
+    }
+
+    /// Like [`Image::advance_moves`], after the current command has set move targets in `topics`.
+    pub(super) fn start_moves(&mut self, topics: impl IntoIterator<Item = TopicId>) {
+        let targeted = topics.into_iter().filter_map(|id| self.topic_by_id(id));
+        let mut moving: Vec<&Topic> = self.unsettled_topics().chain(targeted).collect();
+        // The order decides which moves start first, so commands of older levels depend on it.
+        moving.sort_by_key(|topic| (self.groups_topic() == Some(topic.id), &topic.name));
+        moving.dedup_by_key(|topic| topic.id);
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let mut catching_up: BTreeMap<BrokerId, usize> = BTreeMap::new();
-        let moving = self.all_topics().flat_map(|topic| &topic.partitions);
-        for id in moving.flat_map(Partition::catching_up_replicas) {
+        let partitions = moving.iter().flat_map(|topic| &topic.partitions);
+        for id in partitions.flat_map(Partition::catching_up_replicas) {
             *catching_up.entry(id).or_default() += 1;
         }
         let raises_epoch = planted::substitute(
@@ -123,14 +133,12 @@ impl Image {
             false,
         );
         let (mut added, mut removed) = (Vec::new(), Vec::new());
-        for topic in self.all_topics_mut() {
-            let can_advance = |partition: &Partition| {
-                partition.has_new_replicas() || partition.is_move_caught_up()
-            };
-            if !topic.partitions.iter().any(can_advance) {
-                continue;
-            }
-            let topic = Arc::make_mut(topic);
+        let can_advance =
+            |partition: &Partition| partition.has_new_replicas() || partition.is_move_caught_up();
+        moving.retain(|topic| topic.partitions.iter().any(can_advance));
+        let advancing: Vec<TopicId> = moving.iter().map(|topic| topic.id).collect();
+        for id in advancing {
+            let topic = Arc::make_mut(self.topic_mut(id).expect("the topic exists"));
             let settings = ElectionSettings::of(topic, durability);
             for partition in topic
                 .partitions

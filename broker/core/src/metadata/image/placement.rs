@@ -200,12 +200,12 @@ impl Image {
     /// Starts the reassignments of a plan.
     pub(super) fn apply_replica_plan(
         &mut self,
-        topic: TopicId,
+        id: TopicId,
         replication_factor: u32,
         plan: Vec<Vec<BrokerId>>,
     ) {
         let level = self.feature_level;
-        let topic = self.topic_mut(topic).expect("the plan is for a topic");
+        let topic = self.topic_mut(id).expect("the plan is for a topic");
         let topic = Arc::make_mut(topic);
         topic.replication_factor = replication_factor;
         topic.default_min_in_sync_is_two &= replication_factor > 2;
@@ -217,7 +217,7 @@ impl Image {
             };
             partition.set_move_target(target, level);
         }
-        self.advance_moves();
+        self.start_moves([id]);
     }
 }
 

@@ -1,7 +1,6 @@
 //! Allocation of producer ids and epochs.
 
 use std::ops::Range;
-use std::sync::Arc;
 
 use super::Image;
 use super::brokers::invalid;
@@ -52,11 +51,10 @@ impl Image {
             epoch,
             last_used_ms: existing.map_or(*time_ms, |existing| existing.last_used_ms.max(*time_ms)),
         };
-        let named_producers = Arc::make_mut(&mut self.named_producers);
         if let Some(name) = evicted {
-            named_producers.remove(&name);
+            self.named_producers.remove(&name);
         }
-        named_producers.insert(name.clone(), producer);
+        self.named_producers.insert(name.clone(), producer);
         Ok(producer)
     }
 

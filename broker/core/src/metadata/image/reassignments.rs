@@ -88,7 +88,7 @@ impl Image {
         for id in resized {
             self.update_replication_factor(id);
         }
-        self.advance_moves();
+        self.start_moves(moves.moves.iter().map(|it| TopicId(it.partition.topic)));
         Ok(if *self == before {
             Applied::NoChange
         } else {

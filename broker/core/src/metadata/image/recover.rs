@@ -7,6 +7,7 @@ use crate::ids::BrokerId;
 use crate::limits::{RECOVERY_BROKER_ID_GAP, RECOVERY_GAP, RECOVERY_LEADER_EPOCH_GAP};
 use crate::metadata::entities::AdminState;
 use crate::metadata::rejected::Rejected;
+use crate::metadata::shared_map::SharedMap;
 
 impl Image {
     /// Retires every other broker and makes `survivor` the only replica of every partition. Each
@@ -48,7 +49,7 @@ impl Image {
             self.retire_broker(broker)?;
         }
         self.disruption_token = None;
-        self.named_producers = Arc::default();
+        self.named_producers = SharedMap::default();
         self.revision.0 += RECOVERY_GAP;
         self.next_producer_id.0 = self
             .next_producer_id
@@ -56,6 +57,7 @@ impl Image {
             .saturating_add_unsigned(RECOVERY_GAP);
         self.next_broker_id.0 += RECOVERY_BROKER_ID_GAP;
         self.first_leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
+        self.rebuild_derived();
         Ok(self)
     }
 }

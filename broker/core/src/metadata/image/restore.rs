@@ -1,6 +1,5 @@
 //! Builds the image of a cluster that is restored from another cluster's snapshot and tier.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
@@ -40,28 +39,23 @@ impl Image {
             adopted: false,
         });
         let revision = snapshot.next_revision();
-        let topics = snapshot.topics.into_iter().map(|(name, mut topic)| {
-            clear_replicas(Arc::make_mut(&mut topic));
-            (name, topic)
-        });
-        Image {
+        let mut image = Image {
             revision,
             feature_level: FEATURE_LEVEL,
             cluster: Some(cluster),
-            brokers: BTreeMap::new(),
-            retired_brokers: BTreeMap::new(),
-            topics: topics.collect(),
-            groups_topic: None,
-            topic_defaults: None,
+            topics: snapshot.topics,
             topic_names: snapshot.topic_names,
-            deleted_topics: BTreeMap::new(),
-            named_producers: Arc::default(),
             next_broker_id: snapshot.next_broker_id,
             next_producer_id: snapshot.next_producer_id.max(next_producer_min),
             first_leader_epoch: snapshot.first_leader_epoch,
             restored_from,
-            disruption_token: None,
+            ..Image::default()
+        };
+        for topic in image.all_topics_mut() {
+            clear_replicas(Arc::make_mut(topic));
         }
+        image.rebuild_derived();
+        image
     }
 
     /// Copies a topic from another image, without its replicas. It replaces any topic with the same
@@ -86,9 +80,11 @@ impl Image {
             partition.offline.clear();
             partition.last_known.clear();
         }
+        let before = self.clone();
         self.revision = self.revision.max(topic.revision);
         self.topic_names.insert(topic.id, topic.name.clone());
         self.topics.insert(topic.name.clone(), Arc::new(topic));
+        self.update_derived(&before);
         same_name
     }
 
@@ -100,8 +96,10 @@ impl Image {
     /// Removes a topic without leaving a deleted-topic marker. This bypasses the metadata log, so
     /// use it only before a metadata backend owns the image.
     pub fn remove_topic(&mut self, id: TopicId) {
+        let before = self.clone();
         if let Some(name) = self.topic_names.remove(&id) {
             self.topics.remove(&name);
+            self.update_derived(&before);
         }
     }
 

@@ -1,5 +1,7 @@
 //! Commands for tier heads, tier deletion and adoption.
 
+use std::sync::Arc;
+
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 
@@ -84,7 +86,7 @@ impl Image {
     }
 
     pub(super) fn confirm_tier_deleted(&mut self, id: TopicId) -> Applied {
-        let Some(deleted) = self.deleted_topics.get_mut(&id) else {
+        let Some(deleted) = self.deleted_topics.get_mut(&id).map(Arc::make_mut) else {
             return Applied::NoChange;
         };
         if !deleted.tiered {

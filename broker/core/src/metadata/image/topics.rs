@@ -281,7 +281,7 @@ impl Image {
             tiered: delete.tiered || !heads.is_empty(),
             heads,
         };
-        self.deleted_topics.insert(id, deleted);
+        self.deleted_topics.insert(id, Arc::new(deleted));
         self.drop_if_confirmed(id);
         Ok(Applied::TopicDeleted {
             id,
@@ -324,7 +324,7 @@ impl Image {
     }
 
     pub(super) fn confirm_topic_deleted(&mut self, id: TopicId, broker: BrokerId) -> Applied {
-        let Some(deleted) = self.deleted_topics.get_mut(&id) else {
+        let Some(deleted) = self.deleted_topics.get_mut(&id).map(Arc::make_mut) else {
             return Applied::NoChange;
         };
         if !deleted.pending_brokers.remove(&broker) {
@@ -336,7 +336,7 @@ impl Image {
     /// Drops the deleted-topic marker once all brokers and the tier have confirmed.
     pub(super) fn drop_if_confirmed(&mut self, id: TopicId) -> Applied {
         let is_confirmed =
-            |deleted: &DeletedTopic| deleted.pending_brokers.is_empty() && !deleted.tiered;
+            |deleted: &Arc<DeletedTopic>| deleted.pending_brokers.is_empty() && !deleted.tiered;
         let last = self.deleted_topics.get(&id).is_some_and(is_confirmed);
         if last {
             self.deleted_topics.remove(&id);

@@ -304,13 +304,15 @@ fn image() -> Image {
             first_storage: STORAGE,
         }),
         brokers: (1..=3).map(|id| (BrokerId(id), broker(id))).collect(),
-        retired_brokers: [(STORAGE, BrokerId(4))].into(),
-        topics: [(name("orders"), topic(1, name("orders")))].into(),
+        retired_brokers: [(STORAGE, BrokerId(4))].into_iter().collect(),
+        topics: [(name("orders"), topic(1, name("orders")))]
+            .into_iter()
+            .collect(),
         groups_topic: Some(topic(2, TopicName::groups_topic())),
         topic_defaults: Some(topic_defaults()),
-        topic_names: [(topic_id(1), name("orders"))].into(),
-        deleted_topics: [(topic_id(3), tombstone)].into(),
-        named_producers: Arc::new([(producer_name, producer)].into()),
+        topic_names: [(topic_id(1), name("orders"))].into_iter().collect(),
+        deleted_topics: [(topic_id(3), Arc::new(tombstone))].into_iter().collect(),
+        named_producers: [(producer_name, producer)].into_iter().collect(),
         next_broker_id: BrokerId(5),
         next_producer_id: ProducerId(1_000),
         first_leader_epoch: LeaderEpoch(13),
@@ -322,6 +324,7 @@ fn image() -> Image {
             broker: BROKER,
             expire_time_ms: TIME_MS,
         }),
+        ..Image::default()
     }
 }
 

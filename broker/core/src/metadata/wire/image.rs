@@ -1,6 +1,5 @@
 //! The persisted form of an image.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use prost::Message as _;
@@ -119,17 +118,10 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
         revision: Revision(message.revision),
         feature_level: message.feature_level,
         cluster: message.cluster.as_ref().map(read_cluster).transpose()?,
-        brokers: BTreeMap::new(),
-        retired_brokers: BTreeMap::new(),
-        topics: BTreeMap::new(),
-        groups_topic: None,
         topic_defaults: message
             .topic_defaults
             .map(pb::TopicDefaults::read)
             .transpose()?,
-        topic_names: BTreeMap::new(),
-        deleted_topics: BTreeMap::new(),
-        named_producers: Arc::default(),
         next_broker_id: BrokerId(message.next_broker),
         next_producer_id: ProducerId(message.next_producer),
         first_leader_epoch: LeaderEpoch(message.first_leader_epoch),
@@ -142,6 +134,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             .as_ref()
             .map(read_restored_from)
             .transpose()?,
+        ..Image::default()
     };
     for broker in message.brokers {
         let broker = read_broker(broker)?;
@@ -181,9 +174,8 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     }
     for deletion_marker in message.deletion_markers {
         let (id, deletion_marker) = deletion_marker.read()?;
-        image.deleted_topics.insert(id, deletion_marker);
+        image.deleted_topics.insert(id, Arc::new(deletion_marker));
     }
-    let mut named_producers = BTreeMap::new();
     for named in message.named_producers {
         let epoch =
             i16::try_from(named.epoch).map_err(|_| malformed("producer epoch", named.epoch))?;
@@ -192,9 +184,11 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             epoch,
             last_used_ms: named.last_used_ms,
         };
-        named_producers.insert(producer_name(&named.name)?, producer);
+        image
+            .named_producers
+            .insert(producer_name(&named.name)?, producer);
     }
-    image.named_producers = Arc::new(named_producers);
+    image.rebuild_derived();
     Ok(image)
 }
 

@@ -8,6 +8,7 @@ use super::{WireError, id, malformed, topic_name};
 use crate::ids::{BrokerId, Revision, TopicId};
 use crate::limits::COUNTER_MAX;
 use crate::metadata::entities::{Broker, DeletedTopic, Partition, Topic, TopicDefaults};
+use crate::metadata::shared_map::SharedMap;
 use crate::metadata::tier::TierHead;
 use crate::names::TopicName;
 use crate::pb::metadata as pb;
@@ -99,7 +100,7 @@ impl pb::Topic {
     pub(super) fn read(
         self,
         name: TopicName,
-        brokers: &mut BTreeMap<BrokerId, Broker>,
+        brokers: &mut SharedMap<BrokerId, Broker>,
     ) -> Result<Topic, WireError> {
         let mut partitions = Vec::with_capacity(self.partitions.len());
         for partition in self.partitions {

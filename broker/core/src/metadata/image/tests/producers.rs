@@ -71,7 +71,7 @@ fn a_name_keeps_its_id_until_the_epochs_are_exhausted() {
         "{earlier}"
     );
     let name = ProducerName::parse("shop/p", "").unwrap();
-    let producers = Arc::make_mut(&mut image.named_producers);
+    let producers = &mut image.named_producers;
     producers.get_mut(&name).unwrap().epoch = i16::MAX;
     assert_eq!(
         image.apply(&init(NOW_MS)),
@@ -92,7 +92,7 @@ fn cluster_at_producer_limit() -> Image {
         };
         (name, producer)
     };
-    image.named_producers = Arc::new((0..NAMED_PRODUCERS_MAX).map(producer).collect());
+    image.named_producers = (0..NAMED_PRODUCERS_MAX).map(producer).collect();
     image.next_producer_id = ProducerId(1 + NAMED_PRODUCERS_MAX as i64);
     image
 }
@@ -138,7 +138,7 @@ fn names_without_a_last_use_time_are_evicted_first_oldest_first() {
     let mut image = cluster_at_producer_limit();
     for name in ["p7", "p5"] {
         let name = ProducerName::parse(name, "shop").unwrap();
-        let producers = Arc::make_mut(&mut image.named_producers);
+        let producers = &mut image.named_producers;
         producers.get_mut(&name).unwrap().last_used_ms = 0;
     }
     for (new, evicted) in [("new", "p5"), ("newer", "p7")] {

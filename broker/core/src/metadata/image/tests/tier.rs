@@ -287,7 +287,7 @@ fn a_deleted_topic_waits_for_the_tier_if_it_has_a_head_or_the_proposer_has_a_tie
 fn heads_of_deleted_topics_are_bounded() {
     let mut image = tiered_image();
     image.apply(&delete(true)).unwrap();
-    let deleted = image.deleted_topics.get_mut(&topic_id(1)).unwrap();
+    let deleted = Arc::make_mut(image.deleted_topics.get_mut(&topic_id(1)).unwrap());
     let heads_max = DELETED_TOPIC_HEADS_MAX as u32;
     deleted.heads = (0..heads_max).map(|index| (index, head(1, 0, 1))).collect();
     create_topic(&mut image, "next", 2, 1);
