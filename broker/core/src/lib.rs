@@ -8,6 +8,7 @@
 //! - [`reason`]: error reasons of rejected requests.
 //! - [`replica`]: one partition on one broker.
 //! - [`role`]: the role that the metadata assigns to a replica.
+//! - [`scrub`]: the background search for damaged records.
 
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
@@ -26,3 +27,4 @@ pub mod quorum;
 pub mod reason;
 pub mod replica;
 pub mod role;
+pub mod scrub;

@@ -191,3 +191,17 @@ pub const NEAREST_NAMES_COMPARED_MAX: usize = 1_000;
 /// Time for which a disruption token blocks other brokers from stopping. It covers the few seconds
 /// between an eviction and the fencing of the broker.
 pub const DISRUPTION_TOKEN_MS: i64 = 120_000;
+
+/// Maximum bytes that the scrub verifies in one step, unless one batch is larger.
+pub const SCRUB_STEP_BYTES_MAX: u64 = 1 << 20;
+/// At a low rate the scrub takes smaller steps, so that its reads are spread over each second.
+pub const SCRUB_STEPS_PER_SECOND_MIN: u64 = 8;
+/// Minimum charge for a step of the scrub. It limits the I/O operations spent on small segments.
+pub const SCRUB_STEP_COST_BYTES_MIN: u64 = 64 << 10;
+/// Delay of the scrub after a start, when the disk is busy with replicas that catch up.
+pub const SCRUB_START_DELAY_MS_MAX: u64 = 60_000;
+/// Interval at which a running scrub saves its progress: the most work that a restart repeats.
+pub const SCRUB_SAVE_MS_MAX: u64 = 10_000;
+/// After this many damaged ranges, a pass skips the rest of the replica. One is enough to start a
+/// repair, and each takes memory and a finding.
+pub const SCRUB_DAMAGED_RANGES_MAX: usize = 16;

@@ -18,6 +18,7 @@ pub mod suite;
 
 pub use os::OsDisk;
 
+use bytes::Bytes;
 use std::io;
 use std::path::{Component, Path};
 use std::sync::Arc;
@@ -27,6 +28,15 @@ pub trait Disk: Send + Sync + 'static {
     /// Opens a file for reading and writing. With `create`, creates it if absent (durable only
     /// after `sync_dir` of the parent). The parent must exist.
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>>;
+    /// Reads up to `len` bytes of a file from the device: fewer only at the end of the file. Sees
+    /// unsynced writes too. Unlike this default, [`OsDisk`] leaves the page cache as it is.
+    fn read_direct(&self, path: &Path, len: usize, position: u64) -> io::Result<Bytes> {
+        let mut bytes = vec![0; len];
+        let file = self.open(path, false)?;
+        let read = file.read_at_uncached(&mut bytes, position)?;
+        bytes.truncate(read);
+        Ok(bytes.into())
+    }
     /// Whether a file or directory of that name exists.
     fn exists(&self, path: &Path) -> io::Result<bool>;
     /// Returns the sorted entries of a directory: each name, and whether it is a directory.

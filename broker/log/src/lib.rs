@@ -64,4 +64,4 @@ pub use recovery::{RecoveryReport, TailTruncation};
 pub use sealed::{SealedSegment, SegmentContext};
 pub use seed::LogSeed;
 pub use trash::{TopicDisposition, Trash, TrashStep, quarantined};
-pub use view::{LogView, ReadSlice};
+pub use view::{LogView, ReadSlice, Verification, VerifyCursor};

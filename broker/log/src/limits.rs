@@ -57,6 +57,10 @@ pub(crate) const SMALL_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Read size of a scan.
 pub(crate) const SCAN_CHUNK_BYTES: usize = 1024 * 1024;
 
+/// Read size of a verification. It is small because some file systems block appends to a file
+/// during a direct read of it.
+pub(crate) const VERIFY_CHUNK_BYTES_MAX: usize = 128 * 1024;
+
 /// Maximum size of a non-blocking read from the page cache. Verifying and copying it takes about 50
 /// µs.
 pub const READ_NOWAIT_BYTES_MAX: usize = 256 * 1024;

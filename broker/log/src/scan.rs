@@ -5,10 +5,9 @@
 //! the context: the base offset must be the end of the previous batch, the epoch must match the
 //! epochs file at that offset, and the length must be within bounds.
 
-use crate::DiskFile;
-use crate::LogError;
 use crate::epochs::Epochs;
 use crate::limits::{BATCH_BYTES_MAX, SCAN_CHUNK_BYTES};
+use crate::{Disk, DiskFile, LogError};
 use bytes::Bytes;
 use headwater_record::{Batch, BatchHeader, Offset};
 use std::io;
@@ -26,9 +25,15 @@ enum ReadMode {
     Uncached,
 }
 
+enum Source {
+    File(Arc<dyn DiskFile>),
+    /// Reads by path, with [`Disk::read_direct`]. The [`ReadMode`] does not apply.
+    Direct(Arc<dyn Disk>),
+}
+
 /// Reads ranges of a file through a buffer of one large chunk.
 pub(crate) struct ChunkReader {
-    file: Arc<dyn DiskFile>,
+    source: Source,
     path: PathBuf,
     /// Nothing at or after this position is read.
     limit: u64,
@@ -36,18 +41,30 @@ pub(crate) struct ChunkReader {
     chunk_bytes: usize,
     chunk_position: u64,
     chunk: Bytes,
+    /// Total size of the direct reads.
+    read_bytes: u64,
 }
 
 impl ChunkReader {
     pub(crate) fn new(file: Arc<dyn DiskFile>, path: PathBuf, limit: u64) -> ChunkReader {
+        ChunkReader::with_source(Source::File(file), path, limit)
+    }
+
+    /// Reads from the device, without an open file and without changing the page cache.
+    pub(crate) fn direct(disk: Arc<dyn Disk>, path: PathBuf, limit: u64) -> ChunkReader {
+        ChunkReader::with_source(Source::Direct(disk), path, limit)
+    }
+
+    fn with_source(source: Source, path: PathBuf, limit: u64) -> ChunkReader {
         ChunkReader {
-            file,
+            source,
             path,
             limit,
             mode: ReadMode::Blocking,
             chunk_bytes: SCAN_CHUNK_BYTES,
             chunk_position: 0,
             chunk: Bytes::new(),
+            read_bytes: 0,
         }
     }
 
@@ -77,24 +94,45 @@ impl ChunkReader {
         }
         let remaining = self.limit.saturating_sub(position);
         let wanted = (len.max(self.chunk_bytes) as u64).min(remaining) as usize;
+        let read = match &self.source {
+            Source::File(file) => self.read_file(&**file, position, wanted).map(Bytes::from),
+            Source::Direct(disk) => {
+                // No cache absorbs a repeated read, so keep the part that is already buffered.
+                // That takes a copy, which is not worth its memory for a large batch.
+                let chunk_end = self.chunk_position + self.chunk.len() as u64;
+                let kept = self.buffered(position, chunk_end.saturating_sub(position) as usize);
+                let kept = kept
+                    .filter(|_| wanted <= SCAN_CHUNK_BYTES)
+                    .unwrap_or_default();
+                let missing = wanted.saturating_sub(kept.len());
+                self.read_bytes += missing as u64;
+                let read = disk.read_direct(&self.path, missing, position + kept.len() as u64);
+                read.map(|read| {
+                    if kept.is_empty() {
+                        read
+                    } else {
+                        [kept, read].concat().into()
+                    }
+                })
+            }
+        };
+        self.chunk = read.map_err(LogError::io("read", &self.path))?;
+        self.chunk_position = position;
+        Ok(self.chunk.slice(..len.min(self.chunk.len())))
+    }
+
+    fn read_file(&self, file: &dyn DiskFile, position: u64, len: usize) -> io::Result<Vec<u8>> {
         let read_into_zeroed = |read: &dyn Fn(&mut [u8]) -> io::Result<usize>| {
-            let mut bytes = vec![0; wanted];
+            let mut bytes = vec![0; len];
             let got = read(&mut bytes)?;
             bytes.truncate(got);
             Ok(bytes)
         };
-        let read = match self.mode {
-            ReadMode::Blocking => self.file.read_vec(wanted, position),
-            ReadMode::CacheOnly => {
-                read_into_zeroed(&|bytes| self.file.read_at_nowait(bytes, position))
-            }
-            ReadMode::Uncached => {
-                read_into_zeroed(&|bytes| self.file.read_at_uncached(bytes, position))
-            }
-        };
-        self.chunk = read.map_err(LogError::io("read", &self.path))?.into();
-        self.chunk_position = position;
-        Ok(self.chunk.slice(..len.min(self.chunk.len())))
+        match self.mode {
+            ReadMode::Blocking => file.read_vec(len, position),
+            ReadMode::CacheOnly => read_into_zeroed(&|bytes| file.read_at_nowait(bytes, position)),
+            ReadMode::Uncached => read_into_zeroed(&|bytes| file.read_at_uncached(bytes, position)),
+        }
     }
 
     fn buffered(&self, position: u64, len: usize) -> Option<Bytes> {
@@ -187,6 +225,11 @@ impl<'a> BatchScanner<'a> {
             position,
             offset,
         }
+    }
+
+    /// Returns the bytes that a direct reader has requested from the device.
+    pub(crate) fn read_bytes(&self) -> u64 {
+        self.reader.read_bytes
     }
 
     /// Verifies the batch at the current position and advances past it.

@@ -1,5 +1,9 @@
 //! The read path: a snapshot of a log that never waits for the writer.
 
+mod verify;
+
+pub use verify::{Verification, VerifyCursor};
+
 use crate::append_times::AppendTimes;
 use crate::config::PartitionKey;
 use crate::env::LogEnv;

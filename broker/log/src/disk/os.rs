@@ -6,6 +6,7 @@
 )]
 
 use super::{Disk, DiskFile, DiskSpace, check_path};
+use bytes::Bytes;
 use rustix::buffer::spare_capacity;
 use rustix::fs::{Advice, FallocateFlags, FlockOperation, Mode, OFlags};
 use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
@@ -19,6 +20,10 @@ const LOCK_FILE: &str = "LOCK";
 
 /// Maximum slices per `pwritev` call; `IOV_MAX` is 1024 on Linux.
 const SLICES_PER_WRITE_MAX: usize = 1024;
+
+/// Alignment of the buffer, position and length of an `O_DIRECT` read: a multiple of the common
+/// sector sizes.
+const DIRECT_ALIGNMENT_BYTES: usize = 4096;
 
 /// A directory on the real file system. A data directory stays locked while this value lives; a
 /// shared directory is not locked.
@@ -101,12 +106,43 @@ fn open_file(path: &Path, create: bool) -> io::Result<File> {
     })?))
 }
 
+/// Reads with `O_DIRECT`. The kernel first writes back the dirty pages of the range.
+fn read_aligned(path: &Path, len: usize, position: u64) -> rustix::io::Result<Bytes> {
+    let flags = OFlags::RDONLY | OFlags::CLOEXEC | OFlags::DIRECT;
+    let file = retry_on_intr(|| rustix::fs::open(path, flags, Mode::empty()))?;
+    let lead = (position % DIRECT_ALIGNMENT_BYTES as u64) as usize;
+    let aligned_len = (lead + len).next_multiple_of(DIRECT_ALIGNMENT_BYTES);
+    let mut buffer = vec![0; aligned_len + DIRECT_ALIGNMENT_BYTES];
+    let address = buffer.as_ptr().addr();
+    let start = address.next_multiple_of(DIRECT_ALIGNMENT_BYTES) - address;
+    let mut done = 0;
+    while let Some(rest) = buffer.get_mut(start + done..start + aligned_len) {
+        let at = position - lead as u64 + done as u64;
+        let read = retry_on_intr(|| rustix::io::pread(&file, &mut *rest, at))?;
+        done += read;
+        // An unaligned count means the end of the file.
+        if read == 0 || done == aligned_len || !done.is_multiple_of(DIRECT_ALIGNMENT_BYTES) {
+            break;
+        }
+    }
+    let end = done.clamp(lead, lead + len);
+    Ok(Bytes::from(buffer).slice(start + lead..start + end))
+}
+
 impl Disk for OsDisk {
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>> {
         Ok(Arc::new(OsFile {
             file: open_file(&self.resolve(path)?, create)?,
             sync_has_failed: Mutex::new(false),
         }))
+    }
+
+    fn read_direct(&self, path: &Path, len: usize, position: u64) -> io::Result<Bytes> {
+        match read_aligned(&self.resolve(path)?, len, position) {
+            // The file system does not support direct I/O, or needs a larger alignment.
+            Err(Errno::INVAL) => Ok(self.open(path, false)?.read_vec(len, position)?.into()),
+            read => Ok(read?),
+        }
     }
 
     fn exists(&self, path: &Path) -> io::Result<bool> {
@@ -291,16 +327,38 @@ mod tests {
         });
     }
 
-    #[test]
-    fn uncached_read_of_part_of_a_large_write_evicts_all_of_it() {
+    const MIB: usize = 1 << 20;
+
+    fn dir_on_a_device() -> tempfile::TempDir {
         const TMPFS_MAGIC: i64 = 0x0102_1994;
-        const MIB: usize = 1 << 20;
         // tmpfs has no backing device, and many systems mount it on /tmp.
-        let dir = [std::env::temp_dir(), "/var/tmp".into()]
+        [std::env::temp_dir(), "/var/tmp".into()]
             .into_iter()
             .filter_map(|parent| tempfile::tempdir_in(parent).ok())
             .find(|dir| rustix::fs::statfs(dir.path()).unwrap().f_type as i64 != TMPFS_MAGIC)
-            .expect("set TMPDIR to a directory on a disk, not on tmpfs");
+            .expect("set TMPDIR to a directory on a disk, not on tmpfs")
+    }
+
+    #[test]
+    fn direct_read_neither_evicts_nor_fills_the_page_cache() {
+        let dir = dir_on_a_device();
+        let (disk, path) = (OsDisk::open(dir.path()).unwrap(), Path::new("f"));
+        let file = disk.open(path, true).unwrap();
+        file.write_at(&[&vec![7; MIB]], 0).unwrap();
+        file.sync().unwrap();
+        let mut page = [0; 4096];
+        assert_eq!(disk.read_direct(path, MIB, 0).unwrap(), vec![7; MIB]);
+        assert_eq!(file.read_at_nowait(&mut page, 0).unwrap(), page.len());
+
+        file.read_at_uncached(&mut [], 0).unwrap();
+        assert_eq!(disk.read_direct(path, MIB, 0).unwrap(), vec![7; MIB]);
+        let error = file.read_at_nowait(&mut page, 0).unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
+    }
+
+    #[test]
+    fn uncached_read_of_part_of_a_large_write_evicts_all_of_it() {
+        let dir = dir_on_a_device();
         let disk = OsDisk::open(dir.path()).unwrap();
         let file = disk.open(Path::new("f"), true).unwrap();
         file.write_at(&[&vec![7; 4 * MIB]], 0).unwrap();

@@ -139,7 +139,11 @@ fn a_read_is_short_only_at_the_end(disk: &dyn Disk) {
     ] {
         let read = file.read_vec(len, position as u64).expect("a read");
         assert_eq!(read, bytes[position..position + wanted]);
+        let read = disk.read_direct(Path::new("f"), len, position as u64);
+        assert_eq!(read.expect("a read"), bytes[position..position + wanted]);
     }
+    let past_the_end = disk.read_direct(Path::new("f"), 10, 20_001);
+    assert!(past_the_end.expect("a read").is_empty());
     assert_eq!(file.read_at_uncached(&mut buf, 20_000).expect("a read"), 0);
     assert_eq!(file.read_at_uncached(&mut [], 0).expect("a read"), 0);
 }

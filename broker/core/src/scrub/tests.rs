@@ -1,0 +1,4 @@
+mod damage;
+mod harness;
+mod races;
+mod schedule;
