@@ -34,6 +34,7 @@ pub use group::{
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
+use headwater_core::node::Session;
 use headwater_log::Now;
 pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
 pub use tier::PartitionTier;
@@ -56,7 +57,6 @@ pub use crate::storage::partition::fetch::{FetchEntry, FetchParams, FetchedParti
 use crate::storage::partition::registry::Registry;
 pub use crate::storage::partition::route::{RemotePartition, Route};
 use crate::storage::partition::tail::TailCache;
-use crate::storage::session::Session;
 use crate::tier::BrokerTier;
 
 /// The listener name under which brokers register their client address.

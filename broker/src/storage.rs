@@ -3,4 +3,3 @@
 pub mod data_dir;
 pub mod partition;
 pub mod replication;
-pub mod session;

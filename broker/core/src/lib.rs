@@ -3,6 +3,7 @@
 //! - [`group`]: consumer groups and their committed offsets.
 //! - [`lease`]: how long a broker may act without confirmation from the quorum.
 //! - [`metadata`]: cluster metadata (brokers, topics, leaders) and the data directory's identity.
+//! - [`node`]: the decisions of one broker process, which tie the other modules together.
 //! - [`placement`]: replica and leader placement.
 //! - [`quorum`]: Raft consensus on the metadata.
 //! - [`reason`]: error reasons of rejected requests.
@@ -21,6 +22,7 @@ pub mod limits;
 pub mod metadata;
 pub mod monitor;
 pub mod names;
+pub mod node;
 mod pb;
 pub mod placement;
 pub mod quorum;

@@ -205,3 +205,48 @@ pub const SCRUB_SAVE_MS_MAX: u64 = 10_000;
 /// After this many damaged ranges, a pass skips the rest of the replica. One is enough to start a
 /// repair, and each takes memory and a finding.
 pub const SCRUB_DAMAGED_RANGES_MAX: usize = 16;
+/// Number of recent command results that a broker keeps, so that it can look up the result of a
+/// command that it forwarded to the quorum's leader.
+pub const QUORUM_DECISIONS_KEPT: usize = 1_024;
+/// Time that a command waits for a quorum: several times the duration of an election.
+pub const QUORUM_WAIT_MS: u64 = 10_000;
+/// Interval at which an idle quorum is stepped.
+pub const QUORUM_TICK_MS: u64 = 50;
+/// Interval at which a broker checks for replicas to repair.
+pub const REPAIR_INTERVAL_MS: u64 = 1_000;
+/// Number of deleted topics' files that are unlinked between two metadata commands.
+pub const TRASH_FILES_PER_STEP: usize = 64;
+/// Time that an idle shard sleeps.
+pub const SHARD_TICK_MS: u64 = 100;
+/// Interval at which a leader checks for lagging followers, and resends the metadata proposals that
+/// have had no result yet.
+pub const SHARD_TICK_FOLLOWERS_MS: u64 = 1_000;
+/// Interval at which a shard checks its partitions while the disk is full, so that uploaded
+/// segments are freed soon.
+pub const SHARD_TICK_FULL_MS: u64 = 1_000;
+/// Maximum delay before followers are notified of a new high watermark or log start offset, if no
+/// response with records delivers the update sooner.
+pub const REPLICATION_HIGH_WATERMARK_DELAY_MS: u64 = 500;
+/// Delay before a follower refetches a response that it could not append because its disk was full.
+pub const REPLICATION_REFETCH_DELAY_MS: u64 = 1_000;
+/// Delay after which pending sync marks are synced on their own, if no later sync round has
+/// included them.
+pub const SYNC_MARKS_IDLE_MS: u64 = 50;
+/// Maximum interval between journal checkpoints, which sync the journaled data in its segments.
+/// Deleted segments stay open until then.
+pub const JOURNAL_CHECKPOINT_INTERVAL_MS: u64 = 10_000;
+/// Maximum number of threads that sync the files of one round in parallel.
+pub const SYNC_THREADS_PER_ROUND_MAX: usize = 8;
+/// Once the disk is full, group records may use the disk reserve divided by this, so that active
+/// consumers can still commit offsets. The rest of the reserve is kept for operations that free
+/// space.
+pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
+/// The wall clock is distrusted if it moves further than this relative to the monotonic clock.
+pub const CLOCK_JUMP_MAX_MS: u64 = 600_000;
+/// A single broker that was down for longer than this does not trust its wall clock immediately.
+pub const CLOCK_DOWNTIME_MAX_MS: u64 = 24 * 3_600_000;
+/// Time for which time-based retention is paused after a clock jump or a long downtime, so that an
+/// operator can check the clock.
+pub const CLOCK_ANOMALY_PAUSE_MS: u64 = 3_600_000;
+/// Number of topic deletions that a broker confirms at a time: one group commit of the metadata.
+pub const DELETIONS_CONFIRMED_AT_ONCE_MAX: usize = 128;

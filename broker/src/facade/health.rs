@@ -8,13 +8,13 @@ use std::time::Duration;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{CleanupPolicy, EffectiveConfig, KAFKA_LEVEL, Topic};
 use headwater_core::names::TopicName;
+use headwater_core::node::ClockAnomaly;
 use headwater_settings::format_size;
 use headwater_tier::Damage;
 
 use super::Broker;
 use super::full_disk::{self, TierLocation};
 use crate::runtime::auth::{Action, Principal, Resource};
-use crate::runtime::clock::ClockAnomaly;
 use crate::runtime::clock::format_timestamp;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason as Reason};
@@ -37,7 +37,7 @@ impl Broker {
         self.findings.resolve(|finding| self.is_resolved(finding));
         let mut findings = self.findings.list();
         let data_dir = self.settings.data_dir.display().to_string();
-        if let Some(reason) = self.storage.failure().borrow().clone() {
+        if let Some(reason) = self.storage.failure() {
             let message = format!("the data directory has failed: {reason}");
             findings.push(Finding::new(
                 Reason::StorageFailed,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_core::group::{GroupConfig, GroupMemory};
+use headwater_core::node::Session;
 
 use crate::metadata::MetadataHandle;
 use crate::peer::forward::Forwarding;
@@ -11,7 +12,6 @@ use crate::runtime::memory::PeerBudget;
 use crate::runtime::metrics::GroupMetrics;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
-use crate::storage::session::Session;
 use crate::tier::BrokerTier;
 
 /// Shared by all coordinators of a broker.

@@ -1,92 +1,75 @@
-//! The thread that owns the metadata backend. It orders commands and publishes each new image.
+//! The thread that runs the [`MetadataDriver`] and publishes each new image.
 
+use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::mpsc::Sender;
-use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use headwater_core::ids::{BrokerId, ClusterId};
-use headwater_core::metadata::{
-    Command, Image, LocalBackend, MetadataError, REPLICAS_LEVEL, RegisterBroker,
-};
-use headwater_core::quorum::Quorum;
-use headwater_log::Disk;
+use headwater_core::limits::{QUORUM_SESSION_MS, QUORUM_TICK_MS};
+use headwater_core::metadata::Image;
+use headwater_core::node::{MetadataDriver, MetadataOutput, ProposalError};
+use headwater_core::quorum::{Context, Position, Status};
+use headwater_core::replica::Ticket;
 use tokio::runtime::Handle;
-use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
 
 use super::failure::{Failure, PanicGuard};
-use super::member::{Member, MemberEvent, MemberParts};
+use super::link::Outgoing;
 use super::{BackendMessage, Reply};
+use crate::runtime::clock::Clock;
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::{METADATA_COMMANDS_PER_GROUP_MAX, QUORUM_TICK};
-use crate::storage::data_dir::Storage;
+use crate::runtime::limits::METADATA_COMMANDS_PER_GROUP_MAX;
 
-/// The backend that orders commands.
-pub(super) enum Backend {
-    /// A local backend, for a single broker.
-    Local(Box<LocalBackend>),
-    /// The quorum of several brokers.
-    Quorum(Box<Member>),
-}
-
-/// Everything that a single broker needs to bootstrap a quorum when another broker joins.
-pub(super) struct QuorumBootstrap {
-    pub(super) disk: Arc<dyn Disk>,
-    /// This broker's registration. It is proposed again at bootstrap, because a cluster below
-    /// feature level 3 has not stored the broker's addresses.
-    pub(super) registration: RegisterBroker,
-    pub(super) parts: MemberParts,
-}
-
-pub(super) struct Driver {
-    pub(super) backend: Backend,
-    /// `None` if this broker cannot communicate with other brokers, and so cannot form a quorum.
-    pub(super) bootstrap: Option<QuorumBootstrap>,
+pub(super) struct MetadataThread {
+    pub(super) driver: MetadataDriver,
+    pub(super) clock: Clock,
     pub(super) failure: Arc<Failure>,
     pub(super) image: Arc<ArcSwap<Image>>,
     /// Notifies the reconciler of a new image.
     pub(super) image_changed: Sender<()>,
+    pub(super) status: watch::Sender<Status>,
+    /// Queue of messages for other brokers.
+    pub(super) outbox: mpsc::UnboundedSender<Outgoing>,
+    pub(super) replies: HashMap<Ticket, Reply>,
+    /// Reply channels for other brokers' commands.
+    pub(super) remote_replies: HashMap<Ticket, oneshot::Sender<Option<Position>>>,
+    /// The last known leader and the time when it was last seen. Cleared once the loss of the
+    /// quorum has been logged.
+    pub(super) last_leader: Option<(BrokerId, u64)>,
 }
 
-impl Driver {
+impl MetadataThread {
     pub(super) fn run(
         mut self,
-        mut mailbox: UnboundedReceiver<BackendMessage>,
+        mut mailbox: mpsc::UnboundedReceiver<BackendMessage>,
         runtime: Option<Handle>,
     ) {
         let _guard = PanicGuard(self.failure.clone(), "metadata");
         // The loop ends at the first failure, because a failed write or sync is never retried.
         while self.failure.reason().is_none() {
-            let first = match (&self.backend, &runtime) {
-                (Backend::Quorum(_), Some(runtime)) => {
-                    match runtime.block_on(async { timeout(QUORUM_TICK, mailbox.recv()).await }) {
-                        Ok(None) => return,
-                        Ok(first) => first,
-                        Err(_) => None,
-                    }
+            let received = match runtime.as_ref().filter(|_| self.driver.has_quorum()) {
+                Some(runtime) => {
+                    let tick = Duration::from_millis(QUORUM_TICK_MS);
+                    runtime.block_on(async { timeout(tick, mailbox.recv()).await })
                 }
-                _ => match mailbox.blocking_recv() {
-                    None => return,
-                    first => first,
-                },
+                None => Ok(mailbox.blocking_recv()),
+            };
+            let first = match received {
+                Ok(None) => return,
+                Ok(first) => first,
+                Err(_) => None,
             };
             // Group commit: all queued commands are written together and share the same syncs.
-            let mut group = Vec::new();
-            let mut stop = None;
             let rest = std::iter::from_fn(|| mailbox.try_recv().ok())
                 .take(METADATA_COMMANDS_PER_GROUP_MAX - 1);
-            for proposal in first.into_iter().chain(rest) {
-                match proposal {
-                    BackendMessage::Command { command, reply } => group.push((*command, reply)),
-                    BackendMessage::Quorum(event) => self.handle_event(event),
-                    BackendMessage::ClaimedByOtherCluster {
-                        cluster: by,
-                        broker,
-                    } => self.stop_if_single_broker(by, broker),
-                    BackendMessage::Stop { done } => stop = Some(done),
-                }
+            let mut stop = None;
+            for message in first.into_iter().chain(rest) {
+                self.handle_message(message, &mut stop);
             }
-            self.propose(group);
+            self.step();
             if let Some(done) = stop {
                 drop(self);
                 let _ = done.send(());
@@ -95,17 +78,36 @@ impl Driver {
         }
     }
 
-    fn handle_event(&mut self, event: MemberEvent) {
-        match (&mut self.backend, event, self.failure.storage.get()) {
-            (Backend::Quorum(member), event, _) => member.handle_event(event),
-            // Other brokers treat this one as a member of their quorum, but it uses the local
-            // backend. Continuing as a single broker would split the cluster in two.
-            (Backend::Local(_), MemberEvent::Input(_), Some(storage)) => storage.abort(
-                "other brokers know this broker as a member of their cluster, but its data \
-                 directory is from before they joined; replace the broker with an empty data \
-                 directory",
-            ),
-            (Backend::Local(_), ..) => {}
+    fn handle_message(&mut self, message: BackendMessage, stop: &mut Option<oneshot::Sender<()>>) {
+        match message {
+            BackendMessage::Command { command, reply } => {
+                self.replies.insert(self.driver.propose(*command), reply);
+            }
+            BackendMessage::Append { command, reply } => {
+                self.remote_replies
+                    .insert(self.driver.append(command), reply);
+            }
+            BackendMessage::Raft { from, message } => {
+                let storage = self.failure.storage.get().map(Arc::as_ref);
+                self.driver.receive(from, message, storage);
+            }
+            BackendMessage::Forwarded { ticket, outcome } => {
+                self.driver.on_forwarded(ticket, outcome);
+            }
+            BackendMessage::Resign { reply } => {
+                let _ = reply.send(self.driver.resign(&self.context()));
+            }
+            BackendMessage::ClaimedByOtherCluster { cluster, broker } => {
+                self.stop_if_single_broker(cluster, broker);
+            }
+            BackendMessage::Stop { done } => *stop = Some(done),
+        }
+    }
+
+    fn context(&self) -> Context {
+        Context {
+            now_ms: self.clock.now().monotonic_ms,
+            random: rand::random(),
         }
     }
 
@@ -113,7 +115,9 @@ impl Driver {
     /// when a broker loses its disk and restarts with `--form`; it would otherwise serve an empty
     /// cluster to the original cluster's clients.
     fn stop_if_single_broker(&self, cluster: ClusterId, broker: BrokerId) {
-        if let (Backend::Local(_), Some(storage)) = (&self.backend, self.failure.storage.get()) {
+        if let Some(storage) = self.failure.storage.get()
+            && !self.driver.has_quorum()
+        {
             storage.abort(&format!(
                 "brokers of cluster {cluster} know this address as their broker {broker}, but the data directory \
                  belongs to another cluster; if this broker lost its disk, run `headwater broker replace {broker}` and \
@@ -122,105 +126,108 @@ impl Driver {
         }
     }
 
-    fn propose(&mut self, group: Vec<(Command, Reply)>) {
-        if let Err(error) = self.bootstrap_quorum_on_join(&group) {
-            return self.handle_failure(&error, group.into_iter().map(|(_, reply)| reply));
+    fn step(&mut self) {
+        for (ticket, _) in self.replies.extract_if(|_, reply| reply.is_closed()) {
+            self.driver.cancel(ticket);
         }
-        match &mut self.backend {
-            Backend::Local(local) => {
-                let (commands, replies): (Vec<Command>, Vec<Reply>) = group.into_iter().unzip();
-                match retry_with_reserve(&self.failure.storage, || local.propose_all(&commands)) {
-                    Ok(results) => {
-                        publish(local.image(), &self.image, &self.image_changed);
-                        for (reply, result) in replies.into_iter().zip(results) {
-                            drop(reply.send(result.map_err(BrokerError::from)));
-                        }
-                    }
-                    Err(error) => self.handle_failure(&error, replies),
-                }
+        let context = self.context();
+        let storage = self.failure.storage.get().map(Arc::as_ref);
+        match self.driver.step(&context, storage) {
+            Ok(()) => self.publish(context.now_ms),
+            Err(error) if error.is_full() && storage.is_some() => {}
+            Err(error) if error.is_full() => {
+                tracing::error!(%error, "the metadata cannot be written");
             }
-            Backend::Quorum(member) => {
-                for (command, reply) in group {
-                    member.propose(&command, reply);
-                }
-                match retry_with_reserve(&self.failure.storage, || member.step()) {
-                    Ok(()) => {
-                        publish(member.image(), &self.image, &self.image_changed);
-                        member.send_replies();
-                    }
-                    Err(error) => self.handle_failure(&error, []),
-                }
-            }
+            // The storage may have been attached during the step.
+            Err(error) => match self.failure.record(&error.to_string()) {
+                Some(storage) => storage.fail_with(&error.to_string()),
+                None => tracing::error!(%error, "the metadata cannot be written"),
+            },
+        }
+        for output in self.driver.take_outputs() {
+            self.execute(output);
         }
     }
 
-    /// Converts the local backend into a quorum when another broker first registers.
-    fn bootstrap_quorum_on_join(
-        &mut self,
-        group: &[(Command, Reply)],
-    ) -> Result<(), MetadataError> {
-        let (Backend::Local(local), Some(bootstrap)) = (&mut self.backend, &self.bootstrap) else {
-            return Ok(());
-        };
-        let is_joining = |(command, _): &(Command, Reply)| match command {
-            Command::RegisterBroker(register) => register.storage != bootstrap.registration.storage,
-            _ => false,
-        };
-        if !group.iter().any(is_joining) {
-            return Ok(());
+    fn publish(&mut self, now_ms: u64) {
+        // Publish the image first: the status states how fresh the image is.
+        if !Arc::ptr_eq(self.driver.image(), &self.image.load()) {
+            self.image.store(self.driver.image().clone());
+            let _ = self.image_changed.send(());
         }
-        let level = REPLICAS_LEVEL;
-        local.propose(Command::RaiseFeatureLevel { level })?;
-        let own_id = local.propose(bootstrap.registration.clone())?.broker;
-        let quorum = Quorum::bootstrap(bootstrap.disk.clone(), local, own_id)?;
-        tracing::info!(%own_id, "another broker is joining; a quorum manages the metadata from now on");
-        let member = Member::new(quorum, bootstrap.parts.clone());
-        self.backend = Backend::Quorum(Box::new(member));
-        Ok(())
+        if !self.driver.has_quorum() {
+            return;
+        }
+        self.warn_if_quorum_lost(now_ms);
+        let status = self.driver.status();
+        self.status.send_if_modified(|published| {
+            let is_changed = (published.term, published.leader, &published.voters)
+                != (status.term, status.leader, &status.voters);
+            if is_changed {
+                let leader = status.leader.map(tracing::field::display);
+                let (term, voters) = (status.term, &status.voters.current);
+                tracing::info!(leader, term, ?voters, "the quorum state has changed");
+            }
+            published.clone_from(status);
+            is_changed
+        });
     }
 
-    fn handle_failure(&self, error: &MetadataError, replies: impl IntoIterator<Item = Reply>) {
-        let is_full = error.is_full();
-        let storage = if is_full {
-            self.failure.storage.get()
-        } else {
-            self.failure.record(&error.to_string())
-        };
-        match storage {
-            Some(storage) if is_full => storage.mark_full(),
-            Some(storage) => storage.fail_with(&error.to_string()),
-            None => tracing::error!(%error, "the metadata cannot be written"),
+    /// Logs one warning when the quorum has had no leader for a full session timeout. A normal
+    /// election takes less time than that.
+    fn warn_if_quorum_lost(&mut self, now_ms: u64) {
+        let status = self.driver.status();
+        if let Some(leader) = status.leader {
+            self.last_leader = Some((leader, now_ms));
+        } else if let Some((last_leader, seen_ms)) = self
+            .last_leader
+            .take_if(|(_, seen_ms)| now_ms.saturating_sub(*seen_ms) >= QUORUM_SESSION_MS)
+        {
+            let voters: Vec<u32> = status.voters.current.iter().map(|id| id.0).collect();
+            tracing::warn!(
+                %last_leader,
+                term = status.term,
+                ?voters,
+                leaderless_ms = now_ms - seen_ms,
+                "this broker has lost the quorum"
+            );
         }
-        for reply in replies {
-            drop(reply.send(Err(if is_full {
-                BrokerError::StorageFull
-            } else {
-                BrokerError::StorageFailed(error.to_string())
-            })));
+    }
+
+    fn execute(&mut self, output: MetadataOutput) {
+        match output {
+            MetadataOutput::Send { to, message } => {
+                drop(self.outbox.send(Outgoing::Message { to, message }));
+            }
+            MetadataOutput::Forward {
+                to,
+                ticket,
+                command,
+            } => drop(self.outbox.send(Outgoing::Command {
+                to,
+                ticket,
+                command,
+            })),
+            MetadataOutput::Decided(ticket, result) => {
+                if let Some(reply) = self.replies.remove(&ticket) {
+                    drop(reply.send(result.map_err(broker_error)));
+                }
+            }
+            MetadataOutput::Appended(ticket, position) => {
+                if let Some(reply) = self.remote_replies.remove(&ticket) {
+                    let _ = reply.send(position);
+                }
+            }
         }
     }
 }
 
-/// Runs `write`. If the disk is full, releases the reserved disk space and retries once. Metadata
-/// must stay writable on a full disk, because freeing space itself takes a command, such as a topic
-/// deletion or a tier head commit that allows local copies to be dropped.
-fn retry_with_reserve<T>(
-    storage: &OnceLock<Arc<Storage>>,
-    mut write: impl FnMut() -> Result<T, MetadataError>,
-) -> Result<T, MetadataError> {
-    let has_released = || {
-        let storage = storage.get();
-        storage.is_some_and(|storage| storage.release_reserve().is_ok())
-    };
-    match write() {
-        Err(error) if error.is_full() && has_released() => write(),
-        written => written,
-    }
-}
-
-fn publish(image: &Arc<Image>, published: &ArcSwap<Image>, image_changed: &Sender<()>) {
-    if !Arc::ptr_eq(image, &published.load()) {
-        published.store(image.clone());
-        let _ = image_changed.send(());
+fn broker_error(error: ProposalError) -> BrokerError {
+    match error {
+        ProposalError::Rejected(rejected) => rejected.into(),
+        ProposalError::NoQuorum => BrokerError::NoQuorum,
+        ProposalError::OutcomeUnknown => BrokerError::CommandOutcomeUnknown,
+        ProposalError::StorageFull => BrokerError::StorageFull,
+        ProposalError::StorageFailed(reason) => BrokerError::StorageFailed(reason),
     }
 }

@@ -53,11 +53,12 @@ mod tests {
     use headwater_log::sim::SimDisk;
 
     use super::*;
+    use crate::storage::data_dir::test_storage;
 
     #[test]
     fn a_panic_stops_the_broker_or_its_start() {
         for is_open in [true, false] {
-            let storage = Storage::with_headroom(Arc::new(SimDisk::new(1)), 1 << 20);
+            let storage = test_storage(Arc::new(SimDisk::new(1)), 1);
             let failure = Arc::new(Failure::default());
             if is_open {
                 assert_eq!(failure.attach(storage.clone()), None);

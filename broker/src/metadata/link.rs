@@ -4,12 +4,25 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::Image;
+use headwater_core::metadata::{EncodedCommand, Image};
+use headwater_core::node::ForwardOutcome;
+use headwater_core::quorum::Message;
 use headwater_core::replica::Ticket;
 use tokio::sync::mpsc;
 
-use super::member::MemberEvent;
-use super::{BackendMessage, ForwardOutcome, Outgoing};
+use super::BackendMessage;
+
+/// An outgoing message for another broker.
+pub(crate) enum Outgoing {
+    /// A Raft message.
+    Message { to: BrokerId, message: Message },
+    /// A command for the quorum's leader.
+    Command {
+        to: BrokerId,
+        ticket: Ticket,
+        command: EncodedCommand,
+    },
+}
 
 /// Spawns a task that delivers the queue's messages until it closes.
 pub(crate) type StartTransport =
@@ -25,10 +38,9 @@ pub(crate) struct QuorumLink {
 
 impl QuorumLink {
     /// Reports the outcome of a command that was sent to the quorum's leader.
-    pub(crate) fn complete(&self, ticket: Ticket, forwarded: ForwardOutcome) {
+    pub(crate) fn complete(&self, ticket: Ticket, outcome: ForwardOutcome) {
         if let Some(proposals) = self.proposals.upgrade() {
-            let forwarded = MemberEvent::Forwarded { ticket, forwarded };
-            drop(proposals.send(BackendMessage::Quorum(forwarded)));
+            drop(proposals.send(BackendMessage::Forwarded { ticket, outcome }));
         }
     }
 }

@@ -2,17 +2,14 @@
 //! or through the quorum. A second thread opens and closes partitions to match the newest image.
 //! All other code reads images and proposes commands.
 
-mod changes;
 mod driver;
 mod failure;
 pub mod in_sync;
 mod link;
-pub mod log_ends;
-mod member;
-mod pending;
 mod reconcile;
+mod replica_findings;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::mpsc as threads;
@@ -22,28 +19,28 @@ use bytes::Bytes;
 use headwater_core::ids::{BrokerId, ClusterId, ProducerId};
 use headwater_core::limits::PRODUCER_ID_BLOCK;
 use headwater_core::metadata::{
-    AllocateProducerIds, Applied, Command, EncodedCommand, Image, InitNamedProducer, LocalBackend,
-    RegisterBroker, TypedCommand, WireError,
+    AllocateProducerIds, Applied, Command, EncodedCommand, Image, InitNamedProducer, TypedCommand,
+    WireError,
 };
 use headwater_core::names::ProducerName;
-use headwater_core::quorum::{Input, Message, Position, Quorum, Status, Voters};
-use headwater_log::{Disk, PartitionKey};
-pub use reconcile::Reconciler;
+use headwater_core::node::{
+    Backend, ForwardOutcome, MetadataDriver, QuorumBootstrap, Reconciler, Session,
+};
+use headwater_core::quorum::{Message, Position, Status};
+use headwater_core::replica::Ticket;
+use headwater_log::PartitionKey;
+pub use reconcile::Replicas;
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
 
-use self::driver::{Backend, Driver, QuorumBootstrap};
+use self::driver::MetadataThread;
 use self::failure::{Failure, PanicGuard};
-pub(crate) use self::link::{QuorumLink, StartTransport};
-pub(crate) use self::member::Outgoing;
-use self::member::{Member, MemberEvent, MemberParts};
-pub(crate) use self::pending::ForwardOutcome;
+pub(crate) use self::link::{Outgoing, QuorumLink, StartTransport};
 use crate::runtime::clock::{Clock, wall_ms};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::CATCH_UP_TIMEOUT;
 use crate::runtime::net::INTERNAL_LISTENER;
 use crate::storage::data_dir::Storage;
-use crate::storage::session::Session;
 
 /// Reads and changes the metadata. Cheap to clone.
 #[derive(Clone)]
@@ -84,7 +81,24 @@ enum BackendMessage {
         command: Box<Command>,
         reply: Reply,
     },
-    Quorum(MemberEvent),
+    Raft {
+        from: BrokerId,
+        message: Message,
+    },
+    /// Another broker's command to append to the log.
+    Append {
+        command: EncodedCommand,
+        reply: oneshot::Sender<Option<Position>>,
+    },
+    Forwarded {
+        ticket: Ticket,
+        outcome: ForwardOutcome,
+    },
+    /// This broker is shutting down. The reply says whether it is the quorum's leader and another
+    /// voter can take over.
+    Resign {
+        reply: oneshot::Sender<bool>,
+    },
     ClaimedByOtherCluster {
         cluster: ClusterId,
         broker: BrokerId,
@@ -94,20 +108,10 @@ enum BackendMessage {
     },
 }
 
-/// The backend with which the metadata thread starts.
-pub(crate) enum InitialBackend {
-    /// A local backend, for a single broker.
-    Local(LocalBackend),
-    /// The quorum of several brokers.
-    Quorum(Box<Quorum>),
-}
-
 /// Everything that a broker needs to join or bootstrap a quorum.
 pub(crate) struct QuorumJoinConfig {
-    /// This broker's registration.
-    pub(crate) registration: RegisterBroker,
+    pub(crate) bootstrap: QuorumBootstrap,
     pub(crate) start_transport: StartTransport,
-    pub(crate) disk: Arc<dyn Disk>,
 }
 
 /// A running metadata backend whose reconciler has not started yet.
@@ -122,18 +126,19 @@ impl PendingReconciler {
     pub(crate) fn start(
         self,
         reconciler: Reconciler,
+        replicas: Replicas,
         storage: Arc<Storage>,
     ) -> std::io::Result<()> {
         if let Some(reason) = self.failure.attach(storage) {
             return Err(std::io::Error::other(reason));
         }
-        let revision = reconciler.image.revision().0;
+        let revision = reconciler.image().revision().0;
         self.link.topology.send_replace(revision);
         self.link.reconciled.send_replace(revision);
         let thread = std::thread::Builder::new().name("reconciler".to_owned());
         thread.spawn(move || {
             let _guard = PanicGuard(self.failure, "reconciler");
-            reconciler.run(&self.link);
+            reconcile::run(reconciler, replicas, &self.link);
         })?;
         Ok(())
     }
@@ -153,45 +158,22 @@ fn send(
 impl MetadataHandle {
     /// Starts the backend's thread.
     pub(crate) fn start(
-        initial: InitialBackend,
+        backend: Backend,
         membership: Option<QuorumJoinConfig>,
         own_id: BrokerId,
         clock: Clock,
         session: Session,
     ) -> std::io::Result<(MetadataHandle, PendingReconciler)> {
-        let image = match &initial {
-            InitialBackend::Local(local) => local.image(),
-            InitialBackend::Quorum(quorum) => quorum.image(),
-        };
-        let image = Arc::new(ArcSwap::new(image.clone()));
-        let metadata_log_addresses = Arc::new(match &initial {
-            InitialBackend::Local(_) => BTreeSet::new(),
-            InitialBackend::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
+        let image = Arc::new(ArcSwap::new(backend.image().clone()));
+        let metadata_log_addresses = Arc::new(match &backend {
+            Backend::Local(_) => BTreeSet::new(),
+            Backend::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
         });
         let (topology_sender, topology) = watch::channel(0);
         let (reconciled_sender, reconciled) = watch::channel(0);
         let (proposals, mailbox) = mpsc::unbounded_channel();
         let (image_changed, images) = threads::channel();
-        let is_single_broker = matches!(initial, InitialBackend::Local(_));
-        let (status, quorum) = watch::channel(Status {
-            leader: is_single_broker.then_some(own_id),
-            fresh_as_of_ms: is_single_broker.then_some(u64::MAX),
-            voters: Voters::single(own_id),
-            ..Status::default()
-        });
         let (outbox, outgoing) = mpsc::unbounded_channel();
-        let parts = MemberParts {
-            outbox,
-            clock,
-            session,
-            status,
-        };
-        let backend = match initial {
-            InitialBackend::Local(local) => Backend::Local(Box::new(local)),
-            InitialBackend::Quorum(quorum) => {
-                Backend::Quorum(Box::new(Member::new(*quorum, parts.clone())))
-            }
-        };
         let failure = Arc::new(Failure::default());
         let bootstrap = membership.map(|membership| {
             let link = QuorumLink {
@@ -200,23 +182,26 @@ impl MetadataHandle {
                 proposals: proposals.downgrade(),
             };
             (membership.start_transport)(link, outgoing);
-            QuorumBootstrap {
-                disk: membership.disk,
-                registration: membership.registration,
-                parts,
-            }
+            membership.bootstrap
         });
-        let driver = Driver {
-            backend,
-            bootstrap,
+        let driver = MetadataDriver::new(backend, own_id, bootstrap, session);
+        let (status, quorum) = watch::channel(driver.status().clone());
+        let thread = MetadataThread {
+            driver,
+            clock,
             failure: failure.clone(),
             image: image.clone(),
             image_changed,
+            status,
+            outbox,
+            replies: HashMap::new(),
+            remote_replies: HashMap::new(),
+            last_leader: None,
         };
         let runtime = Handle::try_current().ok();
         std::thread::Builder::new()
             .name("metadata".to_owned())
-            .spawn(move || driver.run(mailbox, runtime))?;
+            .spawn(move || thread.run(mailbox, runtime))?;
         let link = reconcile::Link {
             image: image.clone(),
             image_changed: images,
@@ -250,8 +235,7 @@ impl MetadataHandle {
     /// Delivers a quorum message from another broker.
     pub(crate) fn deliver(&self, from: BrokerId, message: Bytes) -> Result<(), WireError> {
         let message = Message::decode(message)?;
-        let input = MemberEvent::Input(Input::Message { from, message });
-        drop(self.proposals.send(BackendMessage::Quorum(input)));
+        drop(self.proposals.send(BackendMessage::Raft { from, message }));
         Ok(())
     }
 
@@ -269,8 +253,10 @@ impl MetadataHandle {
     /// quorum.
     pub(crate) async fn append(&self, command: EncodedCommand) -> Option<Position> {
         let (reply, appended) = oneshot::channel();
-        let append = MemberEvent::Append { command, reply };
-        drop(self.proposals.send(BackendMessage::Quorum(append)));
+        drop(
+            self.proposals
+                .send(BackendMessage::Append { command, reply }),
+        );
         appended.await.ok().flatten()
     }
 
@@ -398,8 +384,7 @@ impl MetadataHandle {
     /// Transfers the quorum's leadership, if this broker has it and another voter can take it. Waits for the successor.
     pub(crate) async fn resign(&self) {
         let (reply, has_successor) = oneshot::channel();
-        let resign = MemberEvent::Resign { reply };
-        drop(self.proposals.send(BackendMessage::Quorum(resign)));
+        drop(self.proposals.send(BackendMessage::Resign { reply }));
         if has_successor.await == Ok(true) {
             let has_new_leader =
                 |status: &Status| status.leader.is_some_and(|id| id != self.own_id);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use headwater_core::ids::BrokerId;
+use headwater_core::node::Session;
 use headwater_proto::v1::GetClusterRequest;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use tokio::sync::watch;
@@ -17,7 +18,6 @@ use crate::peer::forward::Forwarding;
 use crate::runtime::clock::Clock;
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::limits::{CONTACT_POLL_INTERVAL, CONTACT_PROBE_TIMEOUT};
-use crate::storage::session::Session;
 
 const ISOLATED: &str = "this broker cannot reach the quorum, which may be working without it; \
                         check the network between the brokers";

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::EncodedCommand;
+use headwater_core::node::ForwardOutcome;
 use headwater_core::quorum::{Message, Position};
 use headwater_core::replica::Ticket;
 use headwater_proto::internal::v1;
@@ -15,7 +16,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use crate::metadata::{ForwardOutcome, Outgoing, QuorumLink, StartTransport};
+use crate::metadata::{Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
 use crate::runtime::limits::{
     QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_RECONNECT_BACKOFF,

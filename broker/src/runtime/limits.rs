@@ -44,10 +44,6 @@ pub const READ_REQUEST_BYTES_MAX: usize = 4 << 20;
 pub const GROUP_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 /// Timeout for backing up committed offsets to the tier.
 pub const GROUP_BACKUP_TIMEOUT: Duration = Duration::from_secs(10);
-/// Once the disk is full, group records may use the disk reserve divided by this, so that active
-/// consumers can still commit offsets. The rest of the reserve is kept for operations that free
-/// space.
-pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
 
 /// Number of groups that a coordinator lists in one step during sampling.
 pub const GROUP_SAMPLE_PAGE_SIZE: usize = 500;
@@ -165,9 +161,6 @@ pub const PROBE_BYTES: usize = 32 << 10;
 /// lag limit.
 pub const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
 
-/// Interval at which a broker checks for replicas to repair.
-pub const REPAIR_INTERVAL: Duration = Duration::from_secs(1);
-
 /// Size of one replication response, over all partitions. It always holds at least one batch,
 /// however large.
 pub const REPLICATION_BYTES: usize = MIB as usize;
@@ -190,11 +183,6 @@ pub const REPLICATION_FETCHES_PER_MESSAGE: usize = 4_096;
 pub const REPLICATION_REQUEST_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of replication requests queued while the follower does not read its responses.
 pub const REPLICATION_REQUESTS_WAITING_MAX: usize = 64;
-/// Maximum delay before followers are notified of a new high watermark or log start offset, if no
-/// response with records delivers the update sooner.
-pub const REPLICATION_HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(500);
-/// Delay before a follower refetches a response that it could not append because its disk was full.
-pub const REPLICATION_REFETCH_DELAY: Duration = Duration::from_secs(1);
 /// Initial backoff before a closed replication stream is reopened.
 pub const REPLICATION_BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// Maximum backoff before a closed replication stream is reopened.
@@ -217,17 +205,6 @@ pub const FORWARD_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of messages that a shard receives before it steps its replicas. Bounds the
 /// latency of the first one.
 pub const SHARD_MESSAGES_PER_STEP_MAX: usize = 1_024;
-
-/// Time that an idle shard sleeps.
-pub const SHARD_TICK: Duration = Duration::from_millis(100);
-
-/// Interval at which a leader checks for lagging followers, and resends the metadata proposals that
-/// have had no result yet.
-pub const SHARD_TICK_FOLLOWERS: Duration = Duration::from_secs(1);
-
-/// Interval at which a shard checks its partitions while the disk is full, so that uploaded
-/// segments are freed soon.
-pub const SHARD_TICK_FULL: Duration = Duration::from_secs(1);
 
 /// Maximum number of concurrent tier reads, over all fetches. This is enough for hundreds of MiB
 /// per second from a store with 50 ms latency.
@@ -298,10 +275,6 @@ pub const TIER_FAILING_TOLERATED: Duration = Duration::from_secs(30);
 /// Age of the upload backlog after which a finding is raised.
 pub const TIER_BACKLOG_TOLERATED: Duration = Duration::from_secs(15 * 60);
 
-/// Delay after which pending sync marks are synced on their own, if no later sync round has
-/// included them.
-pub const SYNC_MARKS_IDLE: Duration = Duration::from_millis(50);
-
 /// Determines the size of a journal block: the disk size divided by this and by the number of
 /// shards, clamped to the two bounds below. Each shard's journal has two blocks. Whenever a block
 /// fills up, the segments that it covers must be synced, so larger blocks mean fewer syncs.
@@ -330,13 +303,6 @@ pub const TAIL_CACHE_BYTES: u64 = 4 * MIB;
 /// Number of segments that a journal checkpoint syncs sequentially before it uses another thread.
 pub const CHECKPOINT_SYNCS_PER_THREAD: usize = 64;
 
-/// Maximum interval between journal checkpoints, which sync the journaled data in its segments.
-/// Deleted segments stay open until then.
-pub const JOURNAL_CHECKPOINT_INTERVAL: Duration = Duration::from_secs(10);
-
-/// Maximum number of threads that sync the files of one round in parallel.
-pub const SYNC_THREADS_PER_ROUND_MAX: usize = 8;
-
 /// Delay before a shard retries a write that failed on a full disk. Its other syncs wait as long.
 pub const FULL_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -345,16 +311,6 @@ pub const DISK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Interval at which the data directory records that the broker is running, with the wall time.
 pub const INCARNATION_CONFIRM_INTERVAL: Duration = Duration::from_secs(60);
-
-/// The wall clock is distrusted if it moves further than this relative to the monotonic clock.
-pub const CLOCK_JUMP_MAX: Duration = Duration::from_secs(600);
-
-/// A single broker that was down for longer than this does not trust its wall clock immediately.
-pub const CLOCK_DOWNTIME_MAX: Duration = Duration::from_secs(24 * 3600);
-
-/// Time for which time-based retention is paused after a clock jump or a long downtime, so that an
-/// operator can check the clock.
-pub const CLOCK_ANOMALY_PAUSE: Duration = Duration::from_secs(3600);
 
 /// Maximum size of a Kafka produce request, which holds batches for many partitions. Clients send
 /// at most 1 MiB by default. Kafka has the same limit.
@@ -409,9 +365,6 @@ pub const RESIGN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Interval at which a broker checks whether it is fenced.
 pub const FENCED_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Backoff before a broker retries reporting its log end offsets to the metadata.
-pub const LOG_ENDS_RETRY: Duration = Duration::from_secs(1);
-
 /// Timeout of a join request to one broker, after which the next broker is tried.
 pub const JOIN_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -425,11 +378,6 @@ pub const RETIREMENT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Timeout of one retirement check.
 pub const RETIREMENT_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Interval at which an idle quorum is stepped.
-pub const QUORUM_TICK: Duration = Duration::from_millis(50);
-
-/// Time that a command waits for a quorum: several times the duration of an election.
-pub const QUORUM_WAIT: Duration = Duration::from_secs(10);
 /// Maximum time that an admin request waits for this broker to catch up with the quorum, after
 /// which it uses the local metadata. Catching up normally takes one round trip of a few
 /// milliseconds.
@@ -463,10 +411,6 @@ pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
 /// them.
 pub const QUORUM_MESSAGES_WAITING_MAX: usize = 64;
 
-/// Number of recent command results that a broker keeps, so that it can look up the result of a
-/// command that it forwarded to the quorum's leader.
-pub const QUORUM_DECISIONS_KEPT: usize = 1_024;
-
 /// Keepalive ping interval of an idle connection.
 pub const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
 
@@ -488,9 +432,6 @@ pub const CONTACT_PROBE_TIMEOUT: Duration = PEER_CONNECT_TIMEOUT;
 /// A broker that is isolated from the quorum closes a Kafka connection that has fetched no records
 /// for this long. The delay gives a new client time to learn the other brokers' addresses first.
 pub const KAFKA_ISOLATED_IDLE_MAX: Duration = Duration::from_secs(2);
-
-/// Number of deleted topics' files that are unlinked between two metadata commands.
-pub const TRASH_FILES_PER_STEP: usize = 64;
 
 /// Bytes of a segment between two entries of its sparse indexes. A lookup scans at most this much.
 pub const INDEX_INTERVAL_BYTES: u32 = 16 * 1024;

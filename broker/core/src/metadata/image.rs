@@ -305,6 +305,10 @@ impl Image {
             .map(|(id, deleted)| (*id, deleted.as_ref()))
     }
 
+    pub fn deleted_topic(&self, id: TopicId) -> Option<&DeletedTopic> {
+        self.deleted_topics.get(&id).map(Arc::as_ref)
+    }
+
     /// Returns an image with only the cluster and one user topic, as stored in the bucket for each
     /// topic. It has no brokers, so its partitions have no replicas.
     pub fn with_single_topic(&self, id: TopicId) -> Image {

@@ -4,8 +4,10 @@
 use std::collections::HashSet;
 use std::future::Future;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_core::ids::{BrokerId, ClusterId};
+use headwater_core::limits::REPLICATION_REFETCH_DELAY_MS;
 use headwater_core::metadata::Image;
 use headwater_proto::framing::{Receiving, call};
 use headwater_proto::internal::v1;
@@ -15,16 +17,17 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::service::REPLICATE;
-use super::wire::{self, WireError};
+use super::wire;
 use crate::peer::{ImageSource, PeerChannel};
+use crate::runtime::clock::Clock;
 use crate::runtime::limits::{
     REPLICATION_BACKOFF_MAX, REPLICATION_BACKOFF_MIN, REPLICATION_FETCHES_PER_MESSAGE,
-    REPLICATION_REFETCH_DELAY, REPLICATION_RESPONSE_BYTES_MAX, REPLICATION_RESPONSES_IN_FLIGHT,
+    REPLICATION_RESPONSE_BYTES_MAX, REPLICATION_RESPONSES_IN_FLIGHT,
 };
 use crate::runtime::memory::FollowerMemory;
 use crate::storage::partition::message::Message;
 use crate::storage::partition::registry::Registry;
-use crate::storage::replication::fetches::{FetchQueue, FetchQueues};
+use crate::storage::replication::fetches::{FetchQueues, SharedFetchQueue};
 
 /// Returns a connection to another broker's internal listener, or `None` if the image has no
 /// address for it.
@@ -40,6 +43,7 @@ pub struct Followers {
     pub fetches: Arc<FetchQueues>,
     pub registry: Arc<Registry>,
     pub connect: Connect,
+    pub clock: Clock,
     /// Limits the total memory held by responses from all leaders.
     pub memory: FollowerMemory,
 }
@@ -65,7 +69,7 @@ impl Followers {
     }
 
     /// Keeps a stream open to one broker while it leads a partition that is followed here.
-    async fn follow(self, leader: BrokerId, queue: Arc<FetchQueue>) {
+    async fn follow(self, leader: BrokerId, queue: Arc<SharedFetchQueue>) {
         let mut backoff = REPLICATION_BACKOFF_MIN;
         loop {
             queue.wait_until_needed().await;
@@ -84,7 +88,7 @@ impl Followers {
     async fn stream(
         &self,
         leader: BrokerId,
-        queue: &FetchQueue,
+        queue: &SharedFetchQueue,
         was_connected: &mut bool,
     ) -> Result<std::convert::Infallible, Status> {
         let image = (self.image)();
@@ -108,18 +112,18 @@ impl Followers {
         let body = ReceiverStream::new(body);
         let responses = call(channel, REPLICATE, body, REPLICATION_RESPONSE_BYTES_MAX).await?;
         *was_connected = true;
-        queue.reset();
+        queue.queue.lock().reset();
         tokio::select! {
             ended = send_fetches(queue, requests) => ended,
             ended = self.receive_responses(queue, responses) => ended,
-            ended = refetch_periodically(queue) => ended,
+            ended = refetch_periodically(queue, &self.clock) => ended,
         }
     }
 
     /// Passes responses to the replicas. Stops reading while too many are unprocessed.
     async fn receive_responses(
         &self,
-        queue: &FetchQueue,
+        queue: &SharedFetchQueue,
         mut responses: Receiving<v1::ReplicateResponse>,
     ) -> Result<std::convert::Infallible, Status> {
         let permits = Arc::new(Semaphore::new(REPLICATION_RESPONSES_IN_FLIGHT));
@@ -128,27 +132,26 @@ impl Followers {
             let (response, reservation) = self.memory.receive(bytes, responses.message()).await;
             let Some(response) = response? else { break };
             let memory = Arc::new([slot.expect("the semaphore is never closed"), reservation]);
+            let now_ms = self.clock.now().monotonic_ms;
             for response in response.answers {
-                let decoded = match wire::decode_response(response) {
-                    Ok(decoded) => decoded,
-                    // The other partitions are unaffected, and this one fetches again after a
-                    // delay.
-                    Err(error @ WireError::Records { key, .. }) => {
-                        tracing::error!(%error, "records from the leader were corrupted in transit");
-                        queue.mark_responded(key);
-                        continue;
-                    }
-                    Err(error) => return Err(Status::internal(error.to_string())),
-                };
-                let key = decoded.key;
-                if decoded.completes_fetch && !queue.mark_responded(key) {
+                let response = wire::decode_response(response)
+                    .map_err(|error| Status::internal(error.to_string()))?;
+                let key = response.key;
+                if response.completes_fetch() && !queue.queue.lock().mark_responded(key, now_ms) {
                     continue;
                 }
-                self.registry.shard_of(key).send(Message::Replicate {
-                    key,
-                    input: decoded.input,
-                    memory: memory.clone(),
-                });
+                match response.into_input() {
+                    Ok(input) => self.registry.shard_of(key).send(Message::Replicate {
+                        key,
+                        input,
+                        memory: memory.clone(),
+                    }),
+                    // The other partitions are unaffected, and this one fetches again after a
+                    // delay.
+                    Err(error) => {
+                        tracing::error!(?key, %error, "records from the leader were corrupted in transit");
+                    }
+                }
             }
         }
         Err(Status::unavailable("the leader has closed the stream"))
@@ -157,7 +160,7 @@ impl Followers {
 
 /// Sends fetch updates to the leader.
 async fn send_fetches(
-    queue: &FetchQueue,
+    queue: &SharedFetchQueue,
     requests: mpsc::Sender<v1::ReplicateRequest>,
 ) -> Result<std::convert::Infallible, Status> {
     loop {
@@ -176,9 +179,12 @@ async fn send_fetches(
     }
 }
 
-async fn refetch_periodically(queue: &FetchQueue) -> Result<std::convert::Infallible, Status> {
+async fn refetch_periodically(
+    queue: &SharedFetchQueue,
+    clock: &Clock,
+) -> Result<std::convert::Infallible, Status> {
     loop {
-        tokio::time::sleep(REPLICATION_REFETCH_DELAY).await;
-        queue.refetch(REPLICATION_REFETCH_DELAY);
+        tokio::time::sleep(Duration::from_millis(REPLICATION_REFETCH_DELAY_MS)).await;
+        queue.refetch(clock.now().monotonic_ms);
     }
 }

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use headwater_core::ids::ClusterId;
+use headwater_core::node::MoveThrottle;
 use tokio::sync::watch;
 
-use super::throttle::MoveThrottle;
 use crate::peer::ImageSource;
 use crate::runtime::clock::Clock;
 use crate::runtime::memory::PeerBudget;

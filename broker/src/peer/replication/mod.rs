@@ -16,9 +16,7 @@ mod service;
 mod session;
 #[cfg(test)]
 mod tests;
-mod throttle;
 mod wire;
 
 pub use follower::{Connect, Followers};
 pub use leaders::Leaders;
-pub use throttle::MoveThrottle;

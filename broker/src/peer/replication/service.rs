@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use futures::{Stream, stream as streams};
 use headwater_core::ids::{BrokerEpoch, BrokerId};
+use headwater_core::node::FetchUpdate;
 use headwater_core::reason::Reason;
 use headwater_core::replica::Peer;
 use headwater_proto::framing::Receiving;
@@ -19,7 +20,6 @@ use super::wire;
 use crate::peer::rpc::{RawService, into_http_response, status_with_reason};
 use crate::runtime::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
 use crate::storage::partition::message::Message;
-use crate::storage::replication::fetches::FetchUpdate;
 
 /// The path of the service's only method.
 pub(super) const REPLICATE: &str = "/headwater.internal.v1.ReplicationService/Replicate";

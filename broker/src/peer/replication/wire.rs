@@ -1,26 +1,16 @@
 //! Converts replication messages between wire and domain types.
 
-use headwater_core::replica::{Diverged, Fetch, FetchedRecords, Input};
+use headwater_core::node::{FetchResponse, FetchUpdate};
+use headwater_core::replica::{Diverged, Fetch};
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
-use headwater_record::{LeaderEpoch, Offset, RecordError, batches};
+use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
-use crate::storage::replication::fetches::FetchUpdate;
-
-/// An invalid replication message.
+/// A number or id in a replication message is out of range.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum WireError {
-    /// A number or id is out of range.
-    #[error("{0} is malformed")]
-    Field(&'static str),
-    /// A batch fails verification.
-    #[error("records of partition {} of topic {}: {source}", key.index, key.topic)]
-    Records {
-        key: PartitionKey,
-        source: RecordError,
-    },
-}
+#[error("{0} is malformed")]
+pub(super) struct WireError(&'static str);
 
 /// Encodes a fetch update.
 pub(super) fn encode_fetch(update: &FetchUpdate) -> v1::ReplicateFetch {
@@ -61,7 +51,7 @@ pub(super) fn decode_fetch(fetch: &v1::ReplicateFetch) -> Result<FetchUpdate, Wi
 }
 
 /// Encodes the point where the logs diverge.
-pub(super) fn encode_divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
+fn encode_divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
     let to_i32 = |epoch: LeaderEpoch| epoch.0 as i32;
     v1::ReplicateDivergence {
         from: diverged.fetch.fetch_offset.to_i64(),
@@ -73,71 +63,72 @@ pub(super) fn encode_divergence(diverged: &Diverged) -> v1::ReplicateDivergence 
     }
 }
 
-/// A leader's decoded response for one partition.
-pub(super) struct DecodedResponse {
-    pub(super) key: PartitionKey,
-    pub(super) input: Input,
-    /// Whether this completes the fetch; otherwise the fetch is still pending.
-    pub(super) completes_fetch: bool,
+pub(super) fn encode_response(response: FetchResponse) -> v1::ReplicateAnswer {
+    v1::ReplicateAnswer {
+        topic_id: response.key.topic.into_bytes().to_vec().into(),
+        partition: response.key.index as i32,
+        leader_epoch: response.leader_epoch.0 as i32,
+        high_watermark: response.high_watermark.to_i64(),
+        log_start: response.log_start.to_i64(),
+        append_time_ms: response.append_time_ms,
+        divergence: response.divergence.as_ref().map(encode_divergence),
+        batches: response.batches,
+    }
 }
 
-/// Decodes a partition's response and verifies its batches.
-pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<DecodedResponse, WireError> {
-    let key = key(&response.topic_id, response.partition)?;
+pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<FetchResponse, WireError> {
     let leader_epoch = epoch(response.leader_epoch)?;
-    if let Some(divergence) = response.divergence {
-        let from = offset(divergence.from)?;
-        let fetch = Fetch {
-            leader_epoch,
-            fetch_offset: from,
-            last_epoch: divergence.last_epoch.map(epoch).transpose()?,
-            // The divergence does not depend on the remaining fields, so they are not sent and get
-            // placeholder values.
-            stored_end: from,
-            log_start: None,
-            rejected_truncation: None,
-            is_leaving: false,
-        };
-        return Ok(DecodedResponse {
-            key,
-            input: Input::Diverged(Diverged {
-                fetch,
-                epoch: divergence.epoch.map(epoch).transpose()?,
-                end: offset(divergence.end)?,
-                log_start: offset(divergence.log_start)?,
-                producers: divergence.producers,
-            }),
-            completes_fetch: true,
-        });
-    }
-    let has_batches = !response.batches.is_empty();
-    let batches = batches(response.batches).collect::<Result<_, _>>();
-    let records = FetchedRecords {
+    let divergence = response.divergence;
+    Ok(FetchResponse {
+        key: key(&response.topic_id, response.partition)?,
         leader_epoch,
-        batches: batches.map_err(|source| WireError::Records { key, source })?,
-        append_time_ms: response.append_time_ms,
         high_watermark: offset(response.high_watermark)?,
         log_start: offset(response.log_start)?,
+        append_time_ms: response.append_time_ms,
+        divergence: divergence
+            .map(|it| decode_divergence(it, leader_epoch))
+            .transpose()?,
+        batches: response.batches,
+    })
+}
+
+fn decode_divergence(
+    divergence: v1::ReplicateDivergence,
+    leader_epoch: LeaderEpoch,
+) -> Result<Diverged, WireError> {
+    let from = offset(divergence.from)?;
+    let fetch = Fetch {
+        leader_epoch,
+        fetch_offset: from,
+        last_epoch: divergence.last_epoch.map(epoch).transpose()?,
+        // The divergence does not depend on the remaining fields, so they are not sent and get
+        // placeholder values.
+        stored_end: from,
+        log_start: None,
+        rejected_truncation: None,
+        is_leaving: false,
     };
-    Ok(DecodedResponse {
-        key,
-        input: Input::Replicate(records),
-        completes_fetch: has_batches,
+    Ok(Diverged {
+        fetch,
+        epoch: divergence.epoch.map(epoch).transpose()?,
+        end: offset(divergence.end)?,
+        log_start: offset(divergence.log_start)?,
+        producers: divergence.producers,
     })
 }
 
 fn key(topic_id: &[u8], partition: i32) -> Result<PartitionKey, WireError> {
     Ok(PartitionKey {
-        topic: Uuid::from_slice(topic_id).map_err(|_| WireError::Field("topic_id"))?,
-        index: u32::try_from(partition).map_err(|_| WireError::Field("partition"))?,
+        topic: Uuid::from_slice(topic_id).map_err(|_| WireError("topic_id"))?,
+        index: u32::try_from(partition).map_err(|_| WireError("partition"))?,
     })
 }
 
 fn epoch(number: i32) -> Result<LeaderEpoch, WireError> {
     let epoch = u32::try_from(number).map(LeaderEpoch);
-    epoch.map_err(|_| WireError::Field("a leader epoch"))
+    epoch.map_err(|_| WireError("a leader epoch"))
 }
 
 fn offset(number: i64) -> Result<Offset, WireError> {
-    Offset::from_i64(number).ok_or(WireError::Field("an offset"))
+    Offset::from_i64(number).ok_or(WireError("an offset"))
 }

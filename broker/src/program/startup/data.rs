@@ -3,18 +3,17 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::HashSet;
 use std::io;
 use std::sync::Arc;
 use std::time::Instant;
 
 use anyhow::Context as _;
-use headwater_core::ids::{BrokerId, IncarnationId, TopicId};
-use headwater_core::metadata::{Command, Identity, Image, TIER_LEVEL};
-use headwater_log::{
-    Disk, DiskGuard, FileCache, Journal, JournalLimits, JournalReport, LogEnv, MarkStore,
-    TopicDisposition, Trash, is_full, quarantined,
+use headwater_core::ids::{IncarnationId, Peer};
+use headwater_core::metadata::{Command, Identity, TIER_LEVEL};
+use headwater_core::node::{
+    Backend, OpenedLogs, Reconciler, ReconcilerConfig, Session, StorageConfig, open_logs,
 };
+use headwater_log::{Disk, DiskGuard, JournalLimits, JournalReport, is_full, quarantined};
 use rustix::process::{Resource, getrlimit, setrlimit};
 use uuid::Uuid;
 
@@ -24,12 +23,13 @@ use super::registration::ClusterMembership;
 use super::{defaults, findings, form};
 use crate::config::Settings;
 use crate::facade::BrokerIdentity;
-use crate::metadata::{InitialBackend, MetadataHandle, Reconciler};
+use crate::metadata::{MetadataHandle, Replicas};
 use crate::peer::ImageSource;
 use crate::runtime::clock::Clock;
 use crate::runtime::findings::{Finding, FindingReason, Findings};
 use crate::runtime::limits::{
-    JOURNAL_BLOCK_BYTES_MIN, JOURNAL_DISK_DIVISOR, JOURNAL_FILES_MAX, JOURNAL_FILES_MIN,
+    INDEX_INTERVAL_BYTES, JOURNAL_BLOCK_BYTES_MIN, JOURNAL_DISK_DIVISOR, JOURNAL_FILES_MAX,
+    JOURNAL_FILES_MIN,
 };
 use crate::runtime::metrics::Metrics;
 use crate::storage::data_dir::Storage;
@@ -37,12 +37,12 @@ use crate::storage::partition::registry::Registry;
 use crate::storage::partition::shard;
 use crate::storage::partition::syncer::ShardEnv;
 use crate::storage::replication::{FetchQueues, InSyncProposals};
-use crate::storage::session::Session;
 
 /// The components of an opened data directory.
 pub(super) struct OpenData {
     pub(super) identity: Identity,
     pub(super) ids: BrokerIdentity,
+    pub(super) registration: Peer,
     pub(super) clock: Clock,
     pub(super) session: Session,
     pub(super) storage: Arc<Storage>,
@@ -83,36 +83,22 @@ fn raise_descriptor_limit() -> usize {
     })
 }
 
-/// Opens the journals and replays them into the logs. If the disk is full, releases the disk
-/// guard's reserved space and tries again.
-fn open_journal(
-    settings: &Settings,
-    disk: &Arc<dyn Disk>,
-    marks: &MarkStore,
-    guard: &mut DiskGuard,
-    findings: &Findings,
-    (image, own_id): (&Image, BrokerId),
-) -> anyhow::Result<Arc<Journal>> {
+fn journal_limits(settings: &Settings, disk_bytes: u64) -> JournalLimits {
     let shards = settings.storage.shard_count;
-    let share = disk.space()?.total_bytes / JOURNAL_DISK_DIVISOR / shards as u64;
-    let block_bytes = share.clamp(
-        JOURNAL_BLOCK_BYTES_MIN,
-        settings.storage.journal_block_bytes_max,
-    );
-    let limits = JournalLimits {
-        block_bytes,
+    let share = disk_bytes / JOURNAL_DISK_DIVISOR / shards as u64;
+    JournalLimits {
+        block_bytes: share.clamp(
+            JOURNAL_BLOCK_BYTES_MIN,
+            settings.storage.journal_block_bytes_max,
+        ),
         // Use only part of the limit: connections and readers need descriptors too.
         files_max: (raise_descriptor_limit() / 4 / shards)
             .clamp(JOURNAL_FILES_MIN, JOURNAL_FILES_MAX),
-    };
-    let open = || Journal::open(disk.clone(), marks, shards, limits, rand::random());
-    let (journal, report) = match open() {
-        Err(error) if error.is_full() => {
-            guard.release_reserve()?;
-            open()?
-        }
-        opened => opened?,
-    };
+    }
+}
+
+/// Logs the journal's replay. Returns a finding if frames were lost.
+fn journal_finding(settings: &Settings, report: JournalReport) -> Option<Finding> {
     let JournalReport {
         frames_replayed: frames,
         bytes_replayed: bytes,
@@ -121,19 +107,13 @@ fn open_journal(
     if 0 < frames {
         tracing::info!(frames, bytes, "replayed the journal into the logs");
     }
-    if 0 < frames_lost {
-        findings.add(Finding::new(
-            FindingReason::JournalDamaged,
-            settings.data_dir.display().to_string(),
-            format!(
-                "{frames_lost} of {} frames of the journal cannot be read; acknowledged records \
-                 that only they held are lost, and where they were the last of a partition their \
-                 offsets are reused",
-                frames + frames_lost
-            ),
-        ).for_cluster(image, own_id, "frames of the journal cannot be read"));
-    }
-    Ok(Arc::new(journal))
+    let message = format!(
+        "{frames_lost} of {} frames of the journal cannot be read; acknowledged records that only \
+         they held are lost, and where they were the last of a partition their offsets are reused",
+        frames + frames_lost
+    );
+    let subject = settings.data_dir.display().to_string();
+    (0 < frames_lost).then(|| Finding::new(FindingReason::JournalDamaged, subject, message))
 }
 
 /// Opens everything in a directory that belongs to a cluster.
@@ -202,7 +182,7 @@ fn open_all(
         incarnation,
     )
     .with_context(|| format!("in the data directory {data_dir}"))?;
-    let broker_id = form::register(
+    let own_peer = form::register(
         settings,
         &mut identity,
         &mut metadata,
@@ -210,6 +190,7 @@ fn open_all(
         registration.clone(),
         &findings,
     )?;
+    let broker_id = own_peer.broker;
     if tier_shares_disk.is_some() {
         // The tier needs a higher feature level than clusters of the first release have.
         let level = TIER_LEVEL;
@@ -225,7 +206,19 @@ fn open_all(
     );
     findings::add_loss_finding(&findings, &last_run, &image, settings);
 
-    let marks = Arc::new(MarkStore::open(disk.clone(), settings.storage.shard_count)?);
+    let config = StorageConfig {
+        shard_count: settings.storage.shard_count,
+        open_files_max: settings.storage.open_files_max,
+        journal: journal_limits(settings, space.total_bytes),
+        journal_salt: rand::random(),
+        guard: guard_limits,
+    };
+    let OpenedLogs {
+        storage,
+        trash,
+        journal_report,
+    } = open_logs(&disk, config, guard, &image, broker_id)?;
+    let marks = storage.env().marks.clone();
     if marks.is_missing() {
         findings.add(Finding::new(
             FindingReason::SyncMarksMissing,
@@ -234,33 +227,13 @@ fn open_all(
              lost records at the end cannot be detected",
         ));
     }
-    let files = Arc::new(FileCache::new(settings.storage.open_files_max));
-    let journal = open_journal(
-        settings,
-        &disk,
-        &marks,
-        &mut guard,
-        &findings,
-        (&image, broker_id),
-    )?;
-    let log = LogEnv {
-        disk: disk.clone(),
-        marks: marks.clone(),
-        journal,
-        files,
-    };
-    let storage = Storage::new(log.clone(), guard, guard_limits);
-    storage.check_space()?;
-    let disposition = |topic| match TopicId(topic) {
-        topic if image.topic_by_id(topic).is_some() => TopicDisposition::Keep,
-        topic if image.deleted_topics().any(|(id, _)| id == topic) => TopicDisposition::Delete,
-        _ => TopicDisposition::Unknown,
-    };
-    let (mut trash, _) = Trash::open(log.clone(), disposition)?;
-    let unconfirmed = image
-        .deleted_topics()
-        .filter(|(_, marker)| marker.pending_brokers.contains(&broker_id));
-    trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
+    if let Some(finding) = journal_finding(settings, journal_report) {
+        findings.add(finding.for_cluster(
+            &image,
+            broker_id,
+            "frames of the journal cannot be read",
+        ));
+    }
     for name in quarantined(&*disk)? {
         let remedy =
             format!("inspect quarantine/{name} in the data directory; the broker never deletes it");
@@ -270,7 +243,6 @@ fn open_all(
     }
     let replication = ReplicationQueues::default();
     let env = Arc::new(ShardEnv {
-        log,
         storage: storage.clone(),
         metrics: metrics.clone(),
         clock: clock.clone(),
@@ -285,28 +257,24 @@ fn open_all(
     for mailbox in &shards {
         shard::notify_on_failure(&storage, mailbox.clone());
     }
-    let registry = Arc::new(Registry::new(shards, marks.clone()));
-    let mut reconciler = Reconciler {
-        own_id: broker_id,
-        tier_shares_disk,
+    let registry = Arc::new(Registry::new(shards, marks));
+    let config = ReconcilerConfig {
         defaults: settings.topics.effective(),
         background_sync_ms: settings.storage.background_sync_interval.as_millis() as u64,
+        tier_shares_disk,
+        index_interval_bytes: INDEX_INTERVAL_BYTES,
+        segment_bytes_divisor: 1,
+    };
+    let mut reconciler = Reconciler::new(broker_id, config, trash);
+    let mut replicas = Replicas {
+        own_id: broker_id,
         registry: registry.clone(),
-        trash,
         findings: findings.clone(),
         metrics: metrics.clone(),
-        image: Arc::default(),
-        unopened_replicas: HashSet::new(),
-        removed_replicas: HashSet::new(),
     };
     let started = Instant::now();
-    reconciler.reconcile(image, last_run.clean_shutdown);
-    reconciler.open_removed(last_run.clean_shutdown)?;
-    // Clear the unreadable sync mark slots only if every partition was opened. A partition that is
-    // opened later must still be able to detect that its sync mark may have been lost.
-    if reconciler.unopened_replicas.is_empty() {
-        marks.clear_unreadable()?;
-    }
+    reconciler.start(&mut replicas, &storage, image, last_run.clean_shutdown)?;
+    replicas.update_gauges(&reconciler, true);
     // Confirming the incarnation clears the recorded state of the previous run, so it must come
     // after the recovery that depends on that state.
     identity.confirm_registration(incarnation, broker_id)?;
@@ -321,7 +289,7 @@ fn open_all(
         Metadata::Quorum(metadata, reconciler_starter, _) => (metadata, reconciler_starter),
         Metadata::Local(local_backend) => {
             let membership = network.membership(&registration, &disk);
-            let initial = InitialBackend::Local(local_backend);
+            let initial = Backend::Local(local_backend);
             MetadataHandle::start(
                 initial,
                 membership,
@@ -331,7 +299,7 @@ fn open_all(
             )?
         }
     };
-    reconciler_starter.start(reconciler, storage.clone())?;
+    reconciler_starter.start(reconciler, replicas, storage.clone())?;
     network.metadata.send_replace(Some(metadata.clone()));
     let ids = BrokerIdentity {
         cluster_id,
@@ -340,6 +308,7 @@ fn open_all(
     Ok(OpenData {
         identity,
         ids,
+        registration: own_peer,
         clock,
         session,
         storage,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use headwater_core::ids::StorageId;
-use headwater_core::metadata::{Format, Identity, MetadataError};
+use headwater_core::metadata::{Identity, MetadataError};
 use headwater_log::{Disk, OsDisk};
 use uuid::Uuid;
 
@@ -29,19 +29,6 @@ impl LockedDirectory {
         let changed =
             tokio::task::spawn_blocking(move || change(&mut self.identity).map(|()| self));
         Ok(changed.await.context("writing the identity")??)
-    }
-
-    /// Whether an earlier process exited after a cluster admitted it, but before it stored its
-    /// broker id.
-    ///
-    /// An interrupted attempt to form a cluster does not match: it creates local (non-quorum)
-    /// metadata before it records its first incarnation.
-    pub(super) fn has_unfinished_join(&self) -> bool {
-        let identity = &self.identity;
-        identity.cluster().is_some()
-            && identity.broker().is_none()
-            && !identity.incarnations().is_empty()
-            && Format::detect(&*self.disk).is_none_or(|format| format == Format::Quorum)
     }
 }
 

@@ -2,13 +2,12 @@
 
 use std::sync::{Arc, OnceLock};
 
-use anyhow::{Context as _, bail};
-use headwater_core::ids::{BrokerId, ClusterId, IncarnationId};
+use anyhow::Context as _;
+use headwater_core::ids::{IncarnationId, Peer};
 use headwater_core::metadata::{
-    Command, FormCluster, Format, Identity, Image, LocalBackend, MetadataReport, RegisterBroker,
-    Rejected, TypedCommand,
+    Identity, Image, LocalBackend, MetadataReport, RegisterBroker, Rejected, TypedCommand,
 };
-use headwater_core::quorum::Quorum;
+use headwater_core::node::{Backend, QuorumBootstrap, Session, StartupError, open_metadata};
 use headwater_log::Disk;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
@@ -16,13 +15,12 @@ use tokio::sync::watch;
 use super::join::discover_peers;
 use super::registration::{ClusterMembership, RetiredError, registration};
 use crate::config::Settings;
-use crate::metadata::{InitialBackend, MetadataHandle, PendingReconciler, QuorumJoinConfig};
+use crate::metadata::{MetadataHandle, PendingReconciler, QuorumJoinConfig};
 use crate::peer::{Peers, quorum_transport};
 use crate::runtime::clock::{Clock, wall_ms};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason, Findings};
 use crate::runtime::net::{INTERNAL_LISTENER, Listeners};
-use crate::storage::session::Session;
 
 /// This broker's addresses and its connections to other brokers.
 pub(super) struct Network {
@@ -42,12 +40,14 @@ impl Network {
         disk: &Arc<dyn Disk>,
     ) -> Option<QuorumJoinConfig> {
         Some(QuorumJoinConfig {
-            registration: registration.clone(),
+            bootstrap: QuorumBootstrap {
+                registration: registration.clone(),
+                disk: disk.clone(),
+            },
             start_transport: quorum_transport::transport_factory(
                 self.peers.clone()?,
                 self.listeners.get(INTERNAL_LISTENER)?.clone(),
             ),
-            disk: disk.clone(),
         })
     }
 }
@@ -55,7 +55,7 @@ impl Network {
 /// The metadata while the data directory is being opened.
 pub(super) enum Metadata {
     /// The local backend of a single broker.
-    Local(LocalBackend),
+    Local(Box<LocalBackend>),
     /// An already running quorum member. The last field is set if the other brokers report that
     /// this one is retired.
     Quorum(
@@ -122,51 +122,30 @@ pub(super) fn open(
     (clock, session, findings): (&Clock, &Session, &Findings),
     incarnation: IncarnationId,
 ) -> anyhow::Result<(Metadata, RegisterBroker)> {
-    let format = Format::detect(&**disk);
-    // The format cannot be detected if the header of the metadata log is damaged. A broker id
-    // together with quorum files still shows that this broker was a quorum member.
-    let was_member = format.is_none() && identity.broker().is_some() && Quorum::has_files(&**disk)?;
-    let is_member =
-        cluster_membership.joined.is_some() || was_member || format == Some(Format::Quorum);
-    let own_id = cluster_membership.joined.or(identity.broker());
-    let Some(own_id) = own_id.filter(|_| is_member) else {
-        let mut local_backend = LocalBackend::open(disk.clone())?;
-        ensure_cluster_formed(
-            settings,
-            identity,
-            &mut local_backend,
-            cluster_membership.cluster,
-        )?;
-        identity.begin_incarnation(incarnation, wall_ms())?;
-        let registration = registration(settings, identity, &network.listeners);
-        return Ok((Metadata::Local(local_backend), registration));
+    let cluster = (cluster_membership.cluster, cluster_membership.joined);
+    let opened = match open_metadata(disk, identity, cluster, incarnation, wall_ms()) {
+        Err(error @ StartupError::Retired(_)) => return Err(RetiredError(error.to_string()).into()),
+        opened => opened?,
     };
-    let (quorum, damage) = if format.is_some() || was_member {
-        Quorum::open_or_rejoin(disk.clone(), own_id, incarnation)?
-    } else {
-        (Quorum::join(disk.clone(), own_id)?, Vec::new())
+    let registration = registration(settings, identity, &network.listeners);
+    let backend = match opened.backend {
+        Backend::Local(local) => return Ok((Metadata::Local(local), registration)),
+        quorum @ Backend::Quorum(_) => quorum,
     };
-    for damage in damage {
+    let own_id = identity.broker().context("the broker has no id")?;
+    for damage in opened.damage {
         let message = format!(
             "{damage}; the file was set aside, and the broker serves once it has the quorum's metadata"
         );
         let name = &settings.node_name;
         findings.add(Finding::new(FindingReason::MetadataDamaged, name, message));
     }
-    if cluster_membership.joined.is_some() {
-        identity.record_broker_id(own_id)?;
-    }
-    if let Some(broker) = quorum.image().retired_broker_id(identity.storage()) {
-        return Err(RetiredError(Rejected::BrokerRetired { broker }.to_string()).into());
-    }
-    identity.begin_incarnation(incarnation, wall_ms())?;
-    let registration = registration(settings, identity, &network.listeners);
     let membership = network.membership(&registration, disk);
     let (membership, peers) = membership.zip(network.peers.clone()).context(
         "the data directory belongs to a cluster of several brokers: set internal.secret_file",
     )?;
     let (metadata, reconciler_starter) = MetadataHandle::start(
-        InitialBackend::Quorum(Box::new(quorum)),
+        backend,
         Some(membership),
         own_id,
         clock.clone(),
@@ -188,38 +167,6 @@ pub(super) fn open(
     ))
 }
 
-/// Ensures that the identity file and the local metadata name the same cluster, forming it in the
-/// metadata if necessary. Both writes are durable and idempotent, so after a crash between them the
-/// next start completes the second.
-pub(super) fn ensure_cluster_formed(
-    settings: &Settings,
-    identity: &Identity,
-    backend: &mut LocalBackend,
-    cluster: ClusterId,
-) -> anyhow::Result<()> {
-    if identity.broker().is_some() && backend.report().newly_created {
-        bail!(
-            "the metadata of the data directory {} is missing; restore its `metadata` directory",
-            settings.data_dir.display()
-        );
-    }
-    if backend.image().cluster().is_none() {
-        let first_storage = identity.storage();
-        backend.propose(Command::FormCluster(FormCluster {
-            cluster,
-            first_storage,
-        }))?;
-    }
-    match backend.image().cluster() {
-        Some(formed) if formed.id == cluster => Ok(()),
-        other => bail!(
-            "the identity file names cluster {cluster}, but the metadata names {}: the data \
-             directory was assembled from two different ones; restore the one that belongs here",
-            other.map_or_else(String::new, |other| other.id.to_string())
-        ),
-    }
-}
-
 /// Registers this start of the broker. A restarted process does not keep the leadership of the
 /// previous one, so every partition gets a new leader epoch.
 pub(super) fn register(
@@ -229,7 +176,7 @@ pub(super) fn register(
     incarnation: IncarnationId,
     registration: RegisterBroker,
     findings: &Findings,
-) -> anyhow::Result<BrokerId> {
+) -> anyhow::Result<Peer> {
     let registered = metadata.propose(registration)?;
     if registered.rolled_back {
         findings.add(Finding::new(
@@ -240,5 +187,8 @@ pub(super) fn register(
         ).for_cluster(&metadata.image(), registered.broker, "the data directory is an old copy of itself"));
     }
     identity.prune_incarnations(incarnation)?;
-    Ok(registered.broker)
+    Ok(Peer {
+        broker: registered.broker,
+        epoch: registered.epoch,
+    })
 }

@@ -117,6 +117,7 @@ mod tests {
     use headwater_log::sim::{Fault, SimDisk, SimOp};
 
     use super::*;
+    use crate::storage::data_dir::test_storage;
 
     #[test]
     fn a_failed_identity_sync_fails_the_data_directory() {
@@ -127,7 +128,7 @@ mod tests {
             let disk = SimDisk::new(1);
             let opened = Identity::open(Arc::new(disk.clone()), StorageId(Uuid::nil()), "");
             let mut identity = opened.unwrap();
-            let storage = Storage::with_headroom(Arc::new(disk.clone()), 1 << 20);
+            let storage = test_storage(Arc::new(disk.clone()), 1);
             let mut confirm = |number| {
                 let incarnation = IncarnationId(Uuid::from_u128(number));
                 fail_if_fatal(&storage, identity.begin_incarnation(incarnation, 0))?;

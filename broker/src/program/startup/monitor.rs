@@ -6,6 +6,7 @@ use futures::future::join_all;
 use headwater_core::ids::ClusterId;
 use headwater_core::metadata::Command;
 use headwater_core::monitor::{Monitor, Observation};
+use headwater_core::node::Session;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
@@ -18,7 +19,6 @@ use crate::runtime::limits::{MONITOR_INTERVAL, PROBE_TIMEOUT};
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::message::Message;
 use crate::storage::partition::registry::Registry;
-use crate::storage::session::Session;
 
 pub(super) struct MonitorParts {
     pub(super) cluster: ClusterId,

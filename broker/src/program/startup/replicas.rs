@@ -1,11 +1,11 @@
-//! Runs the replication tasks: followers, ISR proposals, the monitor and log end reports.
+//! Runs the replication tasks: followers, ISR proposals and the monitor.
 
 use std::sync::Arc;
 
 use super::data::OpenData;
 use super::monitor::{self, MonitorParts};
 use crate::config::Settings;
-use crate::metadata::{in_sync, log_ends};
+use crate::metadata::in_sync;
 use crate::peer::replication::Followers;
 use crate::peer::{Peers, TrafficClass};
 use crate::runtime::memory::FollowerMemory;
@@ -35,18 +35,17 @@ pub(super) fn run<F: Future<Output = ()>>(
         fetches: data.replication.fetches.clone(),
         registry: data.registry.clone(),
         memory,
+        clock: data.clock.clone(),
         connect: Arc::new(move |image, broker| {
             peers.channel_for(image, broker, TrafficClass::Replication)
         }),
     };
-    let (metadata, registry) = (data.metadata.clone(), data.registry.clone());
-    let (proposals, findings) = (data.replication.in_sync.clone(), data.findings.clone());
+    let (metadata, proposals) = (data.metadata.clone(), data.replication.in_sync.clone());
     async move {
         tokio::select! {
             () = followers.run(stopped) => {}
             () = in_sync::run(&proposals, &metadata) => {}
             () = monitor => {}
-            () = log_ends::run(&metadata, &registry, &findings) => {}
         }
     }
 }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
-use headwater_core::metadata::{Command, Identity, Image};
+use headwater_core::metadata::{Identity, Image};
+use headwater_core::node::shutdown_command;
 use headwater_log::{Disk, LogError};
 use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
@@ -20,7 +21,7 @@ use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
 use crate::runtime::limits::{LEADERSHIP_TRANSFER_TIMEOUT, RELEASE_WAIT, RESIGN_TIMEOUT};
 use crate::runtime::metrics::Metrics;
-use crate::storage::data_dir::Storage;
+use crate::storage::data_dir::{Storage, watch_failure};
 use crate::storage::partition::message::Message;
 use crate::storage::partition::registry::Registry;
 
@@ -157,7 +158,7 @@ impl RunningBroker {
     /// Returns a receiver that gets the reason when the data directory fails. The broker must then
     /// be stopped.
     pub fn failure(&self) -> watch::Receiver<Option<String>> {
-        self.storage.failure()
+        watch_failure(&self.storage)
     }
 
     /// Stops as [`RunningBroker::stop_for_exit`] does, and unlocks the data directory for the next start. A clone of
@@ -221,7 +222,7 @@ impl RunningBroker {
             shard.send(Message::Stop { done });
             result = result.and(stopped.await.unwrap_or(Err(LogError::Failed)));
         }
-        if let Some(reason) = storage.failure().borrow().clone() {
+        if let Some(reason) = storage.failure() {
             bail!("the data directory has failed: {reason}");
         }
         result.context("closing the log; the next start recovers it")?;
@@ -232,17 +233,10 @@ impl RunningBroker {
     }
 }
 
-/// Transfers the leadership of this broker's partitions by fencing the broker. Otherwise they would
-/// get new leaders only when its session expires.
 async fn transfer_leaderships(metadata: &MetadataHandle) {
-    let image = metadata.image();
-    let registration = image.broker(metadata.own_id());
-    let Some(registration) =
-        registration.filter(|registration| !registration.fenced && image.brokers().count() > 1)
-    else {
+    let Some(fence) = shutdown_command(&metadata.image(), metadata.own_id()) else {
         return;
     };
-    let fence = Command::FenceBroker(registration.peer());
     let result = tokio::time::timeout(LEADERSHIP_TRANSFER_TIMEOUT, metadata.propose(fence)).await;
     match result {
         Ok(Ok(_)) => tracing::info!("leadership has moved to other brokers"),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_core::group::GroupConfig;
+use headwater_core::node::MoveThrottle;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -16,7 +17,7 @@ use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
-use crate::peer::replication::{Leaders, MoveThrottle};
+use crate::peer::replication::Leaders;
 use crate::protocol::grpc::internal::ServingHandles;
 use crate::protocol::{grpc, kafka};
 use crate::runtime::auth::Authorizer;
@@ -165,6 +166,7 @@ impl LogsOpen {
         } = self;
         let process = &mut base.process;
         let unfence = unfence::run(
+            data.registration,
             data.metadata.clone(),
             data.storage.clone(),
             process.readiness.clone(),

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use headwater_core::ids::ClusterId;
+use headwater_core::node::Admission;
 use prometheus_client::registry::Registry as MetricsRegistry;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
@@ -251,20 +252,14 @@ impl DirectoryLocked {
         let StartupContext {
             settings, process, ..
         } = &self.base;
-        let identity = &self.directory.identity;
-        if !settings.join.is_empty() && identity.broker().is_none() {
-            return Ok(BootstrapRequest::Join(settings.join.clone()));
-        }
-        // After an unfinished join, the directory already has the existing cluster's UUID. Forming
-        // would create a second cluster with that UUID, so the broker must join again.
-        let must_join = self.directory.has_unfinished_join();
-        match identity.cluster() {
-            Some(cluster) if !must_join => return Ok(BootstrapRequest::Form(cluster)),
-            None if settings.form_cluster => {
-                return Ok(BootstrapRequest::Form(ClusterId(Uuid::new_v4())));
-            }
-            _ => {}
-        }
+        let LockedDirectory { disk, identity, .. } = &self.directory;
+        let join = !settings.join.is_empty();
+        let may_form = match Admission::decide(&**disk, identity, join, settings.form_cluster) {
+            Admission::Join => return Ok(BootstrapRequest::Join(settings.join.clone())),
+            Admission::Resume(cluster) => return Ok(BootstrapRequest::Form(cluster)),
+            Admission::Form => return Ok(BootstrapRequest::Form(ClusterId(Uuid::new_v4()))),
+            Admission::Wait { may_form } => may_form,
+        };
         if process.addresses.internal.is_none() {
             bail!(
                 "the data directory {} belongs to no cluster; start with --form to make a new \
@@ -287,7 +282,7 @@ impl DirectoryLocked {
                 .await
                 .context("the internal listener stopped before the cluster was formed")?
             {
-                BootstrapRequest::Form(_) if must_join => {}
+                BootstrapRequest::Form(_) if !may_form => {}
                 admission => return Ok(admission),
             }
         }

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use headwater_core::metadata::LogEnd;
 #[cfg(test)]
 use headwater_core::replica::Acks;
 use headwater_core::replica::{Append, Input, Outcome, Rejection, Replica, TierView};
@@ -67,11 +66,6 @@ impl PartitionHandle {
     ) -> Option<Result<SegmentContext, LogError>> {
         self.inspect(move |replica| replica.log().segment_context(base, end))
             .await
-    }
-
-    /// Returns the log's end, or `None` if the partition is closed or could not be opened.
-    pub async fn log_end(&self) -> Option<LogEnd> {
-        self.inspect(|replica| LogEnd::of(replica.log())).await
     }
 
     /// Returns the producers known to the log, or `None` once the partition is closed.

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use headwater_core::ids::Peer;
 use headwater_core::monitor::FollowerLags;
-use headwater_core::replica::{Append, Fetch, Input, Replica, ReplicaConfig};
+use headwater_core::node::{OpenReplica, SyncRoundResult};
+use headwater_core::replica::{Append, Fetch, Input, Replica};
 use headwater_core::role::Role;
 use headwater_log::{LogError, PartitionKey, RecoveryReport};
 use headwater_record::Offset;
@@ -13,7 +14,6 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::published::Publisher;
 use super::reply::ReplyTo;
-use super::round::SyncRoundResult;
 
 /// A message to a shard.
 pub enum Message {
@@ -84,44 +84,11 @@ pub struct ShardHealth {
 /// in the stream from that leader, and the other is bytes of the followers' memory share.
 pub type ReplicationMemory = Arc<[OwnedSemaphorePermit; 2]>;
 
-/// The range of a partition that is in the tier.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TieredRange {
-    /// First offset in the tier.
-    pub start: Offset,
-    /// Offset after the last one in the tier.
-    pub end: Offset,
-    /// Whether the tier is on the same disk, so that local copies only waste space.
-    pub eager_local_deletion: bool,
-}
-
-impl From<TieredRange> for Input {
-    fn from(
-        TieredRange {
-            start,
-            end,
-            eager_local_deletion: eager,
-        }: TieredRange,
-    ) -> Input {
-        Input::Tiered {
-            start,
-            end,
-            eager_local_deletion: eager,
-        }
-    }
-}
-
 /// A request to open a partition.
 pub struct OpenRequest {
     /// The slot in which the partition publishes its state.
     pub publisher: Arc<Publisher>,
-    pub config: ReplicaConfig,
-    /// The replica's initial role.
-    pub role: Role,
-    /// The range that is in the tier.
-    pub tiered: Option<TieredRange>,
-    /// Whether the broker shut down cleanly, so that no recovery is needed.
-    pub was_clean_shutdown: bool,
+    pub replica: OpenReplica,
     /// Receives the recovery report.
     pub done: oneshot::Sender<Result<RecoveryReport, LogError>>,
 }

@@ -7,7 +7,6 @@ pub mod published;
 pub mod read;
 pub mod registry;
 pub mod reply;
-mod round;
 pub mod route;
 pub mod shard;
 pub mod syncer;

@@ -4,38 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use arc_swap::ArcSwapOption;
-use headwater_core::replica::{LogMatch, UnverifiedLeader};
-use headwater_log::{LogView, PartitionKey};
-use headwater_record::{LeaderEpoch, Offset};
+pub use headwater_core::node::PublishedState;
+use headwater_log::PartitionKey;
 
 use super::wait::{Waiter, Waiters};
-
-/// A snapshot of a partition for readers.
-pub struct PublishedState {
-    /// The log as of the last step that changed it.
-    pub view: LogView,
-    /// Readers may see the records below this offset.
-    pub high_watermark: Offset,
-    /// All records below this offset are synced to the disk.
-    pub synced_end: Offset,
-    /// The epoch in which this broker leads; `None` if it does not.
-    pub leading_epoch: Option<LeaderEpoch>,
-    /// Like `leading_epoch`, but set only once the high watermark may be served to readers.
-    pub serving_epoch: Option<LeaderEpoch>,
-    /// The epoch of the replica's role, as leader or follower.
-    pub role_epoch: LeaderEpoch,
-    /// For a follower, how its log compares with the leader's in `role_epoch`.
-    pub log_match: LogMatch,
-    /// Set while the replica leads but no other replica has confirmed its log, which may be a stale
-    /// copy.
-    pub unverified: Option<UnverifiedLeader>,
-    /// Bytes on disk.
-    pub size_bytes: u64,
-    /// Segments on disk.
-    pub segment_count: usize,
-    /// All records below this offset are in sealed segments.
-    pub sealed_end: Offset,
-}
 
 /// The slot in which a shard publishes a partition's state.
 pub struct Publisher {

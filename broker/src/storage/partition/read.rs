@@ -58,12 +58,12 @@ pub struct ResolvedPosition {
     pub bounds: Bounds,
 }
 
-impl PublishedState {
-    fn bounds(&self) -> Bounds {
+impl Bounds {
+    fn of(published: &PublishedState) -> Bounds {
         Bounds {
-            log_start: self.view.log_start(),
-            high_watermark: self.high_watermark,
-            leader_epoch: self.serving_epoch.unwrap_or_default(),
+            log_start: published.view.log_start(),
+            high_watermark: published.high_watermark,
+            leader_epoch: published.serving_epoch.unwrap_or_default(),
         }
     }
 }
@@ -92,7 +92,7 @@ impl PartitionRef {
 
     /// Returns the partition's offsets.
     pub fn bounds(&self) -> Result<Bounds, BrokerError> {
-        Ok(self.published()?.bounds())
+        Ok(Bounds::of(&*self.published()?))
     }
 
     /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
@@ -128,7 +128,7 @@ impl PartitionRef {
     ) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
         let published = self.published()?;
         let view = &published.view;
-        Ok(match requested.cmp(&published.bounds().leader_epoch) {
+        Ok(match requested.cmp(&Bounds::of(&published).leader_epoch) {
             Ordering::Greater => None,
             Ordering::Equal => Some((requested, view.end())),
             Ordering::Less => view
@@ -140,7 +140,7 @@ impl PartitionRef {
     /// Resolves a position. Blocks for a timestamp, which needs a disk read.
     pub fn resolve(&self, position: Position) -> Result<ResolvedPosition, BrokerError> {
         let published = self.published()?;
-        let bounds = published.bounds();
+        let bounds = Bounds::of(&published);
         let at = |offset| ResolvedPosition {
             offset,
             timestamp_ms: None,
@@ -187,7 +187,7 @@ impl PartitionRef {
     /// at least one if any is available. Blocks.
     pub fn read(&self, from: Offset, bytes_max: usize) -> Result<(ReadSlice, Bounds), BrokerError> {
         let published = self.published()?;
-        let bounds = published.bounds();
+        let bounds = Bounds::of(&published);
         self.in_range(from.to_i64(), bounds)?;
         if from == bounds.high_watermark {
             let empty = ReadSlice {
@@ -213,7 +213,7 @@ impl PartitionRef {
         tails: &TailCache,
     ) -> Option<(ReadSlice, Bounds)> {
         let published = self.published_as_leader()?;
-        let bounds = published.bounds();
+        let bounds = Bounds::of(&published);
         let slice = match from == bounds.high_watermark {
             true => ReadSlice {
                 bytes: bytes::Bytes::new(),

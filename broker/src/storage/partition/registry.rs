@@ -42,9 +42,8 @@ impl Registry {
         handle
     }
 
-    /// Removes a partition, and returns whether it was present.
-    pub fn remove(&self, key: PartitionKey) -> bool {
-        self.partitions.write().remove(&key).is_some()
+    pub fn remove(&self, key: PartitionKey) {
+        self.partitions.write().remove(&key);
     }
 
     /// Subscribes to the addition of partitions.

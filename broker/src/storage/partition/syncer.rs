@@ -1,38 +1,22 @@
-//! The thread that performs a shard's syncs, so that replica steps never wait for the disk.
-//!
-//! One round syncs everything that was unsynced in the shard's partitions when it started: this is
-//! the group commit. A round's sync marks are written after the round. They are synced with the
-//! next round, or on their own if none follows.
-//!
-//! Small appends are written to the journal and synced there with a single call. Their segments and
-//! sync marks are synced later by a checkpoint, which runs on its own thread.
-//!
-//! A full disk is not a failure: the affected writes are retried.
+//! The thread that runs a shard's [`Syncer`], so that replica steps never wait for the disk.
 
 use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use headwater_log::{Checkpoint, EpochJob, LogEnv, LogError, PartitionKey, StartJob, SyncJob};
-use headwater_record::Offset;
+use headwater_core::limits::SYNC_THREADS_PER_ROUND_MAX;
+use headwater_core::node::{Executor, Session, SyncRound, Syncer};
+use headwater_log::{Checkpoint, LogError};
 
 use super::message::{Message, ShardMailbox};
-use super::round::{SyncRound, SyncRoundResult};
 use crate::runtime::clock::Clock;
-use crate::runtime::limits::{
-    CHECKPOINT_SYNCS_PER_THREAD, FULL_RETRY_INTERVAL, JOURNAL_CHECKPOINT_INTERVAL, SYNC_MARKS_IDLE,
-    SYNC_THREADS_PER_ROUND_MAX,
-};
+use crate::runtime::limits::{CHECKPOINT_SYNCS_PER_THREAD, FULL_RETRY_INTERVAL};
 use crate::runtime::metrics::Metrics;
 use crate::storage::data_dir::{FailOnPanicGuard, Storage};
 use crate::storage::replication::{FetchQueues, InSyncProposals};
-use crate::storage::session::Session;
 
 /// State shared by all shards and their syncers.
 pub struct ShardEnv {
-    /// The disk, journal and sync marks of the logs.
-    pub log: LogEnv,
-    /// Health of the data directory.
     pub storage: Arc<Storage>,
     pub metrics: Metrics,
     pub clock: Clock,
@@ -63,12 +47,11 @@ pub fn start(
     shard: ShardMailbox,
 ) -> std::io::Result<SyncerMailbox> {
     let (sender, mailbox) = mpsc::channel();
-    let syncer = Syncer {
+    let syncer = SyncerThread {
+        syncer: Syncer::new(index, env.storage.clone(), env.clock.now().monotonic_ms),
         index,
         env,
         shard,
-        last_checkpoint: Instant::now(),
-        marks_need_sync: false,
     };
     thread::Builder::new()
         .name(format!("sync-{index}"))
@@ -79,142 +62,68 @@ pub fn start(
     Ok(SyncerMailbox(sender))
 }
 
-struct Syncer {
+/// Runs syncs in parallel on scoped threads.
+struct Threads;
+
+impl Executor for Threads {
+    fn join<A, B: Send>(first: impl FnOnce() -> A, second: impl FnOnce() -> B + Send) -> (A, B) {
+        thread::scope(|scope| {
+            let second = scope.spawn(second);
+            (first(), second.join().expect("a sync does not panic"))
+        })
+    }
+}
+
+struct SyncerThread {
+    syncer: Syncer<Threads>,
     index: usize,
     env: Arc<ShardEnv>,
     shard: ShardMailbox,
-    /// Start time of the last journal checkpoint.
-    last_checkpoint: Instant,
-    /// Whether the previous round synced segment files directly. The journal has no record of those
-    /// syncs, so the next round must sync their sync marks.
-    marks_need_sync: bool,
 }
 
-impl Syncer {
+impl SyncerThread {
     fn run(mut self, mailbox: &mpsc::Receiver<SyncRound>) {
+        let storage = self.env.storage.clone();
         loop {
-            let marks_dirty = self.env.log.marks.is_dirty(self.index);
-            let idle = if marks_dirty {
-                SYNC_MARKS_IDLE
-            } else {
-                JOURNAL_CHECKPOINT_INTERVAL
-            };
+            let idle = Duration::from_millis(self.syncer.idle_timeout_ms());
             let outcome = match mailbox.recv_timeout(idle) {
                 Ok(round) => self.run_round(round),
-                Err(mpsc::RecvTimeoutError::Timeout) => self
-                    .write_marks(&[])
-                    .and_then(|()| self.env.log.marks.sync(self.index)),
+                Err(mpsc::RecvTimeoutError::Timeout) => self.syncer.flush_marks(),
                 Err(mpsc::RecvTimeoutError::Disconnected) => break,
             };
-            let outcome = outcome.and_then(|()| self.checkpoint_if_due());
-            if let Err(error) = outcome {
-                self.env.storage.fail(&error);
-                return;
+            if let Err(error) = outcome.and_then(|()| self.checkpoint_if_due()) {
+                return storage.fail(&error);
             }
         }
-        if !self.env.storage.has_failed()
-            && let Err(error) = self.env.log.marks.sync(self.index)
+        if !storage.has_failed()
+            && let Err(error) = storage.env().marks.sync(self.index)
         {
-            self.env.storage.fail(&error);
+            storage.fail(&error);
         }
     }
 
-    fn run_round(&mut self, mut round: SyncRound) -> Result<(), LogError> {
+    fn run_round(&mut self, round: SyncRound) -> Result<(), LogError> {
         let started = Instant::now();
-        let deferred = SyncRound {
-            syncs: Vec::new(),
-            epochs: self.run_until_full(&mut round.epochs, EpochJob::run)?,
-            log_starts: self.run_until_full(&mut round.log_starts, StartJob::run)?,
-        };
-        self.sync_all(&round.syncs)?;
-        // Once any write or sync in this data directory has failed, report nothing as durable, even
-        // if this round's own syncs succeeded.
-        if self.env.storage.has_failed() {
+        let Some(done) = self.syncer.run_round(round)? else {
             return Ok(());
-        }
-        if !deferred.is_empty() {
+        };
+        if !done.deferred.is_empty() {
             thread::sleep(FULL_RETRY_INTERVAL);
         }
-        let synced: Vec<_> = round.syncs.iter().map(|job| (job.key, job.end)).collect();
-        let done = SyncRoundResult {
-            epochs: round
-                .epochs
-                .iter()
-                .map(|job| (job.key, job.epoch))
-                .collect(),
-            log_starts: round
-                .log_starts
-                .iter()
-                .map(|job| (job.key, job.log_start))
-                .collect(),
-            synced: synced.clone(),
-            deferred,
-        };
+        let synced = done.synced.clone();
         self.env
             .metrics
-            .observe_sync(started.elapsed(), round.syncs.len());
+            .observe_sync(started.elapsed(), synced.len());
         self.shard.send(Message::RoundDone(done));
-        self.write_marks(&synced)
-    }
-
-    /// Writes sync marks. Those that fail on a full disk are written with later ones, or after an
-    /// idle period.
-    fn write_marks(&self, ends: &[(PartitionKey, Offset)]) -> Result<(), LogError> {
-        let marks = &self.env.log.marks;
-        self.with_reserve(|| marks.write(self.index, ends))?;
-        Ok(())
-    }
-
-    /// Runs jobs in order until the disk is full, and returns the rest.
-    fn run_until_full<J>(
-        &self,
-        jobs: &mut Vec<J>,
-        run: impl Fn(&J) -> Result<(), LogError>,
-    ) -> Result<Vec<J>, LogError> {
-        for index in 0..jobs.len() {
-            if !self.with_reserve(|| run(&jobs[index]))? {
-                return Ok(jobs.split_off(index));
-            }
-        }
-        Ok(Vec::new())
-    }
-
-    /// Syncs every job: small ones in the journal, the others in their segment files.
-    fn sync_all(&mut self, jobs: &[SyncJob]) -> Result<(), LogError> {
-        let (small, large): (Vec<&SyncJob>, Vec<&SyncJob>) =
-            jobs.iter().partition(|job| job.journal_bytes().is_some());
-        let marks_are_due = std::mem::take(&mut self.marks_need_sync);
-        let journal = || self.env.log.journal.write(self.index, &small);
-        let journaled = if large.is_empty() && !marks_are_due {
-            journal()?
-        } else {
-            thread::scope(|scope| {
-                let files = scope.spawn(|| self.sync_files(&large));
-                let journaled = journal();
-                files.join().expect("a sync job does not panic")?;
-                journaled
-            })?
-        };
-        self.marks_need_sync = !large.is_empty() || !journaled;
-        if journaled {
-            Ok(())
-        } else {
-            self.sync_files(&small)
-        }
+        self.syncer.write_marks(&synced)
     }
 
     /// Starts a journal checkpoint on its own thread, if one is due.
     fn checkpoint_if_due(&mut self) -> Result<(), LogError> {
-        let is_overdue = self.last_checkpoint.elapsed() >= JOURNAL_CHECKPOINT_INTERVAL;
-        let Some(checkpoint) = self
-            .env
-            .log
-            .journal
-            .begin_checkpoint(self.index, is_overdue)
-        else {
+        let now_ms = self.env.clock.now().monotonic_ms;
+        let Some(checkpoint) = self.syncer.begin_checkpoint(now_ms) else {
             return Ok(());
         };
-        self.last_checkpoint = Instant::now();
         let env = self.env.clone();
         thread::Builder::new()
             .name(format!("checkpoint-{}", self.index))
@@ -227,41 +136,6 @@ impl Syncer {
             .map(drop)
             .map_err(|_| LogError::Failed)
     }
-
-    /// Syncs every job and the previous round's marks in parallel, because a disk merges concurrent
-    /// syncs.
-    fn sync_files(&self, jobs: &[&SyncJob]) -> Result<(), LogError> {
-        let marks_dirty = self.env.log.marks.is_dirty(self.index);
-        match jobs {
-            [] if !marks_dirty => return Ok(()),
-            [job] if !marks_dirty => return job.run(),
-            _ => {}
-        }
-        let per_thread = jobs.len().div_ceil(SYNC_THREADS_PER_ROUND_MAX).max(1);
-        thread::scope(|scope| {
-            let mut chunks = jobs.chunks(per_thread);
-            let first = chunks.next().unwrap_or_default();
-            let others: Vec<_> = chunks.map(|chunk| scope.spawn(|| run_all(chunk))).collect();
-            let marks = marks_dirty.then(|| scope.spawn(|| self.env.log.marks.sync(self.index)));
-            let mut result = run_all(first);
-            for thread in others.into_iter().chain(marks) {
-                result = result.and(thread.join().expect("a sync job does not panic"));
-            }
-            result
-        })
-    }
-
-    /// Returns `false` if the disk is full even with the disk guard's reserve.
-    fn with_reserve(&self, run: impl Fn() -> Result<(), LogError>) -> Result<bool, LogError> {
-        match self.env.storage.with_reserve(run) {
-            Err(error) if error.is_full() => Ok(false),
-            result => result.map(|()| true),
-        }
-    }
-}
-
-fn run_all(jobs: &[&SyncJob]) -> Result<(), LogError> {
-    jobs.iter().try_for_each(|job| job.run())
 }
 
 /// Runs a journal checkpoint. It uses several threads only if there are many segments. No request
@@ -281,5 +155,5 @@ fn run_checkpoint(env: &ShardEnv, checkpoint: Checkpoint) -> Result<(), LogError
             .into_iter()
             .try_for_each(|thread| thread.join().expect("a sync does not panic"))
     })?;
-    checkpoint.finish(&env.log.marks)
+    checkpoint.finish(&env.storage.env().marks)
 }

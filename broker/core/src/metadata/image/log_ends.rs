@@ -57,7 +57,7 @@ impl Image {
 }
 
 impl Partition {
-    fn awaits_log_end_from(&self, broker: BrokerId) -> bool {
+    pub(crate) fn awaits_log_end_from(&self, broker: BrokerId) -> bool {
         let is_awaited = match self.last_known.get(&broker) {
             Some(end) => end.is_none(),
             None => self.isr.is_empty() && self.replicas.contains(&broker),

@@ -14,11 +14,10 @@ use headwater_core::metadata::{
     RegisterBroker, TopicConfig,
 };
 use headwater_core::names::TopicName;
+use headwater_core::node::Session;
+use headwater_core::node::{MoveThrottle, Reconciler, ReconcilerConfig};
 use headwater_core::replica::{Acks, Outcome, Peer, Rejection};
-use headwater_log::{
-    DiskGuard, FileCache, GuardLimits, Journal, JournalLimits, Log, LogEnv, MarkStore, OsDisk,
-    PartitionKey, TopicDisposition, Trash,
-};
+use headwater_log::{Log, OsDisk, PartitionKey, TopicDisposition, Trash};
 use headwater_proto::framing::call;
 use headwater_proto::internal::v1;
 use headwater_record::Offset;
@@ -33,7 +32,7 @@ use uuid::Uuid;
 use super::super::service::REPLICATE;
 use super::super::{Followers, Leaders};
 use super::relay::Relay;
-use crate::metadata::Reconciler;
+use crate::metadata::Replicas;
 use crate::peer::rpc::ZeroCopyService;
 use crate::peer::{PeerChannel, Peers};
 use crate::runtime::clock::Clock;
@@ -44,7 +43,7 @@ use crate::runtime::memory::{
 };
 use crate::runtime::metrics::Metrics;
 use crate::runtime::secret::Secret;
-use crate::storage::data_dir::Storage;
+use crate::storage::data_dir::test_storage;
 use crate::storage::partition::handle::PartitionHandle;
 use crate::storage::partition::published::PublishedState;
 use crate::storage::partition::registry::Registry;
@@ -52,7 +51,6 @@ use crate::storage::partition::shard;
 use crate::storage::partition::syncer::ShardEnv;
 use crate::storage::partition::wait::Waiter;
 use crate::storage::replication::{FetchQueues, InSyncProposals};
-use crate::storage::session::Session;
 
 pub(super) const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(0xC1));
 pub(super) const TOPIC: TopicId = TopicId(Uuid::from_u128(0x70));
@@ -116,7 +114,7 @@ pub(super) struct Node {
     pub(super) relay: Relay,
     image: Arc<ArcSwap<Image>>,
     registry: Arc<Registry>,
-    reconciler: Mutex<Reconciler>,
+    reconciler: Mutex<(Reconciler, Replicas)>,
     /// The ISR changes that this broker's partition leaders propose.
     pub(super) in_sync: Arc<InSyncProposals>,
     peers: Arc<Peers>,
@@ -185,26 +183,13 @@ impl Node {
     ) -> Node {
         let dir = tempfile::tempdir().unwrap();
         let disk = Arc::new(OsDisk::open(dir.path()).unwrap());
-        let marks = Arc::new(MarkStore::open(disk.clone(), SHARDS).unwrap());
-        let journal = Journal::open(disk.clone(), &marks, SHARDS, JournalLimits::SMALL, 1);
-        let log = LogEnv {
-            disk: disk.clone(),
-            marks: marks.clone(),
-            journal: Arc::new(journal.unwrap().0),
-            files: Arc::new(FileCache::new(64)),
-        };
-        let limits = GuardLimits {
-            reserve_bytes: 0,
-            low_bytes: 0,
-            high_bytes: 0,
-        };
-        let guard = DiskGuard::open(disk, limits).unwrap();
+        let storage = test_storage(disk, SHARDS);
+        let log = storage.env().clone();
         let metrics = Metrics::register(&mut Default::default());
         let (clock, fetches) = (Clock::start(None), Arc::<FetchQueues>::default());
         let in_sync = Arc::<InSyncProposals>::default();
         let env = Arc::new(ShardEnv {
-            log: log.clone(),
-            storage: Storage::new(log.clone(), guard, limits),
+            storage,
             metrics: metrics.clone(),
             clock: clock.clone(),
             retention_interval: Duration::from_millis(100),
@@ -213,20 +198,22 @@ impl Node {
             session: Session::never_expiring(),
         });
         let shards = (0..SHARDS).map(|index| shard::start(index, env.clone()).unwrap());
-        let registry = Arc::new(Registry::new(shards.collect(), marks));
-        let reconciler = Reconciler {
-            unopened_replicas: Default::default(),
-            removed_replicas: Default::default(),
-            own_id: id,
+        let registry = Arc::new(Registry::new(shards.collect(), log.marks.clone()));
+        let config = ReconcilerConfig {
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,
             tier_shares_disk: None,
+            index_interval_bytes: 4_096,
+            segment_bytes_divisor: 1,
+        };
+        let trash = Trash::open(log, |_| TopicDisposition::Keep).unwrap().0;
+        let replicas = Replicas {
+            own_id: id,
             registry: registry.clone(),
-            trash: Trash::open(log, |_| TopicDisposition::Keep).unwrap().0,
             findings: Findings::default(),
             metrics,
-            image: Arc::default(),
         };
+        let reconciler = (Reconciler::new(id, config, trash), replicas);
         let secret = dir.path().join("secret");
         std::fs::write(&secret, "7".repeat(64)).unwrap();
         let peers = Arc::new(Peers::new(
@@ -235,7 +222,7 @@ impl Node {
         ));
         let image = Arc::new(ArcSwap::from_pointee(image.clone()));
         let peer = peer(&image.load(), id);
-        let relay = runtime.block_on(serve(image.clone(), registry.clone(), clock));
+        let relay = runtime.block_on(serve(image.clone(), registry.clone(), clock.clone()));
         addresses.lock().insert(id, relay.address);
         let (connections, addresses) = (peers.clone(), addresses.clone());
         let connect = move |_: &Image, broker: BrokerId| -> Option<PeerChannel> {
@@ -251,6 +238,7 @@ impl Node {
             fetches,
             registry: registry.clone(),
             connect: Arc::new(connect),
+            clock,
             // Smaller than many responses, so that every test also checks that a response larger
             // than the budget still arrives.
             memory: FollowerMemory::new(64 << 10),
@@ -272,11 +260,13 @@ impl Node {
     pub(super) fn reconcile(&self, image: &Image) {
         self.image.store(Arc::new(image.clone()));
         let image = self.image.load_full();
-        self.reconciler.lock().reconcile(image, false);
+        let (reconciler, replicas) = &mut *self.reconciler.lock();
+        reconciler.reconcile(replicas, image);
     }
 
     pub(super) fn dispose(&self) {
-        self.reconciler.lock().dispose();
+        let (reconciler, replicas) = &mut *self.reconciler.lock();
+        reconciler.maintain(replicas);
     }
 
     /// Whether the partition's log exists on this broker's disk.
@@ -374,7 +364,7 @@ async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock
         registry,
         memory: Memory::new(&split, false).peers,
         clock,
-        throttle: super::super::MoveThrottle::new(u64::MAX),
+        throttle: MoveThrottle::new(u64::MAX),
         stopped_serving,
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use headwater_core::ids::{ClusterId, StorageId};
+use headwater_core::ids::{ClusterId, StorageId, TopicId};
 use headwater_core::metadata::{CreateTopic, TopicConfig};
 use headwater_core::names::TopicName;
 use headwater_log::PartitionKey;

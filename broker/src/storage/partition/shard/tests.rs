@@ -9,13 +9,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_core::metadata::Durability;
-use headwater_core::replica::{Outcome, ReplicaConfig};
+use headwater_core::node::{OpenReplica, Session, TieredRange};
+use headwater_core::replica::{Input, ReplicaConfig};
 use headwater_core::role::Role;
 use headwater_log::sim::{Fault, SimDisk, SimOp};
-use headwater_log::{
-    Disk, DiskGuard, FileCache, GuardLimits, Journal, JournalLimits, LogConfig, LogEnv, LogView,
-    MarkStore, OsDisk,
-};
+use headwater_log::{Disk, LogConfig, LogView, MarkStore, OsDisk};
 use headwater_record::{LeaderEpoch, Offset};
 use headwater_wait::Wait;
 use prometheus_client::registry::Registry;
@@ -23,13 +21,12 @@ use uuid::Uuid;
 
 use self::gated::{Gate, GatedDisk};
 use super::super::handle::PartitionHandle;
-use super::super::message::{OpenRequest, TieredRange};
 use super::super::read::PartitionRef;
 use super::super::tail::TailCache;
 use super::*;
 use crate::runtime::clock::Clock;
 use crate::runtime::metrics::Metrics;
-use crate::storage::data_dir::Storage;
+use crate::storage::data_dir::test_storage;
 
 const SEGMENT_BYTES: u64 = 64 << 10;
 const WAIT: Wait = Wait::seconds(20).every_ms(1);
@@ -50,30 +47,16 @@ impl Fixture {
     fn start_on(wrap: impl FnOnce(Arc<dyn Disk>) -> Arc<dyn Disk>) -> Fixture {
         let dir = tempfile::tempdir().unwrap();
         let disk = wrap(Arc::new(OsDisk::open(dir.path()).unwrap()));
-        let marks = Arc::new(MarkStore::open(disk.clone(), 1).unwrap());
-        let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 1).unwrap();
-        let log = LogEnv {
-            disk: disk.clone(),
-            marks: marks.clone(),
-            journal: Arc::new(journal),
-            files: Arc::new(FileCache::new(16)),
-        };
-        let limits = GuardLimits {
-            reserve_bytes: 0,
-            low_bytes: 0,
-            high_bytes: 0,
-        };
-        let guard = DiskGuard::open(disk, limits).unwrap();
-        let storage = Storage::new(log.clone(), guard, limits);
+        let storage = test_storage(disk, 1);
+        let marks = storage.env().marks.clone();
         let env = Arc::new(ShardEnv {
-            log,
             storage: storage.clone(),
             metrics: Metrics::register(&mut Registry::default()),
             clock: Clock::start(None),
             retention_interval: Duration::from_millis(100),
             fetches: Arc::default(),
             in_sync: Arc::default(),
-            session: crate::storage::session::Session::never_expiring(),
+            session: Session::never_expiring(),
         });
         let shard = start(0, env).unwrap();
         let key = PartitionKey {
@@ -84,17 +67,20 @@ impl Fixture {
         let (done, opened) = oneshot::channel();
         shard.send(Message::Open(Box::new(OpenRequest {
             publisher: handle.publisher.clone(),
-            config: config(),
-            role: Role::Lead {
-                unclean: None,
-                successors: None,
-                epoch: LeaderEpoch(1),
-                partition_epoch: 0,
-                in_sync: Vec::new(),
-                followers: Vec::new(),
+            replica: OpenReplica {
+                key,
+                config: config(),
+                role: Role::Lead {
+                    unclean: None,
+                    successors: None,
+                    epoch: LeaderEpoch(1),
+                    partition_epoch: 0,
+                    in_sync: Vec::new(),
+                    followers: Vec::new(),
+                },
+                tiered: None,
+                was_clean_shutdown: false,
             },
-            tiered: None,
-            was_clean_shutdown: false,
             done,
         })));
         opened.blocking_recv().unwrap().unwrap();

@@ -3,7 +3,7 @@
 use headwater_core::ids::{BrokerEpoch, BrokerId};
 use headwater_core::replica::{Diverged, Fetch, Peer};
 use headwater_log::sim::Survival;
-use headwater_log::{Log, MarkState};
+use headwater_log::{FileCache, Journal, JournalLimits, Log, LogEnv, MarkState};
 
 use super::*;
 

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
-use headwater_core::metadata::{Broker, Image, KAFKA_LEVEL, Partition, Topic};
-use headwater_core::role::Role;
 use headwater_log::PartitionKey;
+
+use crate::ids::{BrokerId, PartitionIdx, TopicId};
+use crate::metadata::{Broker, Image, KAFKA_LEVEL, Partition, Topic};
+use crate::role::Role;
 
 /// The difference between two images, as it affects one broker.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Changes {
+pub struct Changes {
     /// Partitions of which the broker now holds a replica.
     pub(super) added_replicas: Vec<PartitionKey>,
     /// Existing partitions of which the broker no longer holds a replica.
@@ -20,12 +21,14 @@ pub(crate) struct Changes {
     pub(super) reconfigured_topics: Vec<TopicId>,
     /// Partitions whose tier head has changed.
     pub(super) changed_tier_heads: Vec<PartitionKey>,
+    /// Changed partitions whose election waits for this broker's log end.
+    pub(super) awaited_log_ends: Vec<PartitionKey>,
     /// Deleted topics that had a replica here, with their partition counts.
     pub(super) deleted_topics: Vec<(TopicId, u32)>,
     /// Topics with a replica here that were both created and deleted between the two images.
     pub(super) transient_topics: Vec<TopicId>,
     /// Whether topics, leaders or brokers have changed, which clients must learn.
-    pub(super) has_topology_changed: bool,
+    pub has_topology_changed: bool,
 }
 
 /// The two images being compared for one broker.
@@ -148,6 +151,9 @@ impl Changes {
         after: &Partition,
     ) {
         let is_local = after.replicas.contains(&images.own_id);
+        if after.awaits_log_end_from(images.own_id) {
+            self.awaited_log_ends.push(key);
+        }
         let Some(before) = before else {
             self.has_topology_changed = true;
             if is_local {
@@ -186,13 +192,13 @@ fn peers(image: &Image) -> Vec<impl PartialEq> {
 mod tests {
     use std::collections::BTreeMap;
 
-    use headwater_core::ids::{ClusterId, IncarnationId, StorageId};
-    use headwater_core::metadata::{
+    use crate::ids::{ClusterId, IncarnationId, StorageId};
+    use crate::metadata::{
         Command, CommitTierHeads, ConfirmIncarnation, CreateTopic, DeleteTopic, FEATURE_LEVEL,
         FormCluster, LostWrites, RegisterBroker, TierHead, TierHeadCommit, TopicConfig,
         UpdateTopic,
     };
-    use headwater_core::names::TopicName;
+    use crate::names::TopicName;
     use headwater_record::{LeaderEpoch, Offset};
     use uuid::Uuid;
 

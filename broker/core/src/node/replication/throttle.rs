@@ -3,10 +3,13 @@
 //! Only the backlog is throttled: the records that the log held when the copy started. Later
 //! records are not, so that a move completes even if its partition grows faster than the limit.
 
-use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::Image;
+use std::sync::Mutex;
+
 use headwater_log::PartitionKey;
-use parking_lot::Mutex;
+
+use crate::ids::{BrokerId, TopicId};
+use crate::metadata::Image;
+use crate::node::lock;
 
 /// Maximum idle time whose unused budget can be spent later as a burst. It covers the delay before
 /// a throttled fetch is retried.
@@ -44,11 +47,11 @@ impl MoveThrottle {
     }
 
     pub(super) fn has_budget(&self, now_ms: u64) -> bool {
-        *self.next_send_at_us.lock() <= now_ms * 1_000
+        *lock(&self.next_send_at_us) <= now_ms * 1_000
     }
 
     pub(super) fn charge(&self, bytes: usize, now_ms: u64) {
-        let mut paid_until_us = self.next_send_at_us.lock();
+        let mut paid_until_us = lock(&self.next_send_at_us);
         let from_us = (*paid_until_us).max(now_ms.saturating_sub(BURST_MS) * 1_000);
         *paid_until_us = from_us + bytes as u64 * 1_000_000 / self.bytes_per_second;
     }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use headwater_core::lease;
-use headwater_core::quorum::Status;
+use crate::lease;
+use crate::quorum::Status;
 
 /// The broker's view of its session with the metadata quorum. Cheap to clone.
 ///
@@ -35,7 +35,7 @@ impl Session {
     }
 
     /// Updates the session from the status after a quorum step.
-    pub(crate) fn update(&self, status: &Status) {
+    pub fn update(&self, status: &Status) {
         let sent_ms = status.confirmed_ms.unwrap_or(0);
         let lease_ms = status.lease_renewed_at_ms.unwrap_or(0);
         self.lease_ms.store(lease_ms, Ordering::Release);

@@ -7,16 +7,16 @@
 //! To find out when that is, the shard sends an empty round. The syncer completes it only after it
 //! has written the previous round's marks.
 
-use super::Shard;
-use crate::storage::partition::round::SyncRound;
+use super::{Shard, ShardHost};
+use crate::node::SyncRound;
 
-impl Shard {
+impl<H: ShardHost> Shard<H> {
     /// Runs the pending truncations, unless the syncer may be working on one of these logs.
     ///
     /// This blocks the shard for several syncs. That is acceptable because truncation is rare, and
     /// it must update all state about the log's end together.
     pub(super) fn truncate_logs(&mut self) {
-        if self.is_round_running || self.mark_write_pending || self.env.storage.has_failed() {
+        if self.is_round_running || self.mark_write_pending || self.storage.has_failed() {
             return;
         }
         for key in std::mem::take(&mut self.truncations) {
@@ -24,7 +24,7 @@ impl Shard {
                 continue;
             };
             if let Err(error) = slot.replica.truncate() {
-                return self.env.storage.fail(&error);
+                return self.storage.fail(&error);
             }
             // Step the replica, so that it emits the resulting outputs.
             if slot.inbox.is_empty() {
@@ -37,6 +37,6 @@ impl Shard {
     /// Sends an empty round, whose completion shows that the previous round's marks are written.
     pub(super) fn await_marks(&mut self) {
         self.is_round_running = true;
-        self.syncer.send(SyncRound::default());
+        self.host.start_round(SyncRound::default());
     }
 }

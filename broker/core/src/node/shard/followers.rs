@@ -1,18 +1,17 @@
 //! Follower fetches and ticks, with which a leader tracks its followers' progress.
 
-use std::time::Duration;
-
-use headwater_core::replica::{Fetch, Input, Peer};
 use headwater_log::PartitionKey;
 
-use super::Shard;
-use crate::runtime::limits::{SHARD_TICK_FOLLOWERS, SHARD_TICK_FULL};
+use super::{Shard, ShardHost};
+use crate::limits::{SHARD_TICK_FOLLOWERS_MS, SHARD_TICK_FULL_MS};
+use crate::monitor::FollowerLags;
+use crate::replica::{Fetch, Input, Peer};
 
-impl Shard {
+impl<H: ShardHost> Shard<H> {
     /// Handles a follower's fetch. The fetch is also saved and replayed at the next role change,
     /// because it may have arrived too early: the follower may learn of a new leader before the
     /// leader itself does, or may not be a known replica yet.
-    pub(super) fn on_follower_fetch(&mut self, key: PartitionKey, follower: Peer, fetch: Fetch) {
+    pub fn on_follower_fetch(&mut self, key: PartitionKey, follower: Peer, fetch: Fetch) {
         if let Some(slot) = self.slots.get_mut(&key) {
             slot.last_fetches
                 .retain(|(peer, _)| peer.broker != follower.broker);
@@ -21,26 +20,34 @@ impl Shard {
         }
     }
 
+    /// Returns the lag of the followers of the partitions that this shard leads.
+    pub fn follower_lags(&self) -> FollowerLags {
+        let now_ms = self.host.now().monotonic_ms;
+        let mut lags = FollowerLags::default();
+        for slot in self.slots.values() {
+            slot.replica.add_lags(now_ms, &mut lags);
+        }
+        lags
+    }
+
     /// Ticks all replicas once per retention interval, and those that need it once per second.
     pub(super) fn tick(&mut self) {
-        let now = self.env.clock.now();
+        let now_ms = self.host.now().monotonic_ms;
         // On a full disk, drop uploaded segments promptly.
-        let interval = if self.env.storage.is_full() {
-            self.env.retention_interval.min(SHARD_TICK_FULL)
+        let interval_ms = if self.storage.is_full() {
+            self.retention_interval_ms.min(SHARD_TICK_FULL_MS)
         } else {
-            self.env.retention_interval
+            self.retention_interval_ms
         };
-        let is_due = |ticked_ms, interval: Duration| {
-            now.monotonic_ms.saturating_sub(ticked_ms) >= interval.as_millis() as u64
-        };
-        let tick_all = is_due(self.last_tick_ms, interval);
-        if !tick_all && !is_due(self.last_follower_tick_ms, SHARD_TICK_FOLLOWERS) {
+        let is_due = |ticked_ms, interval_ms| now_ms.saturating_sub(ticked_ms) >= interval_ms;
+        let tick_all = is_due(self.last_tick_ms, interval_ms);
+        if !tick_all && !is_due(self.last_follower_tick_ms, SHARD_TICK_FOLLOWERS_MS) {
             return;
         }
         if tick_all {
-            self.last_tick_ms = now.monotonic_ms;
+            self.last_tick_ms = now_ms;
         }
-        self.last_follower_tick_ms = now.monotonic_ms;
+        self.last_follower_tick_ms = now_ms;
         let slots = self
             .slots
             .iter()

@@ -1,0 +1,36 @@
+//! A running broker's standing in its cluster, and how it leaves.
+
+use crate::ids::{BrokerId, Peer};
+use crate::metadata::{Command, Image};
+
+/// The state of a process's registration, according to the metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    Live,
+    /// The broker proposes [`Command::UnfenceBroker`] once it has reconciled this image. Only a
+    /// broker whose partitions are open can lead or rejoin an ISR.
+    Fenced,
+    /// Another process has registered from a copy of the data directory. This one must stop.
+    Superseded,
+    /// The broker was decommissioned.
+    Retired,
+}
+
+impl Standing {
+    pub fn of(image: &Image, registration: Peer) -> Standing {
+        match image.broker(registration.broker) {
+            None => Standing::Retired,
+            Some(broker) if broker.epoch != registration.epoch => Standing::Superseded,
+            Some(broker) if broker.fenced => Standing::Fenced,
+            Some(_) => Standing::Live,
+        }
+    }
+}
+
+/// Returns the command with which a stopping broker transfers the leadership of its partitions.
+/// Without it, they get new leaders only when the broker's session expires.
+pub fn shutdown_command(image: &Image, own_id: BrokerId) -> Option<Command> {
+    let broker = image.broker(own_id)?;
+    let has_peers = image.brokers().nth(1).is_some();
+    (has_peers && !broker.fenced).then(|| Command::FenceBroker(broker.peer()))
+}

@@ -1,0 +1,53 @@
+//! The state that a partition publishes to its readers, which never wait for its writer.
+
+use headwater_log::LogView;
+use headwater_record::{LeaderEpoch, Offset};
+
+use crate::replica::{LogMatch, Replica, UnverifiedLeader};
+use crate::role::Role;
+
+/// A snapshot of a partition for readers.
+pub struct PublishedState {
+    /// The log as of the last step that changed it.
+    pub view: LogView,
+    /// Readers may see the records below this offset.
+    pub high_watermark: Offset,
+    /// All records below this offset are synced to the disk.
+    pub synced_end: Offset,
+    /// The epoch in which this broker leads; `None` if it does not.
+    pub leading_epoch: Option<LeaderEpoch>,
+    /// Like `leading_epoch`, but set only once the high watermark may be served to readers.
+    pub serving_epoch: Option<LeaderEpoch>,
+    /// The epoch of the replica's role, as leader or follower.
+    pub role_epoch: LeaderEpoch,
+    /// For a follower, how its log compares with the leader's in `role_epoch`.
+    pub log_match: LogMatch,
+    /// Set while the replica leads but no other replica has confirmed its log, which may be a stale
+    /// copy.
+    pub unverified: Option<UnverifiedLeader>,
+    /// Bytes on disk.
+    pub size_bytes: u64,
+    /// Segments on disk.
+    pub segment_count: usize,
+    /// All records below this offset are in sealed segments.
+    pub sealed_end: Offset,
+}
+
+impl PublishedState {
+    pub fn of(replica: &Replica, role: &Role) -> PublishedState {
+        let log = replica.log();
+        PublishedState {
+            view: replica.view(),
+            high_watermark: replica.high_watermark(),
+            synced_end: log.synced_end(),
+            leading_epoch: role.leading_epoch(),
+            serving_epoch: replica.leader_epoch(),
+            role_epoch: role.epoch(),
+            log_match: replica.log_match(),
+            unverified: replica.unverified_leader(),
+            size_bytes: log.size_bytes(),
+            segment_count: log.segment_count(),
+            sealed_end: log.sealed_end(),
+        }
+    }
+}

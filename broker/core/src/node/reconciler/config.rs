@@ -1,0 +1,71 @@
+//! Derives a replica's settings from the metadata and the broker's configuration.
+
+use headwater_log::LogConfig;
+use headwater_log::limits::{PRODUCERS_MAX, PRODUCERS_RETAINED_MIN};
+use headwater_record::Offset;
+
+use crate::metadata::{EffectiveConfig, Image, KAFKA_LEVEL, Partition, Topic};
+use crate::node::TieredRange;
+use crate::replica::ReplicaConfig;
+
+/// The part of the broker's configuration that applies to replicas.
+#[derive(Clone, Debug)]
+pub struct ReconcilerConfig {
+    /// Defaults for the settings that neither the topic nor the cluster sets.
+    pub defaults: EffectiveConfig,
+    /// Background sync interval for durability `replicated`.
+    pub background_sync_ms: u64,
+    /// `None` without a tier; otherwise whether the tier shares the data directory's disk.
+    pub tier_shares_disk: Option<bool>,
+    /// Bytes of a segment between two entries of its sparse indexes.
+    pub index_interval_bytes: u32,
+    /// Divides each topic's segment size. It is 1 in the broker; the simulator needs segments that
+    /// are smaller than a topic may set.
+    pub segment_bytes_divisor: u64,
+}
+
+impl ReconcilerConfig {
+    pub(super) fn tiered_range(&self, partition: &Partition) -> Option<TieredRange> {
+        let head = partition.tier?;
+        Some(TieredRange {
+            start: head.start,
+            // Without a tier only the local copies are readable, so none may be dropped.
+            end: match self.tier_shares_disk {
+                Some(_) => head.end,
+                None => Offset::ZERO,
+            },
+            eager_local_deletion: self.tier_shares_disk == Some(true),
+        })
+    }
+
+    pub(super) fn replica_config(&self, image: &Image, topic: &Topic) -> ReplicaConfig {
+        let effective = image.effective_config(topic, &self.defaults);
+        let (retention_ms, retention_bytes) = effective.retention_limits();
+        ReplicaConfig {
+            durability: effective.durability,
+            message_bytes_max: effective.message_bytes_max as usize,
+            timestamp_ahead_ms_max: effective.timestamp_ahead_ms_max,
+            timestamp_age_ms_max: topic.config.kafka.timestamp_age_ms_max(),
+            min_in_sync: effective.min_in_sync_replicas as usize,
+            background_sync_ms: self.background_sync_ms,
+            uses_reserve: image.groups_topic() == Some(topic.id),
+            tiering: self.tier_shares_disk.is_some() && effective.tiering,
+            local_retention_ms: effective.local_retention_ms.bound(),
+            local_retention_bytes: effective.local_retention_bytes.bound(),
+            log: LogConfig {
+                segment_bytes: effective.segment_bytes / self.segment_bytes_divisor,
+                segment_ms: effective.segment_ms,
+                retention_ms,
+                retention_bytes,
+                index_interval_bytes: self.index_interval_bytes,
+                // The higher limit requires the feature level, because followers on an older
+                // version keep fewer producers and would evict active ones.
+                producers_max: if image.feature_level() >= KAFKA_LEVEL {
+                    PRODUCERS_MAX
+                } else {
+                    PRODUCERS_RETAINED_MIN
+                },
+            },
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Deletes the files of replicas: damaged ones once others are in sync, and removed ones once their
+//! leader has confirmed the records.
+
+use headwater_log::PartitionKey;
+
+use super::Reconciler;
+use super::host::{Conflict, ReconcileEvent, ReplicaHost};
+use crate::metadata::{RepairAction, ReplicaHealth};
+use crate::replica::{Disposal, LogMatch};
+
+impl Reconciler {
+    /// Makes the removed replicas follow their current leaders. A removed replica that is assigned
+    /// to this broker again keeps its log.
+    pub(super) fn update_removed(
+        &mut self,
+        host: &mut impl ReplicaHost,
+        newly_removed: &[PartitionKey],
+    ) {
+        self.removed_replicas.extend(newly_removed);
+        for key in self.removed_replicas.clone() {
+            let Some(partition) = self.image.partition(key) else {
+                self.delete_removed(host, key);
+                continue;
+            };
+            if partition.replicas.contains(&self.own_id) {
+                self.removed_replicas.remove(&key);
+                self.send_tiered_range(host, key);
+            }
+            self.send_role(host, key);
+        }
+    }
+
+    /// Deletes removed replicas and resets logs replaced by an unclean election, where that is
+    /// safe. Reports logs that hold committed records that the leader lacks.
+    pub(super) fn dispose(&mut self, host: &mut impl ReplicaHost) {
+        let mut conflicts = Vec::new();
+        for (key, published) in host.published() {
+            let Some(partition) = self.image.partition(key) else {
+                continue;
+            };
+            if let LogMatch::LeaderMissingRecords { from, committed } = published.log_match {
+                conflicts.push(Conflict {
+                    key,
+                    from,
+                    committed,
+                    is_removed: self.removed_replicas.contains(&key),
+                });
+            }
+            if published.role_epoch != partition.leader_epoch {
+                continue;
+            }
+            match Disposal::decide(partition, self.own_id, published.log_match) {
+                Disposal::Keep => {}
+                Disposal::Delete => self.delete_removed(host, key),
+                Disposal::Reset => {
+                    tracing::warn!(
+                        ?key,
+                        "discarding a log that an unclean election has replaced"
+                    );
+                    self.reopen_empty(host, key);
+                }
+            }
+        }
+        host.report(&self.image, ReconcileEvent::Conflicts(conflicts));
+    }
+
+    /// Takes the next step for every faulty or offline replica.
+    pub(super) fn repair(&mut self, host: &mut impl ReplicaHost) {
+        self.due.conditions.clear();
+        if self.image.brokers().nth(1).is_none() {
+            return;
+        }
+        let open = host.published().into_iter().map(|(key, published)| {
+            if published.view.is_damaged() {
+                (key, ReplicaHealth::Damaged)
+            } else {
+                (key, ReplicaHealth::Healthy)
+            }
+        });
+        let unopened = self.unopened_replicas.iter();
+        let unopened = unopened.map(|key| (*key, ReplicaHealth::OpenFailed));
+        let mut discarded = Vec::new();
+        for (key, condition) in open.chain(unopened) {
+            match self.image.next_repair_step(key, self.own_id, condition) {
+                Some(RepairAction::Discard) => discarded.push(key),
+                Some(_) => self.due.conditions.push((key, condition)),
+                None => {}
+            }
+        }
+        for key in discarded {
+            if self.reopen_empty(host, key) {
+                host.report(&self.image, ReconcileEvent::Rebuilt(key));
+            }
+        }
+    }
+
+    /// Replaces a replica's log with an empty one. Returns whether the old one is gone.
+    fn reopen_empty(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) -> bool {
+        self.close(host, vec![key]);
+        self.has_trash = true;
+        if let Err(error) = self.trash.delete_replica(key) {
+            self.mark_offline(host, key, error);
+            return false;
+        }
+        self.open(host, &[key], false);
+        true
+    }
+
+    fn delete_removed(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) {
+        self.removed_replicas.remove(&key);
+        self.close(host, vec![key]);
+        self.has_trash = true;
+        if let Err(error) = self.trash.delete_replica(key) {
+            tracing::error!(?key, %error, "cannot delete the files of a removed replica");
+        }
+    }
+}

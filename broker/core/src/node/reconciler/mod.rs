@@ -1,0 +1,231 @@
+//! Reconciles a broker's replicas with the metadata: opens, closes and configures them, assigns
+//! their roles, and removes the files of deleted ones.
+
+mod commands;
+mod config;
+mod disposal;
+mod host;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use headwater_log::{LogError, PartitionKey, Trash};
+
+pub use self::config::ReconcilerConfig;
+pub use self::host::{Conflict, ReconcileEvent, ReplicaHost};
+use super::changes::Changes;
+use super::shard::OpenReplica;
+use super::storage::Storage;
+use crate::ids::{BrokerId, PartitionIdx, TopicId};
+use crate::limits::TRASH_FILES_PER_STEP;
+use crate::metadata::Image;
+use crate::replica::Input;
+use crate::role::Role;
+
+/// The state of a broker's replicas relative to the last reconciled image.
+///
+/// The driver calls [`Reconciler::reconcile`] for each new image, [`Reconciler::maintain`] every
+/// [`REPAIR_INTERVAL_MS`](crate::limits::REPAIR_INTERVAL_MS), and [`Reconciler::empty_trash`] while
+/// it is idle. After each call it proposes [`Reconciler::commands`], unless earlier ones are still
+/// undecided.
+pub struct Reconciler {
+    own_id: BrokerId,
+    config: ReconcilerConfig,
+    image: Arc<Image>,
+    /// Deleted topics and replicas whose files still exist.
+    trash: Trash,
+    has_trash: bool,
+    /// Replicas whose logs could not be opened.
+    unopened_replicas: BTreeSet<PartitionKey>,
+    /// Replicas that moved away. Their logs stay open until the leader has confirmed that it holds
+    /// their records.
+    removed_replicas: BTreeSet<PartitionKey>,
+    due: commands::DueCommands,
+}
+
+impl Reconciler {
+    pub fn new(own_id: BrokerId, config: ReconcilerConfig, trash: Trash) -> Reconciler {
+        Reconciler {
+            own_id,
+            config,
+            image: Arc::default(),
+            trash,
+            has_trash: true,
+            unopened_replicas: BTreeSet::new(),
+            removed_replicas: BTreeSet::new(),
+            due: commands::DueCommands::default(),
+        }
+    }
+
+    /// Returns the last reconciled image.
+    pub fn image(&self) -> &Arc<Image> {
+        &self.image
+    }
+
+    /// Returns the number of replicas whose logs could not be opened.
+    pub fn unopened_count(&self) -> usize {
+        self.unopened_replicas.len()
+    }
+
+    /// Opens all logs at startup, including those whose partitions moved away while the broker was
+    /// down.
+    pub fn start(
+        &mut self,
+        host: &mut impl ReplicaHost,
+        storage: &Storage,
+        image: Arc<Image>,
+        was_clean_shutdown: bool,
+    ) -> Result<(), LogError> {
+        self.apply(host, image, was_clean_shutdown);
+        let mut removed = self.trash.stored_replicas()?;
+        removed.retain(|key| {
+            let partition = self.image.partition(*key);
+            partition.is_some_and(|it| !it.replicas.contains(&self.own_id))
+        });
+        self.open(host, &removed, was_clean_shutdown);
+        self.removed_replicas.extend(removed);
+        // A partition that is opened later must still be able to detect that its sync mark may have
+        // been lost.
+        if self.unopened_replicas.is_empty() {
+            storage.env().marks.clear_unreadable()?;
+        }
+        Ok(())
+    }
+
+    /// Reconciles the replicas with a newer image.
+    pub fn reconcile(&mut self, host: &mut impl ReplicaHost, image: Arc<Image>) -> Changes {
+        let (from, to) = (self.image.feature_level(), image.feature_level());
+        if from < to {
+            tracing::info!(
+                from,
+                to,
+                "the feature level rose; a broker that does not support it can no longer run in this cluster"
+            );
+        }
+        self.apply(host, image, false)
+    }
+
+    fn apply(&mut self, host: &mut impl ReplicaHost, image: Arc<Image>, clean: bool) -> Changes {
+        let changes = Changes::diff(&self.image, &image, self.own_id);
+        self.image = image;
+        // Apply settings before roles, because a new leader needs the current minimum ISR.
+        for topic in &changes.reconfigured_topics {
+            self.configure(host, *topic);
+        }
+        // Tiered ranges are also sent before roles, because a new leader must continue after the
+        // tier's end offset, and tiered records need not stay on the local disk.
+        for key in &changes.changed_tier_heads {
+            self.send_tiered_range(host, *key);
+        }
+        for key in &changes.changed_roles {
+            self.send_role(host, *key);
+        }
+        self.update_removed(host, &changes.removed_replicas);
+        let mut added = changes.added_replicas.clone();
+        added.retain(|key| !host.contains(*key));
+        self.open(host, &added, clean);
+        for &(topic, partitions) in &changes.deleted_topics {
+            self.delete_topic(host, topic, partitions);
+        }
+        let transient_topics = changes.transient_topics.iter();
+        self.trash
+            .await_confirmation(transient_topics.map(|it| it.0));
+        self.has_trash |= changes.needs_cleanup();
+        self.track_elections(host, &changes.awaited_log_ends);
+        changes
+    }
+
+    /// Repairs faulty replicas and deletes removed ones, where that is safe.
+    pub fn maintain(&mut self, host: &mut impl ReplicaHost) {
+        self.repair(host);
+        self.dispose(host);
+    }
+
+    /// Whether [`Reconciler::empty_trash`] may have work.
+    pub fn has_trash(&self) -> bool {
+        self.has_trash
+    }
+
+    /// Unlinks a few files of deleted topics and replicas. Blocking.
+    pub fn empty_trash(&mut self) {
+        match self.trash.step(TRASH_FILES_PER_STEP) {
+            Ok(step) => {
+                self.due.deletions.extend(step.finished_topic.map(TopicId));
+                self.has_trash = step.has_more;
+            }
+            Err(error) => {
+                tracing::error!(%error, "cannot remove the files of a deleted topic; they remain until the next start");
+                self.has_trash = false;
+            }
+        }
+    }
+
+    fn send_tiered_range(&self, host: &mut impl ReplicaHost, key: PartitionKey) {
+        let partition = self.image.partition(key);
+        if let Some(tiered) = partition.and_then(|it| self.config.tiered_range(it)) {
+            host.send(key, tiered.into());
+        }
+    }
+
+    fn send_role(&self, host: &mut impl ReplicaHost, key: PartitionKey) {
+        if let Some(partition) = self.image.partition(key) {
+            host.set_role(
+                key,
+                Role::from_metadata(&self.image, partition, self.own_id),
+            );
+        }
+    }
+
+    fn configure(&self, host: &mut impl ReplicaHost, topic: TopicId) {
+        let Some(topic) = self.image.topic_by_id(topic) else {
+            return;
+        };
+        let config = self.config.replica_config(&self.image, topic);
+        for index in 0..topic.partitions.len() {
+            let key = topic.id.partition(PartitionIdx(index as u32));
+            host.send(key, Input::Configure(config.clone()));
+        }
+    }
+
+    fn open(&mut self, host: &mut impl ReplicaHost, keys: &[PartitionKey], clean: bool) {
+        let request = |key: &PartitionKey| {
+            let topic = self.image.topic_by_id(TopicId(key.topic))?;
+            let partition = topic.partitions.get(key.index as usize)?;
+            Some(OpenReplica {
+                key: *key,
+                config: self.config.replica_config(&self.image, topic),
+                role: Role::from_metadata(&self.image, partition, self.own_id),
+                tiered: self.config.tiered_range(partition),
+                was_clean_shutdown: clean,
+            })
+        };
+        for (key, result) in host.open(keys.iter().filter_map(request).collect()) {
+            match result {
+                Ok(report) => host.report(&self.image, ReconcileEvent::Opened(key, report)),
+                Err(error) => self.mark_offline(host, key, error),
+            }
+        }
+    }
+
+    fn mark_offline(&mut self, host: &mut impl ReplicaHost, key: PartitionKey, error: LogError) {
+        self.unopened_replicas.insert(key);
+        host.report(&self.image, ReconcileEvent::Offline(key, error));
+    }
+
+    /// Closes a topic's partitions, then moves its directory to the trash.
+    fn delete_topic(&mut self, host: &mut impl ReplicaHost, topic: TopicId, partitions: u32) {
+        let keys = (0..partitions).map(|index| topic.partition(PartitionIdx(index)));
+        self.close(host, keys.collect());
+        if let Err(error) = self.trash.delete(topic.0) {
+            tracing::error!(%topic, %error, "cannot remove the files of a deleted topic; they remain until the next start");
+        }
+    }
+
+    fn close(&mut self, host: &mut impl ReplicaHost, mut keys: Vec<PartitionKey>) {
+        for key in &keys {
+            self.unopened_replicas.remove(key);
+        }
+        keys.retain(|key| host.contains(*key));
+        host.close(&keys);
+    }
+}

@@ -1,0 +1,102 @@
+//! A leader's response to a follower, for one partition.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use headwater_log::{LogError, PartitionKey, ReadSlice};
+use headwater_record::{LeaderEpoch, Offset, RecordError, batches};
+
+use crate::node::PublishedState;
+use crate::replica::{Diverged, Fetch, FetchedRecords, Input};
+
+/// A response whose payload has yet to be read from the log.
+pub struct PlannedResponse {
+    pub(super) token: usize,
+    pub(super) key: PartitionKey,
+    pub(super) fetch: Fetch,
+    pub(super) published: Arc<PublishedState>,
+    pub(super) update: Update,
+    pub(super) is_throttled: bool,
+}
+
+/// The kind of a response.
+pub(super) enum Update {
+    /// Only the high watermark or the log start has changed.
+    Bounds,
+    Records,
+    Divergence(Diverged),
+}
+
+/// The part of a response that is read from the log.
+pub enum Payload {
+    None,
+    Records(ReadSlice),
+    Divergence(Diverged),
+}
+
+impl PlannedResponse {
+    /// Like [`PlannedResponse::read`], if that is possible without blocking.
+    pub fn read_nowait(&self, bytes_max: usize) -> Option<Payload> {
+        let (view, from) = (&self.published.view, self.fetch.fetch_offset);
+        match self.update {
+            Update::Bounds => Some(Payload::None),
+            Update::Records => view
+                .read_nowait(from, Offset::MAX, bytes_max)
+                .map(Payload::Records),
+            Update::Divergence(_) => None,
+        }
+    }
+
+    /// Reads the payload, up to the log end, because followers also store uncommitted records.
+    /// Blocking.
+    pub fn read(&self, bytes_max: usize) -> Result<Payload, LogError> {
+        let (view, from) = (&self.published.view, self.fetch.fetch_offset);
+        Ok(match &self.update {
+            Update::Bounds => Payload::None,
+            Update::Records => Payload::Records(view.read_copy(from, bytes_max)?),
+            Update::Divergence(diverged) => {
+                Payload::Divergence(diverged.clone().with_producers(view)?)
+            }
+        })
+    }
+}
+
+/// A leader's response for one partition.
+#[derive(Clone, Debug)]
+pub struct FetchResponse {
+    pub key: PartitionKey,
+    pub leader_epoch: LeaderEpoch,
+    pub high_watermark: Offset,
+    pub log_start: Offset,
+    /// Upper bound on the batches' append times, by the leader's wall clock.
+    pub append_time_ms: i64,
+    pub divergence: Option<Diverged>,
+    /// Not yet verified.
+    pub batches: Bytes,
+}
+
+impl FetchResponse {
+    /// Whether the fetch is complete. After a response with bounds only, it is still pending.
+    pub fn completes_fetch(&self) -> bool {
+        self.divergence.is_some() || !self.batches.is_empty()
+    }
+
+    pub fn payload_bytes(&self) -> usize {
+        let producers = self.divergence.as_ref().map_or(0, |it| it.producers.len());
+        self.batches.len() + producers
+    }
+
+    /// Verifies the batches, and returns the input for the follower.
+    pub fn into_input(self) -> Result<Input, RecordError> {
+        if let Some(diverged) = self.divergence {
+            return Ok(Input::Diverged(diverged));
+        }
+        Ok(Input::Replicate(FetchedRecords {
+            leader_epoch: self.leader_epoch,
+            batches: batches(self.batches).collect::<Result<_, _>>()?,
+            append_time_ms: self.append_time_ms,
+            high_watermark: self.high_watermark,
+            log_start: self.log_start,
+        }))
+    }
+}

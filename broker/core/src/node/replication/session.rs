@@ -1,0 +1,306 @@
+//! The leader's side of one follower broker's stream: decides which partition gets which response.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use headwater_log::{LogError, Now, PartitionKey};
+use headwater_record::Offset;
+
+use super::response::{FetchResponse, Payload, PlannedResponse, Update};
+use super::{FetchUpdate, MoveThrottle};
+use crate::ids::BrokerId;
+use crate::limits::REPLICATION_HIGH_WATERMARK_DELAY_MS;
+use crate::metadata::Image;
+use crate::node::PublishedState;
+use crate::replica::Fetch;
+
+/// A local partition, as a session sees it.
+pub trait LeaderPartition {
+    /// Returns the published state, or `None` while the partition is not open.
+    fn published(&self) -> Option<Arc<PublishedState>>;
+
+    fn is_opening(&self) -> bool;
+
+    /// Requests one call of [`FetchSession::wake`] with `token` at the next publication.
+    fn watch(&self, token: usize);
+}
+
+/// The pending fetches of one follower broker.
+pub struct FetchSession<P> {
+    follower: BrokerId,
+    partitions: HashMap<usize, FollowedPartition<P>>,
+    tokens: HashMap<PartitionKey, usize>,
+    next_token: usize,
+    /// Tokens of the partitions to check.
+    ready: VecDeque<usize>,
+    /// Fetches for partitions that this broker has no replica of.
+    unmatched_fetches: BTreeMap<PartitionKey, FetchUpdate>,
+    /// Tokens of partitions whose update is delayed, either until it can be sent with new records
+    /// or until `deferred_until_ms`.
+    deferred: BTreeSet<usize>,
+    deferred_until_ms: Option<u64>,
+    /// Deferred partitions whose delay has expired.
+    overdue: BTreeSet<usize>,
+}
+
+struct FollowedPartition<P> {
+    key: PartitionKey,
+    handle: P,
+    /// The pending fetch; `None` once it has a response.
+    fetch: Option<Fetch>,
+    /// Whether the session has registered to be woken when the partition next publishes its state.
+    is_watched: bool,
+    /// The high watermark and log start last sent to the follower.
+    sent_bounds: Option<(Offset, Offset)>,
+    /// Whether a read has failed, so that the error is logged only once.
+    has_failed: bool,
+    /// The log end offset when the follower started copying the partition for a replica move. Only
+    /// records before it are throttled.
+    backlog_end: Option<Offset>,
+}
+
+enum Poll {
+    Pending,
+    Ready(Update, Arc<PublishedState>),
+    /// The partition is closed, or the fetch is for an earlier leader epoch.
+    Closed,
+}
+
+impl<P: LeaderPartition> FetchSession<P> {
+    pub fn new(follower: BrokerId) -> FetchSession<P> {
+        FetchSession {
+            follower,
+            partitions: HashMap::new(),
+            tokens: HashMap::new(),
+            next_token: 0,
+            ready: VecDeque::new(),
+            unmatched_fetches: BTreeMap::new(),
+            deferred: BTreeSet::new(),
+            deferred_until_ms: None,
+            overdue: BTreeSet::new(),
+        }
+    }
+
+    /// Registers a follower's request for records. `lookup` finds a local partition.
+    pub fn add_fetch(&mut self, update: FetchUpdate, lookup: impl Fn(PartitionKey) -> Option<P>) {
+        let FetchUpdate { key, fetch, .. } = update;
+        if let Some(&token) = self.tokens.get(&key)
+            && let Some(partition) = self.partitions.get_mut(&token)
+        {
+            if partition.handle.published().is_some() {
+                partition.fetch = Some(fetch);
+                partition.sent_bounds = partition.sent_bounds.filter(|_| !fetch.is_leaving);
+                return self.ready.push_back(token);
+            }
+            // The replica may have been closed and reopened under another handle.
+            self.remove_partition(token);
+        }
+        let Some(handle) = lookup(key) else {
+            self.unmatched_fetches.insert(key, update);
+            return;
+        };
+        self.unmatched_fetches.remove(&key);
+        let token = self.next_token;
+        self.next_token += 1;
+        self.tokens.insert(key, token);
+        let partition = FollowedPartition {
+            key,
+            handle,
+            fetch: Some(fetch),
+            is_watched: false,
+            sent_bounds: (!fetch.is_leaving).then_some((Offset::ZERO, Offset::ZERO)),
+            has_failed: false,
+            backlog_end: None,
+        };
+        self.partitions.insert(token, partition);
+        self.ready.push_back(token);
+    }
+
+    pub fn has_unmatched_fetches(&self) -> bool {
+        !self.unmatched_fetches.is_empty()
+    }
+
+    /// Retries the fetches for unknown partitions. Call it whenever a replica is added.
+    pub fn retry_unmatched_fetches(&mut self, lookup: impl Fn(PartitionKey) -> Option<P>) {
+        for update in std::mem::take(&mut self.unmatched_fetches).into_values() {
+            self.add_fetch(update, &lookup);
+        }
+    }
+
+    /// Reports that a watched partition has published a new state.
+    pub fn wake(&mut self, token: usize) {
+        if let Some(partition) = self.partitions.get_mut(&token) {
+            partition.is_watched = false;
+            self.ready.push_back(token);
+        }
+    }
+
+    /// Returns the monotonic time at which [`FetchSession::expire_deferred`] is due.
+    pub fn deadline_ms(&self) -> Option<u64> {
+        self.deferred_until_ms
+    }
+
+    pub fn expire_deferred(&mut self) {
+        self.deferred_until_ms = None;
+        self.ready.extend(&self.deferred);
+        self.overdue.append(&mut self.deferred);
+    }
+
+    /// Whether [`FetchSession::plan_response`] has a partition to check.
+    pub fn is_ready(&self) -> bool {
+        !self.ready.is_empty()
+    }
+
+    /// Returns the next response. The caller reads its payload and passes both to
+    /// [`FetchSession::complete`], before any other call.
+    pub fn plan_response(
+        &mut self,
+        now_ms: u64,
+        image: &Image,
+        throttle: &MoveThrottle,
+    ) -> Option<PlannedResponse> {
+        loop {
+            let token = self.ready.pop_front()?;
+            let Some(partition) = self.partitions.get_mut(&token) else {
+                continue;
+            };
+            let Some(fetch) = partition.fetch else {
+                continue;
+            };
+            let is_overdue = self.overdue.remove(&token);
+            let (update, published) = match partition.poll(&fetch, token) {
+                Poll::Ready(update, published) => (update, published),
+                Poll::Pending => continue,
+                Poll::Closed => {
+                    self.remove_partition(token);
+                    continue;
+                }
+            };
+            let key = partition.key;
+            let is_throttled = matches!(update, Update::Records) && {
+                let is_move = MoveThrottle::applies(image, key, self.follower);
+                let backlog_end = partition.backlog_end.unwrap_or(published.view.end());
+                partition.backlog_end = is_move.then_some(backlog_end);
+                is_move && fetch.fetch_offset < backlog_end
+            };
+            if (matches!(update, Update::Bounds) && !is_overdue)
+                || (is_throttled && !throttle.has_budget(now_ms))
+            {
+                self.defer(token, now_ms);
+                continue;
+            }
+            return Some(PlannedResponse {
+                token,
+                key,
+                fetch,
+                published,
+                update,
+                is_throttled,
+            });
+        }
+    }
+
+    /// Builds the response. If the payload could not be read, the partition is tried again later.
+    pub fn complete(
+        &mut self,
+        planned: &PlannedResponse,
+        payload: Result<Payload, LogError>,
+        now: Now,
+        throttle: &MoveThrottle,
+    ) -> Option<FetchResponse> {
+        let partition = self.partitions.get_mut(&planned.token)?;
+        let view = &planned.published.view;
+        let (batches, append_time_ms, divergence) = match payload {
+            Ok(Payload::None) => (Bytes::new(), None, None),
+            Ok(Payload::Records(slice)) => {
+                (slice.bytes, view.latest_append_ms(slice.next_offset), None)
+            }
+            Ok(Payload::Divergence(diverged)) => (Bytes::new(), None, Some(diverged)),
+            Err(error) => {
+                if !std::mem::replace(&mut partition.has_failed, true) {
+                    tracing::error!(key = ?planned.key, %error, "cannot read records for a follower");
+                }
+                self.defer(planned.token, now.monotonic_ms);
+                return None;
+            }
+        };
+        if planned.is_throttled {
+            throttle.charge(batches.len(), now.monotonic_ms);
+        }
+        let response = FetchResponse {
+            key: planned.key,
+            leader_epoch: planned.fetch.leader_epoch,
+            high_watermark: planned.published.high_watermark,
+            log_start: view.log_start(),
+            append_time_ms: append_time_ms.unwrap_or(now.wall_ms),
+            divergence,
+            batches,
+        };
+        partition.sent_bounds = Some((response.high_watermark, response.log_start));
+        if response.completes_fetch() {
+            partition.fetch = None;
+        }
+        Some(response)
+    }
+
+    fn defer(&mut self, token: usize, now_ms: u64) {
+        self.deferred.insert(token);
+        self.deferred_until_ms
+            .get_or_insert(now_ms + REPLICATION_HIGH_WATERMARK_DELAY_MS);
+    }
+
+    fn remove_partition(&mut self, token: usize) {
+        if let Some(partition) = self.partitions.remove(&token) {
+            self.tokens.remove(&partition.key);
+        }
+    }
+}
+
+impl<P: LeaderPartition> FollowedPartition<P> {
+    /// Returns the update for the follower. If there is nothing to send immediately, registers the
+    /// session to be woken when the partition next publishes its state.
+    fn poll(&mut self, fetch: &Fetch, token: usize) -> Poll {
+        loop {
+            let poll = self.compare(fetch);
+            if !matches!(poll, Poll::Pending | Poll::Ready(Update::Bounds, _)) || self.is_watched {
+                return poll;
+            }
+            // Loop to check again after registering, because a state published just before the
+            // registration would not wake the session.
+            self.handle.watch(token);
+            self.is_watched = true;
+        }
+    }
+
+    fn compare(&self, fetch: &Fetch) -> Poll {
+        // Read this first: the partition may finish opening between the two reads.
+        let is_opening = self.handle.is_opening();
+        let Some(published) = self.handle.published() else {
+            return if is_opening {
+                Poll::Pending
+            } else {
+                Poll::Closed
+            };
+        };
+        let view = &published.view;
+        match published.leading_epoch {
+            Some(epoch) if epoch == fetch.leader_epoch => {}
+            Some(epoch) if epoch > fetch.leader_epoch => return Poll::Closed,
+            // The follower has learned of the new epoch before this broker.
+            Some(_) | None => return Poll::Pending,
+        }
+        let update = match fetch.divergence_in(view) {
+            Some(diverged) => match &published.unverified {
+                Some(leader) if leader.is_behind_follower(fetch) => return Poll::Pending,
+                _ => Update::Divergence(diverged),
+            },
+            None if fetch.fetch_offset < view.end() && !fetch.is_leaving => Update::Records,
+            None if self.sent_bounds == Some((published.high_watermark, view.log_start())) => {
+                return Poll::Pending;
+            }
+            None => Update::Bounds,
+        };
+        Poll::Ready(update, published)
+    }
+}

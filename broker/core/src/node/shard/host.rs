@@ -1,0 +1,47 @@
+//! The interface between a shard and the process around it.
+
+use headwater_log::{Now, PartitionKey};
+
+use crate::ids::BrokerId;
+use crate::node::{PublishedState, SyncRound};
+use crate::replica::{Fetch, IsrProposal, Outcome, Rejection};
+
+/// The clock and the outputs of a [`Shard`](super::Shard). No method may block.
+pub trait ShardHost {
+    /// The destination of a request's outcome.
+    type Reply;
+    /// The slot in which a partition publishes its state.
+    type Publisher;
+
+    fn now(&self) -> Now;
+
+    /// Whether the wall clock is too unreliable for time-based retention.
+    fn is_wall_clock_suspect(&mut self) -> bool;
+
+    fn reply(&mut self, reply: Self::Reply, result: Result<Outcome, Rejection>);
+
+    /// Publishes a new state, or `None` for a partition that is closed or cannot be opened.
+    fn publish(&mut self, publisher: &Self::Publisher, state: Option<PublishedState>);
+
+    /// Replaces a follower's current fetch.
+    fn fetch(&mut self, leader: BrokerId, key: PartitionKey, fetch: Fetch);
+
+    fn stop_fetching(&mut self, leader: BrokerId, key: PartitionKey);
+
+    fn propose_isr(&mut self, key: PartitionKey, proposal: IsrProposal);
+
+    /// Sends a round to the syncer. Its result goes to `Shard::on_round_done`.
+    fn start_round(&mut self, round: SyncRound);
+
+    /// Reports that the files of all partitions closed so far may be deleted. A running round may
+    /// still access them by path; later rounds never include a closed partition.
+    fn on_files_released(&mut self);
+
+    /// Runs a replica step that has appends, so that the host can time it.
+    fn observe_appends<T>(&mut self, step: impl FnOnce() -> T) -> T {
+        step()
+    }
+
+    /// Reports unlinked segments.
+    fn on_reclaimed(&mut self, _segments: usize, _bytes: u64) {}
+}
