@@ -1,9 +1,11 @@
 //! Cluster logic: deterministic state machines that take time, randomness and storage as arguments.
 //!
 //! - [`group`]: consumer groups and their committed offsets.
+//! - [`health`]: findings about the cluster, and the report that merges them.
 //! - [`lease`]: how long a broker may act without confirmation from the quorum.
 //! - [`metadata`]: cluster metadata (brokers, topics, leaders) and the data directory's identity.
 //! - [`node`]: the decisions of one broker process, which tie the other modules together.
+//! - [`peer`]: addresses of other brokers, routing and forwarding.
 //! - [`placement`]: replica and leader placement.
 //! - [`quorum`]: Raft consensus on the metadata.
 //! - [`reason`]: error reasons of rejected requests.
@@ -16,6 +18,7 @@
 #[cfg(test)]
 mod golden;
 pub mod group;
+pub mod health;
 pub mod ids;
 pub mod lease;
 pub mod limits;
@@ -24,6 +27,7 @@ pub mod monitor;
 pub mod names;
 pub mod node;
 mod pb;
+pub mod peer;
 pub mod placement;
 pub mod quorum;
 pub mod reason;

@@ -49,6 +49,12 @@ pub const RECLAIM_DELAY_MS: u64 = 15_000;
 /// write.
 pub const COMMIT_MARK_INTERVAL_MS: u64 = 500;
 
+/// Base connection limit of the internal listener, which covers the operator and joining brokers.
+/// The limit grows with each registered broker.
+pub const INTERNAL_CONNECTIONS_MAX: usize = 256;
+/// Memory cost of a request in addition to its bytes.
+pub const REQUEST_OVERHEAD_BYTES: usize = 1 << 10;
+
 /// Kafka's limit on the length of topic names. For topics, the length includes the namespace if
 /// Kafka clients see the namespace as part of the name. For producer names, it always includes the
 /// namespace.

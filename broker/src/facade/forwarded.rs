@@ -1,6 +1,6 @@
 //! Executes the requests that other brokers forward to this one.
 
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 
 use headwater_core::group::{Rejection, Response};
 use headwater_core::ids::PartitionIdx;
@@ -48,7 +48,7 @@ impl ForwardHandler for Broker {
         Broker::open_stream(self)
     }
 
-    fn close_stream(&self, stream: OrderStream, keys: HashSet<PartitionKey>) {
+    fn close_stream(&self, stream: OrderStream, keys: BTreeSet<PartitionKey>) {
         Broker::close_stream(self, stream, keys);
     }
 

@@ -14,6 +14,7 @@ use headwater_core::group::{
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::{Command, CreateGroupsTopic};
+use headwater_core::peer::Destination;
 pub use reset::{OffsetReset, ResetTo};
 pub use start::{RemoteRead, StartPositions};
 use uuid::Uuid;
@@ -91,19 +92,18 @@ impl Broker {
         partition: PartitionIdx,
         query: CoordinatorRequest,
     ) -> Result<Response, BrokerError> {
-        let own_id = self.identity.broker_id;
-        let leader = self
-            .coordinator(partition)
-            .filter(|&leader| leader != own_id);
-        let response = match (leader, &self.forwarding) {
-            (None, _) => {
+        let leader = self.coordinator(partition);
+        // The local coordinator rejects the query itself if it is not running.
+        let response = match self.router().route(leader, true, principal.is_direct()) {
+            Destination::Local | Destination::Offline => {
                 let make_input = move |ticket| query.input(ticket);
                 self.groups.query_partition(partition, make_input).await
             }
-            (Some(leader), Some(forwarding)) if !principal.is_direct() => {
+            Destination::Forward(leader) => {
+                let forwarding = self.forwarding();
                 forwarding.call_coordinator(leader, partition, query).await
             }
-            (Some(leader), _) => {
+            Destination::Redirect(leader) => {
                 let address = self.client_address(leader);
                 return Err(BrokerError::NotCoordinator { leader, address });
             }

@@ -1,10 +1,10 @@
 //! Health findings: problems, their causes and their remedies.
 
-mod cluster;
 mod resolve;
 
 use std::time::Duration;
 
+use headwater_core::health::{self, ClusterView};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{CleanupPolicy, EffectiveConfig, KAFKA_LEVEL, Topic};
 use headwater_core::names::TopicName;
@@ -80,6 +80,21 @@ impl Broker {
         }
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         findings
+    }
+
+    fn cluster_findings(&self) -> Vec<Finding> {
+        let image = self.image();
+        health::cluster_findings(&ClusterView {
+            own_id: self.identity.broker_id,
+            image: &image,
+            quorum: &self.metadata.quorum(),
+            is_session_expired: self.session.is_expired(self.clock.now().monotonic_ms),
+            is_unverified_leader: &|key| {
+                let topic = image.topic_by_id(TopicId(key.topic));
+                let state = topic.and_then(|it| self.published_state(it, key.index as usize));
+                state.is_some_and(|it| it.unverified.is_some())
+            },
+        })
     }
 
     /// Reports that a client expected this topic to be created automatically.

@@ -2,6 +2,7 @@
 
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::metadata::Topic;
+use headwater_core::peer::{Destination, Router};
 use headwater_log::PartitionKey;
 
 use super::{Broker, CLIENT_LISTENER};
@@ -11,26 +12,33 @@ use crate::storage::partition::read::PartitionRef;
 use crate::storage::partition::route::{RemotePartition, Route};
 
 impl Broker {
-    /// Returns the route to a partition. A partition without a leader is offline.
-    pub fn route(&self, topic: &Topic, index: PartitionIdx) -> Result<Route, BrokerError> {
-        let leader = topic
-            .partitions
-            .get(index.0 as usize)
-            .and_then(|partition| partition.leader);
-        let is_local = leader == Some(self.identity.broker_id);
-        let handle = self.registry.get(topic.id.partition(index));
-        match (handle.filter(|_| is_local), leader) {
-            (Some(handle), _) => Ok(Route::Local(PartitionRef {
+    pub(super) fn router(&self) -> Router {
+        Router {
+            own_id: self.identity.broker_id,
+            can_forward: self.can_forward(),
+        }
+    }
+
+    fn route(&self, topic: &Topic, partition: i32, is_direct: bool) -> Result<Route, BrokerError> {
+        let index = index_of(topic, partition)?;
+        let key = topic.id.partition(index);
+        let leader = topic.partitions[index.0 as usize].leader;
+        let handle = self.registry.get(key);
+        let remote = |leader| RemotePartition {
+            topic: topic.name.as_str().into(),
+            key,
+            leader,
+        };
+        let destination = self.router().route(leader, handle.is_some(), is_direct);
+        match (destination, handle) {
+            (Destination::Local, Some(handle)) => Ok(Route::Local(PartitionRef {
                 topic: topic.name.as_str().into(),
                 partition: index.0,
                 handle,
             })),
-            (None, Some(leader)) if !is_local => Ok(Route::Remote(RemotePartition {
-                topic: topic.name.as_str().into(),
-                key: topic.id.partition(index),
-                leader,
-            })),
-            _ => Err(BrokerError::PartitionOffline {
+            (Destination::Forward(leader), _) => Ok(Route::Remote(remote(leader))),
+            (Destination::Redirect(leader), _) => Err(self.not_leader_error(&remote(leader))),
+            (Destination::Local | Destination::Offline, _) => Err(BrokerError::PartitionOffline {
                 topic: topic.name.to_string(),
                 partition: index.0,
             }),
@@ -58,12 +66,7 @@ impl Broker {
         topic: &Topic,
         partition: i32,
     ) -> Result<Route, BrokerError> {
-        match self.route(topic, index_of(topic, partition)?)? {
-            Route::Remote(remote) if principal.is_direct() || self.forwarding.is_none() => {
-                Err(self.not_leader_error(&remote))
-            }
-            route => Ok(route),
-        }
+        self.route(topic, partition, principal.is_direct())
     }
 
     fn not_leader_error(&self, remote: &RemotePartition) -> BrokerError {
@@ -77,8 +80,7 @@ impl Broker {
 
     /// Returns a partition of an already authorised topic, if this broker leads it.
     pub fn partition_of(&self, topic: &Topic, partition: i32) -> Result<PartitionRef, BrokerError> {
-        let index = index_of(topic, partition)?;
-        match self.route(topic, index)? {
+        match self.route(topic, partition, true)? {
             Route::Local(partition) => Ok(partition),
             Route::Remote(remote) => Err(self.not_leader_error(&remote)),
         }

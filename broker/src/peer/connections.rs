@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use headwater_core::ids::{BrokerEpoch, BrokerId, ClusterId};
-use headwater_core::metadata::{Image, SAFETY_LEVEL};
+use headwater_core::ids::{BrokerId, ClusterId};
+use headwater_core::metadata::Image;
+use headwater_core::peer::{AddressBook, TrafficClass};
 use headwater_proto::internal::v1::GetBrokerRequest;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use parking_lot::Mutex;
@@ -16,8 +17,8 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
 use crate::runtime::limits::{
-    HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX,
-    PEER_CONNECT_TIMEOUT, PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
+    HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, PEER_CONNECT_TIMEOUT,
+    PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
     REPLICATION_WINDOW_BYTES_MIN,
 };
 use crate::runtime::net::INTERNAL_LISTENER;
@@ -33,40 +34,6 @@ pub(crate) const CLUSTER_HEADER: &str = "headwater-cluster";
 /// Its calls carry the cluster secret.
 pub type PeerChannel = InterceptedService<Channel, AuthInterceptor>;
 
-/// A class of traffic between brokers. Each class has its own connection to a peer, so that a stall
-/// in one class does not block the others.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub enum TrafficClass {
-    /// Raft messages, proposals and joins.
-    Quorum,
-    /// Followers' fetches.
-    Replication,
-    /// Forwarded batches, which the receiver stops reading when its memory is exhausted.
-    Appends,
-    /// Other forwarded requests.
-    Calls,
-}
-
-impl TrafficClass {
-    /// Number of connections that one peer opens.
-    pub(crate) const COUNT: usize = 4;
-
-    /// Returns the class whose connection carries this traffic.
-    ///
-    /// Brokers below feature level [`SAFETY_LEVEL`] accept only a fixed number of connections. If
-    /// one connection per class would exceed that number, all traffic to a peer shares the quorum's
-    /// connection until the cluster is upgraded.
-    fn effective_class(self, image: &Image) -> TrafficClass {
-        let fits =
-            || (image.brokers().count() + 1) * TrafficClass::COUNT <= INTERNAL_CONNECTIONS_MAX;
-        if image.feature_level() >= SAFETY_LEVEL || fits() {
-            self
-        } else {
-            TrafficClass::Quorum
-        }
-    }
-}
-
 /// Connections to the cluster's other brokers.
 pub struct Peers {
     secret: Arc<Secret>,
@@ -74,24 +41,7 @@ pub struct Peers {
     follower_windows_bytes: u64,
     channels: Mutex<HashMap<(String, TrafficClass), PeerChannel>>,
     cluster_id: Arc<OnceLock<ClusterId>>,
-    /// The addresses that brokers sent in their own quorum messages. They take precedence over the
-    /// metadata, which may be stale or, on a new broker, still empty.
-    reported_addresses: Mutex<HashMap<BrokerId, ReportedAddress>>,
-}
-
-/// An address that overrides the metadata until the broker's registration changes.
-struct ReportedAddress {
-    address: String,
-    /// The broker's epoch and address in the image when it reported this address.
-    registration: Option<(BrokerEpoch, String)>,
-}
-
-fn registration(image: &Image, broker: BrokerId) -> Option<(BrokerEpoch, String)> {
-    let broker = image.broker(broker)?;
-    Some((
-        broker.epoch,
-        broker.addresses.get(INTERNAL_LISTENER)?.clone(),
-    ))
+    addresses: Mutex<AddressBook>,
 }
 
 impl Peers {
@@ -102,7 +52,7 @@ impl Peers {
             follower_windows_bytes,
             cluster_id: Arc::default(),
             channels: Mutex::default(),
-            reported_addresses: Mutex::default(),
+            addresses: Mutex::default(),
         }
     }
 
@@ -119,19 +69,15 @@ impl Peers {
         broker: BrokerId,
         traffic: TrafficClass,
     ) -> Option<PeerChannel> {
-        let reported = self.reported_address(image, broker);
-        let address = match &reported {
-            Some(address) => address,
-            None => image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?,
-        };
-        let traffic = traffic.effective_class(image);
+        let address = self.addresses.lock().address(image, broker)?.to_owned();
+        let traffic = traffic.connection(image);
         let window_bytes = match traffic {
             TrafficClass::Replication => {
                 follower_window_bytes(self.follower_windows_bytes, image.brokers().count())
             }
             _ => HTTP2_STREAM_WINDOW_BYTES,
         };
-        self.connect(address, traffic, window_bytes)
+        self.connect(&address, traffic, window_bytes)
     }
 
     /// Returns this broker's cluster id, or `None` until it has formed or joined a cluster.
@@ -166,17 +112,7 @@ impl Peers {
 
     /// Records the address that a broker has reported.
     pub(crate) fn record_address(&self, image: &Image, broker: BrokerId, address: &str) {
-        let entry = ReportedAddress {
-            address: address.to_owned(),
-            registration: registration(image, broker),
-        };
-        self.reported_addresses.lock().insert(broker, entry);
-    }
-
-    fn reported_address(&self, image: &Image, broker: BrokerId) -> Option<String> {
-        let reported = self.reported_addresses.lock();
-        let entry = reported.get(&broker)?;
-        (entry.registration == registration(image, broker)).then(|| entry.address.clone())
+        self.addresses.lock().record(image, broker, address);
     }
 
     /// Returns the connection to `host:port`, or `None` if the address is invalid.

@@ -1,4 +1,4 @@
-//! Detects that this broker has lost the quorum, and whether the cluster may be working without it.
+//! Probes the other voters when this broker has lost the quorum, and publishes the result.
 
 use std::error::Error;
 use std::io;
@@ -7,6 +7,8 @@ use std::sync::Arc;
 use futures::future::join_all;
 use headwater_core::ids::BrokerId;
 use headwater_core::node::Session;
+pub use headwater_core::peer::QuorumConnectivity;
+use headwater_core::peer::{self, ContactMonitor, ProbeResult};
 use headwater_proto::v1::GetClusterRequest;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use tokio::sync::watch;
@@ -22,35 +24,10 @@ use crate::runtime::limits::{CONTACT_POLL_INTERVAL, CONTACT_PROBE_TIMEOUT};
 const ISOLATED: &str = "this broker cannot reach the quorum, which may be working without it; \
                         check the network between the brokers";
 
-/// Whether this broker can reach the metadata quorum and, if not, whether the rest of the cluster
-/// can.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum QuorumConnectivity {
-    /// The broker is in contact with the quorum, or lost contact only a moment ago.
-    #[default]
-    Connected,
-    /// No majority is available, so no other broker would serve clients better.
-    NoQuorum,
-    /// A majority is, or may be, working without this broker.
-    Isolated,
-}
-
-/// The result of probing another voter.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum ProbeResult {
-    InQuorum,
-    /// The voter has no quorum either, or is known to be down.
-    NotInQuorum,
-    /// No response. A dead host and a broken network are indistinguishable.
-    Unresponsive,
-}
-
-/// Whether this broker has an unexpired session and knows the quorum's leader. Always true for a
-/// single broker, which is its own quorum.
+/// See [`peer::in_quorum`].
 pub(crate) fn in_quorum(metadata: &MetadataHandle, session: &Session, clock: &Clock) -> bool {
-    let is_alone = metadata.image().brokers().count() < 2;
-    let has_session = !session.is_expired(clock.now().monotonic_ms);
-    is_alone || (has_session && metadata.quorum().leader.is_some())
+    let is_session_expired = session.is_expired(clock.now().monotonic_ms);
+    peer::in_quorum(&metadata.image(), &metadata.quorum(), is_session_expired)
 }
 
 pub(crate) struct MonitorParts {
@@ -64,14 +41,11 @@ pub(crate) struct MonitorParts {
 /// Periodically checks the connection to the quorum, and publishes the result and the broker's
 /// readiness. Never returns.
 pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readiness>) {
-    let mut previous = QuorumConnectivity::Connected;
+    let mut monitor = ContactMonitor::default();
     loop {
         sleep(CONTACT_POLL_INTERVAL).await;
         let observed = observe(&parts).await;
-        // Report a lost quorum only after two consecutive observations. Brokers learn of a new
-        // quorum leader at different times, so a single observation may be a false alarm.
-        let repeated = std::mem::replace(&mut previous, observed) == observed;
-        if !repeated && observed != QuorumConnectivity::Connected {
+        if !monitor.confirm(observed) {
             continue;
         }
         let update =
@@ -107,19 +81,7 @@ async fn observe(parts: &MonitorParts) -> QuorumConnectivity {
     if is_connected() {
         QuorumConnectivity::Connected
     } else {
-        classify(voters.len(), &probes)
-    }
-}
-
-fn classify(voter_count: usize, probes: &[ProbeResult]) -> QuorumConnectivity {
-    let unresponsive_count = probes
-        .iter()
-        .filter(|it| **it == ProbeResult::Unresponsive)
-        .count();
-    if probes.contains(&ProbeResult::InQuorum) || unresponsive_count > voter_count / 2 {
-        QuorumConnectivity::Isolated
-    } else {
-        QuorumConnectivity::NoQuorum
+        QuorumConnectivity::from_probes(voters.len(), &probes)
     }
 }
 
@@ -147,27 +109,4 @@ fn is_down(status: &Status) -> bool {
     let mut causes = std::iter::successors(status.source(), |error| (*error).source());
     status.source().is_none()
         || causes.any(|it| is_connection_refused(it) || it.to_string() == "dns error")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::ProbeResult::{InQuorum, NotInQuorum, Unresponsive};
-    use super::*;
-
-    #[test]
-    fn a_broker_is_isolated_only_if_the_others_can_be_a_majority() {
-        assert_eq!(
-            classify(3, &[InQuorum, NotInQuorum]),
-            QuorumConnectivity::Isolated
-        );
-        assert_eq!(
-            classify(3, &[Unresponsive, Unresponsive]),
-            QuorumConnectivity::Isolated
-        );
-        assert_eq!(
-            classify(3, &[Unresponsive, NotInQuorum]),
-            QuorumConnectivity::NoQuorum
-        );
-        assert_eq!(classify(2, &[Unresponsive]), QuorumConnectivity::NoQuorum);
-    }
 }

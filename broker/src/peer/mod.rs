@@ -18,4 +18,5 @@ pub mod replication;
 pub(crate) mod rpc;
 
 pub(crate) use connections::CLUSTER_HEADER;
-pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers, TrafficClass};
+pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers};
+pub use headwater_core::peer::TrafficClass;

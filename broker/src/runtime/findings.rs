@@ -1,131 +1,13 @@
-//! Health findings: the broker's problems, their causes and their remedies.
+//! The health findings that a broker stores.
 
 mod missing_topics;
-mod reason;
 
-use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{Image, Partition};
-use headwater_record::Offset;
+pub use headwater_core::health::{Finding, FindingReason, Severity};
 use parking_lot::Mutex;
 
 pub(crate) use missing_topics::MissingTopics;
-pub use reason::FindingReason;
-
-const TOPICS_NAMED_MAX: usize = 8;
-
-/// The severity of a finding.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Severity {
-    /// Worth knowing, but not urgent.
-    Info,
-    /// Needs an operator's attention soon.
-    Warning,
-    /// Something does not work, or data is at risk.
-    Critical,
-}
-
-/// A health problem, with its remedy.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
-    pub reason: FindingReason,
-    pub severity: Severity,
-    /// The affected resource, such as a partition or a broker.
-    pub subject: String,
-    /// The problem and its cause.
-    pub message: String,
-    /// The recommended action.
-    pub remedy: String,
-}
-
-impl Finding {
-    /// Creates a finding with its reason's default severity and remedy.
-    pub fn new(
-        reason: FindingReason,
-        subject: impl Into<String>,
-        message: impl Into<String>,
-    ) -> Finding {
-        Finding {
-            reason,
-            severity: reason.severity(),
-            subject: subject.into(),
-            message: message.into(),
-            remedy: reason.remedy().to_owned(),
-        }
-    }
-
-    /// Overrides the default remedy.
-    pub fn with_remedy(self, remedy: impl Into<String>) -> Finding {
-        Finding {
-            remedy: remedy.into(),
-            ..self
-        }
-    }
-
-    /// Adapts a finding about lost writes to a multi-broker cluster, where only partitions without
-    /// another replica have lost records. If there are no such partitions, downgrades the finding
-    /// to a warning. On a single broker, returns it unchanged.
-    pub fn for_cluster(self, image: &Image, own_id: BrokerId, cause: &str) -> Finding {
-        if image.brokers().count() < 2 {
-            return self;
-        }
-        let is_only_copy = |partition: &Partition| partition.replicas == [own_id];
-        let topics = image
-            .all_topics()
-            .filter(|it| it.partitions.iter().any(is_only_copy));
-        let names: Vec<_> = topics
-            .map(|it| it.name.as_str())
-            .take(TOPICS_NAMED_MAX)
-            .collect();
-        if names.is_empty() {
-            Finding {
-                severity: Severity::Warning,
-                message: format!("{cause}; its replicas are catching up from other brokers"),
-                remedy: "keep the other brokers running; this finding clears once its replicas are in sync".to_owned(),
-                ..self
-            }
-        } else {
-            Finding {
-                message: format!("{cause}; records may be lost in partitions without another replica, for \
-                     example in {}", names.join(", ")),
-                remedy: "produce the missing records again, and raise the replication factor; a restart clears this finding".to_owned(),
-                ..self
-            }
-        }
-    }
-
-    /// A finding for unreadable records below the sync mark.
-    pub fn damage(topic: &str, partition: u32, range: &Range<Offset>) -> Finding {
-        Finding::new(
-            FindingReason::DataLoss,
-            format!("{topic}/{partition}"),
-            format!("records {} cannot be read", format_range(range)),
-        )
-    }
-
-    /// A finding for a tier object that is missing or altered.
-    pub fn lost_object(
-        topic: &str,
-        partition: u32,
-        range: &Range<Offset>,
-        object: &str,
-    ) -> Finding {
-        let range = format_range(range);
-        Finding::new(
-            FindingReason::TierObjectLost,
-            format!("{topic}/{partition}"),
-            format!(
-                "records {range} cannot be read from the tier: object {object} is missing or altered"
-            ),
-        )
-    }
-}
-
-fn format_range(range: &Range<Offset>) -> String {
-    format!("{} to {}", range.start, range.end.get().saturating_sub(1))
-}
 
 /// Findings that are raised once, mostly when the data directory is opened, and remain until they
 /// are resolved or the broker restarts.
@@ -173,5 +55,32 @@ impl Findings {
 
     pub fn list(&self) -> Vec<Finding> {
         self.0.lock().clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::program::documentation::assert_table;
+
+    #[test]
+    fn the_documentation_lists_every_finding() {
+        let row = |reason: &FindingReason| {
+            let remedy = match reason.remedy() {
+                "" => "nothing",
+                remedy => remedy,
+            };
+            let (name, severity, description) =
+                (reason.name(), reason.severity(), reason.description());
+            format!("| `{name}` | {severity:?} | {description} | {remedy} |\n")
+        };
+        let rows: String = FindingReason::ALL.iter().map(row).collect();
+        assert_table(
+            "findings.md",
+            "findings",
+            &format!(
+                "| Finding | Severity | What is wrong | What to do |\n|---|---|---|---|\n{rows}"
+            ),
+        );
     }
 }

@@ -63,9 +63,6 @@ pub const GROUP_FINDINGS_MAX: usize = 100;
 /// HTTP/2 window of one stream on the internal listener. A stalled stream holds this much of its
 /// connection's window.
 pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
-/// Base connection limit of the internal listener, which covers the operator and joining brokers.
-/// The limit grows with each registered broker.
-pub const INTERNAL_CONNECTIONS_MAX: usize = 256;
 /// Connections to the HTTP port. Separate from `limits.connections_max`, so that clients cannot crowd out probes.
 pub const HTTP_CONNECTIONS_MAX: usize = 128;
 /// Lifetime of a connection to the HTTP port: three times the default scrape timeout of Prometheus.

@@ -13,7 +13,7 @@ use crate::ids::{BrokerId, Peer};
 pub struct Ticket(pub u64);
 
 /// Identifies a produce stream for the lifetime of the process.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct OrderStream(pub u64);
 
 /// A batch's position in its produce stream. The batch is appended only if the batch at the

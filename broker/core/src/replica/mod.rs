@@ -29,6 +29,7 @@ mod local;
 mod messages;
 mod pipeline;
 mod rejection;
+mod stream_order;
 #[cfg(test)]
 mod tests;
 mod tier;
@@ -49,6 +50,7 @@ use self::leader::Leader;
 pub use self::leader::UnverifiedLeader;
 use self::local::LocalLog;
 pub use self::pipeline::{Pipeline, PipelinePosition};
+pub use self::stream_order::StreamOrder;
 pub use self::tier::{TierView, UncleanElection};
 use crate::ids::BrokerId;
 pub use crate::ids::Peer;

@@ -1,9 +1,9 @@
 //! Forwards batches to the leaders of their partitions.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
+use headwater_core::peer::{AppendSender, ForwardRequest};
 use headwater_core::replica::{Append, OrderStream, Rejection};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::{Receiving, call};
@@ -21,7 +21,7 @@ use crate::storage::partition::reply::ReplyTo;
 
 /// An entry in the queue for one broker. The memory reserved for the batches bounds the queue.
 pub(super) enum Outbound {
-    Batch(Box<OutboundBatch>),
+    Batch(Box<OutboundBatch>, ReplyTo),
     /// A client's stream has ended.
     StreamEnded(OrderStream),
 }
@@ -31,7 +31,17 @@ pub(super) struct OutboundBatch {
     options: AppendOptions,
     encoding: Encoding,
     batch: Batch,
-    reply: ReplyTo,
+}
+
+type Sender = AppendSender<Box<OutboundBatch>, ReplyTo>;
+
+impl Outbound {
+    fn push_to(self, sender: &mut Sender) {
+        match self {
+            Outbound::Batch(batch, reply) => sender.push(batch, reply),
+            Outbound::StreamEnded(stream) => sender.end_stream(stream),
+        }
+    }
 }
 
 impl Forwarding {
@@ -51,13 +61,12 @@ impl Forwarding {
             duplicate_match: append.duplicate_match,
             pipeline: append.pipeline,
         };
-        let outbound = Outbound::Batch(Box::new(OutboundBatch {
+        let batch = Box::new(OutboundBatch {
             key,
             options,
             encoding: self.encoding(),
             batch: append.batch,
-            reply,
-        }));
+        });
         let mut appends = self.append_queues.lock();
         let queue = appends.entry(leader).or_insert_with(|| {
             let (queue, outbound) = mpsc::unbounded_channel();
@@ -65,7 +74,7 @@ impl Forwarding {
             tokio::spawn(run(Arc::downgrade(self), leader, outbound));
             queue
         });
-        drop(queue.send(outbound));
+        drop(queue.send(Outbound::Batch(batch, reply)));
     }
 
     /// Notifies other brokers that a client's stream has ended, so they drop its ordering state.
@@ -83,7 +92,12 @@ async fn run(
     leader: BrokerId,
     mut outbound: mpsc::UnboundedReceiver<Outbound>,
 ) {
-    while let Some(first) = outbound.recv().await {
+    let mut sender = Sender::default();
+    while let Some(entry) = outbound.recv().await {
+        entry.push_to(&mut sender);
+        if !sender.needs_stream() {
+            continue;
+        }
         let Some(forwarding) = forwarding.upgrade() else {
             return;
         };
@@ -91,24 +105,17 @@ async fn run(
         drop(forwarding);
         let error = match stream {
             Ok((requests, responses)) => {
-                run_stream(leader, first, &mut outbound, requests, responses).await
+                run_stream(leader, &mut sender, &mut outbound, requests, responses).await
             }
-            Err(error) => {
-                fail_unsent(first);
-                while let Ok(queued) = outbound.try_recv() {
-                    fail_unsent(queued);
-                }
-                error
-            }
+            Err(error) => error,
         };
+        while let Ok(entry) = outbound.try_recv() {
+            entry.push_to(&mut sender);
+        }
+        for (reply, rejection) in sender.disconnect() {
+            reply.send(Err(rejection));
+        }
         tracing::info!(%leader, %error, "cannot forward requests to this broker");
-    }
-}
-
-/// Rejects a batch that was never sent, so the client can safely look up the leader and retry.
-fn fail_unsent(outbound: Outbound) {
-    if let Outbound::Batch(outbound) = outbound {
-        outbound.reply.send(Err(Rejection::NotLeader));
     }
 }
 
@@ -125,67 +132,69 @@ async fn open_stream(
     Ok((requests, responses.await?))
 }
 
-/// Sends batches and receives their outcomes until the stream ends. Pending replies are then
-/// dropped, which reports an unknown outcome.
+/// Sends batches and receives their outcomes until the stream ends.
 async fn run_stream(
     leader: BrokerId,
-    first: Outbound,
+    sender: &mut Sender,
     outbound: &mut mpsc::UnboundedReceiver<Outbound>,
     requests: Requests,
     mut responses: Receiving<v1::AppendResponse>,
 ) -> Status {
-    let mut pending: HashMap<u64, ReplyTo> = HashMap::new();
-    let mut next_entry = Some(first);
-    let mut request_number = 0;
     loop {
         tokio::select! {
-            permit = requests.reserve(), if next_entry.is_some() => {
-                let (Ok(permit), Some(outbound)) = (permit, next_entry.take()) else {
+            permit = requests.reserve(), if sender.has_queued() => {
+                let Ok(permit) = permit else {
                     return Status::unavailable("the connection is closed");
                 };
-                request_number += 1;
-                permit.send(match outbound {
-                    Outbound::StreamEnded(stream) => v1::AppendRequest {
-                        ended_stream: Some(stream.0),
-                        ..v1::AppendRequest::default()
-                    },
-                    Outbound::Batch(outbound) => {
-                        let OutboundBatch { key, options, encoding, batch, reply } = *outbound;
-                        let (options, legacy_json) = encoding.encode(options);
-                        pending.insert(request_number, reply);
-                        v1::AppendRequest {
-                            number: request_number,
-                            topic_id: key.topic.into_bytes().to_vec().into(),
-                            partition: key.index as i32,
-                            terms: legacy_json,
-                            options,
-                            ended_stream: None,
-                            batch: batch.bytes().clone(),
-                        }
-                    }
-                });
+                if let Some(request) = sender.next_request() {
+                    permit.send(encode_request(request));
+                }
             }
-            outbound = outbound.recv(), if next_entry.is_none() => match outbound {
+            entry = outbound.recv(), if !sender.has_queued() => match entry {
                 None => return Status::unavailable("this broker is stopping"),
-                outbound => next_entry = outbound,
+                Some(entry) => entry.push_to(sender),
             },
             response = responses.message() => match response {
                 Err(error) => return error,
                 Ok(None) => return Status::unavailable("the leader closed the stream"),
-                Ok(Some(response)) => {
-                    for v1::AppendOutcome { number: request_number, outcome, result } in response.outcomes {
-                        if let Some(reply) = pending.remove(&request_number) {
-                            reply.send(match wire::decode(result, &outcome) {
-                                Ok((result, _)) => result,
-                                Err(error) => {
-                                    tracing::error!(%leader, %error, "cannot decode the result of a forwarded append");
-                                    Err(Rejection::OutcomeUnknown)
-                                }
-                            });
-                        }
-                    }
-                }
+                Ok(Some(response)) => complete(leader, sender, response),
             },
         }
+    }
+}
+
+fn encode_request(request: ForwardRequest<Box<OutboundBatch>>) -> v1::AppendRequest {
+    match request {
+        ForwardRequest::StreamEnded(stream) => v1::AppendRequest {
+            ended_stream: Some(stream.0),
+            ..v1::AppendRequest::default()
+        },
+        ForwardRequest::Batch { number, batch } => {
+            let (options, legacy_json) = batch.encoding.encode(batch.options);
+            v1::AppendRequest {
+                number,
+                topic_id: batch.key.topic.into_bytes().to_vec().into(),
+                partition: batch.key.index as i32,
+                terms: legacy_json,
+                options,
+                ended_stream: None,
+                batch: batch.batch.bytes().clone(),
+            }
+        }
+    }
+}
+
+fn complete(leader: BrokerId, sender: &mut Sender, response: v1::AppendResponse) {
+    for outcome in response.outcomes {
+        let Some(reply) = sender.complete(outcome.number) else {
+            continue;
+        };
+        reply.send(match wire::decode(outcome.result, &outcome.outcome) {
+            Ok((result, _)) => result,
+            Err(error) => {
+                tracing::error!(%leader, %error, "cannot decode the result of a forwarded append");
+                Err(Rejection::OutcomeUnknown)
+            }
+        });
     }
 }

@@ -1,13 +1,14 @@
 //! Serves requests that other brokers have forwarded to this one.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::{Stream, stream as streams};
 use headwater_core::group;
 use headwater_core::ids::PartitionIdx;
+use headwater_core::peer::AppendReceiver;
 use headwater_core::reason::Reason;
-use headwater_core::replica::{Order, OrderStream, Rejection};
+use headwater_core::replica::{OrderStream, Rejection};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
@@ -52,7 +53,7 @@ pub(crate) trait ForwardHandler: Send + Sync {
     fn open_stream(&self) -> OrderStream;
 
     /// `keys` are the partitions that the stream has written to.
-    fn close_stream(&self, stream: OrderStream, keys: HashSet<PartitionKey>);
+    fn close_stream(&self, stream: OrderStream, keys: BTreeSet<PartitionKey>);
 
     /// `partition` is a partition of the groups topic.
     async fn call_coordinator(
@@ -96,12 +97,12 @@ impl ForwardServer {
         let (replies, outcomes) = mpsc::unbounded_channel();
         let reader = tokio::spawn(async move {
             let requests = Receiving::new(body, REQUEST_BYTES_MAX);
-            let mut streams = StreamMap::default();
-            if let Err(status) = self.read(requests, &mut streams, replies).await {
+            let mut streams = OpenStreams {
+                broker: self.broker.clone(),
+                receiver: AppendReceiver::default(),
+            };
+            if let Err(status) = self.read(requests, &mut streams.receiver, replies).await {
                 tracing::info!(%status, "a broker's forwarding stream has ended");
-            }
-            for (stream, keys) in streams.0.into_values() {
-                self.broker.close_stream(stream, keys);
             }
         });
         let outcomes = (outcomes, AbortOnDropHandle::new(reader));
@@ -121,7 +122,7 @@ impl ForwardServer {
     async fn read(
         &self,
         mut requests: Receiving<v1::AppendRequest>,
-        streams: &mut StreamMap,
+        streams: &mut AppendReceiver,
         replies: mpsc::UnboundedSender<StreamReply>,
     ) -> Result<(), Status> {
         let mut stop_serving = self.stop_serving.clone();
@@ -134,30 +135,23 @@ impl ForwardServer {
                 return Ok(());
             };
             if let Some(ended) = request.ended_stream {
-                if let Some((stream, keys)) = streams.0.remove(&OrderStream(ended)) {
+                if let Some((stream, keys)) = streams.end_stream(OrderStream(ended)) {
                     self.broker.close_stream(stream, keys);
                 }
                 continue;
             }
             let (key, options, encoding) = decode_options(&request)?;
             let slot = reply_slot(request.number, encoding);
-            // Forwarded batches have a separate budget, which local clients cannot exhaust.
-            // Otherwise two brokers that forward to each other could deadlock, each waiting for the
-            // other to free memory.
             let memory = self.broker.reserve(request.batch.len()).await;
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize)
                 .map_err(|error| status_with_reason(Reason::InvalidBatch, error.to_string()))?;
+            let local_order = |order| streams.local_order(order, key, || self.broker.open_stream());
+            let order = options.order.map(local_order);
+            let options = AppendOptions { order, ..options };
             let Some(partition) = self.broker.partition_by_key(key) else {
                 let result = Err(Rejection::NotLeader);
                 drop(replies.send(StreamReply { slot, result }));
                 continue;
-            };
-            let options = AppendOptions {
-                order: options.order.map(|order| Order {
-                    stream: streams.local_stream(&*self.broker, order.stream, key),
-                    ..order
-                }),
-                ..options
             };
             let route = ReplyRoute::Stream(replies.clone(), slot);
             self.broker.append(partition, batch, options, route, memory);
@@ -179,6 +173,20 @@ impl ForwardServer {
             answer: json,
             result,
         })
+    }
+}
+
+/// Closes the remote clients' streams when dropped, because a broken connection aborts its reader.
+struct OpenStreams {
+    broker: Arc<dyn ForwardHandler>,
+    receiver: AppendReceiver,
+}
+
+impl Drop for OpenStreams {
+    fn drop(&mut self) {
+        for (stream, keys) in self.receiver.disconnect() {
+            self.broker.close_stream(stream, keys);
+        }
     }
 }
 
@@ -223,21 +231,5 @@ fn malformed(error: impl std::fmt::Display) -> Status {
     status_with_reason(Reason::InvalidRequest, message)
 }
 
-/// Maps the stream ids of the other broker's clients to local stream ids and the partitions they
-/// have written to.
-#[derive(Default)]
-struct StreamMap(HashMap<OrderStream, (OrderStream, HashSet<PartitionKey>)>);
-
-impl StreamMap {
-    fn local_stream(
-        &mut self,
-        broker: &dyn ForwardHandler,
-        stream: OrderStream,
-        key: PartitionKey,
-    ) -> OrderStream {
-        let entry = self.0.entry(stream);
-        let (stream, keys) = entry.or_insert_with(|| (broker.open_stream(), HashSet::new()));
-        keys.insert(key);
-        *stream
-    }
-}
+#[cfg(test)]
+mod tests;

@@ -1,12 +1,12 @@
 //! Joins a broker with an empty disk to a cluster, and lets a member discover the other brokers.
 
-use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context as _, bail};
 use futures::future::join_all;
 use headwater_core::ids::{BrokerId, ClusterId, IncarnationId};
 use headwater_core::metadata::{EncodedCommand, Image, RegisterBroker};
+use headwater_core::peer::Discovery;
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::quorum_service_client::QuorumServiceClient;
@@ -50,8 +50,7 @@ pub(super) async fn join(
     Ok((directory, ClusterMembership { cluster, joined }))
 }
 
-/// Rediscovers the other brokers, and announces this one, until the quorum's leader is known. While
-/// the cluster was down, all addresses may have changed from those in the metadata.
+/// Runs the rounds of [`Discovery`] until the quorum's leader is known.
 pub(super) async fn discover_peers(
     settings: Arc<Settings>,
     peers: Arc<Peers>,
@@ -64,32 +63,18 @@ pub(super) async fn discover_peers(
         return;
     };
     let logged_addresses = metadata.metadata_log_addresses();
-    let addresses: BTreeSet<&String> = settings.join.iter().chain(logged_addresses).collect();
-    while metadata.quorum().leader.is_none() {
-        let identities = join_all(
-            addresses
-                .iter()
-                .map(|address| peers.query_identity(address)),
+    let discovery = Discovery::new(&settings.join, logged_addresses, own_address);
+    while Discovery::is_needed(&metadata.quorum()) {
+        join_all(
+            discovery
+                .addresses()
+                .map(|it| identify(&peers, &metadata, it)),
         )
         .await;
-        for (address, identity) in addresses.iter().zip(identities) {
-            if let Some((cluster, Some(id))) = identity
-                && peers.cluster_id() == Some(cluster)
-            {
-                peers.record_address(&metadata.image(), id, address);
-            }
-        }
         tokio::time::sleep(JOIN_RETRY).await;
-        // Send the registration as a join request. Any broker forwards it to the quorum's leader,
-        // which thereby learns this broker's new address. A broker at an address from the metadata
-        // log may instead respond that this broker was retired.
-        if metadata.quorum().leader.is_none() {
-            // Skip this broker: it has no leader to forward to, and would only delay the others.
-            let others = addresses
-                .iter()
-                .copied()
-                .filter(|it| Some(*it) != own_address.as_ref());
-            if let Err(error) = request_join(others.collect::<Vec<_>>(), &peers, &command).await {
+        if Discovery::is_needed(&metadata.quorum()) {
+            let others: Vec<_> = discovery.join_addresses().collect();
+            if let Err(error) = request_join(others, &peers, &command).await {
                 tracing::warn!(
                     error = format!("{error:#}"),
                     "this broker cannot rejoin the cluster"
@@ -100,6 +85,16 @@ pub(super) async fn discover_peers(
                 }
             }
         }
+    }
+}
+
+/// Records `address` if a member of this cluster listens there.
+async fn identify(peers: &Peers, metadata: &MetadataHandle, address: &str) {
+    let identity = peers.query_identity(address).await;
+    if let Some((own_cluster, identity)) = peers.cluster_id().zip(identity)
+        && let Some(member) = Discovery::member(own_cluster, identity)
+    {
+        peers.record_address(&metadata.image(), member, address);
     }
 }
 

@@ -5,6 +5,7 @@ use std::future::Future;
 use std::sync::{Arc, OnceLock};
 
 use headwater_core::ids::ClusterId;
+use headwater_core::limits::INTERNAL_CONNECTIONS_MAX;
 use headwater_core::metadata::FEATURE_LEVEL;
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
@@ -46,8 +47,8 @@ use crate::runtime::auth::Principal;
 use crate::runtime::findings::Findings;
 use crate::runtime::lifecycle::{BootstrapRequest, BrokerStatus, LifecycleHandle, Phase};
 use crate::runtime::limits::{
-    HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX,
-    INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
+    HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_REQUEST_BYTES_MAX, INTERNAL_STREAM_WINDOW_BYTES,
+    KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
 };
 use crate::runtime::net::{ConnectionLimit, Incoming};
 use crate::runtime::secret::Secret;

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use futures::Stream;
 use headwater_core::replica::{
-    Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition, Rejection,
+    Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition, Rejection, StreamOrder,
 };
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
@@ -174,8 +174,7 @@ struct PartitionState {
     queue_index: usize,
     /// The cached route, with the topology revision it was resolved at.
     cached_route: Option<(u64, Route)>,
-    window: u32,
-    next_position: u64,
+    order: StreamOrder,
 }
 
 impl Reader {
@@ -226,7 +225,7 @@ impl Reader {
         if batch.topic.is_empty() {
             batch.topic.clone_from(&self.default_topic);
         }
-        let (queue_index, window, position) = self.assign_position(&batch)?;
+        let (queue_index, order) = self.assign_position(&batch)?;
         let slot = StreamSlot {
             queue: queue_index,
             index: self.next_index,
@@ -254,11 +253,6 @@ impl Reader {
         match prepared {
             Ok((partition, batch, duplicate_match, expected_offset)) => {
                 self.count_records(slot, &batch);
-                let order = Order {
-                    stream: self.stream,
-                    window,
-                    position,
-                };
                 let request = ProduceRequest {
                     partition,
                     batch,
@@ -276,15 +270,11 @@ impl Reader {
         Ok(())
     }
 
-    /// Assigns the batch its position in the partition's order, and returns the ack queue's index,
-    /// the window and the position.
-    ///
-    /// Every batch that the client sends takes a position. A batch that is rejected, here or by the
-    /// replica, therefore leaves a gap, which makes all later batches of the same window fail.
+    /// Returns the index of the batch's ack queue, and its position in the partition's order.
     fn assign_position(
         &mut self,
         batch: &v1::ProduceStreamBatch,
-    ) -> Result<(usize, u32, u64), Status> {
+    ) -> Result<(usize, Order), Status> {
         let name = (batch.topic.clone(), batch.partition);
         let count = self.partitions.len();
         if count >= STREAM_PARTITIONS_MAX && !self.partitions.contains_key(&name) {
@@ -302,19 +292,11 @@ impl Reader {
             PartitionState {
                 queue_index: count,
                 cached_route: None,
-                window: batch.window,
-                next_position: 0,
+                order: StreamOrder::default(),
             }
         });
-        if batch.window > state.window {
-            state.window = batch.window;
-            state.next_position = 0;
-        }
-        let position = state.next_position;
-        if batch.window == state.window {
-            state.next_position += 1;
-        }
-        Ok((state.queue_index, batch.window, position))
+        let order = state.order.assign(self.stream, batch.window);
+        Ok((state.queue_index, order))
     }
 
     fn take_credit(

@@ -1,11 +1,9 @@
 //! Memory for requests that were received and are not yet completed.
 
+use headwater_core::peer::request_memory_bytes;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::share::Share;
-
-/// Memory cost of a request in addition to its bytes.
-const REQUEST_OVERHEAD_BYTES: usize = 1 << 10;
 
 /// The memory budget for client requests. A connection that waits for it stops reading, which
 /// applies back-pressure.
@@ -37,7 +35,7 @@ macro_rules! requests {
 
             /// Waits until memory for a request of `bytes` is available, and reserves it.
             pub async fn take(&self, bytes: usize) -> OwnedSemaphorePermit {
-                self.0.take(bytes + REQUEST_OVERHEAD_BYTES).await
+                self.0.take(request_memory_bytes(bytes, self.0.bytes())).await
             }
 
             pub fn used_bytes(&self) -> usize {

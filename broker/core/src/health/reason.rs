@@ -194,30 +194,3 @@ findings! {
         "The broker is shutting down.",
         "";
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::program::documentation::assert_table;
-
-    #[test]
-    fn the_documentation_lists_every_finding() {
-        let row = |reason: &FindingReason| {
-            let remedy = match reason.remedy() {
-                "" => "nothing",
-                remedy => remedy,
-            };
-            let (name, severity, description) =
-                (reason.name(), reason.severity(), reason.description());
-            format!("| `{name}` | {severity:?} | {description} | {remedy} |\n")
-        };
-        let rows: String = FindingReason::ALL.iter().map(row).collect();
-        assert_table(
-            "findings.md",
-            "findings",
-            &format!(
-                "| Finding | Severity | What is wrong | What to do |\n|---|---|---|---|\n{rows}"
-            ),
-        );
-    }
-}

@@ -2,56 +2,65 @@
 
 use std::collections::BTreeSet;
 
-use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{AdminState, Broker as BrokerRecord, Image, Partition, Topic};
+use headwater_log::PartitionKey;
 
-use super::Broker;
-use crate::runtime::findings::{Finding, FindingReason as Reason};
+use super::finding::TOPICS_NAMED_MAX;
+use super::{Finding, FindingReason as Reason};
+use crate::ids::{BrokerId, PartitionIdx};
+use crate::metadata::{AdminState, Broker as BrokerRecord, Image, Partition, Topic};
+use crate::peer::in_quorum;
+use crate::quorum::Status;
 
-/// Maximum number of topics that a finding names. The message gives the total.
-const TOPICS_NAMED_MAX: usize = 8;
+/// One broker's view of the cluster.
+pub struct ClusterView<'a> {
+    pub own_id: BrokerId,
+    pub image: &'a Image,
+    pub quorum: &'a Status,
+    pub is_session_expired: bool,
+    /// Whether this broker leads the partition, but serves no reads until another replica has
+    /// confirmed its log.
+    pub is_unverified_leader: &'a dyn Fn(PartitionKey) -> bool,
+}
 
-impl Broker {
-    /// Returns the findings about the quorum, the brokers and their replicas. A single-broker
-    /// cluster can only have too few in-sync replicas, and only after a recovery or a restore.
-    pub(super) fn cluster_findings(&self) -> Vec<Finding> {
-        let image = self.image();
-        if image.brokers().count() < 2 {
-            return under_min_isr_finding(&image).into_iter().collect();
-        }
-        let mut findings = Vec::new();
-        if !self.in_quorum() {
-            let voters = self.metadata.quorum().voters.current.len();
-            let message = format!(
-                "broker {} is not in contact with a leader of the metadata quorum, which needs {} of {voters} voters",
-                self.identity.broker_id,
-                voters / 2 + 1
-            );
-            findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
-        }
-        findings.extend(image.brokers().filter(|it| it.fenced).map(fenced_finding));
-        findings.extend(image.brokers().filter_map(impaired_finding));
-        findings.extend(image.brokers().filter_map(|it| drained_finding(&image, it)));
-        findings.extend(self.unverified_leader_finding(&image));
-        findings.extend(under_min_isr_finding(&image));
-        findings.extend(replication_findings(&image));
-        findings
+/// Returns the findings about the quorum, the brokers and their replicas. A single-broker cluster
+/// can only have too few in-sync replicas, and only after a recovery or a restore.
+pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
+    let image = view.image;
+    if image.brokers().count() < 2 {
+        return under_min_isr_finding(image).into_iter().collect();
     }
-
-    fn unverified_leader_finding(&self, image: &Image) -> Option<Finding> {
-        let own_id = self.identity.broker_id;
-        let affected = AffectedPartitions::find(image, |topic, index, partition| {
-            partition.isr == [own_id]
-                && !partition.eligible.is_empty()
-                && partition.eligible.iter().all(|id| is_down(image, *id))
-                && (self.published_state(topic, index)).is_some_and(|it| it.unverified.is_some())
-        })?;
-        let fault = format!(
-            "that broker {own_id} cannot serve until {} can confirm its log",
-            format_brokers(&affected.eligible)
+    let mut findings = Vec::new();
+    if !in_quorum(image, view.quorum, view.is_session_expired) {
+        let voters = view.quorum.voters.current.len();
+        let message = format!(
+            "broker {} is not in contact with a leader of the metadata quorum, which needs {} of {voters} voters",
+            view.own_id,
+            voters / 2 + 1
         );
-        Some(affected.finding(Reason::LeaderUnverified, &fault))
+        findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
     }
+    findings.extend(image.brokers().filter(|it| it.fenced).map(fenced_finding));
+    findings.extend(image.brokers().filter_map(impaired_finding));
+    findings.extend(image.brokers().filter_map(|it| drained_finding(image, it)));
+    findings.extend(unverified_leader_finding(view));
+    findings.extend(under_min_isr_finding(image));
+    findings.extend(replication_findings(image));
+    findings
+}
+
+fn unverified_leader_finding(view: &ClusterView) -> Option<Finding> {
+    let (image, own_id) = (view.image, view.own_id);
+    let affected = AffectedPartitions::find(image, |topic, index, partition| {
+        partition.isr == [own_id]
+            && !partition.eligible.is_empty()
+            && partition.eligible.iter().all(|id| is_down(image, *id))
+            && (view.is_unverified_leader)(topic.id.partition(PartitionIdx(index as u32)))
+    })?;
+    let fault = format!(
+        "that broker {own_id} cannot serve until {} can confirm its log",
+        format_brokers(&affected.eligible)
+    );
+    Some(affected.finding(Reason::LeaderUnverified, &fault))
 }
 
 fn is_down(image: &Image, id: BrokerId) -> bool {

@@ -1,0 +1,11 @@
+//! Health findings: problems, their causes and their remedies.
+
+mod cluster;
+mod finding;
+mod reason;
+mod report;
+
+pub use cluster::{ClusterView, cluster_findings};
+pub use finding::{Finding, Severity};
+pub use reason::FindingReason;
+pub use report::{HealthReport, ReportedFinding};
