@@ -10,7 +10,7 @@ use headwater_core::metadata::{CleanupPolicy, EffectiveConfig, KAFKA_LEVEL, Topi
 use headwater_core::names::TopicName;
 use headwater_core::node::ClockAnomaly;
 use headwater_settings::format_size;
-use headwater_tier::Damage;
+use headwater_tier::{Damage, TierStatusSnapshot};
 
 use super::Broker;
 use super::full_disk::{self, TierLocation};
@@ -19,7 +19,7 @@ use crate::runtime::clock::format_timestamp;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason as Reason};
 use crate::runtime::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
-use crate::tier::{BrokerTier, TierStatusSnapshot};
+use crate::tier::BrokerTier;
 
 /// Maximum number of tier holds (placed by clusters restored from this one) that each get a
 /// finding. Further holds are only visible in the bucket.

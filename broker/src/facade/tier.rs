@@ -7,14 +7,14 @@ use futures::future::join_all;
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::replica::TierView;
 use headwater_record::Offset;
-use headwater_tier::Head;
+use headwater_tier::{Head, TierStatusSnapshot};
 use tokio::time::{Instant, timeout_at};
 
 use super::Broker;
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::PartitionRef;
-use crate::tier::{BrokerTier, TierStatusSnapshot, head_from_metadata};
+use crate::tier::BrokerTier;
 
 /// The tier status of one partition.
 pub struct PartitionTier {
@@ -72,11 +72,7 @@ impl Broker {
                 let Ok(partition_ref) = self.partition_of(topic, index as i32) else {
                     continue;
                 };
-                targets.push((
-                    partition_ref,
-                    tiering,
-                    partition.tier.map(head_from_metadata),
-                ));
+                targets.push((partition_ref, tiering, partition.tier));
             }
         }
         let deadline = Instant::now() + timeout;

@@ -13,7 +13,7 @@ use super::Broker;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
-use crate::tier::{BrokerTier, head_from_metadata};
+use crate::tier::BrokerTier;
 
 /// An event emitted during a verification.
 pub enum VerifyEvent {
@@ -99,7 +99,7 @@ impl Broker {
     }
 
     fn current_head(&self, key: PartitionKey) -> Option<Head> {
-        self.image().partition(key)?.tier.map(head_from_metadata)
+        self.image().partition(key)?.tier
     }
 
     /// Counts objects and bytes. A partition with an unreadable manifest counts as empty; the

@@ -14,7 +14,6 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use crate::runtime::clock::boot_id;
-use crate::tier::head_to_metadata;
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
 
 /// The state of the survivor's copy of a partition, according to its own metadata.
@@ -122,7 +121,7 @@ impl Recovery {
         let heads = image.all_partitions().map(|(key, it)| (key, it.tier));
         for (key, current) in heads.collect::<Vec<_>>() {
             let newest = bucket::newest_manifest(&*store, cluster.0, key).await?;
-            let Some(head) = newest.value.map(|it| head_to_metadata(it.head())) else {
+            let Some(head) = newest.value.map(|it| it.head()) else {
                 continue;
             };
             if current.is_none_or(|current| head.number > current.number && head.end >= current.end)

@@ -226,27 +226,6 @@ pub const COLD_BUDGET_DIVISOR: u64 = 4;
 /// Timeout at startup for checking that the object store is usable as a tier.
 pub const TIER_PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Interval at which a failing store is probed when there are no other requests to it.
-pub const TIER_PROBE_INTERVAL: Duration = Duration::from_secs(10);
-
-/// Maximum interval between the tier's checks for partitions with pending work.
-pub const TIER_TICK_MAX: Duration = Duration::from_secs(1);
-
-/// Delay before a partition is checked again after one of its tasks completes. Other completions in
-/// that time are batched.
-pub const TIER_WAKE_DELAY: Duration = Duration::from_millis(20);
-
-/// Maximum number of partitions checked in one tick, which bounds its memory and duration. The rest
-/// follow in later ticks.
-pub const TIER_PARTITIONS_PER_TICK_MAX: usize = 1_000;
-
-/// Maximum concurrent requests to shards for partitions' tier views.
-pub const TIER_CONCURRENT_VIEWS_MAX: usize = 128;
-
-/// Maximum number of segments that are uploading or waiting for an upload slot, over all
-/// partitions. Bounds the memory of a broker that takes over many partitions.
-pub const TIER_UPLOADS_WAITING_MAX: usize = 256;
-
 /// Maximum time that a cluster-wide report waits for another broker, or for an uncached manifest.
 pub const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The report timeout for a fenced broker. It is probably down, and should not delay every report.
@@ -258,13 +237,6 @@ pub const REPORT_BYTES_MAX: usize = 32 << 20;
 /// Maximum concurrent manifest writes, retention checks and garbage collections, over all
 /// partitions.
 pub const TIER_SMALL_REQUESTS_MAX: usize = 16;
-
-/// Number of a deleted topic's objects that are deleted in one step.
-pub const TIER_OBJECTS_PER_STEP: usize = 1_000;
-
-/// Interval at which the tier checks an idle partition for settings, retention and garbage
-/// collection.
-pub const TIER_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Duration of object store failures after which a finding is raised.
 pub const TIER_FAILING_TOLERATED: Duration = Duration::from_secs(30);

@@ -1,33 +1,25 @@
-//! The broker's side of tiered storage: the store, the task that executes the plans of
-//! `headwater-tier`, and their status.
+//! The broker's side of tiered storage: the store, and the host on which the driver of
+//! `headwater-tier` runs.
 
-mod deleted;
-mod driver;
+mod host;
 mod monitored;
 mod read_ahead;
-mod segment;
+mod replica;
 pub(crate) mod settings;
-mod snapshots;
-mod state;
 pub mod store;
-mod superseded;
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::ensure;
 use headwater_core::ids::ClusterId;
-use headwater_core::metadata::{Image, TierHead};
 use headwater_tier::{
-    CacheLimits, FenceWatch, Head, Members, Owner, Store, StoreError, StoreErrorKind, Tier,
-    TierError,
+    CacheLimits, FenceWatch, RequestKind, Store, StoreError, StoreErrorKind, Tier, TierState,
 };
 use tokio::sync::Semaphore;
 
-pub use driver::{Driver, DriverParts};
+pub use host::{HostParts, drive};
 pub use read_ahead::ReadAhead;
-pub use state::{RequestKind, TierState, TierStatusSnapshot};
 
 use self::settings::Tier as Settings;
 use crate::runtime::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
@@ -41,7 +33,7 @@ const META_CACHE_DIVISOR: u64 = 4;
 /// The tier of this broker.
 pub struct BrokerTier {
     /// Reads and writes the tier's objects.
-    pub tier: Tier,
+    pub tier: Arc<Tier>,
     pub settings: Settings,
     /// The store's URL, with secrets redacted.
     pub url: String,
@@ -53,7 +45,7 @@ pub struct BrokerTier {
     /// Tracks whether this process owns the tier's objects, whether another process or cluster has
     /// taken them over, and whether a restored cluster has placed a hold on them to prevent their
     /// deletion.
-    pub fence: FenceWatch,
+    pub fence: Arc<FenceWatch>,
     /// Health and progress, for reporting.
     pub state: Arc<TierState>,
     /// Limits concurrent reads from the tier. The limit is separate from that of other work, so
@@ -61,9 +53,6 @@ pub struct BrokerTier {
     pub read_permits: Semaphore,
     /// Prefetches data for sequential readers.
     pub read_ahead: ReadAhead,
-    /// Whether the store has passed the capability probe. Nothing is written to the store until it
-    /// has.
-    probed: AtomicBool,
 }
 
 impl BrokerTier {
@@ -93,12 +82,11 @@ impl BrokerTier {
             shares_disk: store::shares_disk(&settings.url, data_dir),
             is_private: store::is_private(&settings.url, data_dir),
             url: store::redacted(&settings.url),
-            fence: FenceWatch::default(),
+            fence: Arc::default(),
             state,
             read_permits: Semaphore::new(TIER_READS_MAX),
             read_ahead: ReadAhead::new(limits.chunk_bytes),
-            probed: AtomicBool::new(false),
-            tier: Tier::new(store, cluster.0, limits),
+            tier: Arc::new(Tier::new(store, cluster.0, limits)),
             settings: settings.clone(),
         };
         // Treat a hanging store as unavailable.
@@ -133,36 +121,11 @@ impl BrokerTier {
     }
 
     /// Probes the store for the capabilities that the tier needs.
-    pub(crate) async fn probe(&self) -> Result<(), StoreError> {
+    async fn probe(&self) -> Result<(), StoreError> {
         let (store, cluster) = (self.tier.store(), self.tier.cluster());
         let probed = store::probe(store, cluster).await;
         self.state.record_probe(&probed);
-        if probed.is_ok() {
-            self.probed.store(true, Ordering::Relaxed);
-        }
         probed
-    }
-
-    /// Takes ownership of the objects from this broker's previous process.
-    pub(crate) async fn take_over(&self, owner: Owner) -> Result<(), StoreError> {
-        match self.fence.take_over(&self.tier, owner).await {
-            Ok(()) => {}
-            Err(TierError::Store(error)) => return Err(error),
-            Err(error) if self.state.record_ownership_loss(&error) => {}
-            Err(error) => tracing::warn!(%error, "cannot take ownership of the tier; will retry"),
-        }
-        Ok(())
-    }
-
-    /// Returns whether the store has passed the capability probe.
-    pub(crate) fn is_probed(&self) -> bool {
-        self.probed.load(Ordering::Relaxed)
-    }
-
-    /// Returns whether writes are allowed: the store has passed the probe, and this process owns
-    /// the objects.
-    pub(crate) fn is_ready(&self) -> bool {
-        self.is_probed() && self.fence.is_owner()
     }
 }
 
@@ -170,47 +133,4 @@ impl BrokerTier {
 /// metadata only after opening the tier.
 fn has_data(data_dir: &Path) -> bool {
     data_dir.join("metadata").exists()
-}
-
-/// Extracts the broker membership from the metadata.
-pub(crate) fn members(image: &Image, confirmed_ms: u64) -> Members {
-    let epochs = image.brokers().map(|broker| (broker.id.0, broker.epoch.0));
-    Members {
-        confirmed_ms,
-        revision: image.revision().0,
-        epochs: epochs.collect(),
-        next_broker_id: image.next_broker_id().0,
-    }
-}
-
-/// Converts a head from the metadata's type to the tier's.
-pub fn head_from_metadata(head: TierHead) -> Head {
-    let TierHead {
-        number,
-        leader_epoch,
-        start,
-        end,
-    } = head;
-    Head {
-        number,
-        leader_epoch,
-        start,
-        end,
-    }
-}
-
-/// Converts a head from the tier's type to the metadata's.
-pub(crate) fn head_to_metadata(head: Head) -> TierHead {
-    let Head {
-        number,
-        leader_epoch,
-        start,
-        end,
-    } = head;
-    TierHead {
-        number,
-        leader_epoch,
-        start,
-        end,
-    }
 }

@@ -6,9 +6,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
+use headwater_tier::{
+    ListedObject, ObjectMeta, ObjectWriter, RequestKind, Store, StoreError, StoreErrorKind,
+    TierState,
+};
 
-use super::state::{RequestKind, TierState};
 use super::store::PART_BYTES;
 use crate::runtime::clock::wall_ms;
 

@@ -6,8 +6,7 @@
 //! - `reloading` opens the store, and reopens it when its credentials change.
 //! - At the bottom is either the file store, or opendal with a timeout per attempt and retries.
 //!
-//! `clouds/response.rs` classifies a cloud's responses, and `remedy.rs` gives the remedy for each
-//! error.
+//! `clouds/response.rs` classifies a cloud's responses.
 
 #[cfg(feature = "clouds")]
 mod clouds;
@@ -20,14 +19,13 @@ mod metered;
 mod metrics;
 mod probe;
 mod reloading;
-mod remedy;
 #[cfg(test)]
 mod tests;
 mod url;
 
+pub use headwater_tier::store::with_remedy;
 pub use metrics::StoreMetrics;
 pub use probe::{probe, probe_multipart};
-pub use remedy::with_remedy;
 pub use url::redacted;
 
 use std::path::{Path, PathBuf};

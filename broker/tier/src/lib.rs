@@ -9,6 +9,7 @@
 
 pub mod bucket;
 mod commit;
+pub mod driver;
 mod error;
 mod fence;
 mod fetch;
@@ -23,6 +24,7 @@ mod object;
 mod owner;
 mod partition;
 mod retain;
+mod state;
 pub mod store;
 mod tier;
 mod upload;
@@ -39,6 +41,7 @@ pub use members::{Members, Owner};
 pub use object::{Footer, IndexEntry};
 pub use partition::{Action, Damage, Failure, LogState, Partition, Policy, Proposal};
 pub use retain::{RetainJob, Retention};
+pub use state::{Backlog, RequestKind, TierState, TierStatusSnapshot};
 pub use store::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 pub use tier::{CacheLimits, Tier};
 pub use upload::{SegmentSource, UploadJob, UploadedSegment};

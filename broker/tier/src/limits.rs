@@ -98,3 +98,34 @@ pub const UNSET_PROBE_BYTES: u64 = 2 * CHUNK_BYTES;
 /// Maximum number of [`UNSET_PROBE_BYTES`] probes per lookup, so that a lookup over many objects
 /// ends within its deadline.
 pub const UNSET_PROBES_MAX: u32 = 16;
+
+/// Time that a starting driver waits for ownership of the objects before its first tick.
+pub const TAKE_OVER_WAIT_MS: u64 = 10_000;
+
+/// Interval at which a failing store is probed when there are no other requests to it.
+pub const PROBE_INTERVAL_MS: u64 = 10_000;
+
+/// Maximum interval between the tier's checks for partitions with pending work.
+pub const TICK_MS_MAX: u64 = 1_000;
+
+/// Delay before a partition is checked again after one of its tasks completes. Other completions in
+/// that time are batched.
+pub const WAKE_DELAY_MS: u64 = 20;
+
+/// Interval at which the tier checks an idle partition for settings, retention and garbage
+/// collection.
+pub const POLL_INTERVAL_MS: u64 = 10_000;
+
+/// Maximum number of partitions checked in one tick, which bounds its memory and duration. The rest
+/// follow in later ticks.
+pub const PARTITIONS_PER_TICK_MAX: usize = 1_000;
+
+/// Maximum concurrent requests to shards for partitions' tier views.
+pub const CONCURRENT_VIEWS_MAX: usize = 128;
+
+/// Maximum number of segments that are uploading or waiting for an upload slot, over all
+/// partitions. Bounds the memory of a broker that takes over many partitions.
+pub const UPLOADS_WAITING_MAX: usize = 256;
+
+/// Number of a deleted topic's objects that are deleted in one step.
+pub const OBJECTS_PER_STEP: usize = 1_000;

@@ -15,16 +15,7 @@ use crate::keys;
 use crate::object::TRAILER_BYTES;
 
 /// Identifies a partition's current manifest. Stored in the metadata.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Head {
-    pub number: u64,
-    /// The leader epoch that committed it.
-    pub leader_epoch: LeaderEpoch,
-    /// First offset in the tier.
-    pub start: Offset,
-    /// Offset after the last one in the tier.
-    pub end: Offset,
-}
+pub type Head = headwater_core::metadata::TierHead;
 
 /// One segment in the tier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

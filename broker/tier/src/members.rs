@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_core::metadata::Image;
 use headwater_log::planted::{self, Bug};
 use uuid::Uuid;
 
@@ -37,6 +38,17 @@ pub struct Members {
 }
 
 impl Members {
+    /// Extracts the membership from an image that was read after `confirmed_ms` was.
+    pub(crate) fn from_image(image: &Image, confirmed_ms: u64) -> Members {
+        let epochs = image.brokers().map(|broker| (broker.id.0, broker.epoch.0));
+        Members {
+            confirmed_ms,
+            revision: image.revision().0,
+            epochs: epochs.collect(),
+            next_broker_id: image.next_broker_id().0,
+        }
+    }
+
     /// Membership of a single-broker cluster, whose metadata is always current.
     pub fn single_broker() -> Members {
         Members {

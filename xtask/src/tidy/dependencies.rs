@@ -101,7 +101,8 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-tier",
-        internal: &["headwater-log", "headwater-record"],
+        // core: the driver reads the image and proposes heads.
+        internal: &["headwater-core", "headwater-log", "headwater-record"],
         // opendal: object stores, behind the `Store` trait. prost: for messages that the tier
         // stores in objects.
         external: Only(&[

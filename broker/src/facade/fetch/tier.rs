@@ -10,15 +10,11 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::runtime::limits::{DECODED_BYTES_MAX, TIER_READ_TIMEOUT};
 use crate::storage::partition::read::PartitionRef;
-use crate::tier::head_from_metadata;
 
 impl Broker {
     pub(in crate::facade) fn tier_head(&self, partition: &PartitionRef) -> Option<Head> {
         let image = self.image();
-        image
-            .partition(partition.handle.key)?
-            .tier
-            .map(head_from_metadata)
+        image.partition(partition.handle.key)?.tier
     }
 
     /// Reads records that are only in the tier. Returns at least one batch if any is available.

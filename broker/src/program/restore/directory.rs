@@ -19,7 +19,6 @@ use uuid::Uuid;
 use super::{RestoreOptions, Step, stop_if_requested};
 use crate::group::RESTORED_OFFSETS_FILE;
 use crate::runtime::clock::boot_id;
-use crate::tier::head_to_metadata;
 
 /// Marker file that exists for the whole duration of a restore. No broker starts while it exists.
 const MARKER: &str = "unfinished-restore";
@@ -234,7 +233,7 @@ impl Directory {
         let mut image = Image::restored(plan.image, cluster, plan.next_producer);
         for (key, head) in plan.heads {
             ensure!(
-                image.set_tier_head(key, head_to_metadata(head)),
+                image.set_tier_head(key, head),
                 "the newest manifest of {key:?} is not a valid head: {head:?}"
             );
         }

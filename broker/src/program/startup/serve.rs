@@ -25,7 +25,7 @@ use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
 use crate::runtime::memory::Memory;
 use crate::runtime::net::{ConnectionLimit, Incoming};
-use crate::tier::{BrokerTier, Driver, DriverParts};
+use crate::tier::{self, BrokerTier, HostParts};
 
 /// The startup stage in which every log is open.
 pub(super) struct LogsOpen {
@@ -204,7 +204,7 @@ impl LogsOpen {
         else {
             return;
         };
-        let driver = Driver::new(DriverParts {
+        let parts = HostParts {
             tier: tier.clone(),
             broker: data.ids.broker_id,
             metadata: data.metadata.clone(),
@@ -213,11 +213,12 @@ impl LogsOpen {
             clock: data.clock.clone(),
             metrics: base.metrics.clone(),
             defaults: base.settings.topics.effective(),
-            retention_check_interval_ms: base.settings.storage.retention_check_interval.as_millis()
-                as u64,
-        });
+            retention_check_interval: base.settings.storage.retention_check_interval,
+        };
         let stop = base.process.stopped.subscribe();
-        base.process.tasks.push(tokio::spawn(driver.run(stop)));
+        base.process
+            .tasks
+            .push(tokio::spawn(tier::drive(parts, stop)));
     }
 
     /// Accepts clients, starts the periodic maintenance, and reports the broker as ready.

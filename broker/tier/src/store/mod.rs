@@ -4,10 +4,12 @@
 mod fs;
 mod key;
 mod object;
+mod remedy;
 pub mod suite;
 
 pub use fs::{FsHost, FsStore, InlineHost};
 pub use object::{ObjectStore, StoreFault, WriteOptions};
+pub use remedy::with_remedy;
 
 use std::ops::Range;
 

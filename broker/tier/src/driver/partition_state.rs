@@ -4,9 +4,9 @@ use headwater_core::ids::{BrokerId, Revision};
 use headwater_core::metadata;
 use headwater_core::replica::TierView;
 use headwater_record::Offset;
-use headwater_tier::{Head, LogState, Partition};
 
-use crate::storage::partition::published::PublishedState;
+use super::ServingState;
+use crate::{Backlog, Head, LogState, Partition};
 
 pub(super) struct PartitionState {
     pub(super) partition: Partition,
@@ -16,7 +16,7 @@ pub(super) struct PartitionState {
     /// The topic's revision at the last plan.
     pub(super) revision: Revision,
     pub(super) tiering: bool,
-    pub(super) backlog: (u64, u64, Option<i64>),
+    pub(super) backlog: Backlog,
     pub(super) garbage_objects: u64,
 }
 
@@ -28,7 +28,7 @@ impl PartitionState {
             poll_at_ms: 0,
             revision,
             tiering: true,
-            backlog: (0, 0, None),
+            backlog: Backlog::default(),
             garbage_objects: 0,
         }
     }
@@ -42,18 +42,18 @@ impl PartitionState {
 
     pub(super) fn is_due(
         &self,
-        published: &PublishedState,
+        serving: ServingState,
         head: Option<Head>,
         revision: Revision,
         now_ms: u64,
     ) -> bool {
-        let log_start = published.view.log_start();
+        let log_start = serving.log_start;
         let uploaded_end = self
             .partition
             .upload_end()
             .unwrap_or(log_start)
             .max(log_start);
-        let has_sealed_segments = self.tiering && published.sealed_end > uploaded_end;
+        let has_sealed_segments = self.tiering && serving.sealed_end > uploaded_end;
         let has_changed = head != self.partition.head() || revision != self.revision;
         let has_work = self.is_dirty || has_sealed_segments || has_changed;
         now_ms >= self.poll_at_ms || (has_work && !self.is_backing_off(now_ms))
@@ -74,15 +74,9 @@ pub(super) fn log_state(view: &TierView) -> LogState {
     }
 }
 
-/// Returns the upload backlog: its bytes, its segment count, and the latest append time of its
-/// oldest segment.
-pub(super) fn backlog(
-    log: &LogState,
-    head: Option<Head>,
-    tiering: bool,
-) -> (u64, u64, Option<i64>) {
+pub(super) fn backlog(log: &LogState, head: Option<Head>, tiering: bool) -> Backlog {
     if !tiering {
-        return (0, 0, None);
+        return Backlog::default();
     }
     let end = head
         .map_or(Offset::ZERO, |head| head.end)
@@ -93,5 +87,9 @@ pub(super) fn backlog(
         .next()
         .and_then(|segment| segment.latest_append_ms);
     let bytes = waiting.clone().map(|segment| segment.size_bytes).sum();
-    (bytes, waiting.count() as u64, since_ms)
+    Backlog {
+        bytes,
+        segments: waiting.count() as u64,
+        since_ms,
+    }
 }

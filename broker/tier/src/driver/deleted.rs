@@ -1,7 +1,7 @@
 //! Tracks the deletion of deleted topics' objects: deletes them, checks again after the grace
 //! period, then forgets the topic.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::ids::TopicId;
 
@@ -11,7 +11,7 @@ const RETRY_MS: u64 = 10_000;
 /// Deleted topics that may still have objects.
 #[derive(Default)]
 pub(super) struct TopicDeletions {
-    topics: HashMap<TopicId, DeletionState>,
+    topics: BTreeMap<TopicId, DeletionState>,
     /// The topic whose objects are being deleted. One at a time is enough, because no client waits
     /// for the deletion.
     running: Option<TopicId>,
@@ -37,7 +37,7 @@ impl TopicDeletions {
         now_ms: u64,
         is_busy: impl Fn(TopicId) -> bool,
     ) -> Option<TopicId> {
-        let deleted_topics: HashSet<TopicId> = deleted_topics.collect();
+        let deleted_topics: BTreeSet<TopicId> = deleted_topics.collect();
         self.topics.retain(|id, _| deleted_topics.contains(id));
         for id in deleted_topics {
             let topic = self.topics.entry(id).or_default();
@@ -144,7 +144,7 @@ mod tests {
     fn a_failing_deletion_does_not_block_other_topics() {
         let mut deleted = TopicDeletions::default();
         let both = || [id(1), id(2)].into_iter();
-        let mut seen = HashSet::new();
+        let mut seen = BTreeSet::new();
         for now_ms in 0..2 {
             let next = deleted.plan(both(), GRACE_MS, now_ms, |_| false).unwrap();
             assert!(!deleted.record_result(next, None, now_ms));

@@ -1,11 +1,12 @@
 //! Uploads metadata snapshots after changes, so that the bucket alone is enough for a restore.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use headwater_core::ids::{Revision, TopicId};
 use headwater_core::metadata::{Image, Topic};
-use headwater_tier::bucket::Snapshot;
+
+use crate::bucket::Snapshot;
 
 /// Maximum delay before a new or changed topic is uploaded. It is short because a restore cannot
 /// recover the data of a topic that is in no snapshot. Changes that only advance tier heads are
@@ -16,7 +17,7 @@ const TOPIC_DELAY_MS: u64 = 1_000;
 #[derive(Default)]
 pub(super) struct Snapshots {
     uploaded_revision: Option<Revision>,
-    uploaded_topic_revisions: HashMap<TopicId, Revision>,
+    uploaded_topic_revisions: BTreeMap<TopicId, Revision>,
     last_planned_ms: Option<u64>,
     /// The topics of the update in flight, if any.
     topics_in_flight: Option<Vec<TopicId>>,

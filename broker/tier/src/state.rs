@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use headwater_log::PartitionKey;
-use headwater_tier::{Failure, Hold, StoreError, TierError};
 
-use super::store::with_remedy;
+use crate::store::with_remedy;
+use crate::{Failure, Hold, StoreError, TierError};
 
 /// Maximum number of partition errors kept for reporting. Further ones are only logged.
 const PARTITION_ERRORS_MAX: usize = 100;
@@ -18,31 +18,57 @@ pub struct TierState(Mutex<Inner>);
 #[derive(Default)]
 struct Inner {
     status: TierStatusSnapshot,
-    /// Start of the current failure, per request kind. Success of one kind does not clear another's
-    /// failure.
-    failing_since_ms: [Option<i64>; REQUEST_KINDS.len()],
-    /// Time of the last request of each kind.
-    last_request_ms: [i64; REQUEST_KINDS.len()],
+    /// Success of one kind of request does not clear another's failure.
+    requests: BTreeMap<RequestKind, RequestHistory>,
+    /// Whether the store has ever passed the capability probe. Nothing is written until it has.
+    is_probed: bool,
     /// The store returned a permanent error, so the capability probe must run again.
     needs_probe: bool,
 }
 
-/// A kind of store request, whose health is tracked separately.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RequestKind {
-    /// Read, stat and list.
-    Read = 0,
-    /// Write and delete.
-    Write = 1,
-    /// Multipart upload. Clouds have separate permissions for it, and proxies have size limits.
-    Multipart = 2,
+#[derive(Default)]
+struct RequestHistory {
+    failing_since_ms: Option<i64>,
+    last_request_ms: i64,
 }
 
-const REQUEST_KINDS: [RequestKind; 3] = [
-    RequestKind::Read,
-    RequestKind::Write,
-    RequestKind::Multipart,
-];
+impl Inner {
+    /// Returns the start of the oldest current failure.
+    fn failing_since_ms(&self) -> Option<i64> {
+        let histories = self.requests.values();
+        histories.filter_map(|it| it.failing_since_ms).min()
+    }
+}
+
+/// A kind of store request, whose health is tracked separately.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RequestKind {
+    /// Read, stat and list.
+    Read,
+    /// Write and delete.
+    Write,
+    /// Multipart upload. Clouds have separate permissions for it, and proxies have size limits.
+    Multipart,
+}
+
+/// Sealed segments that are not yet in the tier.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Backlog {
+    pub bytes: u64,
+    pub segments: u64,
+    /// Append time of the newest record in the oldest segment.
+    pub since_ms: Option<i64>,
+}
+
+impl Backlog {
+    pub(crate) fn plus(self, other: Backlog) -> Backlog {
+        Backlog {
+            bytes: self.bytes + other.bytes,
+            segments: self.segments + other.segments,
+            since_ms: self.since_ms.into_iter().chain(other.since_ms).min(),
+        }
+    }
+}
 
 /// A snapshot of the tier's status.
 #[derive(Clone, Debug, Default)]
@@ -53,7 +79,7 @@ pub struct TierStatusSnapshot {
     pub failing_since_ms: Option<i64>,
     /// The last error and its time.
     pub last_error: Option<(String, i64)>,
-    /// The reason why the store failed the last capability probe; see [`super::store::probe()`].
+    /// The reason why the store failed the last capability probe.
     pub unusable_reason: Option<String>,
     /// The cluster that has adopted this cluster's objects.
     pub fenced_by: Option<String>,
@@ -87,13 +113,11 @@ impl TierState {
     /// Records a successful request.
     pub fn record_success(&self, request_kind: RequestKind, wall_ms: i64) {
         let mut inner = self.lock();
-        inner.last_request_ms[request_kind as usize] = wall_ms;
         inner.status.last_success_ms = Some(wall_ms);
-        if inner.failing_since_ms[request_kind as usize]
-            .take()
-            .is_some()
-        {
-            inner.status.failing_since_ms = inner.failing_since_ms.into_iter().flatten().min();
+        let history = inner.requests.entry(request_kind).or_default();
+        history.last_request_ms = wall_ms;
+        if history.failing_since_ms.take().is_some() {
+            inner.status.failing_since_ms = inner.failing_since_ms();
             if inner.status.failing_since_ms.is_none() {
                 tracing::info!("requests to the object store are succeeding again");
             }
@@ -103,7 +127,6 @@ impl TierState {
     /// Records a failed request.
     pub fn record_failure(&self, request_kind: RequestKind, error: &StoreError, wall_ms: i64) {
         let mut inner = self.lock();
-        inner.last_request_ms[request_kind as usize] = wall_ms;
         inner.needs_probe |= error.is_permanent();
         if inner.status.failing_since_ms.is_none() {
             tracing::warn!(
@@ -111,35 +134,41 @@ impl TierState {
                 "requests to the object store are failing; segments stay on the disk"
             );
         }
-        inner.failing_since_ms[request_kind as usize].get_or_insert(wall_ms);
-        inner.status.failing_since_ms = inner.failing_since_ms.into_iter().flatten().min();
+        let history = inner.requests.entry(request_kind).or_default();
+        history.last_request_ms = wall_ms;
+        history.failing_since_ms.get_or_insert(wall_ms);
+        inner.status.failing_since_ms = inner.failing_since_ms();
         inner.status.last_error = Some((error.to_string(), wall_ms));
     }
 
     /// Returns whether store requests are failing.
-    pub(super) fn is_failing(&self) -> bool {
+    pub fn is_failing(&self) -> bool {
         self.lock().status.failing_since_ms.is_some()
     }
 
     /// Returns a failing request kind that has had no request for `idle_ms`. Only a probe can show
     /// whether it has recovered.
-    pub(super) fn idle_failing_kind(&self, idle_ms: i64, wall_ms: i64) -> Option<RequestKind> {
+    pub(crate) fn idle_failing_kind(&self, idle_ms: i64, wall_ms: i64) -> Option<RequestKind> {
         let inner = self.lock();
-        REQUEST_KINDS.into_iter().find(|&request_kind| {
-            let is_idle =
-                wall_ms.saturating_sub(inner.last_request_ms[request_kind as usize]) >= idle_ms;
-            is_idle && inner.failing_since_ms[request_kind as usize].is_some()
+        inner.requests.iter().find_map(|(&request_kind, history)| {
+            let is_idle = wall_ms.saturating_sub(history.last_request_ms) >= idle_ms;
+            (is_idle && history.failing_since_ms.is_some()).then_some(request_kind)
         })
     }
 
+    /// Returns whether the store has passed the capability probe.
+    pub(crate) fn is_probed(&self) -> bool {
+        self.lock().is_probed
+    }
+
     /// Returns whether the capability probe must run again.
-    pub(super) fn needs_probe(&self) -> bool {
+    pub(crate) fn needs_probe(&self) -> bool {
         self.lock().needs_probe
     }
 
     /// Records the result of a capability probe. After a transient failure, the store's usability
     /// is unknown again.
-    pub(super) fn record_probe(&self, result: &Result<(), StoreError>) {
+    pub fn record_probe(&self, result: &Result<(), StoreError>) {
         let permanent = result.as_ref().err().filter(|error| error.is_permanent());
         let unusable = permanent.map(with_remedy);
         let mut inner = self.lock();
@@ -153,18 +182,19 @@ impl TierState {
         }
         inner.status.unusable_reason = unusable;
         inner.needs_probe &= result.is_err();
+        inner.is_probed |= result.is_ok();
     }
 
     /// Returns whether another cluster, or another process of this one, has taken ownership of the
     /// objects.
-    pub(crate) fn has_lost_ownership(&self) -> bool {
+    pub fn has_lost_ownership(&self) -> bool {
         let status = &self.lock().status;
         status.fenced_by.is_some() || status.superseded
     }
 
     /// Returns whether `error` means that another cluster, or another process of this one, has
     /// taken ownership of the objects. If so, records it: the tier is read-only from then on.
-    pub(super) fn record_ownership_loss(&self, error: &TierError) -> bool {
+    pub(crate) fn record_ownership_loss(&self, error: &TierError) -> bool {
         let status = &mut self.lock().status;
         match error {
             TierError::Fenced { adopter: by } => {
@@ -194,12 +224,12 @@ impl TierState {
 
     /// Returns whether another cluster has a hold on this cluster's objects, which prevents their
     /// deletion.
-    pub(super) fn is_held(&self) -> bool {
+    pub(crate) fn is_held(&self) -> bool {
         !self.lock().status.holds.is_empty()
     }
 
     /// Updates the holds on this cluster's objects.
-    pub(super) fn set_holds(&self, holds: Vec<Hold>) {
+    pub(crate) fn set_holds(&self, holds: Vec<Hold>) {
         let status = &mut self.lock().status;
         match (status.holds.first(), holds.first()) {
             (None, Some(hold)) => tracing::warn!(
@@ -216,7 +246,7 @@ impl TierState {
     }
 
     /// Records why a partition cannot be uploaded. `None` clears the entry.
-    pub(super) fn set_blocked(&self, key: PartitionKey, failure: Option<&Failure>) {
+    pub(crate) fn set_blocked(&self, key: PartitionKey, failure: Option<&Failure>) {
         let blocked = &mut self.lock().status.blocked;
         match failure {
             None => drop(blocked.remove(&key)),
@@ -228,15 +258,15 @@ impl TierState {
     }
 
     /// Updates the upload backlog.
-    pub(super) fn set_backlog(&self, bytes: u64, segments: u64, since_ms: Option<i64>) {
+    pub(crate) fn set_backlog(&self, backlog: Backlog) {
         let status = &mut self.lock().status;
-        status.backlog_bytes = bytes;
-        status.backlog_segments = segments;
-        status.backlog_since_ms = since_ms;
+        status.backlog_bytes = backlog.bytes;
+        status.backlog_segments = backlog.segments;
+        status.backlog_since_ms = backlog.since_ms;
     }
 
     /// Updates the number of objects awaiting deletion, and the uploads in flight.
-    pub(super) fn set_pending(&self, garbage: u64, uploading: BTreeMap<PartitionKey, usize>) {
+    pub(crate) fn set_pending(&self, garbage: u64, uploading: BTreeMap<PartitionKey, usize>) {
         let status = &mut self.lock().status;
         status.garbage_objects = garbage;
         status.uploading = uploading;

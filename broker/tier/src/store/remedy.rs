@@ -1,6 +1,6 @@
 //! Remedies for store errors.
 
-use headwater_tier::store::{StoreError, StoreErrorKind};
+use super::{StoreError, StoreErrorKind};
 
 /// Formats an error as its cause, the remedy, and the store's own message.
 pub fn with_remedy(error: &StoreError) -> String {

@@ -1,7 +1,7 @@
 //! Schedules the deletion of a topic's superseded metadata objects. A topic is checked after it
 //! changes, and again after each grace period for as long as such objects remain.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
 use headwater_core::ids::TopicId;
 
@@ -9,7 +9,7 @@ use headwater_core::ids::TopicId;
 #[derive(Default)]
 pub(super) struct SupersededObjects {
     /// The monotonic time at which each topic is due for a check.
-    due_at_ms: HashMap<TopicId, u64>,
+    due_at_ms: BTreeMap<TopicId, u64>,
     /// Whether a check is in flight. One at a time is enough, because no client waits for it.
     is_running: bool,
 }
@@ -20,7 +20,7 @@ impl SupersededObjects {
         self.due_at_ms.extend(topics.map(|id| (id, now_ms)));
     }
 
-    /// Returns the next topic to check. Forgets the topics for which `exists` is false.
+    /// Returns the topic that has been due longest. Forgets the topics for which `exists` is false.
     pub(super) fn plan(
         &mut self,
         now_ms: u64,
@@ -30,11 +30,11 @@ impl SupersededObjects {
         if self.is_running {
             return None;
         }
-        let mut due = self
+        let due = self
             .due_at_ms
             .iter()
             .filter(|&(_, &due_ms)| due_ms <= now_ms);
-        let id = due.next().map(|(&id, _)| id)?;
+        let id = due.min_by_key(|&(_, due_ms)| due_ms).map(|(&id, _)| id)?;
         self.due_at_ms.remove(&id);
         self.is_running = true;
         Some(id)

@@ -1,0 +1,199 @@
+//! Runs the tier's driver on this broker's tasks, clocks, metadata and shards.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::metadata::{Command, CommitTierHeads, EffectiveConfig, Image, TierHeadResults};
+use headwater_log::{Now, PartitionKey};
+use headwater_tier::StoreError;
+use headwater_tier::driver::{
+    Completion, Driver, DriverParts, DriverSettings, Host, Job, JobClass, LocalReplica, Measurement,
+};
+use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
+use uuid::Uuid;
+
+use super::{BrokerTier, store};
+use crate::metadata::MetadataHandle;
+use crate::runtime::clock::Clock;
+use crate::runtime::limits::TIER_SMALL_REQUESTS_MAX;
+use crate::runtime::metrics::Metrics;
+use crate::storage::data_dir::Storage;
+use crate::storage::partition::registry::Registry;
+
+/// The parts of the broker that the tier's driver uses.
+pub struct HostParts {
+    pub tier: Arc<BrokerTier>,
+    pub broker: BrokerId,
+    pub metadata: MetadataHandle,
+    pub registry: Arc<Registry>,
+    pub storage: Arc<Storage>,
+    pub clock: Clock,
+    pub metrics: Metrics,
+    /// Defaults for settings that a topic does not specify.
+    pub defaults: EffectiveConfig,
+    pub retention_check_interval: Duration,
+}
+
+struct BrokerHost {
+    parts: HostParts,
+    upload_permits: Arc<Semaphore>,
+    small_request_permits: Arc<Semaphore>,
+}
+
+/// Returns the task that drives the tier until `stop`.
+pub fn drive(parts: HostParts, mut stop: watch::Receiver<bool>) -> impl Future<Output = ()> {
+    let tier = parts.tier.clone();
+    let settings = DriverSettings {
+        broker: parts.broker,
+        url: tier.url.clone(),
+        is_private: tier.is_private,
+        defaults: parts.defaults.clone(),
+        commit_interval_ms: tier.settings.commit_interval.as_millis() as u64,
+        retention_check_interval_ms: parts.retention_check_interval.as_millis() as u64,
+        gc_grace_ms: tier.settings.gc_grace.as_millis() as u64,
+        gc_interval_ms: tier.settings.gc_interval.as_millis() as u64,
+        snapshot_interval_ms: tier.settings.snapshot_interval.as_millis() as u64,
+    };
+    let driver = Driver::new(DriverParts {
+        host: Arc::new(BrokerHost {
+            parts,
+            upload_permits: Arc::new(Semaphore::new(tier.settings.upload_concurrency)),
+            small_request_permits: Arc::new(Semaphore::new(TIER_SMALL_REQUESTS_MAX)),
+        }),
+        tier: tier.tier.clone(),
+        fence: tier.fence.clone(),
+        state: tier.state.clone(),
+        settings,
+    });
+    async move {
+        tokio::select! {
+            () = async { drop(stop.wait_for(|stop| *stop).await) } => {}
+            () = driver.run() => {}
+        }
+    }
+}
+
+#[async_trait]
+impl Host for BrokerHost {
+    fn now(&self) -> Now {
+        self.parts.clock.now()
+    }
+
+    fn is_wall_clock_suspect(&self) -> bool {
+        self.parts.clock.is_suspect()
+    }
+
+    async fn sleep(&self, duration_ms: u64) {
+        tokio::time::sleep(Duration::from_millis(duration_ms)).await;
+    }
+
+    fn random(&self) -> u64 {
+        rand::random()
+    }
+
+    fn new_uuid(&self) -> Uuid {
+        Uuid::new_v4()
+    }
+
+    fn spawn(&self, class: JobClass, job: Job) -> BoxFuture<'static, Result<Completion, String>> {
+        let permits = match class {
+            JobClass::Upload => Some(self.upload_permits.clone()),
+            JobClass::Small => Some(self.small_request_permits.clone()),
+            JobClass::Unlimited => None,
+        };
+        // Unlike a `JoinHandle`, a set aborts its task when it is dropped.
+        let mut task = JoinSet::new();
+        task.spawn(async move {
+            let _permit = match permits {
+                Some(permits) => permits.acquire_owned().await.ok(),
+                None => None,
+            };
+            job.await
+        });
+        async move {
+            let joined = task.join_next().await.expect("the set has a task");
+            joined.map_err(|error| error.to_string())
+        }
+        .boxed()
+    }
+
+    fn confirmed_at_ms(&self) -> u64 {
+        self.parts.metadata.leadership().confirmed_at_ms
+    }
+
+    fn is_quorum_leader(&self) -> bool {
+        self.parts.metadata.leadership().is_quorum_leader
+    }
+
+    fn image(&self) -> Arc<Image> {
+        self.parts.metadata.image()
+    }
+
+    async fn commit_heads(&self, command: CommitTierHeads) -> Result<TierHeadResults, String> {
+        let result = self.parts.metadata.propose(command).await;
+        result.map_err(|error| error.to_string())
+    }
+
+    fn confirm_deleted(&self, topic: TopicId) {
+        let metadata = self.parts.metadata.clone();
+        let command = Command::ConfirmTierDeleted { id: topic };
+        tokio::spawn(async move { metadata.propose(command).await });
+    }
+
+    fn replicas(&self) -> Vec<Arc<dyn LocalReplica>> {
+        let handles = self.parts.registry.handles().into_iter();
+        handles.map(|handle| handle as _).collect()
+    }
+
+    fn replica(&self, key: PartitionKey) -> Option<Arc<dyn LocalReplica>> {
+        Some(self.parts.registry.get(key)?)
+    }
+
+    fn reserve_for_upload(&self, bytes: u64) -> Option<Box<dyn Send>> {
+        if self.parts.tier.shares_disk {
+            Some(Box::new(self.parts.storage.reserve_for_copy(bytes)?))
+        } else {
+            Some(Box::new(()))
+        }
+    }
+
+    async fn probe(&self) -> Result<(), StoreError> {
+        let tier = &self.parts.tier.tier;
+        store::probe(tier.store(), tier.cluster()).await
+    }
+
+    async fn probe_multipart(&self) -> Result<(), StoreError> {
+        let tier = &self.parts.tier.tier;
+        store::probe_multipart(tier.store(), tier.cluster()).await
+    }
+
+    fn record(&self, measurement: Measurement) {
+        let HostParts { metrics, tier, .. } = &self.parts;
+        match measurement {
+            Measurement::SegmentUploaded { bytes } => {
+                metrics.tier_segments_uploaded.inc();
+                metrics.tier_uploaded_bytes.inc_by(bytes);
+            }
+            Measurement::ObjectsDeleted(count) => {
+                metrics.tier_objects_deleted.inc_by(count);
+            }
+            Measurement::Backlog(backlog) => {
+                metrics.tier_backlog_bytes.set(backlog.bytes as i64);
+                metrics.tier_backlog_segments.set(backlog.segments as i64);
+                let wall_ms = self.now().wall_ms;
+                let age = |since_ms| wall_ms.saturating_sub(since_ms).max(0);
+                let age_ms = backlog.since_ms.map_or(0, age);
+                metrics.tier_backlog_age_seconds.set(age_ms / 1_000);
+                let is_failing = tier.state.is_failing();
+                metrics.tier_unreachable.set(i64::from(is_failing));
+                let (chunks, meta) = tier.tier.cached_bytes();
+                metrics.tier_cache_bytes.set((chunks + meta) as i64);
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! Gives the tier's driver access to a local replica and its segments.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use headwater_core::replica::TierView;
+use headwater_log::{LogError, LogView, PartitionKey, ReadSlice, SegmentContext};
+use headwater_record::Offset;
+use headwater_tier::driver::{LocalReplica, ServingState};
+use headwater_tier::limits::UPLOAD_PIECE_BYTES;
+use headwater_tier::{SegmentSource, UploadJob};
+
+use crate::storage::partition::handle::PartitionHandle;
+
+#[async_trait]
+impl LocalReplica for PartitionHandle {
+    fn key(&self) -> PartitionKey {
+        self.key
+    }
+
+    fn serving_state(&self) -> Option<ServingState> {
+        let published = self.published()?;
+        Some(ServingState {
+            leader_epoch: published.serving_epoch?,
+            log_start: published.view.log_start(),
+            sealed_end: published.sealed_end,
+        })
+    }
+
+    async fn tier_view(&self) -> Option<TierView> {
+        PartitionHandle::tier_view(self).await
+    }
+
+    fn segment(self: Arc<Self>, view: LogView, job: &UploadJob) -> Box<dyn SegmentSource> {
+        Box::new(LocalSegment {
+            handle: self,
+            view,
+            base: job.base_offset,
+            end: job.end_offset,
+        })
+    }
+
+    fn retain(&self, start: Offset) {
+        PartitionHandle::retain(self, start);
+    }
+}
+
+/// Reads a sealed segment on the blocking thread pool.
+struct LocalSegment {
+    handle: Arc<PartitionHandle>,
+    view: LogView,
+    base: Offset,
+    end: Offset,
+}
+
+#[async_trait]
+impl SegmentSource for LocalSegment {
+    async fn context(&mut self) -> Result<SegmentContext, LogError> {
+        let context = self.handle.segment_context(self.base, self.end).await;
+        // `None` means that the partition was closed.
+        context.unwrap_or(Err(LogError::Failed))
+    }
+
+    async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {
+        let (view, end) = (self.view.clone(), self.end);
+        let read = move || view.read_sealed(from, end, UPLOAD_PIECE_BYTES);
+        tokio::task::spawn_blocking(read)
+            .await
+            .unwrap_or(Err(LogError::Failed))
+    }
+}
