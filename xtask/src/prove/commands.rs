@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 use super::proof::Proof;
 use super::released;
 use crate::execute;
-use crate::programs::{PACKAGES, static_cargo};
+use crate::programs::{self, PACKAGES, static_cargo};
 
 /// The test targets of [`Proof::SingleBroker`].
 pub(super) const SINGLE_BROKER_TESTS: [&str; 7] = [
@@ -83,6 +83,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             );
             vec![with_env(exhaustive(tests), "HEADWATER_FAULTS", "50")]
         }
+        Proof::Chaos => chaos()?,
         Proof::AdminOperations => {
             let tests = e2e("cluster", 1, "admin::random_operations");
             vec![with_env(exhaustive(tests), "HEADWATER_OPERATIONS", "200")]
@@ -129,6 +130,16 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             vec![xtask("image"), tests]
         }
     })
+}
+
+fn chaos() -> Result<Vec<Command>> {
+    let mut build = cargo("build --bin=headwater --bin=chaos-client");
+    build.args(PACKAGES.map(|package| format!("--package={package}")));
+    let target_dir = programs::workspace(crate::repository())?.target_directory;
+    let mut run = script("e2e/chaos/run");
+    run.arg(target_dir.join(programs::target()).join("release"))
+        .args(["--brokers=5", "--seconds=1800"]);
+    Ok(vec![build, run])
 }
 
 fn kafka_proofs(filters: &str) -> Vec<Command> {

@@ -49,6 +49,9 @@ pub(super) enum Proof {
     StoreOutage,
     /// Puts three brokers through 50 faults and a rolling restart under load.
     ClusterFaults,
+    /// Injects network, disk, clock and store faults into five brokers for 30 minutes, with three client libraries and
+    /// both durability classes. Needs root.
+    Chaos,
     /// Runs 200 random admin operations with and without a tier, and reads all records after each.
     AdminOperations,
     /// Upgrades three brokers of the last release one at a time. Builds that release, unless HEADWATER_RELEASED names
@@ -107,6 +110,7 @@ impl Proof {
             Proof::Cluster | Proof::ClusterFaults | Proof::AdminOperations | Proof::Upgrade => {
                 [BROKER_PROCESS_SOURCES, &["e2e/tests/cluster"]].concat()
             }
+            Proof::Chaos => [BROKER_PROCESS_SOURCES, &["e2e/chaos", "clients/kafka/java"]].concat(),
             Proof::KafkaClients => vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka"],
             Proof::KafkaEcosystem
             | Proof::Debezium

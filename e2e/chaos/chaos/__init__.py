@@ -1,0 +1,1 @@
+"""Injects faults into a cluster of broker processes, and checks the history of its clients."""

@@ -1,0 +1,1 @@
+"""Producers and consumers, which record their observations in the history."""

@@ -1,0 +1,1 @@
+"""Unit tests, which need neither root nor a broker."""
