@@ -183,6 +183,24 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         help: "Interval between retention checks.",
     },
     Key {
+        name: "storage.scrub",
+        default: "true",
+        form: Some(Form::Switch),
+        help: "Verify all local records in the background, to find damage early.",
+    },
+    Key {
+        name: "storage.scrub_bytes_per_second",
+        default: "8MiB",
+        form: Some(Form::Size(64 * KIB, GIB)),
+        help: "Maximum rate at which the scrub reads from the disk.",
+    },
+    Key {
+        name: "storage.scrub_interval",
+        default: "7d",
+        form: Some(Form::Time(100, TIME_MS_MAX)),
+        help: "Minimum time between the starts of two passes of the scrub.",
+    },
+    Key {
         name: "disk_guard.reserve_bytes",
         default: "auto",
         form: Some(Form::Size(0, TIB)),

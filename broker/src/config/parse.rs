@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use headwater_core::metadata::{EffectiveConfig, TopicConfig};
+use headwater_core::scrub::ScrubConfig;
 use headwater_settings::yaml::Artifact;
 use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, format_size};
 
@@ -162,12 +163,17 @@ fn kafka(reader: &Reader<'_>) -> Result<KafkaListen, ConfigError> {
 
 fn storage(reader: &Reader<'_>, machine: &Machine) -> Result<Storage, ConfigError> {
     let shards = reader.number_or_auto("storage.shards")?;
+    let scrub = ScrubConfig {
+        bytes_per_second: reader.number("storage.scrub_bytes_per_second")?,
+        interval_ms: reader.number("storage.scrub_interval")?,
+    };
     Ok(Storage {
         shard_count: shards
             .unwrap_or_else(|| machine.cores.clamp(1, crate::runtime::limits::SHARDS_MAX)),
         open_files_max: reader.number("storage.open_files_max")?,
         background_sync_interval: reader.time("storage.background_sync_interval")?,
         retention_check_interval: reader.time("storage.retention_check_interval")?,
+        scrub: (reader.number::<i64>("storage.scrub")? == 1).then_some(scrub),
         journal_block_bytes_max: JOURNAL_BLOCK_BYTES_MAX,
     })
 }

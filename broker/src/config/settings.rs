@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use headwater_core::metadata::EffectiveConfig;
+use headwater_core::scrub::ScrubConfig;
 use headwater_log::GuardLimits;
 
 use crate::runtime::limits::{DISK_GUARD_DIVISOR, LOW_WATER_BYTES_MAX, MIB, RESERVE_BYTES_MAX};
@@ -106,6 +107,8 @@ pub struct Storage {
     pub background_sync_interval: Duration,
     /// Interval between retention checks of all partitions.
     pub retention_check_interval: Duration,
+    /// `None` turns the background scrub off.
+    pub scrub: Option<ScrubConfig>,
     /// Journal block size on a large disk. Always [`crate::runtime::limits::JOURNAL_BLOCK_BYTES_MAX`],
     /// except in tests.
     pub journal_block_bytes_max: u64,

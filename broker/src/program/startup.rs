@@ -14,6 +14,7 @@ mod replicas;
 mod restored_groups;
 mod retirement;
 mod running;
+mod scrub;
 mod serve;
 mod stages;
 mod unfence;

@@ -7,6 +7,7 @@ mod cluster;
 mod findings;
 mod groups;
 mod process;
+mod scrub;
 #[cfg(test)]
 mod tests;
 
@@ -25,6 +26,7 @@ use cluster::ClusterMetrics;
 use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 use process::ProcessCollector;
+pub use scrub::ScrubMetrics;
 
 /// The stable error reason, as in responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -56,6 +58,7 @@ pub struct Metrics {
     sync_seconds: Histogram,
     sync_partitions: Histogram,
     recovery: RecoveryMetrics,
+    pub scrub: ScrubMetrics,
     /// Local segments deleted by retention, delete-records or after upload.
     pub segments_deleted: Counter,
     /// Bytes of the deleted segments.
@@ -170,6 +173,7 @@ impl Metrics {
                 Histogram::new(exponential_buckets(1.0, 2.0, 12)),
             ),
             recovery: RecoveryMetrics::register(registrar),
+            scrub: ScrubMetrics::register(registrar),
             segments_deleted: registrar
                 .add("segments_deleted", "Segments deleted from the local disk"),
             deleted_bytes: registrar.add_bytes(

@@ -34,6 +34,7 @@ mod repair;
 mod restore;
 #[path = "../s3_server/mod.rs"]
 mod s3_server;
+mod scrub;
 mod tier;
 mod topics;
 

@@ -34,7 +34,7 @@ async fn create_and_fill_topic(brokers: &mut [Harness]) -> usize {
         .unwrap()
 }
 
-async fn wait_for_full_isr(brokers: &[Harness]) {
+pub(super) async fn wait_for_full_isr(brokers: &[Harness]) {
     for broker in brokers {
         wait_for_partitions(broker, "t", |partition| partition.isr.len() == 3).await;
     }
@@ -48,11 +48,11 @@ fn topic(harness: &Harness) -> Topic {
         .unwrap()
 }
 
-fn partition(harness: &Harness) -> Partition {
+pub(super) fn partition(harness: &Harness) -> Partition {
     topic(harness).partitions.remove(0)
 }
 
-fn segment(harness: &Harness) -> PathBuf {
+pub(super) fn segment(harness: &Harness) -> PathBuf {
     let log = Log::dir(topic(harness).id.partition(PartitionIdx(0)));
     harness
         .dir
@@ -62,14 +62,14 @@ fn segment(harness: &Harness) -> PathBuf {
 }
 
 /// Corrupts one byte of the second value. Returns whether the file contains it.
-fn damage(path: &Path) -> bool {
+pub(super) fn damage(path: &Path) -> bool {
     let bytes = fs::read(path).unwrap();
     let at = bytes.windows(6).rposition(|window| window == b"second");
     let file = fs::OpenOptions::new().write(true).open(path).unwrap();
     at.is_some_and(|at| file.write_all_at(b"x", at as u64).is_ok())
 }
 
-fn has_finding(harness: &Harness, reason: FindingReason) -> bool {
+pub(super) fn has_finding(harness: &Harness, reason: FindingReason) -> bool {
     let findings = harness.broker.facade().all_findings();
     findings.iter().any(|finding| finding.reason == reason)
 }

@@ -90,6 +90,10 @@ findings! {
         "Records that were synced can no longer be read.",
         "check the disk and bring all replicas in sync, which repairs it; without an intact \
          replica, consumers get DATA_LOSS for this range and can resume after it";
+    SegmentUnreadable "SEGMENT_UNREADABLE" Critical,
+        "The scrub got an I/O error from a segment file.",
+        "check the disk; if it is failing, move the partition or replace the broker; a pass without \
+         the error clears this finding";
     TruncationRefused "TRUNCATION_REFUSED" Critical,
         "A replica holds committed records that its leader lacks. It keeps them and stays out of the ISR.",
         "copy the named directory, then choose one history as docs/operations/cluster.md describes";

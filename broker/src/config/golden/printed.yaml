@@ -21,6 +21,9 @@ storage:
   open_files_max: 1024  # default
   background_sync_interval: 10s  # default
   retention_check_interval: 1m  # default
+  scrub: true  # default
+  scrub_bytes_per_second: 8MiB  # default
+  scrub_interval: 7d  # default
 disk_guard:
   reserve_bytes: auto  # default
   low_water_bytes: auto  # default

@@ -27,9 +27,10 @@ impl Broker {
                     .all_partitions()
                     .all(|(_, it)| !it.replicas.contains(&own_id) || it.isr.contains(&own_id))
             }
-            Reason::DataLoss | Reason::TierObjectLost | Reason::PartitionOffline => {
-                is_deleted(&image, &finding.subject)
-            }
+            Reason::DataLoss
+            | Reason::SegmentUnreadable
+            | Reason::TierObjectLost
+            | Reason::PartitionOffline => is_deleted(&image, &finding.subject),
             _ => false,
         }
     }

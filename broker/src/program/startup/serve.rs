@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use anyhow::Context as _;
 use headwater_core::group::GroupConfig;
 use headwater_core::node::MoveThrottle;
 use parking_lot::Mutex;
@@ -12,7 +13,7 @@ use super::maintenance::Maintenance;
 use super::restored_groups::commit_restored_offsets;
 use super::running::{Addresses, RunningBroker};
 use super::stages::StartupContext;
-use super::{defaults, replicas, retirement, unfence};
+use super::{defaults, replicas, retirement, scrub, unfence};
 use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::peer::contact::{self, QuorumConnectivity};
@@ -84,6 +85,7 @@ impl LogsOpen {
         }));
         self.start_monitors(groups, forwarding, contact);
         self.start_tier();
+        self.start_scrub()?;
         Ok(self.start_listeners(broker))
     }
 
@@ -219,6 +221,16 @@ impl LogsOpen {
         base.process
             .tasks
             .push(tokio::spawn(tier::drive(parts, stop)));
+    }
+
+    fn start_scrub(&mut self) -> anyhow::Result<()> {
+        let LogsOpen { base, data, .. } = self;
+        if let Some(config) = base.settings.storage.scrub {
+            let scrub = scrub::start(config, data, base.metrics.scrub.clone());
+            base.process
+                .spawn_until_stop(scrub.context("starting the scrub's thread")?);
+        }
+        Ok(())
     }
 
     /// Accepts clients, starts the periodic maintenance, and reports the broker as ready.
