@@ -34,3 +34,4 @@ pub mod reason;
 pub mod replica;
 pub mod role;
 pub mod scrub;
+mod shared_map;

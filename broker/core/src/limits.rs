@@ -153,6 +153,14 @@ pub const INCARNATIONS_MAX: usize = 1_024;
 /// Maximum size of an encoded command: ten times a topic of [`TOPIC_PARTITIONS_MAX`] partitions
 /// with three replicas each. Also bounds the allocation for a corrupt length.
 pub const COMMAND_BYTES_MAX: usize = 4 << 20;
+/// Maximum size of an encoded outcome. One command can change every partition, so an outcome can be
+/// as large as an image.
+pub const OUTCOME_BYTES_MAX: usize = IMAGE_BYTES_MAX;
+/// Maximum number of entries that one quorum step applies: eight times the commands that a step
+/// appends, so that a follower keeps up, and few enough not to delay a heartbeat.
+pub const QUORUM_APPLY_ENTRIES_MAX: u64 = 1_024;
+/// A quorum step applies no further entry once it has applied this many bytes.
+pub const QUORUM_APPLY_BYTES_MAX: usize = 1 << 20;
 /// Heartbeat interval of the quorum's leader.
 pub const QUORUM_HEARTBEAT_MS: u64 = 200;
 /// Minimum election timeout: five heartbeats, so that a slow disk alone does not depose a leader.

@@ -248,6 +248,8 @@ reasons! {
         "restart the brokers that are down: the quorum needs a majority of its voters";
     ChangeUnknown "CHANGE_UNKNOWN" Unknown After("after checking the result"),
         "the quorum lost its leader; the change may or may not be applied", "";
+    ChangeFailed "CHANGE_FAILED" Unknown No,
+        "the metadata change hit a bug and was not applied", "report it, with the log of the quorum's leader";
     SecretWrong "SECRET_WRONG" Unauthenticated No,
         "internal listener: the call does not carry the cluster's secret", "";
     RoleUnknown "ROLE_UNKNOWN" Unauthenticated No,

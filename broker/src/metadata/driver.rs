@@ -52,7 +52,12 @@ impl MetadataThread {
         while self.failure.reason().is_none() {
             let received = match runtime.as_ref().filter(|_| self.driver.has_quorum()) {
                 Some(runtime) => {
-                    let tick = Duration::from_millis(QUORUM_TICK_MS);
+                    let tick_ms = if self.driver.has_backlog() {
+                        0
+                    } else {
+                        QUORUM_TICK_MS
+                    };
+                    let tick = Duration::from_millis(tick_ms);
                     runtime.block_on(async { timeout(tick, mailbox.recv()).await })
                 }
                 None => Ok(mailbox.blocking_recv()),

@@ -41,7 +41,7 @@ pub(super) fn run(mut reconciler: Reconciler, mut replicas: Replicas, link: &Lin
     loop {
         if Instant::now() >= maintenance_due {
             reconciler.maintain(&mut replicas);
-            replicas.update_gauges(&reconciler, false);
+            replicas.update_gauges(&reconciler);
             maintenance_due = Instant::now() + Duration::from_millis(REPAIR_INTERVAL_MS);
         }
         undecided.retain_mut(|it| matches!(it.try_recv(), Err(TryRecvError::Empty)));
@@ -61,7 +61,7 @@ pub(super) fn run(mut reconciler: Reconciler, mut replicas: Replicas, link: &Lin
                 // One pass covers all pending notifications.
                 link.image_changed.try_iter().for_each(drop);
                 let changes = reconciler.reconcile(&mut replicas, link.image.load_full());
-                replicas.update_gauges(&reconciler, changes.has_topology_changed);
+                replicas.update_gauges(&reconciler);
                 let revision = reconciler.image().revision().0;
                 if changes.has_topology_changed {
                     link.topology.send_replace(revision);
@@ -86,18 +86,14 @@ pub struct Replicas {
 }
 
 impl Replicas {
-    pub(crate) fn update_gauges(&self, reconciler: &Reconciler, has_topology_changed: bool) {
+    pub(crate) fn update_gauges(&self, reconciler: &Reconciler) {
         let (image, metrics) = (reconciler.image(), &self.metrics);
         metrics.partitions.set(self.registry.count() as i64);
         metrics
             .partitions_offline
             .set(reconciler.unopened_count() as i64);
-        if has_topology_changed {
-            metrics.topics.set(image.topics().count() as i64);
-            let partitions = image.all_topics().flat_map(|topic| &topic.partitions);
-            let led = partitions.filter(|partition| partition.leader == Some(self.own_id));
-            metrics.leaders.set(led.count() as i64);
-        }
+        metrics.topics.set(image.topic_count() as i64);
+        metrics.leaders.set(reconciler.leader_count() as i64);
     }
 
     /// Sends a request for each partition, and then waits for all responses. A response is `None`

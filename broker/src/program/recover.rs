@@ -154,10 +154,11 @@ impl Recovery {
             broker_id: self.own_id.0,
             is_needed: !brokers_given_up.is_empty()
                 || self.survivor.is_rejoining
+                || self.survivor.diverged_at.is_some()
                 || self.survivor.voters != Voters::single(self.own_id),
             brokers_given_up,
             term: last.term,
-            index: last.index,
+            index: self.survivor.diverged_at.map_or(last.index, |it| it - 1),
             backup_dir: self.dir.join(backup),
             partitions,
             commands_for_writes,

@@ -17,6 +17,7 @@ mod isolation;
 mod leadership;
 mod load;
 mod lost_disk;
+mod metadata_cost;
 mod moves;
 mod no_loss;
 mod quorum;

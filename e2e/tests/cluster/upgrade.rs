@@ -15,7 +15,7 @@ use crate::admin::operation::Operation;
 use crate::admin::records::{BUSY_TOPIC, IDLE_TOPICS, Records};
 
 /// The feature level that a cluster reaches automatically once all brokers are upgraded.
-const FEATURE_LEVEL: i32 = 7;
+const FEATURE_LEVEL: i32 = 9;
 /// Records that the group reads after each step.
 const GROUP_RECORDS: usize = 50;
 const REPORTS: [&str; 10] = [

@@ -57,6 +57,8 @@ pub(super) enum Proof {
     /// Upgrades three brokers of the last release one at a time. Builds that release, unless HEADWATER_RELEASED names
     /// a directory with its programs.
     Upgrade,
+    /// Compares a follower's CPU time per metadata command at 100 and at 12,000 topics.
+    MetadataCost,
     /// Runs all Kafka clients against one broker, and against three with each value of listen.kafka_brokers.
     KafkaClients,
     /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
@@ -107,9 +109,11 @@ impl Proof {
             ]
             .concat(),
             Proof::BrokerKills => [BROKER_PROCESS_SOURCES, &["e2e/tests/kill.rs"]].concat(),
-            Proof::Cluster | Proof::ClusterFaults | Proof::AdminOperations | Proof::Upgrade => {
-                [BROKER_PROCESS_SOURCES, &["e2e/tests/cluster"]].concat()
-            }
+            Proof::Cluster
+            | Proof::ClusterFaults
+            | Proof::AdminOperations
+            | Proof::Upgrade
+            | Proof::MetadataCost => [BROKER_PROCESS_SOURCES, &["e2e/tests/cluster"]].concat(),
             Proof::Chaos => [BROKER_PROCESS_SOURCES, &["e2e/chaos", "clients/kafka/java"]].concat(),
             Proof::KafkaClients => vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka"],
             Proof::KafkaEcosystem

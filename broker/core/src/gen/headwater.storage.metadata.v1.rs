@@ -885,3 +885,284 @@ pub struct RestoreSource {
     #[prost(bool, tag = "2")]
     pub adopted: bool,
 }
+/// A command's effect on the image, and the result for its proposer.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Outcome {
+    /// Absent if the image is unchanged.
+    #[prost(message, optional, tag = "1")]
+    pub delta: ::core::option::Option<Delta>,
+    /// Digest of the image after the delta.
+    #[prost(fixed64, tag = "2")]
+    pub digest: u64,
+    #[prost(oneof = "outcome::Result", tags = "3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14")]
+    pub result: ::core::option::Option<outcome::Result>,
+}
+/// Nested message and enum types in `Outcome`.
+pub mod outcome {
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Result {
+        #[prost(message, tag = "3")]
+        Rejection(super::Rejection),
+        #[prost(enumeration = "super::Effect", tag = "4")]
+        Effect(i32),
+        #[prost(message, tag = "5")]
+        BrokerRegistered(super::BrokerRegistered),
+        /// The topic's id.
+        #[prost(bytes, tag = "6")]
+        TopicCreated(::prost::alloc::vec::Vec<u8>),
+        #[prost(message, tag = "7")]
+        TopicUpdated(super::TopicUpdated),
+        #[prost(message, tag = "8")]
+        TopicDeleted(super::TopicDeleted),
+        /// True for the last confirmation.
+        #[prost(bool, tag = "9")]
+        TopicDeletionConfirmed(bool),
+        #[prost(message, tag = "10")]
+        ProducerIds(super::ProducerIds),
+        /// Without the name.
+        #[prost(message, tag = "11")]
+        NamedProducer(super::NamedProducer),
+        #[prost(message, tag = "12")]
+        TierHeads(super::PartitionResults),
+        #[prost(message, tag = "13")]
+        IsrChanges(super::PartitionResults),
+        #[prost(uint32, tag = "14")]
+        FeatureLevelRaised(u32),
+    }
+}
+/// The difference between two successive images.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Delta {
+    /// Every field that is not a collection of entities; new or changed brokers, markers and producers; and new topics.
+    #[prost(message, optional, tag = "1")]
+    pub upserts: ::core::option::Option<Image>,
+    #[prost(message, repeated, tag = "2")]
+    pub topic_patches: ::prost::alloc::vec::Vec<TopicPatch>,
+    #[prost(bytes = "vec", repeated, tag = "3")]
+    pub removed_topics: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+    #[prost(uint32, repeated, tag = "4")]
+    pub removed_brokers: ::prost::alloc::vec::Vec<u32>,
+    #[prost(bytes = "vec", repeated, tag = "5")]
+    pub removed_deletion_markers: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+    #[prost(string, repeated, tag = "6")]
+    pub removed_producers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Changes to an existing topic.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TopicPatch {
+    #[prost(bytes = "vec", tag = "1")]
+    pub id: ::prost::alloc::vec::Vec<u8>,
+    /// The topic without its partitions. Absent if only partitions have changed.
+    #[prost(message, optional, tag = "2")]
+    pub header: ::core::option::Option<Topic>,
+    /// Changed and added partitions by index.
+    #[prost(btree_map = "uint32, message", tag = "3")]
+    pub partitions: ::prost::alloc::collections::BTreeMap<u32, Partition>,
+}
+/// A rejected command.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Rejection {
+    /// Codes and their arguments are listed in broker/core/src/metadata/wire/rejected.rs.
+    #[prost(uint32, tag = "1")]
+    pub code: u32,
+    #[prost(string, repeated, tag = "2")]
+    pub arguments: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Reported by a broker that does not know the code.
+    #[prost(string, tag = "3")]
+    pub message: ::prost::alloc::string::String,
+}
+/// The result of `RegisterBroker`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BrokerRegistered {
+    #[prost(uint32, tag = "1")]
+    pub broker: u32,
+    #[prost(uint64, tag = "2")]
+    pub epoch: u64,
+    /// The broker's disk was restored from an older copy.
+    #[prost(bool, tag = "3")]
+    pub rolled_back: bool,
+    #[prost(message, repeated, tag = "4")]
+    pub led_partitions: ::prost::alloc::vec::Vec<LedPartition>,
+}
+/// A partition that a registered broker leads under a new epoch.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LedPartition {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<TopicPartition>,
+    #[prost(uint32, tag = "2")]
+    pub leader_epoch: u32,
+}
+/// The result of `UpdateTopic`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TopicUpdated {
+    #[prost(bytes = "vec", tag = "1")]
+    pub id: ::prost::alloc::vec::Vec<u8>,
+    #[prost(bool, tag = "2")]
+    pub config_changed: bool,
+    #[prost(uint32, tag = "3")]
+    pub partitions_before: u32,
+    #[prost(uint32, tag = "4")]
+    pub partitions_after: u32,
+}
+/// The result of `DeleteTopic`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TopicDeleted {
+    #[prost(bytes = "vec", tag = "1")]
+    pub id: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partitions: u32,
+}
+/// A block of producer ids.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProducerIds {
+    #[prost(int64, tag = "1")]
+    pub start: i64,
+    /// Exclusive.
+    #[prost(int64, tag = "2")]
+    pub end: i64,
+}
+/// The results of a command whose items are validated separately, each list in command order.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PartitionResults {
+    #[prost(message, repeated, tag = "1")]
+    pub accepted: ::prost::alloc::vec::Vec<TopicPartition>,
+    #[prost(message, repeated, tag = "2")]
+    pub rejected: ::prost::alloc::vec::Vec<PartitionRejection>,
+}
+/// A rejected tier head or ISR change.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PartitionRejection {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<TopicPartition>,
+    #[prost(enumeration = "PartitionError", tag = "2")]
+    pub error: i32,
+    /// The current epoch or head number, or the broker at fault.
+    #[prost(uint64, optional, tag = "3")]
+    pub detail: ::core::option::Option<u64>,
+}
+/// The result of an accepted command that has no details.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Effect {
+    NoChange = 0,
+    ClusterFormed = 1,
+    IncarnationConfirmed = 2,
+    TierAdopted = 3,
+    TopicDefaultsSet = 4,
+    BrokerFenced = 5,
+    BrokerUnfenced = 6,
+    AdminStateChanged = 7,
+    BrokerRetired = 8,
+    ReplicasReassigned = 9,
+    UncleanLeaderElected = 10,
+    LogEndsReported = 11,
+    ReplicasReported = 12,
+    ImpairmentSet = 13,
+    LeadershipReclaimed = 14,
+    LeadersElected = 15,
+    RackSet = 16,
+    DisruptionTokenChanged = 17,
+}
+impl Effect {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::NoChange => "EFFECT_NO_CHANGE",
+            Self::ClusterFormed => "EFFECT_CLUSTER_FORMED",
+            Self::IncarnationConfirmed => "EFFECT_INCARNATION_CONFIRMED",
+            Self::TierAdopted => "EFFECT_TIER_ADOPTED",
+            Self::TopicDefaultsSet => "EFFECT_TOPIC_DEFAULTS_SET",
+            Self::BrokerFenced => "EFFECT_BROKER_FENCED",
+            Self::BrokerUnfenced => "EFFECT_BROKER_UNFENCED",
+            Self::AdminStateChanged => "EFFECT_ADMIN_STATE_CHANGED",
+            Self::BrokerRetired => "EFFECT_BROKER_RETIRED",
+            Self::ReplicasReassigned => "EFFECT_REPLICAS_REASSIGNED",
+            Self::UncleanLeaderElected => "EFFECT_UNCLEAN_LEADER_ELECTED",
+            Self::LogEndsReported => "EFFECT_LOG_ENDS_REPORTED",
+            Self::ReplicasReported => "EFFECT_REPLICAS_REPORTED",
+            Self::ImpairmentSet => "EFFECT_IMPAIRMENT_SET",
+            Self::LeadershipReclaimed => "EFFECT_LEADERSHIP_RECLAIMED",
+            Self::LeadersElected => "EFFECT_LEADERS_ELECTED",
+            Self::RackSet => "EFFECT_RACK_SET",
+            Self::DisruptionTokenChanged => "EFFECT_DISRUPTION_TOKEN_CHANGED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "EFFECT_NO_CHANGE" => Some(Self::NoChange),
+            "EFFECT_CLUSTER_FORMED" => Some(Self::ClusterFormed),
+            "EFFECT_INCARNATION_CONFIRMED" => Some(Self::IncarnationConfirmed),
+            "EFFECT_TIER_ADOPTED" => Some(Self::TierAdopted),
+            "EFFECT_TOPIC_DEFAULTS_SET" => Some(Self::TopicDefaultsSet),
+            "EFFECT_BROKER_FENCED" => Some(Self::BrokerFenced),
+            "EFFECT_BROKER_UNFENCED" => Some(Self::BrokerUnfenced),
+            "EFFECT_ADMIN_STATE_CHANGED" => Some(Self::AdminStateChanged),
+            "EFFECT_BROKER_RETIRED" => Some(Self::BrokerRetired),
+            "EFFECT_REPLICAS_REASSIGNED" => Some(Self::ReplicasReassigned),
+            "EFFECT_UNCLEAN_LEADER_ELECTED" => Some(Self::UncleanLeaderElected),
+            "EFFECT_LOG_ENDS_REPORTED" => Some(Self::LogEndsReported),
+            "EFFECT_REPLICAS_REPORTED" => Some(Self::ReplicasReported),
+            "EFFECT_IMPAIRMENT_SET" => Some(Self::ImpairmentSet),
+            "EFFECT_LEADERSHIP_RECLAIMED" => Some(Self::LeadershipReclaimed),
+            "EFFECT_LEADERS_ELECTED" => Some(Self::LeadersElected),
+            "EFFECT_RACK_SET" => Some(Self::RackSet),
+            "EFFECT_DISRUPTION_TOKEN_CHANGED" => Some(Self::DisruptionTokenChanged),
+            _ => None,
+        }
+    }
+}
+/// The reason for a `PartitionRejection`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum PartitionError {
+    TopicDeleted = 0,
+    NotLeader = 1,
+    StaleLeaderEpoch = 2,
+    StalePartitionEpoch = 3,
+    NotReplica = 4,
+    NotLive = 5,
+    Offline = 6,
+    WrongParent = 7,
+    NumberNotIncreasing = 8,
+    OffsetsRegress = 9,
+}
+impl PartitionError {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::TopicDeleted => "PARTITION_ERROR_TOPIC_DELETED",
+            Self::NotLeader => "PARTITION_ERROR_NOT_LEADER",
+            Self::StaleLeaderEpoch => "PARTITION_ERROR_STALE_LEADER_EPOCH",
+            Self::StalePartitionEpoch => "PARTITION_ERROR_STALE_PARTITION_EPOCH",
+            Self::NotReplica => "PARTITION_ERROR_NOT_REPLICA",
+            Self::NotLive => "PARTITION_ERROR_NOT_LIVE",
+            Self::Offline => "PARTITION_ERROR_OFFLINE",
+            Self::WrongParent => "PARTITION_ERROR_WRONG_PARENT",
+            Self::NumberNotIncreasing => "PARTITION_ERROR_NUMBER_NOT_INCREASING",
+            Self::OffsetsRegress => "PARTITION_ERROR_OFFSETS_REGRESS",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "PARTITION_ERROR_TOPIC_DELETED" => Some(Self::TopicDeleted),
+            "PARTITION_ERROR_NOT_LEADER" => Some(Self::NotLeader),
+            "PARTITION_ERROR_STALE_LEADER_EPOCH" => Some(Self::StaleLeaderEpoch),
+            "PARTITION_ERROR_STALE_PARTITION_EPOCH" => Some(Self::StalePartitionEpoch),
+            "PARTITION_ERROR_NOT_REPLICA" => Some(Self::NotReplica),
+            "PARTITION_ERROR_NOT_LIVE" => Some(Self::NotLive),
+            "PARTITION_ERROR_OFFLINE" => Some(Self::Offline),
+            "PARTITION_ERROR_WRONG_PARENT" => Some(Self::WrongParent),
+            "PARTITION_ERROR_NUMBER_NOT_INCREASING" => Some(Self::NumberNotIncreasing),
+            "PARTITION_ERROR_OFFSETS_REGRESS" => Some(Self::OffsetsRegress),
+            _ => None,
+        }
+    }
+}

@@ -28,6 +28,9 @@ pub struct EntryPayload {
     pub command: ::core::option::Option<::prost::bytes::Bytes>,
     #[prost(message, optional, tag = "2")]
     pub voters: ::core::option::Option<Voters>,
+    /// An encoded `headwater.storage.metadata.v1.Outcome`. It replaces `command` from feature level 9.
+    #[prost(bytes = "bytes", optional, tag = "3")]
+    pub outcome: ::core::option::Option<::prost::bytes::Bytes>,
 }
 /// Replaces a prefix of the log, on disk and between brokers.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -59,7 +62,7 @@ pub struct RaftMessage {
     /// `sent_ms` of the last message that the sender received from the recipient, or 0.
     #[prost(uint64, tag = "3")]
     pub echo_ms: u64,
-    #[prost(oneof = "raft_message::Body", tags = "4, 5, 6, 7, 8, 9")]
+    #[prost(oneof = "raft_message::Body", tags = "4, 5, 6, 7, 8, 9, 10")]
     pub body: ::core::option::Option<raft_message::Body>,
 }
 /// Nested message and enum types in `RaftMessage`.
@@ -80,6 +83,9 @@ pub mod raft_message {
         /// Sent only to brokers that support feature level 7.
         #[prost(message, tag = "9")]
         TimeoutNow(super::TimeoutNow),
+        /// Sent only from feature level 9.
+        #[prost(message, tag = "10")]
+        SnapshotRequest(super::SnapshotRequest),
     }
 }
 /// Raft's RequestVote.
@@ -129,3 +135,6 @@ pub struct AppendResponse {
 /// Tells the recipient to campaign immediately, for a leadership transfer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TimeoutNow {}
+/// Requests the leader's snapshot, because the sender's image does not match a committed entry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SnapshotRequest {}

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use headwater_log::PartitionKey;
 
 use super::finding::TOPICS_NAMED_MAX;
-use super::{Finding, FindingReason as Reason};
+use super::{Finding, FindingReason as Reason, Severity};
 use crate::ids::{BrokerId, PartitionIdx};
 use crate::metadata::{AdminState, Broker as BrokerRecord, Image, Partition, Topic};
 use crate::peer::in_quorum;
@@ -39,6 +39,7 @@ pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
         );
         findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
     }
+    findings.extend(divergence_finding(view));
     findings.extend(image.brokers().filter(|it| it.fenced).map(fenced_finding));
     findings.extend(image.brokers().filter_map(impaired_finding));
     findings.extend(image.brokers().filter_map(|it| drained_finding(image, it)));
@@ -46,6 +47,21 @@ pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
     findings.extend(under_min_isr_finding(image));
     findings.extend(replication_findings(image));
     findings
+}
+
+fn divergence_finding(view: &ClusterView) -> Option<Finding> {
+    let divergence = view.quorum.divergence?;
+    let (severity, state) = if divergence.is_repaired {
+        (Severity::Warning, "the leader's snapshot has replaced it")
+    } else {
+        (Severity::Critical, "it waits for the leader's snapshot")
+    };
+    let (id, index) = (view.own_id, divergence.index);
+    let message = format!("the metadata of broker {id} did not match entry {index}; {state}");
+    Some(Finding {
+        severity,
+        ..Finding::new(Reason::MetadataDiverged, format!("broker {id}"), message)
+    })
 }
 
 fn unverified_leader_finding(view: &ClusterView) -> Option<Finding> {

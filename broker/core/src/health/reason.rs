@@ -50,6 +50,10 @@ findings! {
     QuorumLost "QUORUM_LOST" Critical,
         "The broker is not in contact with a leader of the metadata quorum. Its writes and metadata changes stop.",
         "restart any brokers that are down; if they run, check the network between the internal listeners. If a majority of the disks is lost for good, see `headwater quorum recover`";
+    MetadataDiverged "METADATA_DIVERGED" Critical,
+        "The broker's metadata differed from the quorum leader's. It deletes nothing until the \
+         leader's snapshot has replaced it, and the finding is then a warning.",
+        "report this bug with the broker's log; a restart clears the warning. If no broker can lead the quorum, see `headwater quorum recover`";
     BrokerIsolated "BROKER_ISOLATED" Critical,
         "A broker is running but cannot reach the metadata quorum, while other brokers can. It \
          accepts no writes.",

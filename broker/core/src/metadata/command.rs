@@ -20,9 +20,10 @@ use super::repair::ReportReplicas;
 use super::tier::CommitTierHeads;
 use super::topic_config::TopicConfig;
 
-/// The highest feature level that this build supports. Raise it with each new command, each change
-/// of a persisted format, and each change in an existing command's behaviour (including placement).
-pub const FEATURE_LEVEL: u32 = 8;
+/// The highest feature level that this build supports. Raise it with each new command and each
+/// change of a persisted format. Below [`OUTCOMES_LEVEL`] every broker runs every command, so the
+/// behaviour of commands at those levels must never change.
+pub const FEATURE_LEVEL: u32 = 9;
 /// The feature level of tiered storage.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level that adds consumer groups, and the broker details that a multi-broker cluster
@@ -41,6 +42,9 @@ pub const SAFETY_LEVEL: u32 = 7;
 /// The feature level that allows values which Kafka accepts but earlier Headwater versions reject,
 /// such as long topic names and explicit replica assignments.
 pub const KAFKA_LEVEL: u32 = 8;
+/// The feature level from which the log stores the outcomes of commands instead of the commands. A
+/// multi-broker cluster moves to it automatically once all brokers support it.
+pub const OUTCOMES_LEVEL: u32 = 9;
 
 /// A change to the metadata. Each command is validated separately and applied atomically.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -34,7 +34,7 @@ impl EncodedCommand {
                 .apply(command)
                 .err()
                 .unwrap_or_else(|| Rejected::Invalid {
-                    field: "command",
+                    field: "command".into(),
                     given: error.to_string(),
                     allowed: "send a smaller request".to_owned(),
                 })

@@ -55,6 +55,12 @@ pub enum MetadataError {
     /// directory.
     #[error("{} already exists; use an empty data directory", path.display())]
     AlreadyExists { path: PathBuf },
+    /// The metadata is known to be wrong, and no other broker can replace it.
+    #[error(
+        "this broker's metadata is inconsistent ({detail}); restart the broker, and if the error \
+         recurs, run `headwater quorum recover`"
+    )]
+    Diverged { detail: String },
     /// An earlier write of the metadata or the identity failed, so the state on disk is unknown.
     #[error("the metadata accepts no changes after an earlier I/O error; restart the broker")]
     Failed,
@@ -75,7 +81,7 @@ impl MetadataError {
                 CREATE => false,
                 _ => !is_full(source),
             },
-            MetadataError::Failed => true,
+            MetadataError::Failed | MetadataError::Diverged { .. } => true,
             _ => false,
         }
     }

@@ -36,11 +36,12 @@ use super::entities::{
     Broker, Cluster, DeletedTopic, DisruptionToken, NamedProducer, Partition, Topic, TopicDefaults,
 };
 use super::rejected::Rejected;
-use super::shared_map::SharedMap;
 use super::tier::RestoredFrom;
 use super::topic_config::EffectiveConfig;
+use super::wire::Digest;
 use crate::ids::{BrokerId, ProducerId, Revision, StorageId, TopicId};
 use crate::names::{ProducerName, TopicName};
+use crate::shared_map::SharedMap;
 
 /// The cluster's metadata after a sequence of commands. It depends only on those commands, so all
 /// brokers that have applied the same ones hold identical images. Cheap to clone, because large
@@ -72,6 +73,10 @@ pub struct Image {
     /// The user topics with a partition that is moving, has no leader, or has replicas that may
     /// have lost writes. Derived, so that frequent commands need not visit the other topics.
     pub(super) unsettled: SharedMap<TopicName, ()>,
+    /// The part of [`Image::digest`] that covers the collections. Derived.
+    pub(super) entity_digest: Digest,
+    /// Local to this broker, and never persisted.
+    pub(super) is_diverged: bool,
 }
 
 impl Default for Image {
@@ -94,6 +99,8 @@ impl Default for Image {
             restored_from: None,
             disruption_token: None,
             unsettled: SharedMap::default(),
+            entity_digest: Digest::default(),
+            is_diverged: false,
         }
     }
 }
@@ -165,6 +172,15 @@ impl Image {
     /// Returns the number of commands that have changed the image.
     pub fn revision(&self) -> Revision {
         self.revision
+    }
+
+    /// Whether this image is known to differ from the quorum's. No data may be deleted on its word.
+    pub fn is_diverged(&self) -> bool {
+        self.is_diverged
+    }
+
+    pub(crate) fn mark_diverged(&mut self) {
+        self.is_diverged = true;
     }
 
     /// Returns the feature level of the formats and commands in use.
@@ -338,7 +354,7 @@ impl Image {
     }
 
     /// As [`Image::topic_by_id`].
-    fn topic_mut(&mut self, id: TopicId) -> Option<&mut Arc<Topic>> {
+    pub(super) fn topic_mut(&mut self, id: TopicId) -> Option<&mut Arc<Topic>> {
         match self.topic_names.get(&id) {
             Some(name) => self.topics.get_mut(name),
             None => self.groups_topic.as_mut().filter(|topic| topic.id == id),

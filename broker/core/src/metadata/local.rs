@@ -9,7 +9,8 @@ use std::sync::Arc;
 use headwater_log::Disk;
 
 use super::applied::Applied;
-use super::command::Command;
+use super::command::{Command, OUTCOMES_LEVEL};
+use super::decision::Decision;
 use super::error::MetadataError;
 use super::image::Image;
 use super::log::{
@@ -17,11 +18,11 @@ use super::log::{
 };
 use super::rejected::Rejected;
 use super::typed_command::TypedCommand;
-use super::wire::{WireError, decode_command, decode_image, encode_command, encode_image};
+use super::wire::{Outcome, WireError, decode_command, decode_image, encode_command, encode_image};
 
 /// The metadata backend of a standalone broker. Owned by one thread.
 pub struct LocalBackend {
-    /// A snapshot, followed by the accepted commands.
+    /// A snapshot, followed by the accepted commands or their outcomes.
     log: EntryLog,
     /// The result of replaying the log.
     image: Arc<Image>,
@@ -107,13 +108,14 @@ impl LocalBackend {
         let responses = commands
             .iter()
             .map(|command| {
-                let revision_before = image.revision();
                 let command = command.at_level(image.feature_level());
-                let applied = image.apply(&command)?;
-                if image.revision() != revision_before {
-                    entries.push((image.revision().0, encode_command(&command)));
+                let decision = Decision::new(&image, &command);
+                if decision.image.revision() != image.revision() {
+                    image = decision.image;
+                    let entry = decision.outcome.unwrap_or_else(|| encode_command(&command));
+                    entries.push((image.revision().0, entry));
                 }
-                Ok(applied)
+                decision.result
             })
             .collect();
         if !entries.is_empty() {
@@ -152,16 +154,27 @@ fn replay(log: &Contents<'_>) -> Result<Image, MetadataError> {
         return Err(first.damaged("the image's revision differs from its frame number"));
     }
     for entry in &log.entries {
-        let command =
-            decode_command(entry.frame.message).map_err(|error| decode_error(entry, error))?;
-        image
-            .apply(&command)
-            .map_err(|rejected| entry.damaged(&rejected.to_string()))?;
+        image = replay_entry(image, entry)?;
         if image.revision().0 != entry.frame.number {
             return Err(entry.damaged("a command that changes nothing was recorded"));
         }
     }
     Ok(image)
+}
+
+/// The image's feature level determines whether an entry holds a command or an outcome.
+fn replay_entry(mut image: Image, entry: &Entry<'_>) -> Result<Image, MetadataError> {
+    let message = entry.frame.message;
+    if image.feature_level() < OUTCOMES_LEVEL {
+        let command = decode_command(message).map_err(|error| decode_error(entry, error))?;
+        let result = image.apply(&command);
+        result.map_err(|rejected| entry.damaged(&rejected.to_string()))?;
+        return Ok(image);
+    }
+    let mut outcome = Outcome::decode(message).map_err(|error| decode_error(entry, error))?;
+    let changed = outcome.apply(&image);
+    let changed = changed.map_err(|mismatch| entry.damaged(&mismatch.to_string()))?;
+    Ok(changed.unwrap_or(image))
 }
 
 fn decode_error(entry: &Entry<'_>, error: WireError) -> MetadataError {

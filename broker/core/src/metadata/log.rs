@@ -25,7 +25,7 @@ pub(super) use self::read::REMEDY;
 pub(crate) use self::read::{Contents, Entry, damaged, unreadable, unsupported_version};
 use self::read::{SyncedPrefix, read};
 use crate::limits::{
-    COMMAND_BYTES_MAX, METADATA_LOG_BYTES_COMPACT, METADATA_LOG_BYTES_MAX,
+    METADATA_LOG_BYTES_COMPACT, METADATA_LOG_BYTES_MAX, OUTCOME_BYTES_MAX,
     QUORUM_ENTRY_OVERHEAD_BYTES,
 };
 use crate::metadata::error::{MetadataError, is_full};
@@ -340,8 +340,8 @@ impl EntryLog {
 fn push_entries(bytes: &mut Vec<u8>, start: u64, entries: &[(u64, Vec<u8>)]) -> Vec<u64> {
     let push = |(number, message): &(u64, Vec<u8>)| {
         assert!(
-            message.len() <= COMMAND_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES,
-            "accepted commands are bounded in size"
+            message.len() <= OUTCOME_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES,
+            "commands and outcomes are bounded in size"
         );
         push_frame(bytes, *number, message);
         start + bytes.len() as u64

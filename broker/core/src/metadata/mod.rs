@@ -7,6 +7,7 @@
 
 mod applied;
 mod command;
+mod decision;
 mod election;
 mod encoded;
 mod entities;
@@ -23,7 +24,6 @@ mod moves;
 mod racks;
 mod rejected;
 mod repair;
-mod shared_map;
 #[cfg(test)]
 pub(crate) mod testing;
 mod tier;
@@ -35,9 +35,10 @@ pub use applied::{Applied, BrokerRegistration};
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
     FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, KAFKA_LEVEL, LostWrites,
-    OPERATOR_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL, TIER_LEVEL,
-    UpdateTopic,
+    OPERATOR_LEVEL, OUTCOMES_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL,
+    TIER_LEVEL, UpdateTopic,
 };
+pub(crate) use decision::Decision;
 pub use election::{ElectLeaders, ElectionKind, ElectionOutcome};
 pub use encoded::EncodedCommand;
 pub use entities::{
@@ -67,5 +68,5 @@ pub use topic_config::{
     CleanupPolicy, ConfigError, Durability, EffectiveConfig, Retention, TopicConfig,
 };
 pub use typed_command::TypedCommand;
-pub use wire::WireError;
-pub(crate) use wire::{decode_command, decode_image, encode_image};
+pub use wire::{Digest, WireError};
+pub(crate) use wire::{Mismatch, Outcome, decode_command, decode_image, encode_image};

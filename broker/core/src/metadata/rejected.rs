@@ -1,5 +1,7 @@
 //! Errors of rejected metadata commands.
 
+use std::borrow::Cow;
+
 use super::topic_config::ConfigError;
 use crate::ids::{BrokerEpoch, BrokerId, ClusterId, Revision, StorageId, TopicId};
 use crate::names::TopicName;
@@ -16,7 +18,7 @@ pub enum Rejected {
     /// A field of the command is invalid.
     #[error("{field} is {given:?}; {allowed}")]
     Invalid {
-        field: &'static str,
+        field: Cow<'static, str>,
         given: String,
         /// The allowed values, phrased as a remedy.
         allowed: String,
@@ -79,15 +81,15 @@ pub enum Rejected {
         broker: BrokerId,
         /// Names of the affected topics.
         topics: String,
-        remedy: &'static str,
+        remedy: Cow<'static, str>,
     },
     /// A limit would be exceeded.
     #[error("{what} are limited to {limit}; {remedy}")]
     LimitExceeded {
         /// The limited resource.
-        what: &'static str,
+        what: Cow<'static, str>,
         limit: u64,
-        remedy: &'static str,
+        remedy: Cow<'static, str>,
     },
     /// The broker cannot safely stop now.
     #[error("broker {broker} may not stop now: {cause}")]
@@ -165,6 +167,9 @@ pub enum Rejected {
     /// The command adopts the tier of a cluster that this cluster was not restored from.
     #[error("this cluster was not restored from cluster {cluster}; name the one it comes from")]
     NotRestoredFrom { cluster: ClusterId },
+    /// The command hit a bug, or a newer leader rejected it for a reason that is unknown here.
+    #[error("{message}")]
+    Internal { message: String },
 }
 
 impl Rejected {
@@ -195,14 +200,15 @@ impl Rejected {
             Rejected::FeatureLevelTooLow { .. } => Reason::FeatureLevelTooLow,
             Rejected::FeatureLevelUnsupported { .. } => Reason::FeatureLevelUnknown,
             Rejected::NotRestoredFrom { .. } => Reason::NotRestoredFrom,
+            Rejected::Internal { .. } => Reason::ChangeFailed,
         }
     }
 
     /// Returns the invalid field of the command, if any.
-    pub fn field(&self) -> Option<&'static str> {
+    pub fn field(&self) -> Option<&str> {
         match self {
             Rejected::Invalid { field, .. } => Some(field),
-            Rejected::Config(error) => Some(error.field),
+            Rejected::Config(error) => Some(&error.field),
             Rejected::PartitionsShrink { .. } => Some("partitions"),
             Rejected::NotEnoughBrokers { .. } => Some("replication_factor"),
             Rejected::TooFewBrokersLeft { .. } | Rejected::LastCopy { .. } => Some("broker_id"),
@@ -255,7 +261,7 @@ impl Rejected {
                 ("topics", topics.clone()),
             ],
             Rejected::LimitExceeded { what, limit, .. } => {
-                vec![("what", (*what).to_owned()), ("limit", limit.to_string())]
+                vec![("what", what.to_string()), ("limit", limit.to_string())]
             }
             Rejected::BrokerNotFound { broker }
             | Rejected::BrokerRetired { broker }
@@ -300,7 +306,7 @@ impl Rejected {
                 ]
             }
             Rejected::NotRestoredFrom { cluster } => vec![("cluster_id", cluster.to_string())],
-            Rejected::NotFormed => Vec::new(),
+            Rejected::NotFormed | Rejected::Internal { .. } => Vec::new(),
         }
     }
 }

@@ -1,6 +1,8 @@
 //! Topic settings: explicit overrides and effective values. The table in `headwater-settings`
 //! defines them.
 
+use std::borrow::Cow;
+
 use headwater_record::Compression;
 use headwater_settings::{Setting, TOPIC_SETTINGS, topic_settings};
 
@@ -253,7 +255,7 @@ impl EffectiveConfig {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{field} is {given}; {allowed}")]
 pub struct ConfigError {
-    pub field: &'static str,
+    pub field: Cow<'static, str>,
     pub given: i128,
     /// The allowed values, phrased as a remedy.
     pub allowed: String,
@@ -289,7 +291,7 @@ pub(super) fn allowed_range(setting: &Setting, replicas: u32) -> (u64, u64, &'st
 fn out_of_range_error(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
     let (min, max, suffix) = allowed_range(setting, replicas);
     ConfigError {
-        field: setting.name,
+        field: setting.name.into(),
         given: given.into(),
         allowed: format!("give {min} to {max}{suffix}"),
     }

@@ -1,10 +1,13 @@
-//! The persisted form of commands and images. These protobuf messages are separate from the public
+//! The persisted form of commands, outcomes and images. These protobuf messages are separate from the public
 //! API's. Tags and numbers are frozen; `docs/format/metadata.md` describes them.
 //!
 //! Decoding revalidates all ids, names, numbers and references.
 
 mod admin_state;
+mod applied;
 mod command;
+mod delta;
+mod digest;
 #[cfg(test)]
 mod golden;
 mod image;
@@ -12,6 +15,8 @@ mod impairment;
 mod in_sync;
 mod log_ends;
 mod moves;
+mod outcome;
+mod rejected;
 mod repair;
 #[cfg(test)]
 mod tests;
@@ -19,9 +24,11 @@ mod tier;
 mod topic;
 
 pub(crate) use command::{decode_command, encode_command};
+pub use digest::Digest;
 use headwater_record::{LeaderEpoch, Offset};
 use headwater_settings::topic_settings;
 pub(crate) use image::{decode_image, encode_image};
+pub(crate) use outcome::{Mismatch, Outcome};
 
 use super::kafka_config::KafkaValues;
 use super::tier::TierHead;

@@ -1,7 +1,5 @@
 //! Computes the changes that a newer image requires of this broker. Does no I/O.
 
-use std::collections::BTreeSet;
-
 use headwater_log::PartitionKey;
 
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
@@ -54,27 +52,29 @@ impl Changes {
         // The feature level determines the producer limit.
         let same_defaults = before.topic_defaults() == after.topic_defaults()
             && (before.feature_level() >= KAFKA_LEVEL) == (after.feature_level() >= KAFKA_LEVEL);
-        let all_same = same_defaults && !images.have_peers_changed;
-        for topic in after.all_topics() {
-            match before.topic_by_id(topic.id) {
-                // Images share the allocation of an unchanged topic, so equal pointers mean that
-                // the topic has not changed.
-                Some(previous) if std::ptr::eq(previous, topic) && all_same => {}
-                previous => {
-                    let configured = previous.is_some_and(|previous| {
-                        let in_sync = (previous.min_in_sync(), topic.min_in_sync());
-                        !same_defaults || previous.config != topic.config || in_sync.0 != in_sync.1
-                    });
-                    if configured {
-                        changes.reconfigured_topics.push(topic.id);
-                        changes.has_topology_changed = true;
-                    }
-                    changes.diff_topic(&images, previous, topic);
-                }
+        // Other defaults or peers can affect any topic.
+        let topics: Vec<(Option<&Topic>, &Topic)> = if same_defaults && !images.have_peers_changed {
+            let changed = after.changed_topics(before);
+            changed
+                .filter_map(|it| Some((it.before, it.after?)))
+                .collect()
+        } else {
+            let all = after.all_topics();
+            all.map(|it| (before.topic_by_id(it.id), it)).collect()
+        };
+        for (previous, topic) in topics {
+            let configured = previous.is_some_and(|previous| {
+                let in_sync = (previous.min_in_sync(), topic.min_in_sync());
+                !same_defaults || previous.config != topic.config || in_sync.0 != in_sync.1
+            });
+            if configured {
+                changes.reconfigured_topics.push(topic.id);
+                changes.has_topology_changed = true;
             }
+            changes.diff_topic(&images, previous, topic);
         }
-        let is_deleted = |topic: &&Topic| after.topic_by_id(topic.id).is_none();
-        for topic in before.all_topics().filter(is_deleted) {
+        let deleted = after.changed_topics(before).filter(|it| it.after.is_none());
+        for topic in deleted.filter_map(|it| it.before) {
             changes.has_topology_changed = true;
             let mut partitions = topic.partitions.iter();
             if partitions.any(|partition| partition.replicas.contains(&own_id)) {
@@ -118,18 +118,14 @@ impl Changes {
         if since == 0 || revision <= since + 1 {
             return Vec::new();
         }
-        let already_deleted: BTreeSet<TopicId> =
-            before.deleted_topics().map(|(id, _)| id).collect();
         let is_deleted = |id| {
             self.deleted_topics
                 .iter()
                 .any(|(deleted, _)| *deleted == id)
         };
         after
-            .deleted_topics()
-            .filter(|(id, marker)| {
-                marker.pending_brokers.contains(own_id) && !already_deleted.contains(id)
-            })
+            .newly_deleted_topics(before)
+            .filter(|(_, marker)| marker.pending_brokers.contains(own_id))
             .map(|(id, _)| id)
             .filter(|id| !is_deleted(*id))
             .collect()

@@ -265,7 +265,7 @@ impl Draft {
             Err(Rejected::LastCopy {
                 broker,
                 topics: self.format_topic_names(&topics),
-                remedy,
+                remedy: remedy.into(),
             })
         }
     }
@@ -307,7 +307,7 @@ pub fn default_replacement(image: &Image, old: BrokerId) -> Option<BrokerId> {
 
 fn invalid(field: &'static str, given: BrokerId, allowed: &str) -> Rejected {
     Rejected::Invalid {
-        field,
+        field: field.into(),
         given: given.to_string(),
         allowed: allowed.to_owned(),
     }

@@ -65,7 +65,7 @@ impl Quorum {
         let is_transfer = kind == Campaign::Transfer;
         self.become_follower(None);
         self.reset_election_timer(context);
-        if self.rejoin.is_some() {
+        if self.rejoin.is_some() || self.image.is_diverged() {
             return;
         }
         let term = self.hard_state.term() + 1;

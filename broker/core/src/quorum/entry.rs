@@ -6,7 +6,7 @@ use prost::Message as _;
 
 use super::voters::Voters;
 use crate::metadata::{
-    Command, MetadataError, WireError, decode_command, unreadable, unsupported_version,
+    Command, MetadataError, Outcome, WireError, decode_command, unreadable, unsupported_version,
 };
 use crate::pb::quorum as pb;
 
@@ -37,19 +37,23 @@ pub(super) enum Payload {
     Noop,
     /// A membership change, effective from this entry on.
     Voters(Voters),
-    /// A command in its persisted form.
+    /// A command in its persisted form, below feature level 9.
     Command(Bytes),
+    /// A command's outcome in its persisted form.
+    Outcome(Bytes),
 }
 
 impl Entry {
     /// Creates the entry at `position`, chained to `previous_checksum`.
     pub(super) fn new(position: Position, previous_checksum: u32, payload: Payload) -> Entry {
-        let (command, voters) = match payload {
-            Payload::Noop => (None, None),
-            Payload::Voters(voters) => (None, Some(pb::Voters::from(&voters))),
-            Payload::Command(command) => (Some(command), None),
-        };
-        let payload = Bytes::from(pb::EntryPayload { command, voters }.encode_to_vec());
+        let mut message = pb::EntryPayload::default();
+        match payload {
+            Payload::Noop => {}
+            Payload::Voters(voters) => message.voters = Some((&voters).into()),
+            Payload::Command(command) => message.command = Some(command),
+            Payload::Outcome(outcome) => message.outcome = Some(outcome),
+        }
+        let payload = Bytes::from(message.encode_to_vec());
         Entry {
             term: position.term,
             checksum: checksum(position, previous_checksum, &payload),
@@ -77,6 +81,12 @@ impl Entry {
             .map(|command| decode_command(&command))
             .transpose()
             .map_err(decode_error)
+    }
+
+    /// Decodes the outcome, if the entry holds one.
+    pub(super) fn outcome(&self) -> Result<Option<Outcome>, MetadataError> {
+        let outcome = self.read()?.outcome.map(|bytes| Outcome::decode(&bytes));
+        outcome.transpose().map_err(decode_error)
     }
 
     /// Decodes the new voters, if the entry is a membership change.

@@ -73,7 +73,10 @@ impl Quorum {
                 .peer_timestamps
                 .get(&from)
                 .and_then(PeerTimestamps::echo_ms);
-            self.caught_up_ms = self.caught_up_ms.max(echo_ms);
+            self.commit_known_ms = self.commit_known_ms.max(echo_ms);
+        }
+        if self.image.is_diverged() {
+            self.send(context, from, self.hard_state.term(), Body::RequestSnapshot);
         }
         self.send_append_response(context, from, last, false);
         Ok(())
@@ -97,11 +100,14 @@ impl Quorum {
             // The log already contains the snapshot's last entry. Keep the log: the leader may
             // already have counted its later entries towards a majority.
             self.commit_index = self.commit_index.max(last.index);
+            if self.image.is_diverged() && last.index > self.applied_index {
+                self.hard_state.save()?;
+                self.log.replace_prefix(snapshot)?;
+                self.adopt_snapshot(snapshot, image);
+            }
         } else if last.index > self.commit_index {
             self.log.install(snapshot)?;
-            self.image = image.into();
-            self.applied_index = last.index;
-            self.commit_index = last.index;
+            self.adopt_snapshot(snapshot, image);
         }
         self.send_append_response(context, from, self.commit_index, false);
         Ok(())

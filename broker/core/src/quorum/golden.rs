@@ -59,6 +59,7 @@ fn messages_keep_their_bytes() {
             is_rejected: true,
         },
         Body::TimeoutNow,
+        Body::RequestSnapshot,
     ];
     let messages = bodies.map(|body| Message {
         term: 5,
@@ -73,6 +74,14 @@ fn messages_keep_their_bytes() {
 
 #[test]
 fn entry_payloads_keep_their_bytes() {
-    let payloads = entries().map(|entry| pb::Entry::from(&entry).payload.to_vec());
+    let outcome = Entry::new(
+        POSITION,
+        77,
+        Payload::Outcome(Bytes::from_static(b"outcome")),
+    );
+    let entries = entries().into_iter().chain([outcome]);
+    let payloads: Vec<_> = entries
+        .map(|it| pb::Entry::from(&it).payload.to_vec())
+        .collect();
     check("quorum.EntryPayload", &payloads, Vec::clone, <[u8]>::to_vec);
 }

@@ -5,12 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::entry::Payload;
 use super::message::Body;
 use super::peer_timestamps::PeerTimestamps;
+use super::propose::Speculation;
 use super::transfer::Transfer;
 use super::{Context, Quorum, Role};
 use crate::ids::BrokerId;
 use crate::limits::{
     QUORUM_APPEND_BYTES_MAX, QUORUM_HEARTBEAT_MS, QUORUM_INSTALL_MS, QUORUM_SESSION_MS,
 };
+use crate::metadata::MetadataError;
 
 /// The volatile state of a leader.
 pub(super) struct LeaderState {
@@ -20,8 +22,8 @@ pub(super) struct LeaderState {
     pub(super) followers: BTreeMap<BrokerId, Follower>,
     /// Time of the last proposal to fence or retire each broker.
     pub(super) removal_proposed_ms: BTreeMap<BrokerId, u64>,
-    /// Time of the last proposal to raise the feature level.
-    pub(super) level_upgrade_proposed_ms: Option<u64>,
+    /// The image after the last command that this leader appended.
+    pub(super) speculation: Option<Speculation>,
     pub(super) transfer: Option<Transfer>,
     /// The target of the last transfer that timed out, and the time of the timeout.
     pub(super) failed_transfer: Option<(BrokerId, u64)>,
@@ -38,6 +40,8 @@ pub(super) struct Follower {
     last_sent_ms: Option<u64>,
     /// Send time of a snapshot that is not yet acknowledged.
     snapshot_sent_ms: Option<u64>,
+    /// Send time of the last snapshot that the follower requested.
+    requested_snapshot_sent_ms: Option<u64>,
 }
 
 /// A voter's progress as seen by the leader.
@@ -82,7 +86,7 @@ impl Quorum {
             term_start_index: noop.index,
             followers: BTreeMap::new(),
             removal_proposed_ms: BTreeMap::new(),
-            level_upgrade_proposed_ms: None,
+            speculation: None,
             transfer: None,
             failed_transfer: None,
         });
@@ -121,6 +125,37 @@ impl Quorum {
         }
     }
 
+    /// Sends a snapshot to a follower whose image has diverged. It repeats its request until it has
+    /// one, so the request is ignored while this leader has committed entries left to apply.
+    pub(super) fn handle_snapshot_request(
+        &mut self,
+        context: &Context,
+        from: BrokerId,
+        term: u64,
+    ) -> Result<(), MetadataError> {
+        let is_ready = term == self.hard_state.term() && self.is_leader_up_to_date();
+        let Role::Leader(leader_state) = &mut self.role else {
+            return Ok(());
+        };
+        let is_due = |follower: &&mut Follower| {
+            let sent_ms = follower.requested_snapshot_sent_ms;
+            is_ready
+                && sent_ms.is_none_or(|ms| context.now_ms.saturating_sub(ms) >= QUORUM_INSTALL_MS)
+        };
+        if let Some(follower) = leader_state.followers.get_mut(&from).filter(is_due) {
+            follower.requested_snapshot_sent_ms = Some(context.now_ms);
+            let snapshot = self.log.snapshot(self.applied_index, &self.image)?;
+            self.send(context, from, term, Body::InstallSnapshot(snapshot));
+        }
+        Ok(())
+    }
+
+    /// Whether this broker leads, and its image includes every entry that any leader has committed.
+    pub(super) fn is_leader_up_to_date(&self) -> bool {
+        matches!(&self.role, Role::Leader(leader_state)
+            if self.applied_index >= self.commit_index.max(leader_state.term_start_index))
+    }
+
     /// Advances the commit index to the highest index that a majority has persisted, provided that
     /// this entry is from the current term. Entries of earlier terms could still be overwritten
     /// (section 5.4.2 of the Raft paper).
@@ -140,9 +175,9 @@ impl Quorum {
     }
 
     /// Sends missing entries and periodic heartbeats to all other brokers.
-    pub(super) fn replicate(&mut self, context: &Context) {
+    pub(super) fn replicate(&mut self, context: &Context) -> Result<(), MetadataError> {
         let Role::Leader(leader_state) = &self.role else {
-            return;
+            return Ok(());
         };
         let mut others: BTreeSet<BrokerId> = self.image.brokers().map(|broker| broker.id).collect();
         others.extend(self.log.voters().all());
@@ -156,15 +191,20 @@ impl Quorum {
         others.extend(leader_state.followers.keys().filter(is_alive));
         others.remove(&self.id);
         for to in others {
-            if let Some(body) = self.next_message_for(context, to) {
+            if let Some(body) = self.next_message_for(context, to)? {
                 self.send(context, to, self.hard_state.term(), body);
             }
         }
+        Ok(())
     }
 
-    fn next_message_for(&mut self, context: &Context, to: BrokerId) -> Option<Body> {
+    fn next_message_for(
+        &mut self,
+        context: &Context,
+        to: BrokerId,
+    ) -> Result<Option<Body>, MetadataError> {
         let Role::Leader(leader_state) = &mut self.role else {
-            return None;
+            return Ok(None);
         };
         let last = self.log.last();
         let follower = leader_state.followers.entry(to).or_insert(Follower {
@@ -175,6 +215,7 @@ impl Quorum {
             sent_commit_index: 0,
             last_sent_ms: None,
             snapshot_sent_ms: None,
+            requested_snapshot_sent_ms: None,
         });
         let now_ms = context.now_ms;
         let has_elapsed = |since_ms: Option<u64>, after_ms: u64| {
@@ -186,16 +227,15 @@ impl Quorum {
         let has_updates =
             follower.next_index <= last.index || follower.sent_commit_index < self.commit_index;
         if !heartbeat_due && (is_installing || !has_updates) {
-            return None;
+            return Ok(None);
         }
         follower.last_sent_ms = Some(now_ms);
         let previous = self.log.position(follower.next_index - 1);
         let previous = if is_installing { Some(last) } else { previous };
         let Some(previous) = previous else {
             follower.snapshot_sent_ms = Some(now_ms);
-            return Some(Body::InstallSnapshot(
-                self.log.snapshot(self.applied_index, &self.image),
-            ));
+            let snapshot = self.log.snapshot(self.applied_index, &self.image)?;
+            return Ok(Some(Body::InstallSnapshot(snapshot)));
         };
         let entries = self
             .log
@@ -204,10 +244,10 @@ impl Quorum {
             follower.next_index += entries.len() as u64;
             follower.sent_commit_index = self.commit_index;
         }
-        Some(Body::Append {
+        Ok(Some(Body::Append {
             prev_log: previous,
             entries,
             commit_index: self.commit_index,
-        })
+        }))
     }
 }

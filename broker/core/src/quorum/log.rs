@@ -105,6 +105,13 @@ impl Log {
         self.entries.get(self.slot(index)?)
     }
 
+    /// Returns the entries after `index`, which must not precede the snapshot.
+    pub(super) fn entries_after(&self, index: u64) -> &[Entry] {
+        let slot = self.slot(index + 1);
+        slot.and_then(|slot| self.entries.get(slot..))
+            .unwrap_or_default()
+    }
+
     /// Returns the position with this index, or `None` if it is before the snapshot or after the
     /// end.
     pub(super) fn position(&self, index: u64) -> Option<Position> {
@@ -233,19 +240,24 @@ impl Log {
             .collect()
     }
 
-    /// Builds a snapshot at `applied`, for a follower that needs compacted entries.
-    pub(super) fn snapshot(&self, applied: u64, image: &Image) -> Snapshot {
+    /// Builds a snapshot at `applied`, for a follower that needs compacted entries. Fails if the
+    /// image was corrupted in memory, so that the corruption neither spreads nor persists.
+    pub(super) fn snapshot(&self, applied: u64, image: &Image) -> Result<Snapshot, MetadataError> {
+        if !image.is_intact() {
+            let detail = "the image in memory does not match its digest".to_owned();
+            return Err(MetadataError::Diverged { detail });
+        }
         let is_applied = |(since, _): &&(u64, Voters)| *since <= applied;
         let voters = self.voters.iter().rev().find(is_applied);
         let entry = self.entry(applied);
-        Snapshot {
+        Ok(Snapshot {
             last: self
                 .position(applied)
                 .expect("applied entries are in the log"),
             checksum: entry.map_or(self.start_checksum, |entry| entry.checksum),
             voters: voters.map(|(_, voters)| voters.clone()).unwrap_or_default(),
             image: encode_image(image).into(),
-        }
+        })
     }
 
     /// Replaces the applied entries with a snapshot once the log is large enough.
@@ -260,22 +272,42 @@ impl Log {
         {
             return Ok(());
         }
-        let snapshot = self.snapshot(applied, image);
-        let first_retained = self
-            .slot(applied + 1)
-            .expect("the applied index is after the snapshot");
+        let snapshot = self.snapshot(applied, image)?;
         let bytes = pb::Snapshot::from(&snapshot).encode_to_vec();
-        let frames = self.encode_entries_from(first_retained);
+        let frames = self.encode_entries_from(self.slot_after(&snapshot));
         if self.file.compact(applied, &bytes, &frames)? {
-            self.entries.drain(..first_retained);
-            self.start = snapshot.last;
-            self.start_checksum = snapshot.checksum;
-            self.saved_count = self.entries.len();
-            self.file_entry_count = self.saved_count;
-            self.voters.retain(|(since, _)| *since > applied);
-            self.voters.insert(0, (applied, snapshot.voters));
+            self.start_at(&snapshot);
         }
         Ok(())
+    }
+
+    /// Replaces the entries that the leader's snapshot covers, and keeps the later ones. The
+    /// snapshot's last entry must be in this log.
+    pub(super) fn replace_prefix(&mut self, snapshot: &Snapshot) -> Result<(), MetadataError> {
+        let bytes = pb::Snapshot::from(snapshot).encode_to_vec();
+        let frames = self.encode_entries_from(self.slot_after(snapshot));
+        self.file
+            .replace(Format::Quorum, snapshot.last.index, &bytes, &frames)?;
+        self.start_at(snapshot);
+        Ok(())
+    }
+
+    fn slot_after(&self, snapshot: &Snapshot) -> usize {
+        self.slot(snapshot.last.index + 1)
+            .expect("the snapshot is after the log's start")
+    }
+
+    /// Drops the entries that a snapshot covers, after the file was rewritten without them.
+    fn start_at(&mut self, snapshot: &Snapshot) {
+        self.entries.drain(..self.slot_after(snapshot));
+        self.start = snapshot.last;
+        self.start_checksum = snapshot.checksum;
+        self.saved_count = self.entries.len();
+        self.file_entry_count = self.saved_count;
+        self.voters
+            .retain(|(since, _)| *since > snapshot.last.index);
+        self.voters
+            .insert(0, (snapshot.last.index, snapshot.voters.clone()));
     }
 
     #[cfg(test)]

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::entry::Payload;
+use super::entry::{Entry, Payload};
 use super::{Context, Quorum, Role, Voters};
 use crate::ids::BrokerId;
 use crate::lease;
@@ -11,7 +11,9 @@ use crate::limits::{
     QUORUM_ELECTION_TIMEOUT_MS_MAX, QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_SESSION_MS,
     QUORUM_VOTER_REPLACE_MS,
 };
-use crate::metadata::{AdminState, Broker, Command, EncodedCommand, SAFETY_LEVEL};
+use crate::metadata::{
+    AdminState, Broker, Command, EncodedCommand, Image, MetadataError, OUTCOMES_LEVEL, SAFETY_LEVEL,
+};
 
 impl Quorum {
     /// Returns the send time of this broker's latest message that the quorum has certainly
@@ -53,12 +55,14 @@ impl Quorum {
     pub(super) fn renew_lease(&mut self, context: &Context) {
         let is_valid = |ms: u64| !lease::is_expired(ms, context.now_ms);
         let is_current = match &self.role {
-            Role::Leader(leader_state) => self.commit_index >= leader_state.term_start_index,
+            Role::Leader(_) => self.is_leader_up_to_date(),
             Role::Follower | Role::Candidate(_) => self.caught_up_ms.is_some_and(is_valid),
         };
         let may_renew =
             self.lease_renewed_at_ms.is_some_and(is_valid) || (is_current && self.is_unfenced());
-        self.lease_renewed_at_ms = self.session_renewed_at_ms(context).filter(|_| may_renew);
+        self.lease_renewed_at_ms = self
+            .session_renewed_at_ms(context)
+            .filter(|_| may_renew && !self.image.is_diverged());
     }
 
     /// Whether this broker is unfenced in the image, and no entry that is still uncommitted would
@@ -66,11 +70,18 @@ impl Quorum {
     ///
     /// A fenced broker requests unfencing only after it has stopped leading its partitions.
     fn is_unfenced(&self) -> bool {
-        let mut pending = (self.applied_index + 1..).map_while(|index| self.log.entry(index));
-        self.image.broker(self.id).is_some_and(|broker| !broker.fenced)
-            && !pending.any(|entry| {
-                matches!(entry.command(), Ok(Some(Command::FenceBroker(it))) if it.broker == self.id)
-            })
+        let fences = |entry: &Entry| {
+            matches!(entry.command(), Ok(Some(Command::FenceBroker(it))) if it.broker == self.id)
+                || matches!(entry.outcome(), Ok(Some(outcome)) if outcome.fences(self.id))
+        };
+        self.image
+            .broker(self.id)
+            .is_some_and(|broker| !broker.fenced)
+            && !self
+                .log
+                .entries_after(self.applied_index)
+                .iter()
+                .any(fences)
     }
 
     /// Returns a time T such that every entry committed before T is applied on this broker.
@@ -80,7 +91,8 @@ impl Quorum {
     /// the time at which it had caught up.
     pub(super) fn fresh_as_of_ms(&self, context: &Context) -> Option<u64> {
         match &self.role {
-            Role::Leader(leader_state) if self.commit_index < leader_state.term_start_index => None,
+            _ if self.image.is_diverged() => None,
+            Role::Leader(_) if !self.is_leader_up_to_date() => None,
             Role::Leader(_) => self.confirmed_ms(context),
             Role::Follower | Role::Candidate(_) => self
                 .caught_up_ms?
@@ -88,9 +100,9 @@ impl Quorum {
         }
     }
 
-    pub(super) fn maintain_leadership(&mut self, context: &Context) {
+    pub(super) fn maintain_leadership(&mut self, context: &Context) -> Result<(), MetadataError> {
         let Role::Leader(leader_state) = &self.role else {
-            return;
+            return Ok(());
         };
         let confirmed_ms = self.confirmed_ms(context).unwrap_or(0);
         let voters = self.log.voters();
@@ -105,47 +117,51 @@ impl Quorum {
             context.now_ms.saturating_sub(confirmed_ms) > QUORUM_ELECTION_TIMEOUT_MS_MAX;
         if has_lost_majority || (is_removed && !is_transferring) {
             self.become_follower(None);
-            return self.reset_election_timer(context);
+            self.reset_election_timer(context);
+            return Ok(());
         }
-        if !is_term_and_config_committed || is_transferring {
-            return;
+        if !is_term_and_config_committed || is_transferring || self.has_backlog() {
+            return Ok(());
         }
         if let Some(voters) = self.next_voters(context) {
             self.log
                 .push(self.hard_state.term(), Payload::Voters(voters));
         }
-        self.fence_and_retire_brokers(context);
-        self.raise_to_safety_level(context);
+        self.fence_and_retire_brokers(context)?;
+        self.raise_feature_level()
     }
 
-    /// Proposes the upgrade to [`SAFETY_LEVEL`] once all brokers of a multi-broker cluster support
-    /// it. No client request triggers the upgrade to this feature level, so the leader has to
-    /// propose it.
-    fn raise_to_safety_level(&mut self, context: &Context) {
-        let Role::Leader(leader_state) = &mut self.role else {
-            return;
+    /// Raises a multi-broker cluster to [`SAFETY_LEVEL`] or [`OUTCOMES_LEVEL`] once all its brokers
+    /// support that. No client request triggers these upgrades, so the leader has to propose them.
+    fn raise_feature_level(&mut self) -> Result<(), MetadataError> {
+        let due_level = |image: &Image| {
+            let is_due = |level: &u32| {
+                image.feature_level() < *level
+                    && image.brokers().nth(1).is_some()
+                    && image.supports_feature_level(*level)
+            };
+            [OUTCOMES_LEVEL, SAFETY_LEVEL].into_iter().find(is_due)
         };
-        let (image, level) = (&self.image, SAFETY_LEVEL);
-        let has_expired = |ms: u64| context.now_ms.saturating_sub(ms) >= QUORUM_SESSION_MS;
-        let is_due = image.feature_level() < level
-            && leader_state
-                .level_upgrade_proposed_ms
-                .is_none_or(has_expired)
-            && image.brokers().count() > 1
-            && image.brokers().all(|it| it.feature_level_max >= level);
-        if is_due {
-            leader_state.level_upgrade_proposed_ms = Some(context.now_ms);
-            let command = Command::RaiseFeatureLevel { level };
-            let command = EncodedCommand::encode(&command, image)
-                .expect("the command is small and supported");
-            self.log
-                .push(self.hard_state.term(), Payload::Command(command.into()));
+        // Uncommitted entries may already raise the level, or register an older broker.
+        if let Some(level) = due_level(&self.image)
+            && self
+                .speculative_image()?
+                .is_some_and(|image| due_level(&image) == Some(level))
+        {
+            self.append_own_command(&Command::RaiseFeatureLevel { level })?;
         }
+        Ok(())
+    }
+
+    fn append_own_command(&mut self, command: &Command) -> Result<(), MetadataError> {
+        let command = EncodedCommand::encode(command, &self.image);
+        self.append_command(command.expect("the command is small and supported"))?;
+        Ok(())
     }
 
     /// Proposes to fence brokers whose session has expired, and to retire decommissioned brokers
     /// that no longer hold replicas or vote.
-    fn fence_and_retire_brokers(&mut self, context: &Context) {
+    fn fence_and_retire_brokers(&mut self, context: &Context) -> Result<(), MetadataError> {
         let voters = self.log.voters();
         let command_for = |broker: &Broker| {
             let may_lead = broker.id != self.id && !broker.fenced;
@@ -160,20 +176,17 @@ impl Quorum {
         };
         let commands: Vec<(BrokerId, Command)> =
             self.image.brokers().filter_map(command_for).collect();
-        let Role::Leader(leader_state) = &mut self.role else {
-            return;
-        };
         for (broker, command) in commands {
+            let Role::Leader(leader_state) = &mut self.role else {
+                break;
+            };
             let proposed_ms = leader_state.removal_proposed_ms.entry(broker).or_insert(0);
-            if context.now_ms.saturating_sub(*proposed_ms) < QUORUM_SESSION_MS {
-                continue;
+            if context.now_ms.saturating_sub(*proposed_ms) >= QUORUM_SESSION_MS {
+                *proposed_ms = context.now_ms;
+                self.append_own_command(&command)?;
             }
-            *proposed_ms = context.now_ms;
-            let command = EncodedCommand::encode(&command, &self.image)
-                .expect("the command is small and supported");
-            self.log
-                .push(self.hard_state.term(), Payload::Command(command.into()));
         }
+        Ok(())
     }
 
     fn is_session_expired(&self, context: &Context, broker: &Broker) -> bool {

@@ -48,6 +48,8 @@ pub(super) enum Body {
     /// Instructs the receiver to campaign immediately. Sent only to brokers that support feature
     /// level 7.
     TimeoutNow,
+    /// Requests the leader's snapshot, because the sender's image has diverged.
+    RequestSnapshot,
 }
 
 /// An encoded image and its position in the log.
@@ -91,6 +93,7 @@ impl Message {
                 commit_index: *committed,
             }),
             Body::TimeoutNow => Kind::TimeoutNow(pb::TimeoutNow {}),
+            Body::RequestSnapshot => Kind::SnapshotRequest(pb::SnapshotRequest {}),
             Body::InstallSnapshot(snapshot) => Kind::InstallSnapshot(snapshot.into()),
             Body::AppendResponse {
                 match_index,
@@ -137,6 +140,7 @@ impl Message {
                 commit_index: append.commit_index,
             },
             Kind::TimeoutNow(pb::TimeoutNow {}) => Body::TimeoutNow,
+            Kind::SnapshotRequest(pb::SnapshotRequest {}) => Body::RequestSnapshot,
             Kind::InstallSnapshot(snapshot) => Body::InstallSnapshot(snapshot.into()),
             Kind::AppendResponse(response) => Body::AppendResponse {
                 match_index: response.match_index,

@@ -1,9 +1,11 @@
 //! Raft consensus on the metadata, as a function of time, messages and a disk.
 //!
-//! The leader appends each [`Command`] to a log that all brokers replicate. An entry is committed
-//! once a majority of the [`Voters`] has it on disk, and each broker then applies it to its own
-//! [`Image`]. Rejected commands are in the log too and change nothing, so every broker derives each
-//! command's result itself.
+//! The leader runs each [`Command`] and appends its outcome to a log that all brokers replicate: the
+//! changes, the result, and a digest of the new image. An entry is committed once a majority of the
+//! [`Voters`] has it on disk. Each broker then applies the changes to its own [`Image`] and compares
+//! the digest. Rejections are entries too, so that they are reported only after the entries that
+//! caused them are committed. Below feature level 9 the log holds the commands, and every broker
+//! runs them.
 //!
 //! ```text
 //!   start        applied = committed            end
@@ -26,6 +28,7 @@
 //! `docs/format/metadata.md` describes the files. `tests/` runs a cluster on faulty disks and
 //! networks.
 
+mod apply;
 mod election;
 mod entry;
 mod follower;
@@ -37,6 +40,7 @@ mod log;
 mod maintenance;
 mod message;
 mod peer_timestamps;
+mod propose;
 mod rejoin;
 mod survivor;
 #[cfg(test)]
@@ -49,9 +53,10 @@ use std::sync::Arc;
 
 use headwater_log::Disk;
 
+pub use self::apply::Divergence;
 use self::election::Candidate;
 pub use self::entry::Position;
-use self::entry::{Payload, decode_error};
+use self::entry::decode_error;
 use self::hard_state::HardState;
 use self::leader::LeaderState;
 pub use self::leader::Progress;
@@ -62,7 +67,7 @@ use self::peer_timestamps::PeerTimestamps;
 use self::rejoin::Rejoin;
 pub use self::survivor::Survivor;
 pub use self::voters::Voters;
-use crate::ids::BrokerId;
+use crate::ids::{BrokerId, StorageId};
 use crate::metadata::{
     Applied, Command, EncodedCommand, Image, LocalBackend, MetadataError, Rejected, decode_image,
 };
@@ -132,6 +137,8 @@ pub struct Status {
     pub fresh_as_of_ms: Option<u64>,
     /// Progress of every current or former voter. Empty unless this broker is the leader.
     pub progress: BTreeMap<BrokerId, Progress>,
+    /// The last time since the broker started that its image differed from the leader's.
+    pub divergence: Option<Divergence>,
 }
 
 /// One broker's Raft node.
@@ -154,8 +161,11 @@ pub struct Quorum {
     peer_timestamps: BTreeMap<BrokerId, PeerTimestamps>,
     /// The leader's echo in the latest append that brought this broker up to the leader's commit
     /// index. An echo is the local send time of one of this broker's own messages, so the broker
-    /// was caught up at or after this time.
+    /// knew the commit index at or after this time.
+    commit_known_ms: Option<u64>,
+    /// The value of `commit_known_ms` when all committed entries were last applied.
     caught_up_ms: Option<u64>,
+    divergence: Option<Divergence>,
     /// Set if this broker's log or vote was damaged, until it has caught up with the leader.
     /// Meanwhile it neither votes nor campaigns.
     rejoin: Option<Rejoin>,
@@ -221,7 +231,9 @@ impl Quorum {
             election_timer_start_ms: 0,
             election_timeout_ms: 0,
             peer_timestamps: BTreeMap::new(),
+            commit_known_ms: None,
             caught_up_ms: None,
+            divergence: None,
             rejoin: None,
             last_confirmed_ms: None,
             lease_renewed_at_ms: None,
@@ -246,9 +258,14 @@ impl Quorum {
         for broker in self.image.brokers() {
             addresses.insert(broker.storage, broker.addresses.get(listener).cloned());
         }
-        for entry in (self.applied_index + 1..).map_while(|index| self.log.entry(index)) {
+        for entry in self.log.entries_after(self.applied_index) {
             if let Ok(Some(Command::RegisterBroker(mut broker))) = entry.command() {
                 addresses.insert(broker.storage, broker.addresses.remove(listener));
+            } else if let Ok(Some(outcome)) = entry.outcome() {
+                addresses.extend(outcome.changed_brokers().filter_map(|broker| {
+                    let storage = StorageId::from_slice(&broker.storage)?;
+                    Some((storage, broker.addresses.get(listener).cloned()))
+                }));
             }
         }
         addresses.into_values().flatten().collect()
@@ -264,6 +281,7 @@ impl Quorum {
             lease_renewed_at_ms: self.lease_renewed_at_ms,
             fresh_as_of_ms: self.fresh_as_of_ms(context),
             progress: self.progress(context),
+            divergence: self.divergence,
         }
     }
 
@@ -283,44 +301,23 @@ impl Quorum {
         for input in inputs {
             match input {
                 Input::Message { from, message } => self.receive(context, from, message)?,
-                Input::Propose { ticket, command } => self.propose(ticket, command),
+                Input::Propose { ticket, command } => self.propose(ticket, command)?,
             }
         }
         match &self.role {
-            Role::Leader(_) => self.maintain_leadership(context),
+            Role::Leader(_) => self.maintain_leadership(context)?,
             Role::Follower | Role::Candidate(_) => self.campaign_if_due(context),
         }
         self.hard_state.save()?;
         self.log.save()?;
         self.advance_commit_index();
-        self.apply_committed()?;
+        self.apply_committed(context)?;
         self.finish_rejoin()?;
-        self.replicate(context);
+        self.replicate(context)?;
         self.send_timeout_now(context);
         self.last_confirmed_ms = self.last_confirmed_ms.max(self.confirmed_ms(context));
         self.renew_lease(context);
         Ok(std::mem::take(&mut self.outputs))
-    }
-
-    fn propose(&mut self, ticket: Ticket, command: EncodedCommand) {
-        self.outputs.push(match &self.role {
-            // Accept no proposals during a leadership transfer, or the target could never catch up.
-            // The proposer retries.
-            Role::Leader(leader_state) if leader_state.transfer.is_some() => Output::NotLeader {
-                ticket,
-                leader: None,
-            },
-            Role::Leader(_) => Output::Appended {
-                ticket,
-                position: self
-                    .log
-                    .push(self.hard_state.term(), Payload::Command(command.into())),
-            },
-            Role::Follower | Role::Candidate(_) => Output::NotLeader {
-                ticket,
-                leader: self.leader,
-            },
-        });
     }
 
     fn receive(
@@ -352,6 +349,7 @@ impl Quorum {
                     self.handle_vote_request(context, from, term, last, is_pre_vote);
                 }
             }
+            Body::RequestSnapshot => self.handle_snapshot_request(context, from, term)?,
             Body::TimeoutNow => self.receive_timeout_now(context, from, term),
             Body::Vote {
                 is_granted,
@@ -380,28 +378,6 @@ impl Quorum {
             } => self.handle_append_response(context, from, term, match_index, is_rejected),
         }
         Ok(())
-    }
-
-    /// Applies all committed entries to the image.
-    fn apply_committed(&mut self) -> Result<(), MetadataError> {
-        while self.applied_index < self.commit_index {
-            let index = self.applied_index + 1;
-            let entry = self
-                .log
-                .entry(index)
-                .expect("committed entries are in the log");
-            let position = Position {
-                term: entry.term,
-                index,
-            };
-            let result = match entry.command()? {
-                Some(command) => Some(Arc::make_mut(&mut self.image).apply(&command)),
-                None => None,
-            };
-            self.outputs.push(Output::Committed { position, result });
-            self.applied_index = index;
-        }
-        self.log.compact_if_needed(self.applied_index, &self.image)
     }
 
     /// Advances to a later term, with no vote cast yet.

@@ -60,9 +60,10 @@ impl PeerTimestamps {
     /// that echo, and only responses make the leader postpone fencing the peer.
     pub(super) fn echo_for(&self, body: &Body) -> u64 {
         match body {
-            Body::RequestVote { .. } | Body::Vote { .. } | Body::AppendResponse { .. } => {
-                self.peer_sent_ms
-            }
+            Body::RequestVote { .. }
+            | Body::Vote { .. }
+            | Body::AppendResponse { .. }
+            | Body::RequestSnapshot => self.peer_sent_ms,
             Body::Append { .. } | Body::InstallSnapshot(_) | Body::TimeoutNow => {
                 self.peer_response_sent_ms
             }

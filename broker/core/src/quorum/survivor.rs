@@ -18,6 +18,8 @@ pub struct Survivor {
     /// The result of applying every entry in the log, including any uncommitted ones, because the
     /// commit index is not persisted.
     pub image: Image,
+    /// The first entry that does not match the image. It and all later entries are not applied.
+    pub diverged_at: Option<u64>,
     /// The last entry of the log.
     pub last: Position,
     /// The newest configuration in the log.
@@ -31,16 +33,18 @@ pub struct Survivor {
 impl Survivor {
     /// Reads the log in the same way as broker startup, which truncates an incomplete last entry.
     pub fn open(disk: Arc<dyn Disk>) -> Result<Survivor, MetadataError> {
-        let (log, mut image) = Log::open(disk.clone())?;
-        let indexes = log.start().index + 1..=log.last().index;
-        for entry in indexes.filter_map(|index| log.entry(index)) {
-            if let Some(command) = entry.command()? {
-                // The log also contains commands that the image rejects, so errors are ignored.
-                drop(image.apply(&command));
+        let (log, image) = Log::open(disk.clone())?;
+        let (mut image, mut diverged_at) = (Arc::new(image), None);
+        let start = log.start().index;
+        for (index, entry) in (start + 1..).zip(log.entries_after(start)) {
+            if entry.apply(&mut image)?.is_err() {
+                diverged_at = Some(index);
+                break;
             }
         }
         Ok(Survivor {
-            image,
+            image: Arc::unwrap_or_clone(image),
+            diverged_at,
             last: log.last(),
             voters: log.voters().clone(),
             is_rejoining: rejoin::is_rejoining(&*disk)?,

@@ -7,6 +7,7 @@
 
 mod cluster;
 mod membership;
+mod outcomes;
 
 use std::collections::BTreeSet;
 
@@ -187,7 +188,10 @@ fn a_split_vote_does_not_cost_a_second_timeout() {
 fn the_image_of_another_cluster_is_not_installed() {
     let mut local = bootstrapped(&SimDisk::new(1), 1);
     let other = bootstrapped(&SimDisk::new(2), 2);
-    let mut snapshot = other.log.snapshot(other.applied_index, other.image());
+    let mut snapshot = other
+        .log
+        .snapshot(other.applied_index, other.image())
+        .unwrap();
     snapshot.last = Position { term: 9, index: 99 };
     let message = Message {
         term: 9,

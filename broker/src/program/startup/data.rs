@@ -274,7 +274,7 @@ fn open_all(
     };
     let started = Instant::now();
     reconciler.start(&mut replicas, &storage, image, last_run.clean_shutdown)?;
-    replicas.update_gauges(&reconciler, true);
+    replicas.update_gauges(&reconciler);
     // Confirming the incarnation clears the recorded state of the previous run, so it must come
     // after the recovery that depends on that state.
     identity.confirm_registration(incarnation, broker_id)?;

@@ -38,7 +38,7 @@ impl ClusterService for Service {
             feature_level: image.feature_level() as i32,
             default_namespace: self.broker.default_namespace().to_owned(),
             batch_bytes_max: MESSAGE_BYTES_MAX as i64,
-            topics: image.topics().count() as i32,
+            topics: image.topic_count() as i32,
             partitions: partition_count as i32,
             brokers: image.brokers().count() as i32,
             partitions_moving: moving.count() as i32,

@@ -101,6 +101,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::NodeNameTaken
         | Reason::NotTheFirstStorage
         | Reason::NotRestoredFrom
+        | Reason::ChangeFailed
         | Reason::NotServing
         | Reason::WrongStorage
         | Reason::DiskNotEmpty

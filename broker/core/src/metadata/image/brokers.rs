@@ -168,9 +168,9 @@ impl Image {
     fn check_new_broker(&self, register: &RegisterBroker) -> Result<BrokerId, Rejected> {
         if self.brokers.len() + self.retired_brokers.len() >= BROKERS_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "brokers",
+                what: "brokers".into(),
                 limit: BROKERS_MAX as u64,
-                remedy: "use another cluster; ids of brokers are never reused",
+                remedy: "use another cluster; ids of brokers are never reused".into(),
             });
         }
         match self.cluster {
@@ -193,9 +193,9 @@ impl Image {
         let partitions = self.all_topics().map(|topic| topic.partitions.len());
         if self.brokers.is_empty() && partitions.sum::<usize>() > BROKER_PARTITIONS_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "partitions on one broker",
+                what: "partitions on one broker".into(),
                 limit: BROKER_PARTITIONS_MAX as u64,
-                remedy: "restore fewer topics",
+                remedy: "restore fewer topics".into(),
             });
         }
         Ok(())
@@ -320,7 +320,7 @@ fn is_host_and_port(text: &str) -> bool {
 
 pub(super) fn invalid(field: &'static str, given: &str, allowed: &str) -> Rejected {
     Rejected::Invalid {
-        field,
+        field: field.into(),
         given: given.to_owned(),
         allowed: allowed.to_owned(),
     }

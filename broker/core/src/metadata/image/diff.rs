@@ -1,10 +1,11 @@
-//! The differences between two images, and the index that is maintained from them.
+//! The differences between two images, and the derived fields that are maintained from them.
 
 use std::sync::Arc;
 
 use super::Image;
 use crate::ids::TopicId;
 use crate::metadata::entities::{DeletedTopic, Partition, Topic};
+use crate::metadata::wire::Digest;
 
 /// A topic that differs between two images. At least one side is set, and both have the same id.
 #[derive(Clone, Copy, Debug)]
@@ -16,6 +17,10 @@ pub struct TopicChange<'a> {
 }
 
 impl<'a> TopicChange<'a> {
+    pub fn id(self) -> TopicId {
+        self.after.or(self.before).expect("one side is set").id
+    }
+
     /// Returns the index, old state and new state of each partition that differs.
     pub fn partitions(
         self,
@@ -74,6 +79,9 @@ impl Image {
 
     /// Updates the derived fields, which must still be those of `before`.
     pub(in crate::metadata) fn update_derived(&mut self, before: &Image) {
+        let mut digest = self.entity_digest;
+        digest.update(before, self);
+        self.entity_digest = digest;
         for (name, _, topic) in self.topics.changes_since(&before.topics) {
             if topic.is_some_and(|it| it.partitions.iter().any(Partition::is_unsettled)) {
                 self.unsettled.insert(name.clone(), ());
@@ -87,7 +95,15 @@ impl Image {
     pub(in crate::metadata) fn rebuild_derived(&mut self) {
         let empty = Image::default();
         self.unsettled.clone_from(&empty.unsettled);
+        self.entity_digest = empty.entity_digest;
         self.update_derived(&empty);
+    }
+
+    /// Whether the digest still matches the contents. Visits the whole image.
+    pub(crate) fn is_intact(&self) -> bool {
+        let mut digest = Digest::default();
+        digest.update(&Image::default(), self);
+        digest == self.entity_digest
     }
 }
 

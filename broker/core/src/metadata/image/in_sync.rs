@@ -18,9 +18,9 @@ impl Image {
     pub(super) fn alter_isr(&mut self, change: &AlterIsr) -> Result<IsrChangeResults, Rejected> {
         if change.changes.len() > IN_SYNC_CHANGES_PER_COMMAND_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "ISR changes in one command",
+                what: "ISR changes in one command".into(),
                 limit: IN_SYNC_CHANGES_PER_COMMAND_MAX as u64,
-                remedy: "send several commands",
+                remedy: "send several commands".into(),
             });
         }
         let (live, durability) = (self.live_brokers(), self.default_durability());

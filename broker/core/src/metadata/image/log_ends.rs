@@ -25,9 +25,9 @@ impl Image {
     pub(super) fn report_log_ends(&mut self, report: &ReportLogEnds) -> Result<Applied, Rejected> {
         if report.ends.len() > LOG_ENDS_PER_COMMAND_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "log ends in one command",
+                what: "log ends in one command".into(),
                 limit: LOG_ENDS_PER_COMMAND_MAX as u64,
-                remedy: "send several commands",
+                remedy: "send several commands".into(),
             });
         }
         // Rejects a report from an earlier registration.

@@ -300,9 +300,9 @@ pub(super) fn check_command_size(partition_count: usize) -> Result<(), Rejected>
         return Ok(());
     }
     Err(Rejected::LimitExceeded {
-        what: "moves in one command",
+        what: "moves in one command".into(),
         limit: MOVES_PER_COMMAND_MAX as u64,
-        remedy: "send several commands",
+        remedy: "send several commands".into(),
     })
 }
 

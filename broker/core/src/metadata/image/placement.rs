@@ -1,5 +1,5 @@
-//! Replica placement. It is part of applying commands, so a different rule needs a new feature
-//! level.
+//! Replica placement. Below feature level 9 every broker computes it, so the rules of those levels
+//! are frozen.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -249,8 +249,8 @@ pub(super) fn replica_brokers(partitions: &[Partition]) -> impl Iterator<Item = 
 
 pub(super) fn too_many_partitions() -> Rejected {
     Rejected::LimitExceeded {
-        what: "partitions on one broker",
+        what: "partitions on one broker".into(),
         limit: BROKER_PARTITIONS_MAX as u64,
-        remedy: "delete topics, add brokers, or request fewer partitions",
+        remedy: "delete topics, add brokers, or request fewer partitions".into(),
     }
 }

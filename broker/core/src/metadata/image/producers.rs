@@ -76,9 +76,9 @@ impl Image {
                 Ok(Some(name.clone()))
             }
             _ => Err(Rejected::LimitExceeded {
-                what: "named producers",
+                what: "named producers".into(),
                 limit: NAMED_PRODUCERS_MAX as u64,
-                remedy: "reuse names, or omit the name to get a new producer id",
+                remedy: "reuse names, or omit the name to get a new producer id".into(),
             }),
         }
     }
@@ -87,9 +87,9 @@ impl Image {
     fn take_producer_ids(&mut self, count: u32) -> Result<ProducerId, Rejected> {
         let Some(next) = self.next_producer_id.0.checked_add(i64::from(count)) else {
             return Err(Rejected::LimitExceeded {
-                what: "producer ids",
+                what: "producer ids".into(),
                 limit: i64::MAX as u64,
-                remedy: "use another cluster; ids of producers are never reused",
+                remedy: "use another cluster; ids of producers are never reused".into(),
             });
         };
         self.next_producer_id = ProducerId(next);

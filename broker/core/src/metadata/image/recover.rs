@@ -7,7 +7,7 @@ use crate::ids::BrokerId;
 use crate::limits::{RECOVERY_BROKER_ID_GAP, RECOVERY_GAP, RECOVERY_LEADER_EPOCH_GAP};
 use crate::metadata::entities::AdminState;
 use crate::metadata::rejected::Rejected;
-use crate::metadata::shared_map::SharedMap;
+use crate::shared_map::SharedMap;
 
 impl Image {
     /// Retires every other broker and makes `survivor` the only replica of every partition. Each

@@ -79,9 +79,9 @@ impl Image {
     pub(super) fn report_replicas(&mut self, report: &ReportReplicas) -> Result<Applied, Rejected> {
         if report.conditions.len() > REPLICA_REPORTS_PER_COMMAND_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "replicas in one command",
+                what: "replicas in one command".into(),
                 limit: REPLICA_REPORTS_PER_COMMAND_MAX as u64,
-                remedy: "send several commands",
+                remedy: "send several commands".into(),
             });
         }
         // Called only for its error, which rejects a report from an earlier registration of the

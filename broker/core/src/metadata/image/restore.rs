@@ -118,9 +118,13 @@ impl Image {
         if head.start > head.end || head.leader_epoch.0 > COUNTER_MAX / 2 {
             return false;
         }
+        let old = partition.clone();
         let min_epoch = LeaderEpoch(head.leader_epoch.0 + 1);
         partition.leader_epoch = partition.leader_epoch.max(min_epoch);
         partition.tier = Some(head);
+        let new = partition.clone();
+        self.entity_digest
+            .replace_partition(key, Some(&old), Some(&new));
         true
     }
 }

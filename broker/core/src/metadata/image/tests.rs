@@ -220,6 +220,7 @@ fn repeating_a_registration_updates_only_the_addresses() {
     assert_eq!(registered.led_partitions, []);
     expected.revision = image.revision;
     expected.brokers.get_mut(&BrokerId(1)).unwrap().addresses = addresses_with_port(7750);
+    expected.rebuild_derived();
     assert_eq!(image, expected);
 }
 

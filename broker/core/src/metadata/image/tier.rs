@@ -21,9 +21,9 @@ impl Image {
     ) -> Result<TierHeadResults, Rejected> {
         if commit.heads.len() > TIER_HEADS_PER_COMMAND_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "tier heads in one command",
+                what: "tier heads in one command".into(),
                 limit: TIER_HEADS_PER_COMMAND_MAX as u64,
-                remedy: "send several commands",
+                remedy: "send several commands".into(),
             });
         }
         let (mut committed, mut rejected) = (Vec::new(), Vec::new());

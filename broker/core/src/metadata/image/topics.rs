@@ -134,9 +134,9 @@ impl Image {
         }
         if self.topics.len() >= TOPICS_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "topics",
+                what: "topics".into(),
                 limit: TOPICS_MAX as u64,
-                remedy: "delete some, or use more partitions instead of more topics",
+                remedy: "delete some, or use more partitions instead of more topics".into(),
             });
         }
         Ok(())
@@ -152,9 +152,9 @@ impl Image {
             .map(|topic| topic.config.kafka.long_bytes());
         if topic_bytes > 0 && topic_bytes + others.sum::<usize>() > KAFKA_LONG_VALUES_BYTES_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "bytes in lists of throttled replicas",
+                what: "bytes in lists of throttled replicas".into(),
                 limit: KAFKA_LONG_VALUES_BYTES_MAX as u64,
-                remedy: "delete these settings from some topics",
+                remedy: "delete these settings from some topics".into(),
             });
         }
         Ok(())
@@ -292,9 +292,9 @@ impl Image {
     fn check_deleted_topic_limits(&self, head_count: usize) -> Result<(), Rejected> {
         if self.deleted_topics.len() >= DELETED_TOPICS_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "topics whose deletion is still in progress",
+                what: "topics whose deletion is still in progress".into(),
                 limit: DELETED_TOPICS_MAX as u64,
-                remedy: "bring back the brokers that hold replicas of them, and the tier",
+                remedy: "bring back the brokers that hold replicas of them, and the tier".into(),
             });
         }
         // A topic without tier heads cannot exceed the limit, so the total is computed only if it
@@ -306,9 +306,10 @@ impl Image {
         };
         if head_count > 0 && head_counts().sum::<usize>() + head_count > DELETED_TOPIC_HEADS_MAX {
             return Err(Rejected::LimitExceeded {
-                what: "partitions of deleted topics that are in the tier",
+                what: "partitions of deleted topics that are in the tier".into(),
                 limit: DELETED_TOPIC_HEADS_MAX as u64,
-                remedy: "restore access to the object store, so that their objects can be deleted",
+                remedy: "restore access to the object store, so that their objects can be deleted"
+                    .into(),
             });
         }
         Ok(())

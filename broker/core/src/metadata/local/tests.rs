@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use headwater_log::sim::{Fault, SimDisk, SimOp, Survival};
 use headwater_record::{LeaderEpoch, Offset};
-use prost::Message as _;
 
 use super::*;
 use crate::ids::{BrokerId, PartitionIdx};
@@ -375,7 +374,13 @@ fn the_error_reports_where_the_damage_starts() {
     disk.corrupt(Path::new(LOG), last, 0);
     let message = assert_open_fails(&disk, LOG);
     let bytes = log(&disk);
-    let message_bytes = encode_command(&register(1, &[1, 2])).len();
+    let mut image = Image::default();
+    let outcomes = commands(0).into_iter().map(|command| {
+        let decision = Decision::new(&image, &command);
+        image = decision.image;
+        decision.outcome.unwrap().len()
+    });
+    let message_bytes = *outcomes.collect::<Vec<_>>().last().unwrap();
     let frame = bytes.len() - FRAME_HEADER_BYTES - message_bytes;
     let expected =
         format!("metadata/log is damaged at byte {frame}: a frame's CRC-32C differs; {REMEDY}");
@@ -426,7 +431,9 @@ fn a_torn_write_above_the_mark_is_truncated_and_reported() {
     let image = populated(&disk, 1).image().clone();
     let intact = log(&disk);
     let mut next = Vec::new();
-    let message = encode_command(&allocate_producer_ids(7));
+    let message = Decision::new(&image, &allocate_producer_ids(7))
+        .outcome
+        .unwrap();
     push_frame(&mut next, image.next_revision().0, &message);
     for len in 1..next.len() {
         let torn = disk.snapshot();
@@ -456,19 +463,14 @@ fn a_torn_write_above_the_mark_is_truncated_and_reported() {
 
 #[test]
 fn a_newer_version_is_an_error_and_is_not_truncated() {
-    #[derive(Clone, PartialEq, prost::Message)]
-    struct FutureEnvelope {
-        #[prost(uint32, tag = "1")]
-        feature_level: u32,
-    }
     let disk = SimDisk::new(1);
     let image = populated(&disk, 1).image().clone();
     let mut bytes = log(&disk);
-    let message = FutureEnvelope { feature_level: 9 }.encode_to_vec();
+    let message = Outcome::encode(&image, &Image::empty_at(10), &Ok(Applied::NoChange));
     push_frame(&mut bytes, image.next_revision().0, &message);
     disk.put(Path::new(LOG), &bytes);
-    let expected = "metadata/log was written by a newer version: feature level 9, this one knows \
-                    up to 8; start that version or a newer one";
+    let expected = "metadata/log was written by a newer version: feature level 10, this one knows \
+                    up to 9; start that version or a newer one";
     assert_eq!(open(&disk).unwrap_err().to_string(), expected);
     assert_eq!(log(&disk), bytes);
 }

@@ -1,7 +1,7 @@
 //! Parses and validates a metadata log.
 
 use super::frame::{FILE_HEADER_BYTES, Format, Frame, read_frame, read_header};
-use crate::limits::{COMMAND_BYTES_MAX, IMAGE_BYTES_MAX, QUORUM_ENTRY_OVERHEAD_BYTES};
+use crate::limits::{IMAGE_BYTES_MAX, OUTCOME_BYTES_MAX, QUORUM_ENTRY_OVERHEAD_BYTES};
 use crate::metadata::error::MetadataError;
 
 /// Path of the log, relative to the data directory.
@@ -87,7 +87,7 @@ pub(super) fn read<'a>(
     };
     let (mut entries, mut end) = (Vec::new(), snapshot_end);
     let mut last = snapshot.frame.number;
-    let bytes_max = COMMAND_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES;
+    let bytes_max = OUTCOME_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES;
     while end < bytes.len() {
         let rest = bytes.get(end..).unwrap_or_default();
         let frame = match read_frame(rest, bytes_max).and_then(|f| check_sequence(f, last)) {

@@ -1,5 +1,7 @@
 //! Commands and images with every field set keep their bytes.
 
+mod outcomes;
+
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;

@@ -1,11 +1,13 @@
 //! The persisted form of an image.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use prost::Message as _;
 
 use super::admin_state::{admin_state_number, read_admin_state};
 use super::impairment::{impairment_number, read_impairment};
+use super::topic::count_replicas;
 use super::{WireError, id, malformed, producer_name, topic_name};
 use headwater_record::LeaderEpoch;
 
@@ -14,7 +16,7 @@ use crate::ids::{
 };
 use crate::limits::COUNTER_MAX;
 use crate::metadata::command::FEATURE_LEVEL;
-use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer};
+use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer, Topic};
 use crate::metadata::image::Image;
 use crate::metadata::tier::RestoredFrom;
 use crate::names::TopicName;
@@ -34,48 +36,30 @@ impl Image {
 }
 
 pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
-    let broker = |broker: &Broker| pb::Broker {
-        id: broker.id.0,
-        storage: broker.storage.0.into(),
-        node_name: broker.node_name.clone(),
-        version: broker.version.clone(),
-        epoch: broker.epoch.0,
-        incarnation: broker.incarnation.0.into(),
-        feature_level_max: broker.feature_level_max,
-        addresses: broker.addresses.clone(),
-        fenced: broker.fenced,
-        admin_state: admin_state_number(broker.admin_state),
-        rack: broker.rack.clone(),
-        impairment: impairment_number(broker.impairment),
-    };
+    let producers = image.named_producers.iter();
     let message = pb::Image {
+        brokers: image.brokers().map(Into::into).collect(),
+        retired: image.retired_brokers.iter().map(Into::into).collect(),
+        topics: image.topics().map(Into::into).collect(),
+        groups_topic: image.groups_topic.as_deref().map(Into::into),
+        deletion_markers: image.deleted_topics().map(Into::into).collect(),
+        named_producers: producers
+            .map(|(name, producer)| pb::NamedProducer::new(name.as_str(), producer))
+            .collect(),
+        ..scalars(image)
+    };
+    message.encode_to_vec()
+}
+
+/// Returns an image's message without its brokers, topics, markers and producers.
+pub(super) fn scalars(image: &Image) -> pb::Image {
+    pb::Image {
         feature_level: image.feature_level,
         revision: image.revision.0,
         cluster: image.cluster.map(|cluster| pb::Cluster {
             id: cluster.id.0.into(),
             first_storage: cluster.first_storage.0.into(),
         }),
-        brokers: image.brokers().map(broker).collect(),
-        retired: image
-            .retired_brokers
-            .iter()
-            .map(|(storage, broker)| pb::RetiredBroker {
-                broker: broker.0,
-                storage: storage.0.into(),
-            })
-            .collect(),
-        topics: image.topics().map(Into::into).collect(),
-        deletion_markers: image.deleted_topics().map(Into::into).collect(),
-        named_producers: image
-            .named_producers
-            .iter()
-            .map(|(name, producer)| pb::NamedProducer {
-                name: name.to_string(),
-                id: producer.id.0,
-                epoch: producer.epoch.into(),
-                last_used_ms: producer.last_used_ms,
-            })
-            .collect(),
         next_broker: image.next_broker_id.0,
         next_producer: image.next_producer_id.0,
         first_leader_epoch: image.first_leader_epoch.0,
@@ -84,25 +68,123 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
             adopted: from.adopted,
         }),
         topic_defaults: image.topic_defaults.as_ref().map(Into::into),
-        groups_topic: image.groups_topic.as_deref().map(Into::into),
         disruption_token: image.disruption_token.map(|token| pb::DisruptionToken {
             broker: token.broker.0,
             time_ms: token.expire_time_ms,
         }),
-    };
-    message.encode_to_vec()
+        ..pb::Image::default()
+    }
+}
+
+impl From<&Broker> for pb::Broker {
+    fn from(broker: &Broker) -> pb::Broker {
+        pb::Broker {
+            id: broker.id.0,
+            storage: broker.storage.0.into(),
+            node_name: broker.node_name.clone(),
+            version: broker.version.clone(),
+            epoch: broker.epoch.0,
+            incarnation: broker.incarnation.0.into(),
+            feature_level_max: broker.feature_level_max,
+            addresses: broker.addresses.clone(),
+            fenced: broker.fenced,
+            admin_state: admin_state_number(broker.admin_state),
+            rack: broker.rack.clone(),
+            impairment: impairment_number(broker.impairment),
+        }
+    }
+}
+
+impl From<(&StorageId, &BrokerId)> for pb::RetiredBroker {
+    fn from((storage, broker): (&StorageId, &BrokerId)) -> pb::RetiredBroker {
+        pb::RetiredBroker {
+            broker: broker.0,
+            storage: storage.0.into(),
+        }
+    }
+}
+
+impl pb::NamedProducer {
+    pub(super) fn new(name: &str, producer: &NamedProducer) -> pb::NamedProducer {
+        pb::NamedProducer {
+            name: name.to_owned(),
+            id: producer.id.0,
+            epoch: producer.epoch.into(),
+            last_used_ms: producer.last_used_ms,
+        }
+    }
+
+    pub(super) fn read(&self) -> Result<NamedProducer, WireError> {
+        let epoch = i16::try_from(self.epoch);
+        Ok(NamedProducer {
+            id: ProducerId(self.id),
+            epoch: epoch.map_err(|_| malformed("producer epoch", self.epoch))?,
+            last_used_ms: self.last_used_ms,
+        })
+    }
 }
 
 pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     let message = pb::Image::decode(bytes)?;
+    check_feature_level(&message)?;
+    let mut image = Image::default();
+    merge(&mut image, message)?;
+    image.rebuild_derived();
+    Ok(image)
+}
+
+pub(super) fn check_feature_level(message: &pb::Image) -> Result<(), WireError> {
     if message.feature_level > FEATURE_LEVEL {
-        let (found, known) = (message.feature_level.into(), FEATURE_LEVEL.into());
         return Err(WireError::UnsupportedVersion {
             what: "feature level",
-            found,
-            supported_max: known,
+            found: message.feature_level.into(),
+            supported_max: FEATURE_LEVEL.into(),
         });
     }
+    Ok(())
+}
+
+/// Sets the image's scalars, and adds the message's entities. They replace brokers, markers and
+/// producers with the same key, but topics must be new. The caller updates the derived fields.
+pub(super) fn merge(image: &mut Image, mut message: pb::Image) -> Result<(), WireError> {
+    read_scalars(image, &mut message)?;
+    let mut broker_ids = BTreeSet::new();
+    for broker in message.brokers {
+        let mut broker = read_broker(broker)?;
+        if broker.id >= image.next_broker_id || !broker_ids.insert(broker.id) {
+            return Err(malformed(
+                "broker id",
+                "duplicate, or not below the next broker id",
+            ));
+        }
+        broker.replica_count = image.broker(broker.id).map_or(0, |it| it.replica_count);
+        image.brokers.insert(broker.id, broker);
+    }
+    for pb::RetiredBroker { broker, storage } in message.retired {
+        let storage = id("storage id", &storage, StorageId::from_slice)?;
+        image.retired_brokers.insert(storage, BrokerId(broker));
+    }
+    for topic in message.topics {
+        let name = topic_name(&topic.name)?;
+        let topic = read_new_topic(image, topic, name.clone())?;
+        image.topic_names.insert(topic.id, name.clone());
+        image.topics.insert(name, topic);
+    }
+    if let Some(topic) = message.groups_topic {
+        image.groups_topic = Some(read_new_topic(image, topic, TopicName::groups_topic())?);
+    }
+    for deletion_marker in message.deletion_markers {
+        let (id, deletion_marker) = deletion_marker.read()?;
+        image.deleted_topics.insert(id, Arc::new(deletion_marker));
+    }
+    for named in message.named_producers {
+        let name = producer_name(&named.name)?;
+        image.named_producers.insert(name, named.read()?);
+    }
+    Ok(())
+}
+
+fn read_scalars(image: &mut Image, message: &mut pb::Image) -> Result<(), WireError> {
     // Reject counters that are so large that they could overflow when incremented, see
     // `COUNTER_MAX`.
     let numbers = [message.next_broker, message.first_leader_epoch];
@@ -114,82 +196,37 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             (message.revision, numbers),
         ));
     }
-    let mut image = Image {
-        revision: Revision(message.revision),
-        feature_level: message.feature_level,
-        cluster: message.cluster.as_ref().map(read_cluster).transpose()?,
-        topic_defaults: message
-            .topic_defaults
-            .map(pb::TopicDefaults::read)
-            .transpose()?,
-        next_broker_id: BrokerId(message.next_broker),
-        next_producer_id: ProducerId(message.next_producer),
-        first_leader_epoch: LeaderEpoch(message.first_leader_epoch),
-        disruption_token: message.disruption_token.map(|token| DisruptionToken {
-            broker: BrokerId(token.broker),
-            expire_time_ms: token.time_ms,
-        }),
-        restored_from: message
-            .restored_from
-            .as_ref()
-            .map(read_restored_from)
-            .transpose()?,
-        ..Image::default()
-    };
-    for broker in message.brokers {
-        let broker = read_broker(broker)?;
-        if broker.id >= image.next_broker_id || image.brokers.insert(broker.id, broker).is_some() {
-            return Err(malformed(
-                "broker id",
-                "duplicate, or not below the next broker id",
-            ));
-        }
+    image.revision = Revision(message.revision);
+    image.feature_level = message.feature_level;
+    image.cluster = message.cluster.as_ref().map(read_cluster).transpose()?;
+    let defaults = message.topic_defaults.take();
+    image.topic_defaults = defaults.map(pb::TopicDefaults::read).transpose()?;
+    image.next_broker_id = BrokerId(message.next_broker);
+    image.next_producer_id = ProducerId(message.next_producer);
+    image.first_leader_epoch = LeaderEpoch(message.first_leader_epoch);
+    image.disruption_token = message.disruption_token.map(|token| DisruptionToken {
+        broker: BrokerId(token.broker),
+        expire_time_ms: token.time_ms,
+    });
+    let restored_from = message.restored_from.as_ref();
+    image.restored_from = restored_from.map(read_restored_from).transpose()?;
+    Ok(())
+}
+
+/// Decodes a topic that the image does not have, and adds its replicas to their brokers' counts.
+fn read_new_topic(
+    image: &mut Image,
+    message: pb::Topic,
+    name: TopicName,
+) -> Result<Arc<Topic>, WireError> {
+    let topic = message.read(name)?;
+    if image.topic_by_id(topic.id).is_some() || image.topic(&topic.name).is_some() {
+        return Err(malformed("topic", "a duplicate"));
     }
-    for pb::RetiredBroker { broker, storage } in message.retired {
-        let storage = id("storage id", &storage, StorageId::from_slice)?;
-        image.retired_brokers.insert(storage, BrokerId(broker));
+    for partition in &topic.partitions {
+        count_replicas(&mut image.brokers, &partition.replicas, 1)?;
     }
-    for topic in message.topics {
-        let name = topic_name(&topic.name)?;
-        let topic = topic.read(name, &mut image.brokers)?;
-        let is_duplicate_id = image
-            .topic_names
-            .insert(topic.id, topic.name.clone())
-            .is_some();
-        if is_duplicate_id
-            | image
-                .topics
-                .insert(topic.name.clone(), Arc::new(topic))
-                .is_some()
-        {
-            return Err(malformed("topic", "a duplicate"));
-        }
-    }
-    if let Some(topic) = message.groups_topic {
-        let topic = topic.read(TopicName::groups_topic(), &mut image.brokers)?;
-        if image.topic_names.contains_key(&topic.id) {
-            return Err(malformed("topic", "a duplicate"));
-        }
-        image.groups_topic = Some(Arc::new(topic));
-    }
-    for deletion_marker in message.deletion_markers {
-        let (id, deletion_marker) = deletion_marker.read()?;
-        image.deleted_topics.insert(id, Arc::new(deletion_marker));
-    }
-    for named in message.named_producers {
-        let epoch =
-            i16::try_from(named.epoch).map_err(|_| malformed("producer epoch", named.epoch))?;
-        let producer = NamedProducer {
-            id: ProducerId(named.id),
-            epoch,
-            last_used_ms: named.last_used_ms,
-        };
-        image
-            .named_producers
-            .insert(producer_name(&named.name)?, producer);
-    }
-    image.rebuild_derived();
-    Ok(image)
+    Ok(Arc::new(topic))
 }
 
 fn read_cluster(message: &pb::Cluster) -> Result<Cluster, WireError> {

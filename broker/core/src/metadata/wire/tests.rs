@@ -341,14 +341,14 @@ struct FutureEnvelope {
 #[test]
 fn a_command_of_a_higher_feature_level_is_never_skipped() {
     let later = FutureEnvelope {
-        feature_level: 9,
+        feature_level: 10,
         body: vec![1],
     }
     .encode_to_vec();
     let newer = WireError::UnsupportedVersion {
         what: "feature level",
-        found: 9,
-        supported_max: 8,
+        found: 10,
+        supported_max: 9,
     };
     assert_eq!(decode_command(&later), Err(newer));
 }

@@ -8,10 +8,10 @@ use super::{WireError, id, malformed, topic_name};
 use crate::ids::{BrokerId, Revision, TopicId};
 use crate::limits::COUNTER_MAX;
 use crate::metadata::entities::{Broker, DeletedTopic, Partition, Topic, TopicDefaults};
-use crate::metadata::shared_map::SharedMap;
 use crate::metadata::tier::TierHead;
 use crate::names::TopicName;
 use crate::pb::metadata as pb;
+use crate::shared_map::SharedMap;
 
 impl From<&TopicDefaults> for pb::TopicDefaults {
     fn from(defaults: &TopicDefaults) -> pb::TopicDefaults {
@@ -34,15 +34,23 @@ impl pb::TopicDefaults {
 impl From<&Topic> for pb::Topic {
     fn from(topic: &Topic) -> pb::Topic {
         pb::Topic {
-            id: topic.id.0.into(),
-            name: topic.name.to_string(),
-            config: Some((&topic.config).into()),
-            replication_factor: topic.replication_factor,
             partitions: topic.partitions.iter().map(Into::into).collect(),
-            create_time_ms: topic.create_time_ms,
-            revision: topic.revision.0,
-            default_min_isr_is_two: topic.default_min_in_sync_is_two,
+            ..topic_header(topic)
         }
+    }
+}
+
+/// Returns a topic without its partitions.
+pub(super) fn topic_header(topic: &Topic) -> pb::Topic {
+    pb::Topic {
+        id: topic.id.0.into(),
+        name: topic.name.to_string(),
+        config: Some((&topic.config).into()),
+        replication_factor: topic.replication_factor,
+        partitions: Vec::new(),
+        create_time_ms: topic.create_time_ms,
+        revision: topic.revision.0,
+        default_min_isr_is_two: topic.default_min_in_sync_is_two,
     }
 }
 
@@ -94,24 +102,26 @@ impl From<(TopicId, &DeletedTopic)> for pb::DeletionMarker {
     }
 }
 
+/// Adds `change` to the replica count of each broker in `replicas`.
+pub(super) fn count_replicas(
+    brokers: &mut SharedMap<BrokerId, Broker>,
+    replicas: &[BrokerId],
+    change: isize,
+) -> Result<(), WireError> {
+    for replica in replicas {
+        let broker = brokers.get_mut(replica);
+        let broker = broker.ok_or_else(|| malformed("replica", replica))?;
+        broker.replica_count = broker.replica_count.saturating_add_signed(change);
+    }
+    Ok(())
+}
+
 impl pb::Topic {
-    /// Decodes the topic under an already parsed name, and adds its replicas to their brokers'
-    /// counts.
-    pub(super) fn read(
-        self,
-        name: TopicName,
-        brokers: &mut SharedMap<BrokerId, Broker>,
-    ) -> Result<Topic, WireError> {
+    /// Decodes the topic under an already parsed name.
+    pub(super) fn read(self, name: TopicName) -> Result<Topic, WireError> {
         let mut partitions = Vec::with_capacity(self.partitions.len());
         for partition in self.partitions {
-            let partition = partition.read()?;
-            for replica in &partition.replicas {
-                let broker = brokers
-                    .get_mut(replica)
-                    .ok_or_else(|| malformed("replica", replica))?;
-                broker.replica_count += 1;
-            }
-            partitions.push(partition);
+            partitions.push(partition.read()?);
         }
         Ok(Topic {
             id: id("topic id", &self.id, TopicId::from_slice)?,
@@ -127,7 +137,7 @@ impl pb::Topic {
 }
 
 impl pb::Partition {
-    fn read(self) -> Result<Partition, WireError> {
+    pub(super) fn read(self) -> Result<Partition, WireError> {
         let ids = |numbers: Vec<u32>| numbers.into_iter().map(BrokerId).collect();
         let partition = Partition {
             replicas: ids(self.replicas),

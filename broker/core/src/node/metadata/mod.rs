@@ -120,6 +120,11 @@ impl MetadataDriver {
         &self.status
     }
 
+    /// Whether committed entries wait to be applied, so that the next step is due at once.
+    pub fn has_backlog(&self) -> bool {
+        matches!(&self.backend, Backend::Quorum(quorum) if quorum.has_backlog())
+    }
+
     /// Whether the driver needs a step every [`QUORUM_TICK_MS`](crate::limits::QUORUM_TICK_MS).
     pub fn has_quorum(&self) -> bool {
         matches!(self.backend, Backend::Quorum(_))

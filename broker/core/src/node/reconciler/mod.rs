@@ -18,7 +18,7 @@ use super::shard::OpenReplica;
 use super::storage::Storage;
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
 use crate::limits::TRASH_FILES_PER_STEP;
-use crate::metadata::Image;
+use crate::metadata::{Image, Partition, TopicChange};
 use crate::replica::Input;
 use crate::role::Role;
 
@@ -32,6 +32,10 @@ pub struct Reconciler {
     own_id: BrokerId,
     config: ReconcilerConfig,
     image: Arc<Image>,
+    /// The image is known to be wrong, so nothing is changed until a correct one arrives.
+    is_paused: bool,
+    /// Number of partitions that this broker leads in the image.
+    leader_count: usize,
     /// Deleted topics and replicas whose files still exist.
     trash: Trash,
     has_trash: bool,
@@ -49,6 +53,8 @@ impl Reconciler {
             own_id,
             config,
             image: Arc::default(),
+            is_paused: false,
+            leader_count: 0,
             trash,
             has_trash: true,
             unopened_replicas: BTreeSet::new(),
@@ -60,6 +66,11 @@ impl Reconciler {
     /// Returns the last reconciled image.
     pub fn image(&self) -> &Arc<Image> {
         &self.image
+    }
+
+    /// Returns the number of partitions that this broker leads.
+    pub fn leader_count(&self) -> usize {
+        self.leader_count
     }
 
     /// Returns the number of replicas whose logs could not be opened.
@@ -94,6 +105,10 @@ impl Reconciler {
 
     /// Reconciles the replicas with a newer image.
     pub fn reconcile(&mut self, host: &mut impl ReplicaHost, image: Arc<Image>) -> Changes {
+        self.is_paused = image.is_diverged();
+        if self.is_paused {
+            return Changes::default();
+        }
         let (from, to) = (self.image.feature_level(), image.feature_level());
         if from < to {
             tracing::info!(
@@ -107,6 +122,13 @@ impl Reconciler {
 
     fn apply(&mut self, host: &mut impl ReplicaHost, image: Arc<Image>, clean: bool) -> Changes {
         let changes = Changes::diff(&self.image, &image, self.own_id);
+        let leads = |partition: Option<&Partition>| {
+            usize::from(partition.is_some_and(|it| it.leader == Some(self.own_id)))
+        };
+        let changed_topics = image.changed_topics(&self.image);
+        for (_, before, after) in changed_topics.flat_map(TopicChange::partitions) {
+            self.leader_count = self.leader_count + leads(after) - leads(before);
+        }
         self.image = image;
         // Apply settings before roles, because a new leader needs the current minimum ISR.
         for topic in &changes.reconfigured_topics {
@@ -137,8 +159,10 @@ impl Reconciler {
 
     /// Repairs faulty replicas and deletes removed ones, where that is safe.
     pub fn maintain(&mut self, host: &mut impl ReplicaHost) {
-        self.repair(host);
-        self.dispose(host);
+        if !self.is_paused {
+            self.repair(host);
+            self.dispose(host);
+        }
     }
 
     /// Whether [`Reconciler::empty_trash`] may have work.

@@ -197,6 +197,20 @@ impl Cluster {
         self.compacts_often = true;
     }
 
+    pub(super) fn quorum_mut(&mut self, broker: u32) -> &mut Quorum {
+        self.nodes
+            .get_mut(&broker)
+            .unwrap()
+            .quorum
+            .as_mut()
+            .unwrap()
+    }
+
+    /// Returns the result of a committed entry, as text.
+    pub(super) fn result_at(&self, index: u64) -> &str {
+        &self.committed[&index].1
+    }
+
     pub(super) fn status(&self, broker: u32) -> Status {
         let context = Context {
             now_ms: self.now_ms,

@@ -4,7 +4,7 @@ use super::cluster::{Cluster, Faults};
 use super::seeds;
 use crate::ids::BrokerId;
 use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_SESSION_MS, QUORUM_VOTER_REPLACE_MS};
-use crate::metadata::SAFETY_LEVEL;
+use crate::metadata::{OUTCOMES_LEVEL, SAFETY_LEVEL};
 use crate::quorum::Voters;
 
 fn settled_cluster(seed: u64, broker_count: u32) -> Cluster {
@@ -177,8 +177,10 @@ fn the_leader_raises_the_feature_level_once_all_brokers_support_it() {
         cluster.upgrade(broker);
     }
     run_until(&mut cluster, |it| {
-        (1..=3).all(|id| it.feature_level(id) == SAFETY_LEVEL)
+        (1..=3).all(|id| it.feature_level(id) == OUTCOMES_LEVEL)
     });
+    cluster.run(3_000, Faults::NONE);
+    cluster.check_recovered();
 }
 
 #[test]

@@ -10,58 +10,58 @@ const NODE_ENTRIES: usize = 16;
 
 /// A persistent map: a clone takes constant time, and a change logarithmic time.
 #[derive(Clone, Debug)]
-pub(super) struct SharedMap<K: Ord + Clone, V: Clone>(Map<K, V, NODE_ENTRIES>);
+pub(crate) struct SharedMap<K: Ord + Clone, V: Clone>(Map<K, V, NODE_ENTRIES>);
 
 /// A key with its old and its new value. The values differ.
-pub(super) type Change<'a, K, V> = (&'a K, Option<&'a V>, Option<&'a V>);
+pub(crate) type Change<'a, K, V> = (&'a K, Option<&'a V>, Option<&'a V>);
 
 impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.0.len()
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    pub(super) fn get(&self, key: &K) -> Option<&V> {
+    pub(crate) fn get(&self, key: &K) -> Option<&V> {
         self.0.get(key)
     }
 
-    pub(super) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+    pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         self.0.get_mut_cow(key)
     }
 
-    pub(super) fn contains_key(&self, key: &K) -> bool {
+    pub(crate) fn contains_key(&self, key: &K) -> bool {
         self.get(key).is_some()
     }
 
-    pub(super) fn insert(&mut self, key: K, value: V) -> Option<V> {
+    pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
         self.0.insert_cow(key, value)
     }
 
-    pub(super) fn remove(&mut self, key: &K) -> Option<V> {
+    pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
         self.0.remove_cow(key)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
         self.0.into_iter()
     }
 
-    pub(super) fn keys(&self) -> impl Iterator<Item = &K> {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &K> {
         self.iter().map(|(key, _)| key)
     }
 
-    pub(super) fn values(&self) -> impl Iterator<Item = &V> {
+    pub(crate) fn values(&self) -> impl Iterator<Item = &V> {
         self.iter().map(|(_, value)| value)
     }
 
     /// Copies every node that it visits, so the next diff visits them too.
-    pub(super) fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
+    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
         self.0.iter_mut_cow().map(|(_, value)| value)
     }
 
-    pub(super) fn range<'a>(
+    pub(crate) fn range<'a>(
         &'a self,
         range: impl RangeBounds<K> + 'a,
     ) -> impl DoubleEndedIterator<Item = (&'a K, &'a V)> {
@@ -72,7 +72,7 @@ impl<K: Ord + Clone, V: Clone> SharedMap<K, V> {
 impl<K: Ord + Clone, V: Clone + Eq> SharedMap<K, V> {
     /// Returns the differences from `before`, in key order. Shared subtrees are skipped, so the
     /// cost follows the changes if one map derives from the other.
-    pub(super) fn changes_since<'a>(
+    pub(crate) fn changes_since<'a>(
         &'a self,
         before: &'a Self,
     ) -> impl Iterator<Item = Change<'a, K, V>> {

@@ -1,0 +1,127 @@
+//! The persisted difference between two successive images.
+
+use std::sync::Arc;
+
+use super::image::{merge, scalars};
+use super::topic::{count_replicas, topic_header};
+use super::{WireError, id, malformed, producer_name};
+use crate::ids::{BrokerId, TopicId};
+use crate::metadata::entities::Topic;
+use crate::metadata::image::{Image, TopicChange};
+use crate::pb::metadata as pb;
+
+impl pb::Delta {
+    /// Returns the changes that lead from `before` to `after`.
+    pub(super) fn between(before: &Image, after: &Image) -> pb::Delta {
+        let (mut delta, mut upserts) = (pb::Delta::default(), scalars(after));
+        for (id, old, new) in after.brokers.changes_since(&before.brokers) {
+            match new.map(pb::Broker::from) {
+                None => delta.removed_brokers.push(id.0),
+                // Only the replica count differs, which is derived.
+                new if new == old.map(pb::Broker::from) => {}
+                new => upserts.brokers.extend(new),
+            }
+        }
+        let retired = after.retired_brokers.changes_since(&before.retired_brokers);
+        for (storage, _, broker) in retired {
+            let message = broker.map(|broker| (storage, broker).into());
+            upserts.retired.extend(message);
+        }
+        for change in after.changed_topics(before) {
+            match (change.before, change.after) {
+                (Some(old), Some(new)) => delta.topic_patches.push(patch(change, old, new)),
+                (None, Some(new)) if after.groups_topic() == Some(new.id) => {
+                    upserts.groups_topic = Some(new.into());
+                }
+                (None, new) => upserts.topics.extend(new.map(pb::Topic::from)),
+                (Some(old), None) => delta.removed_topics.push(old.id.0.into()),
+            }
+        }
+        for (id, _, marker) in after.deleted_topics.changes_since(&before.deleted_topics) {
+            match marker {
+                Some(marker) => upserts.deletion_markers.push((*id, &**marker).into()),
+                None => delta.removed_deletion_markers.push(id.0.into()),
+            }
+        }
+        for (name, _, producer) in after.named_producers.changes_since(&before.named_producers) {
+            match producer.map(|producer| pb::NamedProducer::new(name.as_str(), producer)) {
+                Some(producer) => upserts.named_producers.push(producer),
+                None => delta.removed_producers.push(name.to_string()),
+            }
+        }
+        delta.upserts = Some(upserts);
+        delta
+    }
+
+    /// Returns the image after these changes. Fails if they do not fit `before`.
+    pub(super) fn apply(self, before: &Image) -> Result<Image, WireError> {
+        let topic_id = |bytes: &[u8]| id("topic id", bytes, TopicId::from_slice);
+        let mut image = before.clone();
+        for id in &self.removed_topics {
+            let name = image.topic_names.remove(&topic_id(id)?);
+            let topic = name.and_then(|name| image.topics.remove(&name));
+            let topic = topic.ok_or_else(|| malformed("removed topic", "unknown"))?;
+            for partition in &topic.partitions {
+                count_replicas(&mut image.brokers, &partition.replicas, -1)?;
+            }
+        }
+        merge(&mut image, self.upserts.unwrap_or_default())?;
+        for patch in self.topic_patches {
+            apply_patch(&mut image, topic_id(&patch.id)?, patch)?;
+        }
+        for id in self.removed_brokers {
+            image.brokers.remove(&BrokerId(id));
+        }
+        for id in &self.removed_deletion_markers {
+            image.deleted_topics.remove(&topic_id(id)?);
+        }
+        for name in &self.removed_producers {
+            image.named_producers.remove(&producer_name(name)?);
+        }
+        image.update_derived(before);
+        Ok(image)
+    }
+}
+
+fn patch(change: TopicChange<'_>, old: &Topic, new: &Topic) -> pb::TopicPatch {
+    let partitions = change.partitions();
+    pb::TopicPatch {
+        id: new.id.0.into(),
+        header: Some(topic_header(new)).filter(|header| *header != topic_header(old)),
+        partitions: partitions
+            .filter_map(|(index, _, partition)| Some((index, partition?.into())))
+            .collect(),
+    }
+}
+
+fn apply_patch(image: &mut Image, id: TopicId, patch: pb::TopicPatch) -> Result<(), WireError> {
+    let mut brokers = image.brokers.clone();
+    let topic = image.topic_mut(id);
+    let topic = Arc::make_mut(topic.ok_or_else(|| malformed("patched topic", id))?);
+    if let Some(header) = patch.header {
+        *topic = Topic {
+            id,
+            partitions: std::mem::take(&mut topic.partitions),
+            ..header.read(topic.name.clone())?
+        };
+    }
+    for (index, message) in patch.partitions {
+        let (partition, count) = (message.read()?, topic.partitions.len());
+        match topic.partitions.get_mut(index as usize) {
+            Some(existing) => {
+                if existing.replicas != partition.replicas {
+                    count_replicas(&mut brokers, &existing.replicas, -1)?;
+                    count_replicas(&mut brokers, &partition.replicas, 1)?;
+                }
+                *existing = partition;
+            }
+            None if index as usize == count => {
+                count_replicas(&mut brokers, &partition.replicas, 1)?;
+                topic.partitions.push(partition);
+            }
+            None => return Err(malformed("patched partition", index)),
+        }
+    }
+    image.brokers = brokers;
+    Ok(())
+}
