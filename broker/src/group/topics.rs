@@ -8,15 +8,16 @@ use parking_lot::Mutex;
 
 /// Caches the topology of the newest image seen so far.
 #[derive(Default)]
-pub(super) struct TopologyCache(Mutex<(u64, Arc<Topology>)>);
+pub(super) struct TopologyCache(Mutex<(Image, Arc<Topology>)>);
 
 impl TopologyCache {
     pub(super) fn get(&self, image: &Image) -> Arc<Topology> {
         let mut newest = self.0.lock();
-        let revision = image.revision().0;
-        if newest.0 < revision {
-            *newest = (revision, Arc::new(Topology::from_image(image)));
+        let (cached, topology) = &mut *newest;
+        if cached.revision() < image.revision() {
+            *topology = Arc::new(topology.updated(cached, image));
+            cached.clone_from(image);
         }
-        newest.1.clone()
+        topology.clone()
     }
 }

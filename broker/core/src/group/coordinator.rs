@@ -181,8 +181,9 @@ impl Coordinator {
             }
             Input::Committed(high_watermark) => self.outbox.advance_committed(high_watermark),
             Input::Topology(topology) => {
+                // Most metadata changes, such as elections, leave all assignments valid.
+                self.topology_version += u64::from(self.topology != topology);
                 self.topology = topology;
-                self.topology_version += 1;
             }
             Input::Tick => {}
         }

@@ -1,12 +1,11 @@
 //! The topics that groups can consume.
 
-use std::collections::BTreeMap;
-
 use headwater_log::PartitionKey;
 
 use crate::ids::{PartitionIdx, TopicId};
 use crate::metadata::Image;
 use crate::names::TopicName;
+use crate::shared_map::SharedMap;
 
 /// A topic's id and partition count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -18,27 +17,47 @@ pub struct TopicInfo {
 /// A snapshot of all topics that clients may read. Shared by all coordinators of a broker.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Topology {
-    topics: BTreeMap<TopicName, TopicInfo>,
-    names: BTreeMap<TopicId, TopicName>,
+    topics: SharedMap<TopicName, TopicInfo>,
+    names: SharedMap<TopicId, TopicName>,
 }
 
 impl Topology {
     /// `topics` must exclude internal topics.
     pub fn new(topics: impl IntoIterator<Item = (TopicName, TopicInfo)>) -> Topology {
-        let topics: BTreeMap<_, _> = topics.into_iter().collect();
+        let topics: SharedMap<_, _> = topics.into_iter().collect();
         let by_id = |(name, info): (&TopicName, &TopicInfo)| (info.id, name.clone());
         let names = topics.iter().map(by_id).collect();
         Topology { topics, names }
     }
 
     pub fn from_image(image: &Image) -> Topology {
-        Topology::new(image.topics().map(|topic| {
-            let info = TopicInfo {
-                id: topic.id,
-                partition_count: topic.partitions.len() as u32,
-            };
-            (topic.name.clone(), info)
-        }))
+        Topology::default().updated(&Image::default(), image)
+    }
+
+    /// Turns the topology of `before` into that of `after`, at the cost of the changed topics.
+    pub fn updated(&self, before: &Image, after: &Image) -> Topology {
+        let mut topology = self.clone();
+        let is_user_topic = |id| {
+            ![before, after]
+                .iter()
+                .any(|it| it.groups_topic() == Some(id))
+        };
+        for change in after
+            .changed_topics(before)
+            .filter(|it| is_user_topic(it.id()))
+        {
+            if let Some(topic) = change.after {
+                let info = TopicInfo {
+                    id: topic.id,
+                    partition_count: topic.partitions.len() as u32,
+                };
+                topology.topics.insert(topic.name.clone(), info);
+                topology.names.insert(topic.id, topic.name.clone());
+            } else if let Some(name) = topology.names.remove(&change.id()) {
+                topology.topics.remove(&name);
+            }
+        }
+        topology
     }
 
     pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicInfo)> {
@@ -59,5 +78,43 @@ impl Topology {
         let name = self.name(TopicId(key.topic))?;
         let exists = key.index < self.topic(name)?.partition_count;
         exists.then_some((name, PartitionIdx(key.index)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::metadata::testing::{cluster, create, name, topic_id};
+    use crate::metadata::{Command, CreateGroupsTopic, DeleteTopic};
+
+    #[test]
+    fn an_update_follows_deleted_and_recreated_topics_and_omits_the_groups_topic() {
+        let mut before = cluster(1);
+        for create in [create("again", 1, 1), create("gone", 2, 1)] {
+            before.apply(&Command::CreateTopic(create)).unwrap();
+        }
+        let mut after = before.clone();
+        let delete = |number| DeleteTopic {
+            id: topic_id(number),
+            tiered: false,
+        };
+        let groups = CreateGroupsTopic {
+            id: topic_id(9),
+            create_time_ms: 1,
+        };
+        for command in [
+            Command::DeleteTopic(delete(1)),
+            Command::DeleteTopic(delete(2)),
+            Command::CreateTopic(create("again", 3, 4)),
+            Command::CreateGroupsTopic(groups),
+        ] {
+            after.apply(&command).unwrap();
+        }
+        let again = TopicInfo {
+            id: topic_id(3),
+            partition_count: 4,
+        };
+        let updated = Topology::from_image(&before).updated(&before, &after);
+        assert_eq!(updated, Topology::new([(name("again"), again)]));
     }
 }
