@@ -94,7 +94,7 @@ async fn create_topic(admin: &Admin, name: String, replication_factor: i32) {
             let found = admin.get_topic(&topic.name).await;
             found.map_err(|error| error.to_string())?;
         }
-        Ok(())
+        Ok::<(), String>(())
     })
     .await;
 }
