@@ -69,7 +69,8 @@ async fn consume(client: &Client, topics: impl Iterator<Item = String>) -> Resul
                     println!("read {topic} {partition} {offset} {}", value.escape_ascii());
                 }
             }
-            Err(error) if error.retriable() => {
+            // After a disk error, the consumer retries the partition by itself, at its next leader.
+            Err(error) if error.retriable() || error.reason() == "READ_FAILED" => {
                 println!("error {:?}", error.to_string());
                 tokio::time::sleep(RETRY_DELAY).await;
             }

@@ -89,10 +89,13 @@ class Workload:
     def await_progress(self, timeout_s: float, only: str | None = None) -> list[str]:
         """Waits for a new success of each activity on each partition. Returns the missing ones."""
         since = now()
-        wait_until(
-            lambda: self._history.fatal_errors or not self.progress.stalled(since, only), timeout_s
-        )
-        return self.progress.stalled(since, only)
+
+        def stalled() -> list[str]:
+            # A fatal error already fails the run, and its client would only time out.
+            return [] if self._history.fatal_errors else self.progress.stalled(since, only)
+
+        wait_until(lambda: not stalled(), timeout_s)
+        return stalled()
 
     def await_deliveries(self, selected: Iterable[Topic]) -> bool:
         """Returns whether all records of these topics were acknowledged or failed in time."""
