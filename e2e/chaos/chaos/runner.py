@@ -22,6 +22,8 @@ from .report import EpisodeResult, Report
 from .system import HarnessError, log, now
 
 _RECOVERY_TIMEOUT_S = 60
+# On a busy machine, the JVMs need minutes to start.
+_START_TIMEOUT_S = 300
 
 
 @dataclass(frozen=True)
@@ -82,7 +84,7 @@ class Runner:
             raise HarnessError(f"the new cluster is not healthy: {problem}")
         self._workload.spawn(self._watch_memory)
         self._workload.start(options.programs, options.output, options.records_per_s, options.seed)
-        if stalled := self._workload.await_progress(CLIENT_TIMEOUT_S):
+        if stalled := self._workload.await_progress(_START_TIMEOUT_S):
             raise HarnessError(f"clients make no progress without faults: {stalled[:5]}")
 
     def _run_episode(self, fault: Fault, random: Random) -> None:

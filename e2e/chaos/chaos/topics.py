@@ -27,11 +27,13 @@ class Topic:
         return [Partition(self.name, number) for number in range(count)]
 
     def flags(self) -> list[str]:
+        # Also by size, because append times stay in the future after a clock has jumped ahead.
+        tiered = ["--local-retention=8s", "--local-retention-bytes=256KiB"]
         return [
             f"--replication-factor={REPLICATION_FACTOR}",
             f"--durability={self.durability}",
             f"--segment-bytes={self.segment_bytes}",
-            "--local-retention=8s" if self.is_tiered else "--tiering=false",
+            *(tiered if self.is_tiered else ["--tiering=false"]),
             # A leader whose clock was set back would otherwise reject all records, as documented.
             "--timestamp-ahead-max=365d",
         ]

@@ -6,7 +6,7 @@ import traceback
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from itertools import cycle, islice
+from itertools import cycle
 from pathlib import Path
 
 from .. import topics
@@ -15,7 +15,7 @@ from ..cluster import Cluster
 from ..history import History, Logs
 from ..network import CLIENTS, GRPC_PORT, KAFKA_PORT, endpoints, on_host
 from ..system import HarnessError, log, now, wait_until
-from ..topics import Topic
+from ..topics import Partition, Topic
 from .consumers import Consumers
 from .probe import PROBES, run_probe
 from .process import LIBRARIES, ClientProcess, command
@@ -116,12 +116,12 @@ class Workload:
         yield
         self._paused_durability = None
 
-    def start_overload(self) -> list[threading.Thread]:
+    def start_overload(self, partition: Partition) -> list[threading.Thread]:
         """Makes the forwarded clients send large records as fast as they accept them."""
         count = _OVERLOAD_BYTES_PER_CLIENT // topics.BULK.value_bytes
 
         def flood(client: ClientProcess) -> None:
-            for partition in islice(cycle(self._cluster.partitions(topics.BULK)), count):
+            for _ in range(count):
                 client.send(partition)
 
         return [self.spawn(partial(flood, client)) for client in self._forwarded]

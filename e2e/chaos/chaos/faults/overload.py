@@ -1,4 +1,4 @@
-"""Forwarding under more load than the brokers have memory for."""
+"""Forwarding under high load."""
 
 import threading
 import time
@@ -11,27 +11,33 @@ from .episode import Episode, on_any_node
 
 
 def overload(episode: Episode) -> None:
-    """Clients that reach one broker each send large records at full speed."""
-    _await_completion(episode, episode.workload.start_overload())
+    """Clients that reach one broker each send large records to one partition at full speed."""
+    _await_completion(episode, _start(episode))
 
 
 def overload_pause(episode: Episode) -> None:
-    """The same while a broker pauses, so that unacknowledged batches fill the leaders' memory."""
+    """The same while one of its replicas pauses, so that unacknowledged batches accumulate."""
+    senders = _start(episode)
     episode.cluster.brokers.pause(episode.node)
-    senders = episode.workload.start_overload()
-    episode.hold(0.3)
+    episode.hold(0.5)
     episode.cluster.heal()
     _await_completion(episode, senders)
 
 
 def overload_kill(episode: Episode) -> None:
-    """The same while a broker crashes, with forwarded batches in flight."""
-    senders = episode.workload.start_overload()
+    """The same while one of its replicas crashes, with forwarded batches in flight."""
+    senders = _start(episode)
     time.sleep(episode.random.uniform(0.3, 1.5))
     episode.cluster.brokers.kill(episode.node)
     episode.hold(0.3)
     episode.cluster.heal()
     _await_completion(episode, senders)
+
+
+def _start(episode: Episode) -> list[threading.Thread]:
+    replicas = episode.cluster.replica_nodes(BULK)
+    candidates = [partition for partition, nodes in replicas.items() if episode.node in nodes]
+    return episode.workload.start_overload(episode.random.choice(candidates or list(replicas)))
 
 
 def _await_completion(episode: Episode, senders: list[threading.Thread]) -> None:
