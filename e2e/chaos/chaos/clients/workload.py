@@ -98,13 +98,16 @@ class Workload:
         return stalled()
 
     def await_deliveries(self, selected: Iterable[Topic]) -> bool:
-        """Returns whether all records of these topics were acknowledged or failed in time."""
+        """Waits until no record of these topics is pending. Returns False if deliveries stall."""
         names = {topic.name for topic in selected}
-
-        def is_pending() -> bool:
-            return any(it.topic in names for client in self._clients for it in client.pending())
-
-        return wait_until(lambda: not is_pending(), CLIENT_TIMEOUT_S)
+        previous, changed_at = 0, now()
+        while count := sum(it.topic in names for each in self._clients for it in each.pending()):
+            if count != previous:
+                previous, changed_at = count, now()
+            if now() - changed_at > CLIENT_TIMEOUT_S:
+                return False
+            time.sleep(_TICK_S)
+        return True
 
     @contextmanager
     def paused(self, durability: str) -> Iterator[None]:

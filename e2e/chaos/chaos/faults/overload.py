@@ -4,8 +4,6 @@ import threading
 import time
 
 from ..checker import Check, Violation
-from ..clients.workload import CLIENT_TIMEOUT_S
-from ..system import wait_until
 from ..topics import BULK
 from .episode import Episode, on_any_node
 
@@ -41,9 +39,12 @@ def _start(episode: Episode) -> list[threading.Thread]:
 
 
 def _await_completion(episode: Episode, senders: list[threading.Thread]) -> None:
-    is_sent = wait_until(lambda: not any(it.is_alive() for it in senders), CLIENT_TIMEOUT_S)
-    if not (is_sent and episode.workload.await_deliveries([BULK])):
-        episode.violations.append(Violation(Check.CLIENT_STALLED, "forwarded records stay pending"))
+    is_sending = True
+    while is_sending:
+        is_sending = any(sender.is_alive() for sender in senders)
+        if not episode.workload.await_deliveries([BULK]):
+            episode.violations.append(Violation(Check.CLIENT_STALLED, "forwarding has stalled"))
+            return
 
 
 FAULTS = on_any_node(overload, overload_pause, overload_kill)
