@@ -35,6 +35,11 @@ impl Rng {
         self.below(1_000) < chance
     }
 
+    /// Picks one of the items, of which there must be at least one.
+    pub fn choose<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+        &items[self.below(items.len() as u64) as usize]
+    }
+
     /// Returns a UUID that is, in practice, unique within a run.
     pub fn uuid(&mut self) -> Uuid {
         let bits = u128::from(self.bits()) << 64 | u128::from(self.bits());

@@ -11,4 +11,18 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("serves-at-once", Bug::ServesAtOnce),
     ("resumes-behind", Bug::ResumesBehind),
     ("vote-unwritten", Bug::VoteUnwritten),
+    ("stale-fetch-after-move", Bug::StaleFetchAfterMove),
+    (
+        "delete-records-on-leader-only",
+        Bug::DeleteRecordsOnLeaderOnly,
+    ),
+    (
+        "removed-voter-does-not-campaign",
+        Bug::RemovedVoterDoesNotCampaign,
+    ),
+    ("any-message-renews-session", Bug::AnyMessageRenewsSession),
+    (
+        "truncation-below-start-ignored",
+        Bug::TruncationBelowStartIgnored,
+    ),
 ];

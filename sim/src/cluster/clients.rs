@@ -3,21 +3,41 @@
 mod consumer;
 mod producer;
 
-pub(super) use self::consumer::{Consumer, Read, ReadResponse};
-pub(super) use self::producer::{Produce, Produced, Producer, batch_name};
+pub(super) use self::consumer::{Consumer, FetchRequest, FetchResponse};
+pub(super) use self::producer::{BatchId, ProduceRequest, ProduceResponse, Producer};
+use super::machine::MachineId;
 use super::simulation::Simulation;
+use headwater_log::PartitionKey;
 
 /// A broker's response to a client.
 pub(super) enum Response {
-    Produced(Produced),
-    Read(ReadResponse),
+    Produce(ProduceResponse),
+    Fetch(FetchResponse),
 }
 
 impl Simulation {
-    pub(super) fn hear(&mut self, response: Response) {
+    pub(super) fn on_response(&mut self, response: Response) {
         match response {
-            Response::Produced(produced) => self.produced(produced),
-            Response::Read(read) => self.has_read(read),
+            Response::Produce(response) => self.on_produce_response(response),
+            Response::Fetch(response) => self.on_fetch_response(response),
         }
+    }
+
+    /// Gives each new partition its producers and a consumer.
+    pub(super) fn attach_clients(&mut self) {
+        for key in self.check.user_partitions() {
+            if self.consumers.iter().all(|consumer| consumer.key != key) {
+                for _ in 0..self.rng.within(1, 2) {
+                    self.add_producer(key);
+                }
+                self.add_consumer(key);
+            }
+        }
+    }
+
+    /// Returns the partition's leader according to one broker, unless that is the broker itself.
+    fn leader_hint(&mut self, id: MachineId, key: PartitionKey) -> Option<MachineId> {
+        let leader = self.metadata(id)?.image.partition(key)?.leader?;
+        self.machine_of(leader).filter(|leader| *leader != id)
     }
 }

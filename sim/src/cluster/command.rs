@@ -1,4 +1,4 @@
-//! Runs cluster seeds from the command line.
+//! Runs seeds from the command line.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
 use std::ops::{ControlFlow, Range};
@@ -10,44 +10,54 @@ use headwater_log::planted::Bug;
 use super::{Counts, run};
 use crate::seeds;
 
-/// From this many seeds on, four in five must have enough coverage and every fault must be
-/// injected.
-const SEEDS_THAT_PROVE: u64 = 100;
+/// From this many seeds on, every fault and every command must occur.
+const SEEDS_WITH_FULL_COVERAGE: u64 = 200;
+/// Several failures are collected, because they may have different causes.
+const FAILURES_MAX: usize = 40;
 
-/// Runs seeds, optionally with a planted bug, until one fails. Prints the failure, the coverage and
-/// the fault counts.
+/// Runs seeds, optionally with a planted bug. Prints the failures and the coverage.
 pub fn run_seeds(
     range: Range<u64>,
     threads: Option<usize>,
     bug: Option<Bug>,
     trace: bool,
 ) -> ExitCode {
-    let (begun, count) = (Instant::now(), range.end - range.start);
-    let (mut has_failed, mut proving, mut counts) = (false, 0, Counts::default());
-    let run = |seed| run(seed, bug, trace);
-    seeds::each(range, threads, run, |seed, outcome| {
-        print!("{}", outcome.trace.text());
-        counts.add(&outcome.counts);
-        proving += u64::from(outcome.counts.are_enough());
-        match outcome.failure {
-            None => ControlFlow::Continue(()),
-            Some(failure) => {
-                println!("seed {seed}: {failure}");
-                has_failed = true;
+    let (started, mut seed_count, mut failures) = (Instant::now(), 0, 0);
+    let mut counts = Counts::default();
+    let failures_max = if bug.is_some() { 1 } else { FAILURES_MAX };
+    seeds::each(
+        range,
+        threads,
+        |seed| run(seed, bug, trace),
+        |seed, outcome| {
+            print!("{}", outcome.trace.text());
+            counts.add(&outcome.counts);
+            seed_count += 1;
+            if let Some(failure) = outcome.failure {
+                println!("seed {seed} fails {failure}");
+                failures += 1;
+            }
+            if failures < failures_max {
+                ControlFlow::Continue(())
+            } else {
                 ControlFlow::Break(())
             }
-        }
-    });
-    let seconds = begun.elapsed().as_secs_f64();
-    println!("{counts}{proving} of {count} seeds count, in {seconds:.1} s");
-    if has_failed {
+        },
+    );
+    let seconds = started.elapsed().as_secs_f64();
+    println!("{counts}{seed_count:>12}  seeds in {seconds:.1} s");
+    if failures > 0 {
+        println!("{failures} seeds failed; repeat one with --seed SEED --trace");
         return ExitCode::FAILURE;
     }
-    let missing = counts.missing_faults();
-    if count >= SEEDS_THAT_PROVE && (5 * proving < 4 * count || !missing.is_empty()) {
-        println!("too few seeds count, or faults never struck: {missing:?}");
+    let missing = counts.missing();
+    if seed_count >= SEEDS_WITH_FULL_COVERAGE && !missing.is_empty() {
+        println!(
+            "these faults and commands never occurred: {}",
+            missing.join(", ")
+        );
         return ExitCode::FAILURE;
     }
-    println!("nothing was found that must not be");
+    println!("no invariant was violated");
     ExitCode::SUCCESS
 }

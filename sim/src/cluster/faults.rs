@@ -1,262 +1,303 @@
-//! Fault injection for clusters.
+//! Fault injection.
+
+use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
-use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::{Command, DeleteTopic};
-use headwater_core::replica::{Input, Ticket};
-use headwater_record::Offset;
+use headwater_core::metadata::AdminState;
+use headwater_log::sim::{self, SimOp};
+use headwater_log::{Disk as _, GuardLimits, Log};
 
-use super::broker::Step;
-use super::network::Rates;
-use super::simulation::{Event, Simulation};
-use crate::rng::Rng;
+use super::machine::{Exit, MachineFaults, MachineId};
+use super::network::Network;
+use super::scenario::MessageFaults;
+use super::simulation::{Event, Phase, Simulation};
+
+pub(super) const GUARD_LIMITS: GuardLimits = GuardLimits {
+    reserve_bytes: 128 << 10,
+    low_bytes: 256 << 10,
+    high_bytes: 512 << 10,
+};
+const DISK_BYTES: u64 = 1 << 40;
 
 /// The kinds of fault, counted when they take effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(super) enum Fault {
-    /// A message got lost.
     MessageLost,
-    /// A message was duplicated.
-    MessageRepeated,
+    MessageDuplicated,
     /// A message was delayed past later ones.
-    MessageLate,
-    /// A broker lost power and its unsynced writes.
-    PowerLost,
-    /// All brokers lost power at once.
-    AllPowerLost,
-    /// A process was killed.
-    Killed,
-    /// A process was paused for up to 15 seconds.
-    StoodStill,
-    /// A broker shut down cleanly after transferring its leaderships.
-    Stopped,
-    /// A broker was partitioned from all others in both directions.
-    CutOff,
-    /// A broker was partitioned from all others in one direction.
-    CutInOneDirection,
-    /// The link between two brokers was cut.
-    CutBetweenTwo,
-    /// A disk took up to three seconds for a sync.
+    MessageDelayed,
+    /// A machine's clocks run up to 5% fast or slow.
+    ClockDrift,
+    /// A machine's wall clock was set forward or back.
+    ClockJump,
+    Kill,
+    PowerLoss,
+    /// All machines lost power at once.
+    Blackout,
+    /// A process was killed, or its machine lost power, between two disk operations of one step.
+    CrashBetweenSyncs,
+    Pause,
+    CleanShutdown,
+    /// A broker cannot reach the others, nor they it.
+    Isolation,
+    InboundCut,
+    OutboundCut,
+    /// Two brokers cannot reach each other.
+    LinkCut,
+    ConnectionReset,
+    /// A broker's large messages are lost, but its small ones arrive.
+    WrongMtu,
     DiskSlow,
-    /// A disk guard rejected records.
+    /// No sync completes.
+    DiskStall,
+    /// Free space is below the guard's low watermark, or zero.
     DiskFull,
-    /// A broker's records did not reach its followers, but its small messages did.
-    LargeMessagesLost,
-    /// A broker found one of its replicas damaged. The bytes stay readable for the checker.
-    ReplicaDamaged,
-    /// The first records of a partition were deleted.
-    RecordsDeleted,
-    /// A topic went from three replicas to two, or back.
-    ReplicasChanged,
-    /// A partition was reassigned to two or three brokers, or its reassignment was cancelled.
-    PartitionReassigned,
-    /// Preferred leaders were elected.
-    LeadersElected,
-    /// A topic was deleted and will be recreated.
-    TopicDeleted,
+    /// One write, sync or rename fails.
+    DiskError,
+    /// A machine is replaced by one with an empty disk.
+    DiskLoss,
+    /// A bit of a synced segment is flipped.
+    SegmentCorrupted,
+    /// A bit of the quorum's log or vote is flipped.
+    MetadataCorrupted,
 }
 
-/// The faults enabled for a run. A fault that is always on would hide bugs that appear only without
-/// it.
-pub(super) struct Weather {
-    pub(super) network: Rates,
-    /// The faults that hit a broker or a topic.
-    strikes: Vec<Fault>,
-    pause_ms_max: u64,
-}
-
-impl Weather {
-    pub(super) fn draw(rng: &mut Rng) -> Weather {
-        let mut rate = |most: u64| match rng.below(2) {
-            0 => 0,
-            _ => rng.below(most + 1),
-        };
-        let network = Rates {
-            lost: rate(30),
-            repeated: rate(30),
-            late: rate(50),
-        };
-        let of_messages = [
-            Fault::MessageLost,
-            Fault::MessageRepeated,
-            Fault::MessageLate,
-        ];
-        let all = Fault::value_variants().iter().copied();
-        let others = all.filter(|fault| !of_messages.contains(fault));
-        let mut strikes: Vec<Fault> = others.filter(|_| rng.per_mille(500)).collect();
-        // Without one of these, leadership would never change.
-        let of_processes = [Fault::PowerLost, Fault::Killed, Fault::StoodStill];
-        strikes.push(of_processes[rng.below(3) as usize]);
-        Weather {
-            network,
-            strikes,
-            pause_ms_max: rng.within(2_000, 6_000),
-        }
+impl Fault {
+    /// Whether [`Simulation::inject`] injects this fault. The others follow from rates.
+    pub(super) fn is_injected(self) -> bool {
+        !matches!(
+            self,
+            Fault::MessageLost
+                | Fault::MessageDuplicated
+                | Fault::MessageDelayed
+                | Fault::ClockDrift
+        )
     }
 }
 
 impl Simulation {
-    /// Injects a fault, unless faults have ended.
-    pub(super) fn strike(&mut self) {
-        let count = self.weather.strikes.len() as u64;
-        if count == 0 {
+    pub(super) fn inject_periodic_fault(&mut self) {
+        if self.phase == Phase::Faults {
+            let victim = self.choose_victim();
+            self.inject_random_fault(victim);
+            let interval_ms = self.rng.within(200, self.scenario.fault_interval_ms_max);
+            self.schedule(interval_ms, Event::InjectFault);
+        }
+    }
+
+    /// Injects a fault right after a change of the metadata, if the scenario has such faults.
+    pub(super) fn trigger_fault(&mut self, per_mille: u64) {
+        let is_enabled = self.phase == Phase::Faults && self.scenario.has_triggered_faults;
+        if is_enabled && self.rng.per_mille(per_mille) {
+            let delay_ms = self.rng.below(6);
+            self.schedule(delay_ms, Event::InjectTriggeredFault);
+        }
+    }
+
+    pub(super) fn inject_random_fault(&mut self, victim: MachineId) {
+        if self.scenario.faults.is_empty() || self.phase != Phase::Faults {
             return;
         }
-        let fault = self.weather.strikes[self.rng.below(count) as usize];
-        let victim = self.victim();
-        if self.strikes(fault, victim) {
-            self.check.counts.struck(fault);
-            self.note(format_args!("{fault:?}, {victim}"));
-        }
-        let pause_ms = self.rng.within(200, self.weather.pause_ms_max);
-        self.after(pause_ms, Event::Strike);
-    }
-
-    /// Picks a broker, preferring leaders.
-    fn victim(&mut self) -> BrokerId {
-        let (image, any) = (self.check.image.clone(), self.any_broker());
-        let partitions = image.topics().flat_map(|topic| &topic.partitions);
-        let leaders: Vec<_> = partitions
-            .filter_map(|partition| partition.leader)
-            .collect();
-        match self.rng.below(6) {
-            0..3 if !leaders.is_empty() => leaders[self.rng.below(leaders.len() as u64) as usize],
-            3 => self.check.quorum_leader().unwrap_or(any),
-            _ => any,
+        let fault = *self.rng.choose(&self.scenario.faults);
+        let until_ms = self.now_ms + self.rng.within(500, self.scenario.fault_duration_ms_max);
+        if self.inject(fault, victim, until_ms) {
+            self.note(format_args!(
+                "fault: {fault:?} on {victim} until {until_ms}"
+            ));
+            // A pending crash is counted when it happens.
+            if fault != Fault::CrashBetweenSyncs {
+                self.check.counts.count_fault(fault);
+            }
         }
     }
 
-    /// Applies a fault, and returns whether it took effect.
-    fn strikes(&mut self, fault: Fault, victim: BrokerId) -> bool {
-        let (now_ms, long_ms) = (self.now_ms, self.rng.within(1_000, 15_000));
-        let others: Vec<BrokerId> = self
-            .brokers
-            .keys()
-            .copied()
-            .filter(|id| *id != victim)
-            .collect();
-        let broker = self.brokers.get_mut(&victim).expect("it is one of them");
-        let is_up = broker.process.is_some();
+    /// Picks a machine, preferring leaders.
+    fn choose_victim(&mut self) -> MachineId {
+        let partitions = self.check.image.all_partitions();
+        let leaders: Vec<_> = partitions.filter_map(|(_, it)| it.leader).collect();
+        let leader = match self.rng.below(6) {
+            0..3 if !leaders.is_empty() => Some(*self.rng.choose(&leaders)),
+            3 => self.check.quorum_leader(),
+            _ => None,
+        };
+        let leader = leader.and_then(|it| self.machine_of(it));
+        let leader = leader.filter(|it| !self.machine(*it).is_removed);
+        leader.unwrap_or_else(|| self.random_machine())
+    }
+
+    /// Returns whether the fault has taken effect.
+    fn inject(&mut self, fault: Fault, victim: MachineId, until_ms: u64) -> bool {
+        let (now_ms, process) = (self.now_ms, self.process(victim).map(|it| it.id));
+        let mut others = self.machine_ids();
+        others.retain(|id| *id != victim);
+        let machine = &mut self.machines[victim.0];
+        let faults = &mut machine.faults;
         match fault {
-            Fault::MessageLost | Fault::MessageRepeated | Fault::MessageLate => {
-                unreachable!("these strike messages")
+            Fault::MessageLost
+            | Fault::MessageDuplicated
+            | Fault::MessageDelayed
+            | Fault::ClockDrift => {
+                return false;
             }
-            Fault::PowerLost | Fault::Killed if is_up => {
-                self.end(victim, fault == Fault::PowerLost);
+            Fault::Kill | Fault::Pause if process.is_none() => return false,
+            Fault::LinkCut if others.is_empty() => return false,
+            Fault::ClockJump => {
+                let offset_ms = self.rng.below(3_000_000) as i64 - 1_500_000;
+                machine.clock.wall_offset_ms.set(offset_ms);
+                return true;
             }
-            Fault::AllPowerLost => {
-                let all: Vec<_> = self.brokers.keys().copied().collect();
-                all.into_iter().for_each(|id| self.end(id, true));
-            }
-            Fault::StoodStill if is_up => broker.still_until_ms = now_ms + long_ms,
-            Fault::Stopped => return self.begin_stop(victim),
-            Fault::CutOff => {
-                for other in others {
-                    self.cut(victim, other, long_ms);
-                    self.cut(other, victim, long_ms);
+            Fault::Kill => self.exit(victim, Exit::Process),
+            Fault::PowerLoss => self.exit(victim, Exit::PowerLoss),
+            Fault::Blackout => {
+                for id in self.machine_ids() {
+                    self.exit(id, Exit::PowerLoss);
                 }
             }
-            Fault::CutInOneDirection => {
-                let hears = self.rng.below(2) == 0;
+            Fault::CrashBetweenSyncs => {
+                faults.pending_crash = Some(*self.rng.choose(&[Exit::Process, Exit::PowerLoss]));
+                return true;
+            }
+            Fault::Pause => faults.paused_until_ms = faults.paused_until_ms.max(until_ms),
+            Fault::CleanShutdown => return self.begin_shutdown(victim),
+            Fault::Isolation | Fault::InboundCut | Fault::OutboundCut => {
                 for other in others {
-                    if hears {
-                        self.cut(victim, other, long_ms)
-                    } else {
-                        self.cut(other, victim, long_ms)
+                    if fault != Fault::OutboundCut {
+                        self.network.cut(other, victim, until_ms);
+                    }
+                    if fault != Fault::InboundCut {
+                        self.network.cut(victim, other, until_ms);
                     }
                 }
             }
-            Fault::CutBetweenTwo => {
-                let other = others[self.rng.below(others.len() as u64) as usize];
-                self.cut(victim, other, long_ms + 5_000);
-                self.cut(other, victim, long_ms + 5_000);
+            Fault::LinkCut => {
+                let other = *self.rng.choose(&others);
+                self.network.cut(victim, other, until_ms);
+                self.network.cut(other, victim, until_ms);
+                self.disturb(other, until_ms);
             }
-            Fault::DiskSlow => broker.slow_until_ms = now_ms + long_ms,
-            Fault::DiskFull => match &mut broker.process {
-                Some(process) => process.full_until_ms = now_ms + long_ms,
-                None => return false,
-            },
-            Fault::LargeMessagesLost => {
-                self.network.loses_records.insert(victim);
-                self.after(long_ms + 5_000, Event::HealMtu(victim));
+            Fault::ConnectionReset => return process.is_some_and(|it| self.reset_streams_of(it)),
+            Fault::WrongMtu => faults.mtu_until_ms = until_ms,
+            Fault::DiskSlow => faults.disk_slow_until_ms = until_ms,
+            Fault::DiskStall => faults.disk_stall_ms = (now_ms, until_ms),
+            Fault::DiskFull => {
+                let space = machine.disk.space().expect("the disk has a size");
+                let free_bytes = self.rng.below(2) * self.rng.below(GUARD_LIMITS.low_bytes);
+                let used_bytes = space.total_bytes - space.free_bytes;
+                machine.disk.set_capacity(used_bytes + free_bytes);
+                faults.disk_full_until_ms = Some(until_ms);
             }
-            Fault::ReplicaDamaged => return self.damage_replica(victim),
-            Fault::RecordsDeleted => return self.delete_records(victim),
-            Fault::ReplicasChanged => return self.change_replicas(victim),
-            Fault::PartitionReassigned => return self.reassign_partition(victim),
-            Fault::LeadersElected => return self.elect_preferred_leaders(victim),
-            Fault::TopicDeleted => return self.delete_topic(victim),
-            Fault::PowerLost | Fault::Killed | Fault::StoodStill => return false,
+            Fault::DiskError => {
+                let operations = [SimOp::Write, SimOp::Sync, SimOp::SyncDir, SimOp::Rename];
+                let error = sim::Fault::once(*self.rng.choose(&operations));
+                machine.disk.inject(error.after(self.rng.below(4)));
+                faults.has_disk_error = true;
+            }
+            Fault::DiskLoss => return self.lose_disk(victim),
+            Fault::SegmentCorrupted => return self.corrupt_segment(victim).is_some(),
+            Fault::MetadataCorrupted => return self.corrupt_metadata(victim),
         }
+        self.disturb(victim, until_ms);
         true
     }
 
-    fn cut(&mut self, from: BrokerId, to: BrokerId, ms: u64) {
-        self.network.cut(from, to);
-        self.after(ms, Event::Heal(from, to));
+    fn disturb(&mut self, id: MachineId, until_ms: u64) {
+        let faults = &mut self.machine_mut(id).faults;
+        faults.disturbed_until_ms = faults.disturbed_until_ms.max(until_ms);
     }
 
-    fn begin_stop(&mut self, id: BrokerId) -> bool {
-        let now_ms = self.now_ms;
-        let Some(process) = self.process(id).filter(|process| process.open.is_some()) else {
-            return false;
-        };
-        let begins = process.stopping_since_ms.is_none();
-        process.stopping_since_ms.get_or_insert(now_ms);
-        let process = process.id;
-        if begins {
-            self.wish(id);
-            self.later(process, 20, Step::Stop);
+    /// Whether the quorum survives if one broker forgets its log and vote. It must have three
+    /// voters, and must not be about to have fewer.
+    fn tolerates_amnesia(&self) -> bool {
+        let check = &self.check;
+        let is_intact = check.image.brokers().all(|broker| {
+            let machine = self.machine_of(broker.id).map(|id| self.machine(id));
+            broker.admin_state != AdminState::Leaving && machine.is_some_and(|it| !it.is_removed)
+        });
+        let has_three_voters = check.voters.current.len() >= 3 && check.voters.outgoing.is_empty();
+        let is_stable = check.membership_changed_ms + 15_000 < self.now_ms;
+        is_intact && has_three_voters && is_stable && check.amnesiac.is_none()
+    }
+
+    fn lose_disk(&mut self, victim: MachineId) -> bool {
+        let is_safe = self.tolerates_amnesia();
+        if is_safe {
+            self.remove_machine(victim);
+            self.add_machine();
         }
-        begins
+        is_safe
     }
 
-    /// Deletes the first records of a partition that the broker leads, up to a few below the high watermark.
-    fn delete_records(&mut self, id: BrokerId) -> bool {
-        let kept = self.rng.below(200);
-        let Some(storage) = self.storage(id) else {
+    fn corrupt_metadata(&mut self, victim: MachineId) -> bool {
+        if !self.tolerates_amnesia() || self.serving(victim).is_none() {
             return false;
-        };
-        let led: Vec<_> = storage
-            .slots
-            .iter()
-            .filter(|(_, slot)| slot.role.leading_epoch().is_some())
-            .map(|(key, slot)| (*key, slot.replica.high_watermark()))
+        }
+        self.exit(victim, Exit::Process);
+        self.check.amnesiac = Some(victim);
+        let path = *self.rng.choose(&["metadata/log", "metadata/vote"]);
+        self.flip_bit(victim, Path::new(path))
+    }
+
+    /// Damages a sealed segment of a partition that has no damaged replica yet.
+    fn corrupt_segment(&mut self, victim: MachineId) -> Option<()> {
+        let key = self.random_partition()?;
+        let state = self.serving(victim)?.replicas.state(key)?;
+        let disk = &self.machine(victim).disk;
+        let mut names: Vec<String> = disk
+            .list(&Log::dir(key))
+            .ok()?
+            .into_iter()
+            .map(|it| it.0)
             .collect();
-        if led.is_empty() {
-            return false;
+        names.retain(|name| name.ends_with(".log"));
+        names.sort();
+        names.pop();
+        let is_durable = state.sealed_end <= state.synced_end.min(state.high_watermark);
+        if names.is_empty() || !is_durable || self.check.history(key).damaged_on.is_some() {
+            return None;
         }
-        let (key, high_watermark) = led[self.rng.below(led.len() as u64) as usize];
-        let before = Offset::new(high_watermark.get().saturating_sub(kept));
-        let committed = self.check.committed(key);
-        committed.deleted = committed.deleted.max(before);
-        let (ticket, before) = (Ticket(0), Some(before));
-        self.turn(id, key, vec![Input::DeleteRecords { ticket, before }]);
-        true
+        let path: PathBuf = Log::dir(key).join(self.rng.choose(&names));
+        self.check.history(key).damaged_on = Some(victim);
+        self.flip_bit(victim, &path).then_some(())
     }
 
-    fn delete_topic(&mut self, by: BrokerId) -> bool {
-        let image = self.check.image.clone();
-        let topics: Vec<TopicId> = image.topics().map(|topic| topic.id).collect();
-        if topics.is_empty() || self.process(by).is_none() {
-            return false;
+    fn flip_bit(&mut self, id: MachineId, path: &Path) -> bool {
+        let disk = &self.machines[id.0].disk;
+        let length = disk.read(path).map_or(0, |bytes| bytes.len() as u64);
+        if length > 0 {
+            disk.corrupt(path, self.rng.below(length), self.rng.below(8) as u8);
         }
-        let id = topics[self.rng.below(topics.len() as u64) as usize];
-        let tiered = false;
-        self.propose(by, &Command::DeleteTopic(DeleteTopic { id, tiered }));
-        true
+        length > 0
     }
 
-    /// Stops injecting faults and heals the active ones.
+    /// Frees the disks whose fault has ended.
+    pub(super) fn expire_faults(&mut self) {
+        for machine in &mut self.machines {
+            let until_ms = machine.faults.disk_full_until_ms;
+            if until_ms.is_some_and(|ms| ms <= self.now_ms) {
+                machine.disk.set_capacity(DISK_BYTES);
+                machine.faults.disk_full_until_ms = None;
+            }
+        }
+    }
+
+    /// Heals all faults that can heal, and restarts the brokers that are down.
     pub(super) fn end_faults(&mut self) {
         self.note(format_args!("faults end"));
-        self.weather.strikes.clear();
-        self.network.heal_all();
-        for broker in self.brokers.values_mut() {
-            (broker.still_until_ms, broker.slow_until_ms) = (0, 0);
-            if let Some(process) = &mut broker.process {
-                process.full_until_ms = 0;
-            }
+        self.scenario.messages = MessageFaults::default();
+        self.network = Network::default();
+        for id in self.machine_ids() {
+            let machine = &mut self.machines[id.0];
+            machine.disk.set_capacity(DISK_BYTES);
+            machine.disk.clear_faults();
+            machine.faults = MachineFaults {
+                // A pause or a sync that has begun lasts until its end.
+                disturbed_until_ms: machine.faults.disturbed_until_ms,
+                paused_until_ms: machine.faults.paused_until_ms,
+                has_disk_error: machine.faults.has_disk_error,
+                ..MachineFaults::default()
+            };
+            let delay_ms = self.rng.below(1_000);
+            self.schedule(delay_ms, Event::Start(id));
         }
     }
 }

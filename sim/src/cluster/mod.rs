@@ -1,30 +1,24 @@
-//! Whole clusters in virtual time: three to five brokers that elect leaders, replicate records and
-//! serve clients. Disks lose power, and the network drops, delays, duplicates and reorders
-//! messages.
+//! Whole clusters in virtual time.
 //!
-//! It runs the production code of `headwater_core` (`quorum`, `metadata`, `replica`) and
-//! `headwater_log`. `member.rs`, `storage.rs`, `turn.rs` and `replication.rs` stand in for the
-//! broker's shell. `check/` knows everything ever committed; the code under test does not.
+//! Each simulated broker runs the production code of `headwater_core::node` on a simulated disk.
+//! `process/` replaces only the threads, timers and sockets of the real broker. `check/` knows
+//! everything that was ever committed; the code under test does not.
 
-mod broker;
+mod admin;
 pub mod bugs;
 mod check;
 mod clients;
+mod clock;
 pub mod command;
 mod faults;
-mod member;
-mod monitor;
+mod machine;
 mod network;
-mod recovery;
-mod repair;
-mod replication;
-mod round;
+mod process;
+mod scenario;
 mod simulation;
-mod storage;
+mod stream;
 #[cfg(test)]
 mod tests;
-mod topics;
-mod turn;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -45,15 +39,20 @@ pub struct Outcome {
 pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
     planted::plant(bug);
     let mut simulation = Simulation::new(seed, keep_trace);
-    let lived = catch_unwind(AssertUnwindSafe(|| simulation.run()));
+    let result = catch_unwind(AssertUnwindSafe(|| simulation.run()));
     planted::plant(None);
-    let failure = lived.err().map(|panic| {
-        panic
+    let failure = result.err().map(|panic| {
+        let message = panic
             .downcast_ref::<String>()
             .cloned()
-            .or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string))
-            .unwrap_or_default()
+            .or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
+        format!(
+            "at {} ms: {}",
+            simulation.now_ms,
+            message.unwrap_or_default()
+        )
     });
+    simulation.check.counts.simulated_ms = simulation.now_ms;
     Outcome {
         failure,
         counts: simulation.check.counts,

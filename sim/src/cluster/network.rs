@@ -1,185 +1,153 @@
-//! Messages between brokers and clients, and their faults in transit.
+//! Single messages between brokers and clients, and their faults in transit.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use headwater_core::ids::{BrokerId, Peer};
-use headwater_core::metadata::EncodedCommand;
-use headwater_core::{quorum, replica};
-use headwater_log::PartitionKey;
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{EncodedCommand, RegisterBroker};
+use headwater_core::node::ForwardOutcome;
+use headwater_core::quorum;
 
-use super::broker::ProcessId;
-use super::clients::{Produce, Read, Response};
+use super::clients::{FetchRequest, ProduceRequest, Response};
 use super::faults::Fault;
+use super::machine::MachineId;
+use super::process::ProcessId;
 use super::simulation::{Event, Simulation};
 
 /// A message to a broker.
 #[derive(Clone)]
 pub(super) enum Message {
-    Quorum(quorum::Message),
-    /// For the quorum's leader.
-    Command(EncodedCommand),
-    /// A follower's fetch position and progress.
-    Fetch {
-        key: PartitionKey,
-        by: Peer,
-        process: ProcessId,
-        fetch: replica::Fetch,
-        /// Whether the follower expects a response.
-        asks: bool,
-    },
-    /// The leader's response to the fetching process.
-    Records(ProcessId, PartitionKey, replica::FetchedRecords),
-    Diverged(ProcessId, PartitionKey, replica::Diverged),
-    Produce(Produce),
-    Read(Read),
+    Raft(BrokerId, quorum::Message),
+    /// A command for the quorum's leader, with the id of the call.
+    Propose(ProcessId, u64, EncodedCommand),
+    ProposeResponse(u64, ForwardOutcome),
+    Join(ProcessId, RegisterBroker),
+    JoinResponse(BrokerId),
+    Produce(ProduceRequest),
+    Fetch(FetchRequest),
 }
 
 #[derive(Clone)]
 pub(super) struct Envelope {
-    /// `None` for a client.
-    from: Option<BrokerId>,
-    to: BrokerId,
-    /// The paused process in whose socket buffer the message waits.
-    waits_for: Option<ProcessId>,
+    /// The client and server of the connection between two brokers that carries the message.
+    link: Option<(MachineId, MachineId)>,
+    to: MachineId,
+    /// Set if only this process can receive the message.
+    process: Option<ProcessId>,
     message: Message,
-}
-
-/// Message fault rates, per mille.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Rates {
-    pub(super) lost: u64,
-    pub(super) repeated: u64,
-    pub(super) late: u64,
 }
 
 #[derive(Default)]
 pub(super) struct Network {
-    pub(super) rates: Rates,
-    /// Directed links that drop all messages.
-    cut: BTreeSet<(BrokerId, BrokerId)>,
-    /// Records from these brokers do not arrive, but small messages do.
-    pub(super) loses_records: BTreeSet<BrokerId>,
+    /// The times until which a client cannot use connections to a server. Those that the server has
+    /// opened to the client still work, as with a firewall rule.
+    cuts: BTreeMap<(MachineId, MachineId), u64>,
 }
 
 impl Network {
-    pub(super) fn cut(&mut self, from: BrokerId, to: BrokerId) {
-        self.cut.insert((from, to));
-    }
-
-    pub(super) fn heal(&mut self, from: BrokerId, to: BrokerId) {
-        self.cut.remove(&(from, to));
-    }
-
-    pub(super) fn carries_records(&self, from: BrokerId, to: BrokerId) -> bool {
-        !self.cut.contains(&(from, to)) && !self.loses_records.contains(&from)
-    }
-
-    /// Heals all network faults.
-    pub(super) fn heal_all(&mut self) {
-        *self = Network::default();
+    pub(super) fn cut(&mut self, client: MachineId, server: MachineId, until_ms: u64) {
+        let end_ms = self.cuts.entry((client, server)).or_default();
+        *end_ms = until_ms.max(*end_ms);
     }
 }
 
 impl Simulation {
-    pub(super) fn send(&mut self, from: BrokerId, to: BrokerId, message: Message) {
-        let is_large = matches!(&message, Message::Records(_, _, it) if !it.batches.is_empty());
-        if is_large && self.network.loses_records.contains(&from) {
-            return;
-        }
+    pub(super) fn is_cut(&self, client: MachineId, server: MachineId) -> bool {
+        let until_ms = self.network.cuts.get(&(client, server));
+        until_ms.is_some_and(|until_ms| self.now_ms < *until_ms)
+    }
+
+    pub(super) fn loses_large_messages(&self, from: MachineId) -> bool {
+        self.now_ms < self.machine(from).faults.mtu_until_ms
+    }
+
+    /// Sends a message from one broker to another. Raft messages may arrive twice.
+    pub(super) fn send(&mut self, from: MachineId, to: MachineId, message: Message) {
+        let is_raft = matches!(message, Message::Raft(..));
         let envelope = Envelope {
-            from: Some(from),
+            link: Some((from, to)),
             to,
-            waits_for: None,
+            process: None,
             message,
         };
-        if self.meets(Fault::MessageRepeated, self.network.rates.repeated) {
-            self.post(envelope.clone());
+        if is_raft && self.occurs(Fault::MessageDuplicated, self.scenario.messages.duplicated) {
+            self.transmit(Event::Arrive(envelope.clone()));
         }
-        self.post(envelope);
+        self.transmit(Event::Arrive(envelope));
     }
 
-    fn post(&mut self, envelope: Envelope) {
-        let delay_ms = self.delay_ms();
-        if !self.meets(Fault::MessageLost, self.network.rates.lost) {
-            self.after(delay_ms, Event::Arrive(envelope));
-        }
+    /// Responds to another broker's request, on the connection that it has opened.
+    pub(super) fn send_response(&mut self, from: MachineId, to: ProcessId, message: Message) {
+        self.transmit(Event::Arrive(Envelope {
+            link: Some((to.machine, from)),
+            to: to.machine,
+            process: Some(to),
+            message,
+        }));
     }
 
-    /// Sends a client request. A connection is ordered, so it arrives after `after_ms`. Returns the
-    /// arrival time.
-    pub(super) fn ask(&mut self, to: BrokerId, after_ms: u64, message: Message) -> u64 {
-        let arrives_ms = (self.now_ms + self.delay_ms()).max(after_ms + 1);
+    /// Sends a client's request. A connection is ordered, so it arrives after `after_ms`. Returns
+    /// the arrival time.
+    pub(super) fn send_request(&mut self, to: MachineId, after_ms: u64, message: Message) -> u64 {
+        let arrival_ms = (self.now_ms + self.network_delay_ms()).max(after_ms + 1);
         let envelope = Envelope {
-            from: None,
+            link: None,
             to,
-            waits_for: None,
+            process: None,
             message,
         };
-        self.after(arrives_ms - self.now_ms, Event::Arrive(envelope));
-        arrives_ms
+        self.schedule(arrival_ms - self.now_ms, Event::Arrive(envelope));
+        arrival_ms
     }
 
-    /// Sends a response to a client.
-    pub(super) fn answer(&mut self, response: Response) {
-        let delay_ms = self.delay_ms();
-        if !self.meets(Fault::MessageLost, self.network.rates.lost) {
-            self.after(delay_ms, Event::Hear(response));
+    pub(super) fn respond_to_client(&mut self, response: Response) {
+        self.transmit(Event::Respond(response));
+    }
+
+    fn transmit(&mut self, arrival: Event) {
+        if !self.occurs(Fault::MessageLost, self.scenario.messages.lost) {
+            let delay_ms = self.network_delay_ms();
+            self.schedule(delay_ms, arrival);
         }
     }
 
-    fn delay_ms(&mut self) -> u64 {
-        if self.meets(Fault::MessageLate, self.network.rates.late) {
+    pub(super) fn network_delay_ms(&mut self) -> u64 {
+        if self.occurs(Fault::MessageDelayed, self.scenario.messages.delayed) {
             self.rng.within(10, 400)
         } else {
-            self.rng.below(3)
+            self.rng.within(1, 3)
         }
     }
 
-    fn meets(&mut self, fault: Fault, per_mille: u64) -> bool {
-        let meets = self.rng.per_mille(per_mille);
-        if meets {
-            self.check.counts.struck(fault);
+    fn occurs(&mut self, fault: Fault, per_mille: u64) -> bool {
+        let occurs = self.rng.per_mille(per_mille);
+        if occurs {
+            self.check.counts.count_fault(fault);
         }
-        meets
+        occurs
     }
 
     pub(super) fn arrive(&mut self, mut envelope: Envelope) {
-        let Envelope {
-            from,
-            to,
-            waits_for,
-            ..
-        } = envelope;
-        let process = self.process(to).map(|process| process.id);
-        let is_cut = from.is_some_and(|from| self.network.cut.contains(&(from, to)));
-        if is_cut || process.is_none() || waits_for.is_some_and(|it| Some(it) != process) {
+        let to = envelope.to;
+        let Some(process) = self.process(to).map(|process| process.id) else {
+            return;
+        };
+        let is_cut = |(client, server)| self.is_cut(client, server);
+        if envelope.link.is_some_and(is_cut) || envelope.process.is_some_and(|it| it != process) {
             return;
         }
-        if let Some(wait_ms) = self.stands_still_for(to) {
-            envelope.waits_for = process;
-            return self.after(wait_ms, Event::Arrive(envelope));
+        if let Some(pause_ms) = self.remaining_pause_ms(to) {
+            // The message waits in the socket buffer of this process.
+            (envelope.link, envelope.process) = (None, Some(process));
+            return self.schedule(pause_ms, Event::Arrive(envelope));
         }
         match envelope.message {
-            Message::Quorum(message) => {
-                let from = from.expect("clients have no part in the quorum");
-                self.quorum_turn(to, vec![quorum::Input::Message { from, message }]);
-            }
-            Message::Command(command) => self.place(to, command),
-            Message::Fetch {
-                key,
-                by,
-                process,
-                fetch,
-                asks,
-            } => self.fetched(to, key, by, process, fetch, asks),
-            Message::Records(process, key, records) => {
-                self.fetch_answered(process, key, replica::Input::Replicate(records));
-            }
-            Message::Diverged(process, key, diverged) => {
-                self.fetch_answered(process, key, replica::Input::Diverged(diverged));
-            }
-            Message::Produce(produce) => self.append(to, produce),
-            Message::Read(read) => self.read(to, read),
+            Message::Raft(from, message) => self.on_raft_message(to, from, message),
+            Message::Propose(from, call, command) => self.on_propose(to, from, call, command),
+            Message::ProposeResponse(call, outcome) => self.on_propose_response(to, call, outcome),
+            Message::Join(from, registration) => self.on_join(to, from, registration),
+            Message::JoinResponse(broker) => self.on_join_response(to, broker),
+            Message::Produce(request) => self.on_produce(to, request),
+            Message::Fetch(request) => self.on_fetch(to, request),
         }
     }
 }

@@ -1,143 +1,188 @@
 //! The event loop: virtual time, randomness and the event queue.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::fmt;
+use std::rc::Rc;
 
-use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::ids::BrokerId;
 
-use super::broker::{Broker, ProcessId, Step};
-use super::check::Check;
+use super::check::Checker;
 use super::clients::{Consumer, Producer, Response};
-use super::faults::Weather;
+use super::machine::{Machine, MachineId};
 use super::network::{Envelope, Network};
+use super::process::{ProcessId, Timer};
+use super::scenario::Scenario;
+use super::stream::{Direction, StreamId, Streams};
 use crate::rng::Rng;
 use crate::trace::Trace;
 
-/// Range of the duration of the fault phase.
-const FAULTS_MS: (u64, u64) = (45_000, 70_000);
 /// Producers continue for this long after the last fault.
-const CALM_MS: u64 = 4_000;
-/// Deadline for the cluster to recover by itself.
-const RECOVERY_MS: u64 = 60_000;
+const SETTLE_MS: u64 = 3_000;
+/// Deadline for the recovery, including the operator's remedies.
+const RECOVERY_MS: u64 = 150_000;
+const SUPERVISION_INTERVAL_MS: u64 = 500;
 
-/// A scheduled event.
 pub(super) enum Event {
     /// A message reaches a broker.
     Arrive(Envelope),
+    /// A stream delivers its queued messages.
+    Deliver(StreamId, Direction),
     /// A response reaches a client.
-    Hear(Response),
-    /// A process runs a step, if it still exists.
-    Go(ProcessId, Step),
-    /// A broker restarts.
-    Start(BrokerId),
+    Respond(Response),
+    /// A process's timer fires, if the process still exists.
+    Timer(ProcessId, Timer),
+    Start(MachineId),
     Produce(usize),
     Consume(usize),
-    /// Topics are created if there are too few.
-    LookAfterTopics,
-    Strike,
-    /// A directed link is healed.
-    Heal(BrokerId, BrokerId),
-    /// A broker's large messages arrive again.
-    HealMtu(BrokerId),
+    InjectFault,
+    InjectTriggeredFault,
+    Administer,
+    /// New partitions get clients, faults expire, and liveness is checked.
+    Supervise,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Phase {
+    /// Faults are injected and random commands are issued.
+    Faults,
+    /// Faults have ended, and producers still write.
+    Settling,
+    /// Producers create no new batches.
+    Draining,
 }
 
 pub(super) struct Simulation {
     pub(super) now_ms: u64,
+    /// `now_ms`, for the machines' clocks.
+    pub(super) shared_now_ms: Rc<Cell<u64>>,
     pub(super) rng: Rng,
-    queue: BTreeMap<(u64, u64, u64), Event>,
-    queued: u64,
+    queue: BTreeMap<(u64, u32, u64), Event>,
+    event_count: u64,
+    keeps_trace: bool,
     pub(super) trace: Trace,
-    pub(super) weather: Weather,
+    pub(super) scenario: Scenario,
+    pub(super) phase: Phase,
     pub(super) network: Network,
-    pub(super) brokers: BTreeMap<BrokerId, Broker>,
+    pub(super) streams: Streams,
+    /// Indexed by [`MachineId`].
+    pub(super) machines: Vec<Machine>,
+    /// The machine of each broker that knows its id.
+    pub(super) broker_machines: BTreeMap<BrokerId, MachineId>,
     pub(super) producers: Vec<Producer>,
     pub(super) consumers: Vec<Consumer>,
-    /// Whether producers have stopped creating batches.
-    pub(super) is_quiet: bool,
-    /// Topics from which a replica may have been removed.
-    pub(super) shrunk: BTreeSet<TopicId>,
-    pub(super) check: Check,
+    pub(super) check: Checker,
 }
 
 impl Simulation {
-    pub(super) fn new(seed: u64, keep_trace: bool) -> Simulation {
+    pub(super) fn new(seed: u64, keeps_trace: bool) -> Simulation {
         let mut rng = Rng::new(seed);
-        let brokers = Broker::found(&mut rng);
-        let mut simulation = Simulation {
-            now_ms: 1,
-            weather: Weather::draw(&mut rng),
+        Simulation {
+            now_ms: 0,
+            shared_now_ms: Rc::default(),
+            scenario: Scenario::generate(&mut rng),
             rng,
             queue: BTreeMap::new(),
-            queued: 0,
-            trace: Trace::new(keep_trace),
+            event_count: 0,
+            keeps_trace,
+            trace: Trace::new(keeps_trace),
+            phase: Phase::Faults,
             network: Network::default(),
-            brokers,
+            streams: Streams::default(),
+            machines: Vec::new(),
+            broker_machines: BTreeMap::new(),
             producers: Vec::new(),
             consumers: Vec::new(),
-            is_quiet: false,
-            shrunk: BTreeSet::new(),
-            check: Check::default(),
-        };
-        simulation.network.rates = simulation.weather.network;
-        let ids: Vec<BrokerId> = simulation.brokers.keys().copied().collect();
-        for id in ids {
-            simulation.after(0, Event::Start(id));
+            check: Checker::default(),
         }
-        simulation.after(500, Event::LookAfterTopics);
-        simulation.after(8_000, Event::Strike);
-        simulation
     }
 
-    /// Runs the fault phase, then runs without faults until the cluster has recovered.
+    /// Runs the phase with faults, and then runs without them until the cluster has recovered.
     pub(super) fn run(&mut self) {
-        let faults_ms = self.rng.within(FAULTS_MS.0, FAULTS_MS.1);
-        self.run_until(faults_ms);
-        self.end_faults();
-        self.run_until(faults_ms + CALM_MS);
-        self.is_quiet = true;
-        while let Err(missing) = self.has_recovered() {
-            assert!(
-                self.now_ms < faults_ms + RECOVERY_MS,
-                "it does not come back by itself: {missing}"
-            );
-            self.run_until(self.now_ms + 500);
+        self.trace.line(0, format_args!("{:?}", self.scenario));
+        for _ in 0..self.scenario.broker_count {
+            self.add_machine();
         }
-        self.note(format_args!("all is well"));
+        // Some seeds disturb the formation of the cluster.
+        let start_ms = *self.rng.choose(&[100, 6_000, 6_000, 6_000]);
+        self.schedule(start_ms, Event::InjectFault);
+        self.schedule(start_ms, Event::Administer);
+        self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
+        self.run_until(self.scenario.duration_ms);
+        self.phase = Phase::Settling;
+        self.end_faults();
+        self.run_until(self.now_ms + SETTLE_MS);
+        self.phase = Phase::Draining;
+        while let Err(missing) = self.has_recovered() {
+            let is_in_time = self.now_ms < self.scenario.duration_ms + RECOVERY_MS;
+            assert!(is_in_time, "the cluster does not recover: {missing}");
+            self.apply_remedies();
+            self.run_until(self.now_ms + 1_000);
+        }
+        self.note(format_args!("the cluster has recovered"));
     }
 
     fn run_until(&mut self, end_ms: u64) {
         while let Some(next) = self.queue.first_entry()
             && next.key().0 <= end_ms
         {
-            self.now_ms = next.key().0;
-            match next.remove() {
-                Event::Arrive(envelope) => self.arrive(envelope),
-                Event::Hear(response) => self.hear(response),
-                Event::Go(process, step) => self.go(process, step),
-                Event::Start(broker) => self.start(broker),
-                Event::Produce(producer) => self.produce(producer),
-                Event::Consume(consumer) => self.consume(consumer),
-                Event::LookAfterTopics => self.look_after_topics(),
-                Event::HealMtu(broker) => _ = self.network.loses_records.remove(&broker),
-                Event::Strike => self.strike(),
-                Event::Heal(from, to) => self.network.heal(from, to),
-            }
+            let ((time_ms, ..), event) = next.remove_entry();
+            self.set_time(time_ms);
+            self.handle(event);
         }
-        self.now_ms = end_ms;
+        self.set_time(end_ms);
     }
 
-    pub(super) fn after(&mut self, delay_ms: u64, event: Event) {
-        self.queued += 1;
-        let key = (self.now_ms + delay_ms, self.rng.bits(), self.queued);
+    fn set_time(&mut self, now_ms: u64) {
+        self.now_ms = now_ms;
+        self.shared_now_ms.set(now_ms);
+    }
+
+    fn handle(&mut self, event: Event) {
+        match event {
+            Event::Arrive(envelope) => self.arrive(envelope),
+            Event::Deliver(stream, direction) => self.deliver(stream, direction),
+            Event::Respond(response) => self.on_response(response),
+            Event::Timer(process, timer) => self.on_timer(process, timer),
+            Event::Start(machine) => self.start(machine),
+            Event::Produce(producer) => self.step_producer(producer),
+            Event::Consume(consumer) => self.step_consumer(consumer),
+            Event::InjectFault => self.inject_periodic_fault(),
+            Event::InjectTriggeredFault => {
+                let victim = self.random_machine();
+                self.inject_random_fault(victim);
+            }
+            Event::Administer => self.administer(),
+            Event::Supervise => {
+                self.expire_faults();
+                self.remove_retired_machines();
+                self.create_missing_topic();
+                self.attach_clients();
+                self.check_liveness();
+                self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
+            }
+        }
+    }
+
+    /// Schedules an event. Events of the same millisecond run in random order.
+    pub(super) fn schedule(&mut self, delay_ms: u64, event: Event) {
+        let key = (
+            self.now_ms + delay_ms,
+            self.rng.bits() as u32,
+            self.next_id(),
+        );
         self.queue.insert(key, event);
     }
 
-    pub(super) fn note(&mut self, line: fmt::Arguments<'_>) {
-        self.trace.line(self.now_ms, line);
+    /// Returns a positive number that is unique within the run.
+    pub(super) fn next_id(&mut self) -> u64 {
+        self.event_count += 1;
+        self.event_count
     }
 
-    /// Picks a random broker, running or not.
-    pub(super) fn any_broker(&mut self) -> BrokerId {
-        BrokerId(1 + self.rng.below(self.brokers.len() as u64) as u32)
+    pub(super) fn note(&mut self, line: fmt::Arguments<'_>) {
+        if self.keeps_trace {
+            self.trace.line(self.now_ms, line);
+        }
     }
 }

@@ -25,6 +25,11 @@ impl Standing {
             Some(_) => Standing::Live,
         }
     }
+
+    /// Whether this is the broker's current registration. Leaders serve only such followers.
+    pub fn is_registered(self) -> bool {
+        matches!(self, Standing::Live | Standing::Fenced)
+    }
 }
 
 /// Returns the command with which a stopping broker transfers the leadership of its partitions.

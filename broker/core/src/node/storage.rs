@@ -8,7 +8,7 @@ use headwater_log::{DiskGuard, DiskSpace, DiskState, GuardLimits, LogEnv, LogErr
 
 use super::lock;
 use crate::limits::GROUPS_RESERVE_DIVISOR;
-use crate::metadata::Identity;
+use crate::metadata::{Identity, MetadataError};
 
 type FailureCallback = Box<dyn Fn(&str) + Send>;
 
@@ -114,6 +114,23 @@ impl Storage {
             tracing::warn!(%error, "cannot record the failure in the data directory");
         }
         self.notify_failure(reason);
+    }
+
+    /// Runs an update of the identity, and fails the directory on an error that cannot be retried.
+    /// Does nothing after a failure, because a confirmed incarnation would remove the failure marker
+    /// that the next start needs.
+    pub fn update_identity(
+        &self,
+        update: impl FnOnce() -> Result<(), MetadataError>,
+    ) -> Result<(), MetadataError> {
+        if self.has_failed() {
+            return Err(MetadataError::Failed);
+        }
+        update().inspect_err(|error| {
+            if error.is_fatal() {
+                self.fail_with(&error.to_string());
+            }
+        })
     }
 
     /// Stops acknowledging writes, as after a failure, but leaves no failure marker. The next start

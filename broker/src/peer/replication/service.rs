@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::{Stream, stream as streams};
 use headwater_core::ids::{BrokerEpoch, BrokerId};
-use headwater_core::node::FetchUpdate;
+use headwater_core::node::{FetchUpdate, Standing};
 use headwater_core::reason::Reason;
 use headwater_core::replica::Peer;
 use headwater_proto::framing::Receiving;
@@ -96,7 +96,7 @@ impl Leaders {
             return Err(status_with_reason(Reason::BrokerNotFound, message));
         };
         let epoch = BrokerEpoch(follower.broker_epoch as u64);
-        if registration.epoch != epoch {
+        if !Standing::of(&image, Peer { broker, epoch }).is_registered() {
             let message = format!(
                 "broker_epoch: the current registration of broker {broker} is {}, not {}",
                 registration.epoch.0, epoch.0

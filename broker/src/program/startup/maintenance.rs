@@ -52,10 +52,6 @@ impl Maintenance {
     /// in the metadata. This lets the cluster detect a data directory that is later replaced by an
     /// older copy.
     async fn confirm_incarnation(self: Arc<Self>) {
-        // Confirming an incarnation would remove the failure marker that the next start needs.
-        if self.storage.has_failed() {
-            return;
-        }
         let incarnation = IncarnationId(Uuid::new_v4());
         let recorded = self.with_identity(move |identity, wall_ms| {
             identity.begin_incarnation(incarnation, wall_ms)
@@ -92,23 +88,10 @@ impl Maintenance {
         update: impl FnOnce(&mut Identity, i64) -> Result<(), MetadataError> + Send + 'static,
     ) -> anyhow::Result<()> {
         let (identity, wall_ms) = (self.identity.clone(), self.clock.now().wall_ms);
-        let update = move || update(&mut identity.lock(), wall_ms);
-        let result = tokio::task::spawn_blocking(update).await?;
-        Ok(fail_if_fatal(&self.storage, result)?)
+        let storage = self.storage.clone();
+        let update = move || storage.update_identity(|| update(&mut identity.lock(), wall_ms));
+        Ok(tokio::task::spawn_blocking(update).await??)
     }
-}
-
-/// Fails the data directory on an error that cannot be retried.
-fn fail_if_fatal(
-    storage: &Storage,
-    result: Result<(), MetadataError>,
-) -> Result<(), MetadataError> {
-    if let Err(error) = &result
-        && error.is_fatal()
-    {
-        storage.fail_with(&error.to_string());
-    }
-    result
 }
 
 #[cfg(test)]
@@ -131,11 +114,8 @@ mod tests {
             let storage = test_storage(Arc::new(disk.clone()), 1);
             let mut confirm = |number| {
                 let incarnation = IncarnationId(Uuid::from_u128(number));
-                fail_if_fatal(&storage, identity.begin_incarnation(incarnation, 0))?;
-                fail_if_fatal(
-                    &storage,
-                    identity.confirm_registration(incarnation, BrokerId(1)),
-                )
+                storage.update_identity(|| identity.begin_incarnation(incarnation, 0))?;
+                storage.update_identity(|| identity.confirm_registration(incarnation, BrokerId(1)))
             };
             confirm(1).unwrap();
             disk.inject(fault);

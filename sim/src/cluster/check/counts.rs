@@ -3,118 +3,81 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use clap::ValueEnum;
-use headwater_core::ids::BrokerId;
-use headwater_core::metadata::Partition;
-use headwater_log::PartitionKey;
+use clap::ValueEnum as _;
 
+use crate::cluster::admin::CommandKind;
 use crate::cluster::faults::Fault;
 
-/// Minimum leader changes of one partition for a seed to count.
-const LEADER_CHANGES_MIN: u64 = 3;
-/// Minimum acknowledged records for a seed to count.
-const ACKED_RECORDS_MIN: u64 = 1_000;
-
-/// Event counts of a run.
+/// Event counts of one or more runs.
 #[derive(Clone, Default, Debug)]
 pub struct Counts {
+    pub simulated_ms: u64,
     faults: BTreeMap<Fault, u64>,
-    /// Processes that were started.
-    pub(in crate::cluster) starts: u64,
-    /// Records whose acknowledgement reached a producer.
-    pub acked_records: u64,
-    /// The last leader of each partition.
-    leaders: BTreeMap<PartitionKey, BrokerId>,
-    leader_changes: BTreeMap<PartitionKey, u64>,
-    in_sync_shrank: u64,
-    in_sync_grew: u64,
-    /// Logs that were truncated or reset.
-    pub(in crate::cluster) cuts: u64,
-    /// Leaders that began without some committed records, where that is allowed.
-    pub(in crate::cluster) losses: u64,
-    producer_ids: i64,
+    /// The numbers of proposed and of accepted commands.
+    commands: BTreeMap<CommandKind, [u64; 2]>,
+    events: BTreeMap<&'static str, u64>,
 }
 
 impl Counts {
-    pub(in crate::cluster) fn struck(&mut self, fault: Fault) {
+    pub(in crate::cluster) fn count_fault(&mut self, fault: Fault) {
         *self.faults.entry(fault).or_default() += 1;
     }
 
-    pub(in crate::cluster) fn next_producer_id(&mut self) -> i64 {
-        self.producer_ids += 1;
-        self.producer_ids
+    pub(in crate::cluster) fn count_command(&mut self, kind: CommandKind, is_accepted: bool) {
+        self.commands.entry(kind).or_default()[usize::from(is_accepted)] += 1;
     }
 
-    /// Counts a change to a partition's metadata.
-    pub(super) fn partition(
-        &mut self,
-        key: PartitionKey,
-        before: Option<&Partition>,
-        after: &Partition,
-    ) {
-        if let Some(leader) = after.leader {
-            let former = self.leaders.insert(key, leader);
-            let is_other = former.is_some_and(|former| former != leader);
-            *self.leader_changes.entry(key).or_default() += u64::from(is_other);
-        }
-        let in_sync = before.map_or(after.isr.len(), |before| before.isr.len());
-        self.in_sync_shrank += u64::from(after.isr.len() < in_sync);
-        self.in_sync_grew += u64::from(after.isr.len() > in_sync);
+    pub(in crate::cluster) fn count(&mut self, event: &'static str) {
+        self.count_many(event, 1);
     }
 
-    /// Returns the highest number of leader changes of any partition.
-    pub fn leader_changes(&self) -> u64 {
-        self.leader_changes.values().copied().max().unwrap_or(0)
+    pub(in crate::cluster) fn count_many(&mut self, event: &'static str, count: u64) {
+        *self.events.entry(event).or_default() += count;
     }
 
-    /// Whether enough has happened for the run to prove anything.
-    pub fn are_enough(&self) -> bool {
-        self.leader_changes() >= LEADER_CHANGES_MIN && self.acked_records >= ACKED_RECORDS_MIN
-    }
-
-    /// Returns the faults that were never injected.
-    pub(in crate::cluster) fn missing_faults(&self) -> Vec<Fault> {
-        Fault::value_variants()
-            .iter()
-            .copied()
-            .filter(|fault| !self.faults.contains_key(fault))
+    /// Returns the faults that were never injected and the commands that were never proposed.
+    pub fn missing(&self) -> Vec<String> {
+        let faults = Fault::value_variants().iter();
+        let faults = faults.filter(|fault| !self.faults.contains_key(fault));
+        let commands = CommandKind::value_variants().iter();
+        let commands = commands.filter(|kind| !self.commands.contains_key(kind));
+        let faults = faults.map(|fault| format!("{fault:?}"));
+        faults
+            .chain(commands.map(|kind| format!("{kind:?}")))
             .collect()
     }
 
     /// Adds the counts of another run.
     pub fn add(&mut self, other: &Counts) {
+        self.simulated_ms += other.simulated_ms;
         for (fault, count) in &other.faults {
             *self.faults.entry(*fault).or_default() += count;
         }
-        for (key, count) in &other.leader_changes {
-            *self.leader_changes.entry(*key).or_default() += count;
+        for (kind, [proposed, accepted]) in &other.commands {
+            let counts = self.commands.entry(*kind).or_default();
+            *counts = [counts[0] + proposed, counts[1] + accepted];
         }
-        self.starts += other.starts;
-        self.acked_records += other.acked_records;
-        self.in_sync_shrank += other.in_sync_shrank;
-        self.in_sync_grew += other.in_sync_grew;
-        self.cuts += other.cuts;
-        self.losses += other.losses;
+        for (event, count) in &other.events {
+            self.count_many(event, *count);
+        }
     }
 }
 
 impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let rest = [
-            (self.starts, "starts of a broker"),
-            (self.acked_records, "acknowledged records"),
-            (self.leader_changes.values().sum(), "changes of leader"),
-            (self.in_sync_shrank, "in-sync sets that shrank"),
-            (self.in_sync_grew, "in-sync sets that grew"),
-            (self.cuts, "logs that were truncated or reset"),
-            (self.losses, "losses that durability `replicated` allows"),
-        ];
+        writeln!(f, "{:>12}  faults", self.faults.values().sum::<u64>())?;
         for (fault, count) in &self.faults {
-            writeln!(f, "{count:>10}  {fault:?}")?;
+            writeln!(f, "{count:>12}    {fault:?}")?;
         }
-        for (count, what) in rest {
-            writeln!(f, "{count:>10}  {what}")?;
+        let proposed: u64 = self.commands.values().map(|it| it[0]).sum();
+        writeln!(f, "{proposed:>12}  commands")?;
+        for (kind, [proposed, accepted]) in &self.commands {
+            writeln!(f, "{proposed:>12}    {kind:?} ({accepted} accepted)")?;
         }
-        Ok(())
+        for (event, count) in &self.events {
+            writeln!(f, "{count:>12}  {event}")?;
+        }
+        let hours = self.simulated_ms as f64 / 3_600_000.0;
+        writeln!(f, "{hours:>12.1}  simulated hours")
     }
 }

@@ -1,41 +1,45 @@
 //! Consumers, which read a partition from its start to the high watermark, from the current leader.
 
-use headwater_core::ids::BrokerId;
+use headwater_core::node::PublishedState;
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 use super::Response;
+use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Simulation};
+
+const FETCH_BYTES_MAX: usize = 16_000;
 
 /// Reads one partition.
 pub(in crate::cluster) struct Consumer {
     pub(in crate::cluster) key: PartitionKey,
-    pub(in crate::cluster) next: Offset,
+    pub(in crate::cluster) position: Offset,
     /// The latest leader epoch seen. Earlier leaders may have a lower high watermark.
     epoch: LeaderEpoch,
-    asks: BrokerId,
+    /// The presumed leader.
+    broker: MachineId,
     /// Number of the current request. Responses to earlier ones are stale.
-    request: u64,
+    request_number: u64,
+    is_waiting: bool,
 }
 
 #[derive(Clone)]
-pub(in crate::cluster) struct Read {
+pub(in crate::cluster) struct FetchRequest {
     consumer: usize,
     key: PartitionKey,
-    from: Offset,
-    request: u64,
+    position: Offset,
+    number: u64,
 }
 
-pub(in crate::cluster) struct ReadResponse {
-    read: Read,
-    /// `None` if the broker is not the leader.
-    found: Option<Found>,
-    /// The leader, as far as the broker knows.
-    leader: Option<BrokerId>,
+pub(in crate::cluster) struct FetchResponse {
+    request: FetchRequest,
+    /// `None` if the broker cannot serve the request.
+    fetched: Option<Fetched>,
+    leader_hint: Option<MachineId>,
 }
 
-struct Found {
+struct Fetched {
     epoch: LeaderEpoch,
     log_start: Offset,
     high_watermark: Offset,
@@ -43,109 +47,116 @@ struct Found {
 }
 
 impl Simulation {
-    pub(in crate::cluster) fn add_consumer(&mut self, key: PartitionKey) {
-        let number = self.consumers.len();
-        let asks = self.any_broker();
+    pub(super) fn add_consumer(&mut self, key: PartitionKey) {
+        let broker = self.random_machine();
+        self.schedule(0, Event::Consume(self.consumers.len()));
         self.consumers.push(Consumer {
             key,
-            next: Offset::ZERO,
+            position: Offset::ZERO,
             epoch: LeaderEpoch::default(),
-            asks,
-            request: 0,
+            broker,
+            request_number: 0,
+            is_waiting: false,
         });
-        self.after(0, Event::Consume(number));
     }
 
-    /// Sends a consumer's next fetch, or repeats one that got no response.
-    pub(in crate::cluster) fn consume(&mut self, number: usize) {
-        let consumer = &mut self.consumers[number];
+    /// Sends a consumer's next fetch. If the last one got no response, it tries another broker.
+    pub(in crate::cluster) fn step_consumer(&mut self, index: usize) {
+        let other = self.random_machine();
+        let consumer = &mut self.consumers[index];
         if self.check.image.partition(consumer.key).is_none() {
             return;
         }
-        consumer.request += 1;
-        let read = Read {
-            consumer: number,
+        if std::mem::replace(&mut consumer.is_waiting, true) {
+            consumer.broker = other;
+        }
+        consumer.request_number += 1;
+        let request = FetchRequest {
+            consumer: index,
             key: consumer.key,
-            from: consumer.next,
-            request: consumer.request,
+            position: consumer.position,
+            number: consumer.request_number,
         };
-        let asks = consumer.asks;
-        self.ask(asks, self.now_ms, Message::Read(read));
-        let pause_ms = self.rng.within(100, 600);
-        self.after(pause_ms, Event::Consume(number));
+        let broker = consumer.broker;
+        self.send_request(broker, self.now_ms, Message::Fetch(request));
+        let interval_ms = self.rng.within(100, 600);
+        self.schedule(interval_ms, Event::Consume(index));
     }
 
-    /// Handles a consumer's fetch on a broker.
-    pub(in crate::cluster) fn read(&mut self, id: BrokerId, read: Read) {
-        let Some(storage) = self.storage(id) else {
+    pub(in crate::cluster) fn on_fetch(&mut self, id: MachineId, request: FetchRequest) {
+        let Some(serving) = self.accepting(id) else {
             return;
         };
-        let partition = storage.image.partition(read.key);
-        let leader = partition.and_then(|partition| partition.leader);
-        let slot = storage.slots.get(&read.key);
-        let found = slot.and_then(|slot| {
-            let (view, end) = (slot.replica.view(), slot.replica.high_watermark());
-            let epoch = slot.replica.leader_epoch()?;
-            let from = read.from.max(view.log_start());
-            let bytes = if from < end {
-                view.read(from, end, 4_000).expect("it is there").bytes
-            } else {
-                bytes::Bytes::new()
-            };
-            Some(Found {
-                epoch,
-                log_start: view.log_start(),
-                high_watermark: end,
-                batches: batches(bytes)
-                    .map(|batch| batch.expect("it is well"))
-                    .collect(),
-            })
-        });
-        self.answer(Response::Read(ReadResponse {
-            read,
-            found,
-            leader,
-        }));
+        let state = serving.replicas.state(request.key);
+        let response = FetchResponse {
+            fetched: state.and_then(|state| self.read_local(id, &request, &state)),
+            leader_hint: self.leader_hint(id, request.key),
+            request,
+        };
+        self.respond_to_client(Response::Fetch(response));
     }
 
-    pub(in crate::cluster) fn has_read(&mut self, response: ReadResponse) {
-        let other = self.any_broker();
-        let ReadResponse {
-            read,
-            found,
-            leader,
-        } = response;
-        let consumer = &mut self.consumers[read.consumer];
-        if consumer.request != read.request {
-            return;
+    fn read_local(
+        &mut self,
+        id: MachineId,
+        request: &FetchRequest,
+        state: &PublishedState,
+    ) -> Option<Fetched> {
+        let (key, view, end) = (request.key, &state.view, state.high_watermark);
+        let (epoch, from) = (state.serving_epoch?, request.position.max(view.log_start()));
+        let mut fetched = Fetched {
+            epoch,
+            log_start: view.log_start(),
+            high_watermark: end,
+            batches: Vec::new(),
+        };
+        if from < end {
+            let slice = view.read(from, end, FETCH_BYTES_MAX).inspect_err(|error| {
+                let is_damaged = self.check.history(key).damaged_on == Some(id);
+                assert!(is_damaged, "{id} cannot read {key:?} at {from}: {error}");
+            });
+            let batches = batches(slice.ok()?.bytes).collect::<Result<_, _>>();
+            fetched.batches = batches.expect("the log has verified the batches");
         }
-        let Some(found) = found.filter(|found| found.epoch >= consumer.epoch) else {
-            consumer.asks = leader.unwrap_or(other);
-            return;
-        };
-        consumer.epoch = found.epoch;
-        let (next, end) = (consumer.next, found.high_watermark);
-        assert!(
-            next <= end,
-            "a consumer was at {next}, and the high watermark is {end}"
+        Some(fetched)
+    }
+
+    pub(super) fn on_fetch_response(&mut self, response: FetchResponse) {
+        let other = self.random_machine();
+        let (key, consumer) = (
+            response.request.key,
+            &mut self.consumers[response.request.consumer],
         );
-        let committed = self.check.committed(read.key);
-        if found.log_start > consumer.next {
-            committed.may_skip_to(found.log_start);
-            consumer.next = found.log_start;
+        if consumer.request_number != response.request.number
+            || self.check.image.partition(key).is_none()
+        {
+            return;
         }
-        for batch in found.batches {
-            committed.is_read(&batch, consumer.next);
-            consumer.next = batch.header().end_offset();
+        consumer.is_waiting = false;
+        let history = self.check.history(key);
+        let is_current = |it: &Fetched| it.epoch >= consumer.epoch && history.covers(it.epoch);
+        let Some(fetched) = response.fetched.filter(is_current) else {
+            consumer.broker = response.leader_hint.unwrap_or(other);
+            return;
+        };
+        consumer.epoch = fetched.epoch;
+        let (position, end) = (consumer.position, fetched.high_watermark);
+        assert!(
+            position <= end,
+            "a consumer of {key:?} is at {position}, beyond the high watermark {end}"
+        );
+        consumer.position = position.max(fetched.log_start);
+        for batch in fetched.batches {
+            history.check_read(&batch, consumer.position);
+            consumer.position = batch.header().end_offset();
         }
     }
 
     /// Rewinds consumers after an allowed loss of the records from `end` on.
-    pub(in crate::cluster) fn readers_go_back(&mut self, key: PartitionKey, end: Offset) {
-        let readers = self.consumers.iter_mut().filter(|reader| reader.key == key);
-        for reader in readers {
-            reader.next = reader.next.min(end);
-            reader.request += 1;
+    pub(in crate::cluster) fn rewind_consumers(&mut self, key: PartitionKey, end: Offset) {
+        for consumer in self.consumers.iter_mut().filter(|it| it.key == key) {
+            consumer.position = consumer.position.min(end);
+            consumer.request_number += 1;
         }
     }
 }

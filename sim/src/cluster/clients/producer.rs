@@ -4,22 +4,48 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use headwater_core::ids::BrokerId;
-use headwater_core::replica::{Acks, Append, DuplicateMatch, PipelinePosition, Rejection, Ticket};
+use headwater_core::replica::{
+    Acks, Append, DuplicateMatch, Outcome, PipelinePosition, Rejection, Ticket,
+};
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record};
 
+use super::Response;
+use crate::cluster::clock::WALL_MS;
+use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
-use crate::cluster::simulation::{Event, Simulation};
-use crate::process::WALL_MS;
+use crate::cluster::process::Reply;
+use crate::cluster::simulation::{Event, Phase, Simulation};
 
-/// Request timeout.
-const REQUEST_MS: u64 = 1_500;
-/// Delivery timeout of a record.
-const DELIVERY_MS: u64 = 20_000;
-
+const REQUEST_TIMEOUT_MS: u64 = 1_500;
+const DELIVERY_TIMEOUT_MS: u64 = 20_000;
+const RETRY_BACKOFF_MS: u64 = 50;
 /// Sequence of a Kafka producer that outlived an earlier topic of the same name.
 const RESUMED_SEQUENCE: i32 = 1_000;
+
+/// Identifies a batch by its producer and the number of its first record. Each record holds both.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(in crate::cluster) struct BatchId {
+    pub(in crate::cluster) producer: usize,
+    first_record: u64,
+}
+
+impl BatchId {
+    pub(in crate::cluster) fn of(batch: &Batch) -> BatchId {
+        let first = batch
+            .iter_records(1 << 20)
+            .ok()
+            .and_then(|mut it| it.next()?.ok());
+        let value = first
+            .and_then(|it| it.record.value)
+            .expect("the batch is a producer's");
+        let number = |at: usize| u64::from_be_bytes(value[at..at + 8].try_into().expect("8 bytes"));
+        BatchId {
+            producer: number(0) as usize,
+            first_record: number(8),
+        }
+    }
+}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -32,7 +58,7 @@ enum Kind {
 
 /// Writes to one partition.
 pub(in crate::cluster) struct Producer {
-    number: usize,
+    index: usize,
     kind: Kind,
     pub(in crate::cluster) key: PartitionKey,
     acks: Acks,
@@ -40,23 +66,23 @@ pub(in crate::cluster) struct Producer {
     id: Option<i64>,
     next_sequence: i32,
     next_record: u64,
-    /// Maximum batches in flight.
-    batches_max: usize,
-    pause_ms: u64,
-    sent: VecDeque<Sent>,
+    in_flight_max: usize,
+    batch_records_max: u64,
+    interval_ms: u64,
+    /// The producer creates batches during the first part of each period.
+    busy_and_period_ms: (u64, u64),
+    created_ms: u64,
+    pending: VecDeque<PendingBatch>,
     /// The presumed leader.
-    asks: BrokerId,
+    broker: MachineId,
     /// Arrival time of the last request.
-    arrives_ms: u64,
-    attempts: u64,
-    pause_until_ms: u64,
+    last_arrival_ms: u64,
+    backoff_until_ms: u64,
 }
 
-/// A batch whose outcome is pending.
-struct Sent {
+struct PendingBatch {
+    id: BatchId,
     batch: Batch,
-    /// Number of its first record.
-    first: u64,
     created_ms: u64,
     attempt: Option<Attempt>,
     was_rejected: bool,
@@ -71,28 +97,25 @@ struct Attempt {
 }
 
 #[derive(Clone)]
-pub(in crate::cluster) struct Produce {
-    pub(in crate::cluster) producer: usize,
+pub(in crate::cluster) struct ProduceRequest {
+    pub(in crate::cluster) id: BatchId,
     pub(in crate::cluster) key: PartitionKey,
     pub(in crate::cluster) acks: Acks,
     pub(in crate::cluster) batch: Batch,
-    pub(in crate::cluster) first: u64,
     attempt: u64,
     pipeline: PipelinePosition,
 }
 
-pub(in crate::cluster) struct Produced {
-    pub(in crate::cluster) by: BrokerId,
-    pub(in crate::cluster) produce: Produce,
-    pub(in crate::cluster) result: Result<Offset, Rejection>,
-    /// The leader, as far as the broker knows.
-    pub(in crate::cluster) leader: Option<BrokerId>,
+pub(in crate::cluster) struct ProduceResponse {
+    request: ProduceRequest,
+    result: Result<Offset, Rejection>,
+    leader_hint: Option<MachineId>,
 }
 
-impl Produce {
-    pub(in crate::cluster) fn append(&self, ticket: Ticket) -> Append {
+impl ProduceRequest {
+    fn to_append(&self) -> Append {
         Append {
-            ticket,
+            ticket: Ticket(0),
             batch: self.batch.clone(),
             acks: self.acks,
             expected_offset: None,
@@ -106,18 +129,12 @@ impl Produce {
     }
 }
 
-/// Identifies a batch by its producer and the number of its first record.
-pub(in crate::cluster) fn batch_name(batch: &Batch) -> (u64, u64) {
-    let first = batch.iter_records(1 << 20).expect("it is well").next();
-    let record = first.expect("it has records").expect("it is well").record;
-    let value = record.value.expect("it was given one");
-    let number = |at: usize| u64::from_be_bytes(value[at..at + 8].try_into().expect("8 bytes"));
-    (number(0), number(8))
-}
-
 impl Producer {
-    /// Builds a batch of the next records.
-    fn batch(&mut self, now_ms: u64, count: u64) -> Sent {
+    pub(in crate::cluster) fn is_waiting(&self) -> bool {
+        !self.pending.is_empty()
+    }
+
+    fn create_batch(&mut self, now_ms: u64, record_count: u64) {
         let mut builder = BatchBuilder::new(Compression::None);
         if let Some(id) = self.id {
             builder = builder.producer(ProducerIdentity {
@@ -126,205 +143,257 @@ impl Producer {
                 base_sequence: self.next_sequence,
             });
         }
-        let first = self.next_record;
-        for number in first..first + count {
-            let mut value = (self.number as u64).to_be_bytes().to_vec();
-            value.extend(number.to_be_bytes());
+        let (producer, first_record) = (self.index, self.next_record);
+        for number in first_record..first_record + record_count {
+            let value = [(producer as u64).to_be_bytes(), number.to_be_bytes()].concat();
             let record = Record {
                 value: Some(Bytes::from(value)),
                 timestamp_ms: WALL_MS.saturating_add_unsigned(now_ms),
                 ..Record::default()
             };
-            builder.push(&record).expect("it is small");
+            builder.push(&record).expect("the record is small");
         }
-        self.next_record += count;
-        self.next_sequence += count as i32;
-        Sent {
-            batch: builder.build().expect("it has records"),
-            first,
+        self.next_record += record_count;
+        self.next_sequence += record_count as i32;
+        self.pending.push_back(PendingBatch {
+            id: BatchId {
+                producer,
+                first_record,
+            },
+            batch: builder.build().expect("the batch has records"),
             created_ms: now_ms,
             attempt: None,
             was_rejected: false,
-        }
+        });
     }
 
-    /// Abandons the batches in flight and continues under a new producer id.
-    fn reinitialize(&mut self, next_id: i64) {
-        self.sent.clear();
+    /// Abandons the pending batches and continues under a new producer id.
+    fn reinitialize(&mut self, id: u64) {
+        self.pending.clear();
         self.next_sequence = 0;
-        self.id = self.id.map(|_| next_id);
+        self.id = self.id.map(|_| id as i64);
     }
 }
 
 impl Simulation {
-    pub(in crate::cluster) fn add_producer(&mut self, key: PartitionKey) {
-        let number = self.producers.len();
-        let is_plain = self.rng.below(3) == 0;
-        let acks = match self.rng.below(5) {
-            0 => Acks::Leader,
-            _ => Acks::All,
+    pub(super) fn add_producer(&mut self, key: PartitionKey) {
+        let (index, is_plain) = (self.producers.len(), self.rng.below(3) == 0);
+        let kind = *self
+            .rng
+            .choose(&[Kind::Grpc, Kind::Kafka, Kind::ShortLived]);
+        let busy_ms = self.rng.within(1_000, 6_000);
+        let is_bursty = self.rng.per_mille(self.scenario.idle_per_mille);
+        let idle_ms = if is_bursty {
+            self.rng.within(5_000, 60_000)
+        } else {
+            0
         };
-        let kind = [Kind::Grpc, Kind::Kafka, Kind::ShortLived][number % 3];
         let producer = Producer {
-            number,
+            index,
             kind,
             key,
-            acks,
-            id: (!is_plain).then(|| self.check.counts.next_producer_id()),
-            next_sequence: match kind {
-                Kind::Kafka => RESUMED_SEQUENCE,
-                Kind::Grpc | Kind::ShortLived => 0,
+            acks: *self
+                .rng
+                .choose(&[Acks::Leader, Acks::All, Acks::All, Acks::All]),
+            id: (!is_plain).then(|| self.next_id() as i64),
+            next_sequence: if kind == Kind::Kafka {
+                RESUMED_SEQUENCE
+            } else {
+                0
             },
             next_record: 0,
-            batches_max: if is_plain {
+            in_flight_max: if is_plain {
                 1
             } else {
-                self.rng.within(1, 6) as usize
+                self.rng.within(1, 5) as usize
             },
-            pause_ms: self.rng.within(20, 150),
-            sent: VecDeque::new(),
-            asks: self.any_broker(),
-            arrives_ms: 0,
-            attempts: 0,
-            pause_until_ms: 0,
+            batch_records_max: *self.rng.choose(&[1, 8, 8]),
+            interval_ms: self.rng.within(40, 250),
+            busy_and_period_ms: (busy_ms, busy_ms + idle_ms),
+            created_ms: self.now_ms,
+            pending: VecDeque::new(),
+            broker: self.random_machine(),
+            last_arrival_ms: 0,
+            backoff_until_ms: 0,
         };
         self.producers.push(producer);
-        self.after(0, Event::Produce(number));
+        self.schedule(0, Event::Produce(index));
     }
 
-    /// Steps a producer: applies timeouts, builds a batch and sends what is due.
-    pub(in crate::cluster) fn produce(&mut self, number: usize) {
-        let (now_ms, other) = (self.now_ms, self.any_broker());
-        let (count, is_quiet) = (self.rng.within(1, 8), self.is_quiet);
-        let producer = &mut self.producers[number];
+    /// Applies timeouts, creates a batch and sends what is due.
+    pub(in crate::cluster) fn step_producer(&mut self, index: usize) {
+        let (now_ms, other, new_id) = (self.now_ms, self.random_machine(), self.next_id());
+        let producer = &mut self.producers[index];
         if self.check.image.partition(producer.key).is_none() {
-            // The topic was deleted.
-            return producer.sent.clear();
+            return producer.pending.clear();
         }
-        let is_old = |sent: &Sent| now_ms >= sent.created_ms + DELIVERY_MS;
-        let is_done = producer.kind == Kind::ShortLived && producer.sent.is_empty();
-        if is_done || producer.sent.front().is_some_and(is_old) {
-            producer.reinitialize(self.check.counts.next_producer_id());
+        let is_expired = |it: &PendingBatch| now_ms >= it.created_ms + DELIVERY_TIMEOUT_MS;
+        let is_done = producer.kind == Kind::ShortLived && producer.pending.is_empty();
+        if is_done || producer.pending.front().is_some_and(is_expired) {
+            producer.reinitialize(new_id);
         }
-        let is_lost = |sent: &Sent| {
-            let attempt = sent.attempt;
-            attempt.is_some_and(|attempt| now_ms >= attempt.sent_ms + REQUEST_MS)
-        };
-        if producer.sent.iter().any(is_lost) {
-            producer.asks = other;
+        let mut attempts = producer.pending.iter().filter_map(|it| it.attempt);
+        if attempts.any(|attempt| now_ms >= attempt.sent_ms + REQUEST_TIMEOUT_MS) {
+            producer.broker = other;
             match producer.id {
-                Some(_) => producer
-                    .sent
-                    .iter_mut()
-                    .for_each(|sent| sent.attempt = None),
-                None => producer.sent.clear(),
+                Some(_) => producer.pending.iter_mut().for_each(|it| it.attempt = None),
+                None => producer.pending.clear(),
             }
         }
-        if producer.sent.len() < producer.batches_max && !is_quiet {
-            let batch = producer.batch(now_ms, count);
-            producer.sent.push_back(batch);
+        let (busy_ms, period_ms) = producer.busy_and_period_ms;
+        let is_busy = match self.phase {
+            Phase::Faults => (now_ms - producer.created_ms) % period_ms < busy_ms,
+            Phase::Settling => true,
+            Phase::Draining => false,
+        };
+        if is_busy && producer.pending.len() < producer.in_flight_max {
+            producer.create_batch(now_ms, self.rng.within(1, producer.batch_records_max));
         }
-        if now_ms >= producer.pause_until_ms {
-            self.send_batches(number);
+        let interval_ms = producer.interval_ms;
+        if now_ms >= producer.backoff_until_ms {
+            self.send_batches(index);
         }
-        let pause_ms = self.producers[number].pause_ms;
-        self.after(pause_ms, Event::Produce(number));
+        self.schedule(interval_ms, Event::Produce(index));
     }
 
-    fn send_batches(&mut self, number: usize) {
-        for at in 0..self.producers[number].sent.len() {
-            let producer = &mut self.producers[number];
-            let sent = &mut producer.sent[at];
-            if sent.attempt.is_some() {
+    fn send_batches(&mut self, index: usize) {
+        for position in 0..self.producers[index].pending.len() {
+            let number = self.next_id();
+            let producer = &mut self.producers[index];
+            let pending = &mut producer.pending[position];
+            if pending.attempt.is_some() {
                 continue;
             }
-            producer.attempts += 1;
-            let attempt = producer.attempts;
-            sent.attempt = Some(Attempt {
-                number: attempt,
+            pending.attempt = Some(Attempt {
+                number,
                 sent_ms: self.now_ms,
-                was_first: at == 0,
+                was_first: position == 0,
             });
-            let pipeline = match (producer.kind, at) {
+            let pipeline = match (producer.kind, position) {
                 (Kind::Grpc | Kind::ShortLived, _) => PipelinePosition::Unknown,
-                (Kind::Kafka, 0) if sent.was_rejected => PipelinePosition::Resent,
+                (Kind::Kafka, 0) if pending.was_rejected => PipelinePosition::Resent,
                 (Kind::Kafka, 0) => PipelinePosition::First,
                 (Kind::Kafka, _) => PipelinePosition::Behind,
             };
-            if let (Kind::Kafka, 0) = (producer.kind, at) {
-                self.check.may_resume(producer.key, &sent.batch);
+            if let (Kind::Kafka, 0) = (producer.kind, position) {
+                self.check
+                    .history(producer.key)
+                    .allow_resume(&pending.batch);
             }
-            let produce = Produce {
-                pipeline,
-                producer: number,
+            let request = Message::Produce(ProduceRequest {
+                id: pending.id,
                 key: producer.key,
                 acks: producer.acks,
-                batch: sent.batch.clone(),
-                first: sent.first,
-                attempt,
-            };
-            let (asks, arrives_ms) = (producer.asks, producer.arrives_ms);
-            let arrives_ms = self.ask(asks, arrives_ms, Message::Produce(produce));
-            self.producers[number].arrives_ms = arrives_ms;
+                batch: pending.batch.clone(),
+                attempt: number,
+                pipeline,
+            });
+            let (broker, after_ms) = (producer.broker, producer.last_arrival_ms);
+            self.producers[index].last_arrival_ms = self.send_request(broker, after_ms, request);
         }
     }
 
-    pub(in crate::cluster) fn produced(&mut self, produced: Produced) {
-        let (now_ms, other) = (self.now_ms, self.any_broker());
-        let Produced {
-            by,
-            produce,
+    pub(in crate::cluster) fn on_produce(&mut self, id: MachineId, request: ProduceRequest) {
+        if let Some(serving) = self.accepting(id) {
+            let (key, append) = (request.key, request.to_append());
+            serving.storage.charge(request.batch.bytes().len());
+            let shard = serving.replicas.shard(key);
+            shard.append(key, append, Reply::Produce(request));
+            self.flush(id);
+        }
+    }
+
+    /// Checks the outcome of an append on the leader, and responds to the producer.
+    pub(in crate::cluster) fn on_appended(
+        &mut self,
+        id: MachineId,
+        request: ProduceRequest,
+        result: Result<Outcome, Rejection>,
+    ) {
+        let result = result.map(|outcome| match outcome {
+            Outcome::Appended { appended, .. } => appended.base_offset,
+            Outcome::StartMoved(_) => panic!("an append has moved the log start"),
+        });
+        if let Ok(offset) = result {
+            self.check_append(id, &request, offset);
+        }
+        let response = ProduceResponse {
+            leader_hint: self.leader_hint(id, request.key),
+            request,
             result,
-            leader,
-        } = produced;
-        let producer = &mut self.producers[produce.producer];
-        let Some(at) = producer
-            .sent
-            .iter()
-            .position(|sent| sent.first == produce.first)
-        else {
+        };
+        self.respond_to_client(Response::Produce(response));
+    }
+
+    fn check_append(&mut self, id: MachineId, request: &ProduceRequest, offset: Offset) {
+        let (key, process) = (
+            request.key,
+            self.process(id).expect("the process is running"),
+        );
+        let has_lease = process.session.has_lease(process.clock.now().monotonic_ms);
+        let is_safe = has_lease || request.acks == Acks::All;
+        assert!(
+            is_safe,
+            "{id} acknowledges {offset} of {key:?} without a lease"
+        );
+        let (process, serving) = (process.id, process.serving.as_ref());
+        let state = serving.and_then(|serving| serving.replicas.state(key));
+        self.note(format_args!(
+            "{process} acknowledges {:?} at {offset}",
+            request.id
+        ));
+        if let Some(epoch) = state.and_then(|state| state.leading_epoch)
+            && self.check.image.partition(key).is_some()
+        {
+            let history = self.check.history(key);
+            history.check_acknowledgement((process, epoch), request, offset);
+        }
+    }
+
+    pub(super) fn on_produce_response(&mut self, response: ProduceResponse) {
+        let (other, new_id, request) = (self.random_machine(), self.next_id(), response.request);
+        let producer = &mut self.producers[request.id.producer];
+        let Some(position) = producer.pending.iter().position(|it| it.id == request.id) else {
             return;
         };
-        let attempt = producer.sent[at].attempt;
-        let attempt = attempt.filter(|attempt| attempt.number == produce.attempt);
-        match (result, attempt) {
+        let pending = &mut producer.pending[position];
+        let attempt = pending.attempt.filter(|it| it.number == request.attempt);
+        let rejection = match (response.result, attempt) {
             (Ok(offset), _) => {
-                producer.sent.remove(at);
-                return self.check.heard(&produce, offset);
+                producer.pending.remove(position);
+                let record_count = request.batch.header().record_count.into();
+                self.check
+                    .counts
+                    .count_many("acknowledged records", record_count);
+                if request.acks == Acks::All {
+                    self.check
+                        .history(request.key)
+                        .check_order(request.id, offset);
+                }
+                return;
             }
             // The response is stale. The newer attempt gets its own.
             (Err(_), None) => return,
-            (Err(Rejection::OutcomeUnknown), _) if producer.id.is_none() => {
-                producer.sent.remove(at);
+            (Err(rejection), Some(_)) => rejection,
+        };
+        pending.attempt = None;
+        producer.backoff_until_ms = self.now_ms + RETRY_BACKOFF_MS;
+        match rejection {
+            Rejection::OutcomeUnknown if producer.id.is_none() => producer.pending.clear(),
+            Rejection::UnknownProducer if producer.kind == Kind::Kafka => {
+                pending.was_rejected = true
             }
-            (Err(Rejection::UnknownProducer), _) if producer.kind == Kind::Kafka => {
-                producer.sent[at].attempt = None;
-                producer.sent[at].was_rejected = true;
+            Rejection::OutOfOrder { .. }
+            | Rejection::UnknownProducer
+            | Rejection::SequenceReused { .. }
+            | Rejection::Fenced { .. } => {
+                if attempt.is_some_and(|it| it.was_first) {
+                    producer.reinitialize(new_id);
+                }
             }
-            (Err(Rejection::NotLeader), _) => {
-                producer.asks = leader.filter(|leader| *leader != by).unwrap_or(other);
-                producer.sent[at].attempt = None;
-            }
-            (
-                Err(
-                    Rejection::OutOfOrder { .. }
-                    | Rejection::UnknownProducer
-                    | Rejection::SequenceReused { .. }
-                    | Rejection::Fenced { .. },
-                ),
-                Some(Attempt {
-                    was_first: true, ..
-                }),
-            ) => producer.reinitialize(self.check.counts.next_producer_id()),
-            (Err(_), _) => producer.sent[at].attempt = None,
+            Rejection::NotLeader => producer.broker = response.leader_hint.unwrap_or(other),
+            // Clients refresh their metadata after other errors too.
+            _ => producer.broker = response.leader_hint.unwrap_or(producer.broker),
         }
-        producer.pause_until_ms = now_ms + 50;
-    }
-
-    /// Whether no producer has a pending batch.
-    pub(in crate::cluster) fn all_produced(&self) -> bool {
-        self.producers
-            .iter()
-            .all(|producer| producer.sent.is_empty())
     }
 }

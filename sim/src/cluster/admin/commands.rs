@@ -1,0 +1,127 @@
+//! Generates metadata commands. Both matches are exhaustive, so a new command does not compile
+//! until it has a generator, or is declared as one that brokers propose themselves.
+
+use clap::ValueEnum;
+use headwater_core::ids::{ClusterId, TopicId};
+use headwater_core::metadata::{
+    AdminState, AllocateProducerIds, Command, CreateGroupsTopic, DeleteTopic, ElectLeaders,
+    ElectionKind, FormCluster, InitNamedProducer, MoveReplicas,
+};
+use headwater_core::names::ProducerName;
+
+use crate::cluster::machine::MachineId;
+use crate::cluster::simulation::Simulation;
+
+macro_rules! command_kinds {
+    (external: $($external:ident)*; internal: $($internal:ident)*;) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+        pub(in crate::cluster) enum CommandKind {
+            $($external,)*
+            $($internal,)*
+        }
+
+        impl CommandKind {
+            pub(in crate::cluster) fn of(command: &Command) -> CommandKind {
+                match command {
+                    $(Command::$external { .. } => CommandKind::$external,)*
+                    $(Command::$internal { .. } => CommandKind::$internal,)*
+                }
+            }
+
+            /// Whether only brokers propose the command. A long run fails if none has.
+            pub(super) fn is_internal(self) -> bool {
+                matches!(self, $(CommandKind::$internal)|*)
+            }
+        }
+
+        macro_rules! internal_kinds {
+            () => { $(CommandKind::$internal)|* };
+        }
+    };
+}
+
+command_kinds! {
+    external: FormCluster CreateTopic UpdateTopic DeleteTopic AllocateProducerIds InitNamedProducer
+        RaiseFeatureLevel AdoptTier SetTopicDefaults CreateGroupsTopic SetAdminState RetireBroker
+        MoveReplicas ElectUncleanLeader SetRack TakeDisruptionToken ReturnDisruptionToken
+        ReassignPartitions ElectLeaders;
+    internal: RegisterBroker ConfirmIncarnation ConfirmTopicDeleted CommitTierHeads
+        ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
+        ReclaimLeadership ReportReplicas;
+}
+
+impl Simulation {
+    /// Generates a command from the image of one broker. It need not be valid.
+    pub(super) fn generate_command(&mut self, id: MachineId, kind: CommandKind) -> Option<Command> {
+        let image = self.metadata(id)?.image.clone();
+        let (broker, time_ms) = (self.random_broker()?, self.machine(id).clock.wall_ms());
+        Some(match kind {
+            CommandKind::FormCluster => Command::FormCluster(FormCluster {
+                cluster: ClusterId(self.rng.uuid()),
+                first_storage: image.cluster()?.first_storage,
+            }),
+            CommandKind::CreateTopic => {
+                let number = self.rng.below(self.scenario.topic_count + 1);
+                self.generate_create_topic(number)
+            }
+            CommandKind::UpdateTopic => self.generate_update_topic(&image)?,
+            CommandKind::DeleteTopic => {
+                let key = self.random_partition()?;
+                self.delete_topic_command(TopicId(key.topic))
+            }
+            CommandKind::AllocateProducerIds => AllocateProducerIds { count: 1_000 }.into(),
+            CommandKind::InitNamedProducer => {
+                let name = format!("producer-{}", self.rng.below(3));
+                let name = ProducerName::parse(&name, "default").expect("the name is valid");
+                InitNamedProducer { name, time_ms }.into()
+            }
+            CommandKind::RaiseFeatureLevel => Command::RaiseFeatureLevel {
+                level: image.feature_level() + self.rng.below(2) as u32,
+            },
+            CommandKind::AdoptTier => Command::AdoptTier {
+                cluster: image.cluster()?.id,
+            },
+            CommandKind::SetTopicDefaults => self.generate_topic_defaults(),
+            CommandKind::CreateGroupsTopic => Command::CreateGroupsTopic(CreateGroupsTopic {
+                id: TopicId(self.rng.uuid()),
+                create_time_ms: time_ms,
+            }),
+            CommandKind::SetAdminState => Command::SetAdminState {
+                broker,
+                admin_state: *self.rng.choose(&[AdminState::Active, AdminState::Drained]),
+            },
+            CommandKind::RetireBroker => Command::RetireBroker { broker },
+            CommandKind::MoveReplicas => Command::MoveReplicas(MoveReplicas {
+                moves: vec![self.generate_move(&image, false)?],
+            }),
+            CommandKind::ReassignPartitions => Command::ReassignPartitions(MoveReplicas {
+                moves: vec![self.generate_move(&image, true)?],
+            }),
+            CommandKind::ElectUncleanLeader => {
+                let (partition, broker) = self.generate_unclean_election(&image)?;
+                Command::ElectUncleanLeader { partition, broker }
+            }
+            CommandKind::ElectLeaders => Command::ElectLeaders(ElectLeaders {
+                kind: *self
+                    .rng
+                    .choose(&[ElectionKind::Preferred, ElectionKind::Unclean]),
+                partitions: self.check.user_partitions(),
+            }),
+            CommandKind::SetRack => Command::SetRack {
+                broker,
+                rack: format!("zone-{}", self.rng.below(3)),
+            },
+            CommandKind::TakeDisruptionToken => Command::TakeDisruptionToken { broker, time_ms },
+            CommandKind::ReturnDisruptionToken => Command::ReturnDisruptionToken {
+                broker: image
+                    .disruption_token()
+                    .map_or(broker, |token| token.broker),
+            },
+            internal_kinds!() => return None,
+        })
+    }
+
+    pub(super) fn delete_topic_command(&self, id: TopicId) -> Command {
+        Command::DeleteTopic(DeleteTopic { id, tiered: false })
+    }
+}

@@ -1,0 +1,244 @@
+//! A user or operator who issues random commands, through random brokers with stale metadata.
+
+mod commands;
+mod operations;
+mod remedies;
+mod topics;
+
+use std::collections::VecDeque;
+
+use clap::ValueEnum as _;
+use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::metadata::{AdminState, Applied, Command, ElectionKind};
+use headwater_core::node::ProposalError;
+use headwater_core::placement::Operation;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+pub(super) use self::commands::CommandKind;
+use self::operations::OperationKind;
+use super::machine::MachineId;
+use super::process::{Caller, Reply};
+use super::simulation::{Event, Phase, Simulation};
+
+const MACHINES_MAX: usize = 7;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    Command(CommandKind),
+    Operation(OperationKind),
+    AddBroker,
+    DeleteRecords,
+    /// `headwater quorum recover` on one broker, after all others are gone.
+    RecoverQuorum,
+}
+
+impl Action {
+    pub(super) fn all() -> Vec<Action> {
+        let commands = CommandKind::value_variants().iter().copied();
+        let commands = commands.filter(|it| !it.is_internal()).map(Action::Command);
+        let operations = OperationKind::value_variants().iter().copied();
+        commands
+            .chain(operations.map(Action::Operation))
+            .chain([
+                Action::AddBroker,
+                Action::DeleteRecords,
+                Action::RecoverQuorum,
+            ])
+            .collect()
+    }
+
+    /// Returns the weight of the action. Those that move or delete data are the most frequent.
+    pub(super) fn weight(self) -> u64 {
+        match self {
+            Action::Command(CommandKind::ReassignPartitions | CommandKind::UpdateTopic)
+            | Action::Operation(OperationKind::Decommission | OperationKind::ElectUncleanLeader)
+            | Action::DeleteRecords => 6,
+            Action::RecoverQuorum => 1,
+            _ => 2,
+        }
+    }
+}
+
+/// A request that proposes several commands in order, and stops at the first failure.
+pub(super) struct AdminRequest {
+    /// The command in flight, followed by the remaining ones.
+    commands: VecDeque<Command>,
+    /// Planned once the commands are decided, so that the broker's image is current.
+    operation: Option<Operation>,
+}
+
+impl Simulation {
+    pub(super) fn administer(&mut self) {
+        if self.phase != Phase::Faults || self.scenario.actions.is_empty() {
+            return;
+        }
+        let interval_ms = self.rng.within(50, self.scenario.action_interval_ms_max);
+        self.schedule(interval_ms, Event::Administer);
+        let Some(id) = self.random_accepting_machine() else {
+            return;
+        };
+        match *self.rng.choose(&self.scenario.actions) {
+            Action::Command(kind) => {
+                if let Some(command) = self.generate_command(id, kind) {
+                    self.submit_command(id, command);
+                }
+            }
+            Action::Operation(kind) => {
+                if let Some(operation) = self.generate_operation(id, kind) {
+                    self.submit_operation(id, operation);
+                }
+            }
+            Action::AddBroker if self.machine_ids().len() < MACHINES_MAX => self.add_machine(),
+            Action::AddBroker => {}
+            Action::DeleteRecords => _ = self.delete_records(),
+            Action::RecoverQuorum => self.recover_quorum(id),
+        }
+    }
+
+    pub(super) fn random_accepting_machine(&mut self) -> Option<MachineId> {
+        let mut ids = self.machine_ids();
+        ids.retain(|id| self.accepting(*id).is_some() && self.remaining_pause_ms(*id).is_none());
+        (!ids.is_empty()).then(|| *self.rng.choose(&ids))
+    }
+
+    pub(super) fn random_partition(&mut self) -> Option<PartitionKey> {
+        let keys = self.check.user_partitions();
+        (!keys.is_empty()).then(|| *self.rng.choose(&keys))
+    }
+
+    /// Returns at most `count` distinct brokers in random order.
+    fn random_brokers(&mut self, count: u64) -> Vec<BrokerId> {
+        let mut left: Vec<BrokerId> = self.check.image.brokers().map(|it| it.id).collect();
+        (0..count.min(left.len() as u64))
+            .map(|_| left.swap_remove(self.rng.below(left.len() as u64) as usize))
+            .collect()
+    }
+
+    fn random_broker(&mut self) -> Option<BrokerId> {
+        self.random_brokers(1).pop()
+    }
+
+    pub(super) fn submit_command(&mut self, id: MachineId, command: Command) {
+        let request = AdminRequest {
+            commands: VecDeque::from([command]),
+            operation: None,
+        };
+        self.continue_request(id, request);
+    }
+
+    fn submit_operation(&mut self, id: MachineId, operation: Operation) {
+        let level = self.check.image.feature_level();
+        self.check
+            .counts
+            .count(OperationKind::of(&operation).label());
+        let request = AdminRequest {
+            commands: VecDeque::from([Command::RaiseFeatureLevel { level }]),
+            operation: Some(operation),
+        };
+        self.continue_request(id, request);
+    }
+
+    fn continue_request(&mut self, id: MachineId, mut request: AdminRequest) {
+        if request.commands.is_empty()
+            && let Some(operation) = request.operation.take()
+            && let Some(metadata) = self.metadata(id)
+        {
+            let planned = operation.clone().plan(&metadata.image);
+            self.note(format_args!(
+                "{id} plans {operation:?}: {:?}",
+                planned.as_ref().err()
+            ));
+            request.commands = planned.map(|it| it.commands.into()).unwrap_or_default();
+        }
+        if let Some(command) = request.commands.front().cloned()
+            && self.admit(&command)
+        {
+            self.propose(id, command, Caller::Admin(request));
+        }
+    }
+
+    /// Informs the checker of the consequences that a command is allowed to have. Returns false for
+    /// one that would shrink the quorum while a voter has lost its log.
+    fn admit(&mut self, command: &Command) -> bool {
+        match command {
+            Command::ElectUncleanLeader { partition, .. } => {
+                self.check.history(*partition).is_loss_accepted = true;
+            }
+            Command::ElectLeaders(elect) if elect.kind == ElectionKind::Unclean => {
+                for key in &elect.partitions {
+                    self.check.history(*key).is_loss_accepted = true;
+                }
+            }
+            Command::SetAdminState {
+                broker,
+                admin_state: AdminState::Leaving,
+            } => {
+                let lost = self.lost_brokers();
+                if self.check.amnesiac.is_some() || !(lost.is_empty() || lost.contains(broker)) {
+                    return false;
+                }
+                self.check.membership_changed_ms = self.now_ms;
+            }
+            _ => {}
+        }
+        true
+    }
+
+    pub(super) fn on_admin_command_decided(
+        &mut self,
+        id: MachineId,
+        mut request: AdminRequest,
+        result: Result<Applied, ProposalError>,
+    ) {
+        let command = request.commands.pop_front();
+        match (command, &result) {
+            (Some(Command::CreateTopic(create)), Ok(_)) => self.check_created(id, create.id),
+            (
+                Some(Command::CreateTopic(create)),
+                Err(ProposalError::NoQuorum | ProposalError::Rejected(_)),
+            ) => {
+                let exists = self.check.image.topic_by_id(create.id).is_some();
+                assert!(!exists, "{} exists, but its creation has failed", create.id);
+                self.check.rejected_topics.insert(create.id);
+            }
+            (_, Ok(Applied::ProducerIds(ids))) => {
+                let blocks = &mut self.check.producer_id_blocks;
+                let previous = blocks.range(..ids.end.0).next_back();
+                let is_new = previous.is_none_or(|(_, end)| *end <= ids.start.0);
+                assert!(is_new, "the producer ids {ids:?} are allocated twice");
+                blocks.insert(ids.start.0, ids.end.0);
+            }
+            _ => {}
+        }
+        // Like the broker, plan an operation even if the barrier before it has failed.
+        if result.is_ok() || request.operation.is_some() {
+            self.continue_request(id, request);
+        }
+    }
+
+    /// Checks that the caller sees the effect of its command.
+    fn check_created(&mut self, id: MachineId, topic: TopicId) {
+        let image = &self.metadata(id).expect("the metadata is open").image;
+        let is_known = image.topic_by_id(topic).is_some() || image.deleted_topic(topic).is_some();
+        assert!(is_known, "{id} has created {topic} and does not know it");
+    }
+
+    /// Deletes the first records of a partition, on its leader.
+    fn delete_records(&mut self) -> Option<()> {
+        let (key, kept) = (
+            self.random_partition()?,
+            self.rng.below(2) * self.rng.below(200),
+        );
+        let id = self.machine_of(self.check.image.partition(key)?.leader?)?;
+        let state = self.accepting(id)?.replicas.state(key)?;
+        let before = Offset::new(state.high_watermark.get().saturating_sub(kept));
+        let history = self.check.history(key);
+        history.deletable_end = history.deletable_end.max(before);
+        let shard = self.accepting(id)?.replicas.shard(key);
+        shard.delete_records(key, Some(before), Reply::DeleteRecords(key, before));
+        self.flush(id);
+        self.trigger_fault(200);
+        Some(())
+    }
+}

@@ -1,0 +1,107 @@
+//! Generates the operations of `headwater broker` and `headwater cluster`. A new operation does not
+//! compile until it has a generator.
+
+use clap::ValueEnum;
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::Image;
+use headwater_core::placement::{Operation, default_replacement};
+use headwater_log::PartitionKey;
+
+use crate::cluster::machine::MachineId;
+use crate::cluster::simulation::Simulation;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(in crate::cluster) enum OperationKind {
+    Drain,
+    Undrain,
+    Decommission,
+    ScaleIn,
+    Replace,
+    Rebalance,
+    ElectPreferredLeaders,
+    Move,
+    ElectUncleanLeader,
+}
+
+impl OperationKind {
+    pub(super) fn of(operation: &Operation) -> OperationKind {
+        match operation {
+            Operation::Drain(_) => OperationKind::Drain,
+            Operation::Undrain(_) => OperationKind::Undrain,
+            Operation::Decommission(_) => OperationKind::Decommission,
+            Operation::ScaleIn(_) => OperationKind::ScaleIn,
+            Operation::Replace { .. } => OperationKind::Replace,
+            Operation::Rebalance => OperationKind::Rebalance,
+            Operation::ElectPreferredLeaders => OperationKind::ElectPreferredLeaders,
+            Operation::Move(_) => OperationKind::Move,
+            Operation::ElectUncleanLeader { .. } => OperationKind::ElectUncleanLeader,
+        }
+    }
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            OperationKind::Drain => "operations: drain",
+            OperationKind::Undrain => "operations: undrain",
+            OperationKind::Decommission => "operations: decommission",
+            OperationKind::ScaleIn => "operations: scale in",
+            OperationKind::Replace => "operations: replace",
+            OperationKind::Rebalance => "operations: rebalance",
+            OperationKind::ElectPreferredLeaders => "operations: elect preferred leaders",
+            OperationKind::Move => "operations: move",
+            OperationKind::ElectUncleanLeader => "operations: elect unclean leader",
+        }
+    }
+}
+
+impl Simulation {
+    /// Generates an operation from the image of one broker. It need not be possible.
+    pub(super) fn generate_operation(
+        &mut self,
+        id: MachineId,
+        kind: OperationKind,
+    ) -> Option<Operation> {
+        let image = self.metadata(id)?.image.clone();
+        let any = self.random_broker()?;
+        let broker = self
+            .check
+            .quorum_leader()
+            .filter(|_| self.rng.below(3) == 0)
+            .unwrap_or(any);
+        Some(match kind {
+            OperationKind::Drain => Operation::Drain(broker),
+            OperationKind::Undrain => Operation::Undrain(any),
+            OperationKind::Decommission => Operation::Decommission(broker),
+            OperationKind::ScaleIn => Operation::ScaleIn(self.random_brokers(2)),
+            OperationKind::Replace => {
+                let old = image.brokers().find(|it| it.fenced)?.id;
+                Operation::Replace {
+                    old,
+                    new: default_replacement(&image, old).or(Some(any)),
+                    accept_loss: false,
+                }
+            }
+            OperationKind::Rebalance => Operation::Rebalance,
+            OperationKind::ElectPreferredLeaders => Operation::ElectPreferredLeaders,
+            OperationKind::Move => Operation::Move(self.generate_move(&image, false)?),
+            OperationKind::ElectUncleanLeader => {
+                let (partition, broker) = self.generate_unclean_election(&image)?;
+                Operation::ElectUncleanLeader { partition, broker }
+            }
+        })
+    }
+
+    /// Picks a leaderless partition and one of its live replicas.
+    pub(super) fn generate_unclean_election(
+        &mut self,
+        image: &Image,
+    ) -> Option<(PartitionKey, BrokerId)> {
+        let mut candidates = Vec::new();
+        for key in self.check.user_partitions() {
+            let leaderless = image.partition(key).filter(|it| it.leader.is_none());
+            let replicas = leaderless.iter().flat_map(|it| &it.replicas);
+            let live = replicas.filter(|id| image.broker(**id).is_some_and(|it| !it.fenced));
+            candidates.extend(live.map(|broker| (key, *broker)));
+        }
+        (!candidates.is_empty()).then(|| *self.rng.choose(&candidates))
+    }
+}

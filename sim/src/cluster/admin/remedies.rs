@@ -1,0 +1,177 @@
+//! The documented remedies for states that a cluster does not leave by itself. Each applies only
+//! where an injected fault explains the state, so that it cannot hide a bug.
+
+use std::sync::Arc;
+
+use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::metadata::{AdminState, Durability, EffectiveConfig, Image, Partition};
+use headwater_core::placement::{Operation, default_replacement};
+use headwater_core::quorum::Survivor;
+use headwater_log::{Disk as _, Log, PartitionKey};
+
+use crate::cluster::machine::{Exit, MachineId};
+use crate::cluster::simulation::Simulation;
+
+impl Simulation {
+    /// Shuts down the machines of retired brokers, a little later.
+    pub(in crate::cluster) fn remove_retired_machines(&mut self) {
+        for id in self.machine_ids() {
+            let broker = self.machine(id).broker;
+            if broker.is_some_and(|it| self.check.image.is_retired(it)) && self.rng.below(4) == 0 {
+                self.check.counts.count("brokers that were retired");
+                self.check.amnesiac.take_if(|it| *it == id);
+                self.remove_machine(id);
+            }
+        }
+        self.forget_deleted_damage();
+    }
+
+    /// Notices damaged replicas that were deleted by a move, or with their machine.
+    fn forget_deleted_damage(&mut self) {
+        for key in self.check.user_partitions() {
+            if let Some(id) = self.check.history(key).damaged_on {
+                let machine = self.machine(id);
+                let has_log = machine.disk.exists(&Log::dir(key)).unwrap_or(true);
+                if machine.is_removed || !has_log {
+                    self.check.history(key).damaged_on = None;
+                }
+            }
+        }
+    }
+
+    /// Returns the registered brokers whose disk is lost.
+    pub(super) fn lost_brokers(&self) -> Vec<BrokerId> {
+        let is_lost = |id: &BrokerId| {
+            self.machine_of(*id)
+                .is_some_and(|it| self.machine(it).is_removed)
+        };
+        self.check
+            .image
+            .brokers()
+            .map(|it| it.id)
+            .filter(is_lost)
+            .collect()
+    }
+
+    pub(in crate::cluster) fn apply_remedies(&mut self) {
+        let Some(id) = self.random_accepting_machine() else {
+            return;
+        };
+        let (image, lost) = (self.check.image.clone(), self.lost_brokers());
+        for broker in image.brokers() {
+            let is_stuck =
+                |(_, it): (PartitionKey, &Partition)| it.final_replicas().contains(&broker.id);
+            if lost.contains(&broker.id) {
+                self.replace_lost_broker(id, &image, broker.id);
+            } else if broker.admin_state == AdminState::Drained
+                || (broker.admin_state == AdminState::Leaving
+                    && image.all_partitions().any(is_stuck))
+            {
+                // A decommission stops if its moves are cancelled, or were never proposed.
+                self.submit_operation(id, Operation::Undrain(broker.id));
+            }
+        }
+        for (key, partition) in image.all_partitions() {
+            self.remedy_partition(id, &image, key, partition);
+        }
+        for id in self.machine_ids() {
+            if self
+                .serving(id)
+                .is_some_and(|it| it.reconciler.unopened_count() > 0)
+            {
+                self.begin_shutdown(id);
+            }
+        }
+    }
+
+    fn replace_lost_broker(&mut self, id: MachineId, image: &Image, old: BrokerId) {
+        let new = default_replacement(image, old).or_else(|| self.random_broker());
+        let operation = Operation::Replace {
+            old,
+            new,
+            accept_loss: true,
+        };
+        self.submit_operation(id, operation);
+    }
+
+    fn remedy_partition(
+        &mut self,
+        id: MachineId,
+        image: &Image,
+        key: PartitionKey,
+        partition: &Partition,
+    ) {
+        let Some(topic) = image.topic_by_id(TopicId(key.topic)) else {
+            return;
+        };
+        let history = self.check.history(key);
+        let (is_abandoned, damaged_on) = (history.is_abandoned, history.damaged_on);
+        let damaged = damaged_on.and_then(|it| self.machine(it).broker);
+        let lost = self.lost_brokers();
+        let mut complete = partition.isr.iter().chain(&partition.eligible);
+        let has_complete_copy = complete.any(|it| !lost.contains(it) && Some(*it) != damaged);
+        if is_abandoned || (damaged.is_some() && !has_complete_copy) {
+            self.check
+                .counts
+                .count("topics deleted for lack of an intact replica");
+            return self.submit_command(id, self.delete_topic_command(topic.id));
+        }
+        // With durability `replicated`, the longest log wins once every candidate has reported.
+        let durability = image
+            .effective_config(topic, &EffectiveConfig::default())
+            .durability;
+        let is_automatic = durability == Durability::Replicated
+            && !partition.last_known.is_empty()
+            && !partition.last_known.keys().any(|it| lost.contains(it))
+            && partition.isr.len() + partition.eligible.len() == 0;
+        if partition.leader.is_none() && !has_complete_copy && !is_automatic {
+            let live = partition.replicas.iter().filter(|it| !lost.contains(it));
+            if let Some(broker) = live.max_by_key(|it| partition.last_known.get(it)).copied() {
+                let partition = key;
+                self.submit_operation(id, Operation::ElectUncleanLeader { partition, broker });
+            }
+        }
+    }
+
+    /// Removes all other machines, recovers the quorum from one disk, and adds new machines.
+    pub(super) fn recover_quorum(&mut self, id: MachineId) {
+        let has_quorum = self.metadata(id).is_some_and(|it| it.has_quorum());
+        let machine = self.machine(id);
+        let (Some(broker), true) = (machine.broker, has_quorum && !machine.may_disk_fail()) else {
+            return;
+        };
+        let disk = machine.disk.snapshot();
+        let survivor =
+            Survivor::open(Arc::new(disk.clone())).expect("the quorum's log is readable");
+        // The checker cannot follow if a deleted topic returns.
+        let is_current = survivor.image.revision() >= self.check.image.revision();
+        let Some(image) = survivor
+            .image
+            .clone()
+            .into_recovered(broker)
+            .ok()
+            .filter(|_| is_current)
+        else {
+            return;
+        };
+        self.note(format_args!("{id} recovers the quorum"));
+        self.check.counts.count("recoveries of the quorum");
+        self.scenario
+            .actions
+            .retain(|it| *it != super::Action::RecoverQuorum);
+        survivor
+            .form_quorum(broker, &image)
+            .expect("the disk is healthy");
+        self.exit(id, Exit::Process);
+        self.machine_mut(id).disk = disk;
+        (self.check.amnesiac, self.check.membership_changed_ms) = (None, self.now_ms);
+        self.check.voters = headwater_core::quorum::Voters::single(broker);
+        for (key, _) in image.all_partitions() {
+            self.check.history(key).is_loss_accepted = true;
+        }
+        for other in self.machine_ids().into_iter().filter(|it| *it != id) {
+            self.remove_machine(other);
+            self.add_machine();
+        }
+    }
+}

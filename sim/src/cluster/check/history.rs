@@ -1,0 +1,237 @@
+//! A partition's committed records, as first reported by any replica.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::metadata::Partition;
+use headwater_core::replica::Acks;
+use headwater_log::LogView;
+use headwater_record::{Batch, LeaderEpoch, Offset, batches};
+
+use crate::cluster::clients::{BatchId, ProduceRequest};
+use crate::cluster::machine::MachineId;
+use crate::cluster::process::ProcessId;
+
+#[derive(Default)]
+pub(in crate::cluster) struct History {
+    batches: BTreeMap<Offset, Batch>,
+    pub(in crate::cluster) end: Offset,
+    offsets: BTreeMap<BatchId, Offset>,
+    /// The next sequence of each idempotent producer.
+    sequences: BTreeMap<i64, i32>,
+    /// Producer ids with the nonzero sequences at which their first batch may start.
+    resume_points: BTreeSet<(i64, i32)>,
+    /// Offsets whose acknowledgement has reached the producer.
+    acknowledged: BTreeMap<BatchId, Offset>,
+    /// The process that acknowledges in each leader epoch.
+    acknowledgers: BTreeMap<LeaderEpoch, ProcessId>,
+    /// The latest leader epoch that a replica has started.
+    pub(super) started_epoch: LeaderEpoch,
+    /// The last leader epoch that may have begun without some committed records.
+    pub(in crate::cluster) loss_epoch: LeaderEpoch,
+    /// The last leader epoch whose leader was not in the ISR before.
+    non_isr_election_epoch: LeaderEpoch,
+    /// Whether the only replica has restarted and may have lost unsynced records. The metadata does
+    /// not record that loss.
+    pub(super) may_have_unrecorded_loss: bool,
+    /// Whether a leader has continued from a log whose start the history does not reach.
+    has_gap: bool,
+    /// Whether the topic has ever had durability `replicated`.
+    pub(super) has_unsynced_commits: bool,
+    /// Whether an operator has ever accepted a loss.
+    pub(in crate::cluster) is_loss_accepted: bool,
+    /// Whether faults beyond the guarantees have left replicas that an operator must sort out. The
+    /// checker then ignores the partition.
+    pub(in crate::cluster) is_abandoned: bool,
+    /// Whether the records are those of group coordinators.
+    pub(super) is_internal: bool,
+    /// The machine whose replica has a flipped bit.
+    pub(in crate::cluster) damaged_on: Option<MachineId>,
+    /// Records below this offset may have been deleted.
+    pub(in crate::cluster) deletable_end: Offset,
+    /// The epoch and log start of the last successful request to delete records.
+    pub(super) deletion: (LeaderEpoch, Offset),
+}
+
+impl History {
+    pub(super) fn on_metadata(&mut self, before: Option<&Partition>, after: &Partition) {
+        self.loss_epoch = self.loss_epoch.max(after.loss_epoch);
+        let was_in_sync = |leader| before.is_some_and(|it| it.isr.contains(&leader));
+        if after.leader.is_some_and(|leader| !was_in_sync(leader)) {
+            self.non_isr_election_epoch = after.leader_epoch;
+        }
+    }
+
+    /// Whether the next leader may lack committed records.
+    pub(super) fn may_lose(&self) -> bool {
+        self.loss_epoch > self.started_epoch || self.may_have_unrecorded_loss
+    }
+
+    /// Returns the last batch, unless a loss may have removed it.
+    pub(super) fn last_guaranteed_batch(&self) -> Option<Batch> {
+        let last = self.batches.values().next_back();
+        last.filter(|_| !self.may_lose() && !self.is_abandoned)
+            .cloned()
+    }
+
+    /// Whether the claims of a replica in this epoch are checked.
+    pub(in crate::cluster) fn covers(&self, epoch: LeaderEpoch) -> bool {
+        self.loss_epoch <= epoch && !self.is_abandoned
+    }
+
+    /// Returns the offset that a leader's log start must have reached. A replica that was not in
+    /// the ISR at the time of a deletion may bring the records back.
+    pub(super) fn guaranteed_start(&self, epoch: LeaderEpoch) -> Offset {
+        let (deleted_in, start) = self.deletion;
+        let is_binding = self.non_isr_election_epoch.max(self.loss_epoch) <= deleted_in;
+        if is_binding && deleted_in <= epoch {
+            start
+        } else {
+            Offset::ZERO
+        }
+    }
+
+    /// Records a batch that a replica reports as committed.
+    pub(super) fn commit(&mut self, machine: MachineId, batch: Batch) {
+        let header = batch.header();
+        let offset = header.base_offset;
+        if let Some(known) = self.batches.get(&offset) {
+            let is_same = known.bytes() == batch.bytes();
+            return assert!(is_same, "{machine} has committed another batch at {offset}");
+        }
+        if self.has_gap
+            && self
+                .batches
+                .first_key_value()
+                .is_some_and(|(first, _)| offset < *first)
+        {
+            return;
+        }
+        let is_contiguous = offset == self.end || (self.has_gap && self.batches.is_empty());
+        assert!(
+            is_contiguous,
+            "{machine} has a batch at {offset}, where none begins"
+        );
+        if let Some(producer) = header.producer {
+            let (id, sequence) = (producer.id, producer.base_sequence);
+            let may_resume = self.has_gap || self.resume_points.contains(&(id, sequence));
+            let first = if may_resume { sequence } else { 0 };
+            let next = self.sequences.entry(id).or_insert(first);
+            assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
+            *next += header.record_count as i32;
+        }
+        if !self.is_internal {
+            let id = BatchId::of(&batch);
+            let earlier = self.offsets.insert(id, offset);
+            assert_eq!(earlier, None, "{id:?} is duplicated at {offset}");
+        }
+        self.end = header.end_offset();
+        self.batches.insert(offset, batch);
+    }
+
+    /// Returns the first committed batch after `tier_end` that a new leader lacks.
+    pub(super) fn first_missing(&self, view: &LogView, tier_end: Offset) -> Option<Batch> {
+        let newest_first = self.batches.values().rev();
+        let is_missing = |it: &&Batch| tier_end < it.header().end_offset() && !holds(view, it);
+        newest_first.take_while(is_missing).last().cloned()
+    }
+
+    /// Drops the records from `end` on. The new leader's log starts at `log_start`.
+    pub(super) fn truncate(&mut self, end: Offset, log_start: Offset) {
+        self.end = end;
+        self.batches.split_off(&end);
+        if end <= log_start && log_start > Offset::ZERO {
+            // Nothing shows whether the leader's deleted records were those of the history.
+            (self.has_gap, self.end) = (true, log_start);
+            self.batches.clear();
+        }
+        let kept_end = if self.batches.is_empty() {
+            Offset::ZERO
+        } else {
+            end
+        };
+        self.offsets.retain(|_, offset| *offset < kept_end);
+        self.acknowledged.retain(|_, offset| *offset < kept_end);
+        self.sequences.clear();
+        for header in self.batches.values().map(Batch::header) {
+            if let Some(producer) = header.producer {
+                let next = producer.base_sequence + header.record_count as i32;
+                self.sequences.insert(producer.id, next);
+            }
+        }
+    }
+
+    /// Records that a Kafka producer has sent its oldest unacknowledged batch.
+    pub(in crate::cluster) fn allow_resume(&mut self, batch: &Batch) {
+        let producer = batch.header().producer;
+        let start = producer.map(|producer| (producer.id, producer.base_sequence));
+        self.resume_points.extend(start);
+    }
+
+    /// Checks a leader's acknowledgement of a batch.
+    pub(in crate::cluster) fn check_acknowledgement(
+        &mut self,
+        (process, epoch): (ProcessId, LeaderEpoch),
+        request: &ProduceRequest,
+        offset: Offset,
+    ) {
+        let first = *self.acknowledgers.entry(epoch).or_insert(process);
+        assert_eq!(first, process, "two processes lead in epoch {}", epoch.0);
+        let is_in_gap = self.has_gap && self.batches.range(..=offset).next().is_none();
+        if request.acks == Acks::All && self.covers(epoch) && !is_in_gap {
+            let (id, committed) = (request.id, self.offsets.get(&request.id));
+            assert_eq!(
+                committed,
+                Some(&offset),
+                "{id:?} is acknowledged but not committed"
+            );
+        }
+    }
+
+    /// Checks that a producer's acknowledged batches are in the order in which it sent them.
+    pub(in crate::cluster) fn check_order(&mut self, id: BatchId, offset: Offset) {
+        if self.offsets.get(&id) != Some(&offset) {
+            return;
+        }
+        let is_same_producer = |(other, _): &(&BatchId, &Offset)| other.producer == id.producer;
+        let before = self
+            .acknowledged
+            .range(..id)
+            .next_back()
+            .filter(is_same_producer);
+        let after = self
+            .acknowledged
+            .range(id..)
+            .next()
+            .filter(is_same_producer);
+        let is_ordered = before.is_none_or(|(_, before)| *before < offset)
+            && after.is_none_or(|(_, after)| offset <= *after);
+        assert!(
+            is_ordered,
+            "{id:?} is at {offset}, between {before:?} and {after:?}"
+        );
+        self.acknowledged.insert(id, offset);
+    }
+
+    /// Checks a batch that a consumer at `position` has received.
+    pub(in crate::cluster) fn check_read(&self, batch: &Batch, position: Offset) {
+        let offsets = batch.header().base_offset..batch.header().end_offset();
+        let known = self.batches.get(&offsets.start);
+        let is_committed = known.is_some_and(|known| known.bytes() == batch.bytes());
+        assert!(is_committed, "a consumer reads the uncommitted {offsets:?}");
+        assert!(
+            offsets.contains(&position),
+            "a consumer at {position} gets {offsets:?}"
+        );
+    }
+}
+
+/// Whether a log holds a batch, or has dropped it because it was deleted or tiered.
+pub(super) fn holds(view: &LogView, batch: &Batch) -> bool {
+    let header = batch.header();
+    if header.end_offset() <= view.local_start() {
+        return true;
+    }
+    let read = view.read_copy(header.base_offset, 1);
+    let held = read.map(|read| batches(read.bytes).next());
+    matches!(held, Ok(Some(Ok(held))) if held.bytes() == batch.bytes())
+}

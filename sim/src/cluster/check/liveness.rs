@@ -1,0 +1,136 @@
+//! Liveness while faults last: a connected majority keeps committing metadata and records.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::metadata::Command;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use crate::cluster::process::Caller;
+use crate::cluster::simulation::Simulation;
+
+/// Bound for a commit of the metadata. It covers several elections.
+const METADATA_BOUND_MS: u64 = 15_000;
+/// Bound for a commit of records. A leader waits 10 s before it removes a follower from the ISR.
+const RECORDS_BOUND_MS: u64 = 25_000;
+/// An idle quorum gets a command after this time.
+const PROBE_AFTER_MS: u64 = 3_000;
+
+#[derive(Default)]
+pub(super) struct Progress(BTreeMap<PartitionKey, PartitionProgress>);
+
+#[derive(Default)]
+struct PartitionProgress {
+    /// The committed end, the replicas and the minimum ISR.
+    state: (Offset, Vec<BrokerId>, u32),
+    /// Time since which a producer has been waiting and `state` has not changed.
+    stalled_since_ms: u64,
+}
+
+impl Simulation {
+    pub(in crate::cluster) fn check_liveness(&mut self) {
+        for machine in &mut self.machines {
+            let process = machine.process.as_ref();
+            let is_up = process.is_some_and(|it| it.metadata.is_some() && it.shutdown.is_none());
+            if !is_up || machine.may_disk_fail() {
+                let until_ms = &mut machine.faults.disturbed_until_ms;
+                *until_ms = self.now_ms.max(*until_ms);
+            }
+        }
+        self.check_metadata_progress();
+        for key in self.check.user_partitions() {
+            self.check_partition_progress(key);
+        }
+    }
+
+    /// Returns the brokers that no fault has affected for `duration_ms`, if they are a majority of
+    /// the voters.
+    fn undisturbed_majority(&self, duration_ms: u64) -> Option<BTreeSet<BrokerId>> {
+        let since_ms = self.now_ms.checked_sub(duration_ms)?;
+        let mut machines = self.machine_ids();
+        machines.retain(|id| self.check.amnesiac != Some(*id));
+        let machines = machines.into_iter().map(|id| self.machine(id));
+        let brokers: BTreeSet<BrokerId> = machines
+            .filter(|machine| machine.faults.disturbed_until_ms < since_ms)
+            .filter_map(|machine| machine.broker)
+            .collect();
+        let is_majority = |voters: &BTreeSet<BrokerId>| {
+            voters.is_empty() || 2 * voters.intersection(&brokers).count() > voters.len()
+        };
+        let voters = &self.check.voters;
+        let is_stable = self.check.membership_changed_ms < since_ms;
+        (is_majority(&voters.current) && is_majority(&voters.outgoing) && is_stable)
+            .then_some(brokers)
+    }
+
+    fn check_metadata_progress(&mut self) {
+        let Some((committed_ms, _)) = self.check.committed_at.last_key_value() else {
+            return;
+        };
+        let idle_ms = self.now_ms - committed_ms;
+        if let Some(brokers) = self.undisturbed_majority(METADATA_BOUND_MS) {
+            let is_live = idle_ms < PROBE_AFTER_MS + METADATA_BOUND_MS;
+            assert!(
+                is_live,
+                "the connected majority {brokers:?} commits no metadata"
+            );
+        }
+        if idle_ms < PROBE_AFTER_MS {
+            return;
+        }
+        for id in self.machine_ids() {
+            if let Some(metadata) = self.metadata(id)
+                && metadata.status.leader == Some(metadata.own_id)
+            {
+                let level = metadata.image.feature_level();
+                self.propose(id, Command::RaiseFeatureLevel { level }, Caller::Background);
+            }
+        }
+    }
+
+    fn check_partition_progress(&mut self, key: PartitionKey) {
+        let image = self.check.image.clone();
+        let topic = image
+            .topic_by_id(TopicId(key.topic))
+            .expect("the topic exists");
+        let partition = &topic.partitions[key.index as usize];
+        let is_waiting = self
+            .producers
+            .iter()
+            .any(|it| it.key == key && it.is_waiting());
+        let is_blocked = self.awaits_other_replica(key);
+        let history = self.check.history(key);
+        let is_exempt = history.is_abandoned || history.damaged_on.is_some() || is_blocked;
+        let state = (history.end, partition.replicas.clone(), topic.min_in_sync());
+        let progress = self.check.progress.0.entry(key).or_default();
+        if !is_waiting || is_exempt || progress.state != state {
+            (progress.state, progress.stalled_since_ms) = (state, self.now_ms);
+        }
+        if self.now_ms - progress.stalled_since_ms < RECORDS_BOUND_MS {
+            return;
+        }
+        let Some(brokers) = self.undisturbed_majority(RECORDS_BOUND_MS) else {
+            return;
+        };
+        let mut complete = partition.isr.iter().chain(&partition.eligible);
+        let replicas = partition.replicas.iter().filter(|it| brokers.contains(it));
+        let can_commit = complete.any(|it| brokers.contains(it))
+            && replicas.count() >= topic.min_in_sync() as usize;
+        assert!(
+            !can_commit,
+            "{key:?} commits nothing, although {brokers:?} are connected: {partition:?}"
+        );
+    }
+
+    /// Whether a replica waits for an operator, or a restarted leader for the confirmation of its
+    /// log (ADR 14).
+    fn awaits_other_replica(&mut self, key: PartitionKey) -> bool {
+        self.machine_ids().into_iter().any(|id| {
+            let local = self
+                .serving(id)
+                .and_then(|it| it.replicas.partitions.get(&key));
+            local.is_some_and(|it| it.published().is_none_or(|it| it.unverified.is_some()))
+        })
+    }
+}

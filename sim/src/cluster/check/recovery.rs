@@ -1,0 +1,87 @@
+//! The state that a cluster must reach once faults have ended.
+
+use headwater_core::metadata::{AdminState, Partition};
+use headwater_log::PartitionKey;
+
+use crate::cluster::machine::MachineId;
+use crate::cluster::simulation::Simulation;
+
+impl Simulation {
+    /// Checks that brokers are live, partitions have leaders, full ISRs and equal replicas, and no
+    /// client is waiting. The error describes what is missing.
+    pub(in crate::cluster) fn has_recovered(&mut self) -> Result<(), String> {
+        let image = self.check.image.clone();
+        for id in self.machine_ids() {
+            let serving = self
+                .accepting(id)
+                .ok_or_else(|| format!("{id} does not serve"))?;
+            if serving.reconciler.image().revision() != image.revision() {
+                return Err(format!("{id} has an old image"));
+            }
+        }
+        for broker in image.brokers() {
+            let is_gone = self
+                .machine_of(broker.id)
+                .is_none_or(|it| self.machine(it).is_removed);
+            let is_leaving = broker.admin_state == AdminState::Leaving;
+            if broker.fenced || broker.is_impaired() || is_leaving || is_gone {
+                return Err(format!("{broker:?}"));
+            }
+        }
+        if let Some((topic, marker)) = image.deleted_topics().next() {
+            return Err(format!("the deletion of {topic} is pending: {marker:?}"));
+        }
+        for (key, partition) in image.all_partitions() {
+            let is_in_sync = partition.isr.len() == partition.replicas.len();
+            if partition.leader.is_none() || !is_in_sync || !partition.moving_to.is_empty() {
+                return Err(format!("{key:?} is {partition:?}"));
+            }
+            for id in self.machine_ids() {
+                self.has_replica_recovered(id, key, partition)?;
+            }
+        }
+        if let Some(producer) = self.producers.iter().find(|it| it.is_waiting()) {
+            return Err(format!("a producer of {:?} waits", producer.key));
+        }
+        for consumer in &self.consumers {
+            let (key, end) = (consumer.key, self.check.history(consumer.key).end);
+            if consumer.position < end && image.partition(key).is_some() {
+                return Err(format!(
+                    "a consumer of {key:?} is at {}, not {end}",
+                    consumer.position
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that a machine holds exactly the committed records, or no log if it has no replica.
+    fn has_replica_recovered(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        partition: &Partition,
+    ) -> Result<(), String> {
+        let history = self.check.history(key);
+        if history.is_abandoned {
+            return Err(format!("{key:?} needs an operator"));
+        }
+        let end = history.end;
+        let serving = self.serving(id).ok_or("a broker does not serve")?;
+        let local = serving.replicas.partitions.get(&key);
+        if !partition.replicas.contains(&serving.registration.broker) {
+            return local.map_or(Ok(()), |_| Err(format!("{id} keeps the removed {key:?}")));
+        }
+        let state = local.and_then(|it| Some((it.published()?, it.compared_end.get())));
+        let (state, compared_end) = state.ok_or_else(|| format!("{id} has not opened {key:?}"))?;
+        if state.view.is_damaged() {
+            return Err(format!("{id} has not repaired {key:?}"));
+        }
+        let ends = [state.high_watermark, state.view.end(), compared_end];
+        if ends == [end; 3] {
+            Ok(())
+        } else {
+            Err(format!("{id} has {key:?} up to {ends:?}, not {end}"))
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! Checks each state that a replica publishes against the partition's history.
+
+use headwater_core::node::{PublishedState, ReconcileEvent};
+use headwater_core::replica::{Outcome, Rejection};
+use headwater_log::{Disk as _, Log, PartitionKey};
+use headwater_record::{Batch, LeaderEpoch, Offset, batches};
+
+use super::history::holds;
+use crate::cluster::machine::MachineId;
+use crate::cluster::process::LocalPartition;
+use crate::cluster::simulation::Simulation;
+
+impl Simulation {
+    pub(in crate::cluster) fn observe_replica(&mut self, id: MachineId, local: &LocalPartition) {
+        let key = local.key;
+        let Some(state) = local.published() else {
+            return;
+        };
+        let is_deleted = self.check.image.partition(key).is_none();
+        if is_deleted || !self.check.history(key).covers(state.role_epoch) {
+            return;
+        }
+        if let Some(epoch) = state.leading_epoch {
+            self.check_new_leader(id, key, epoch, &state);
+        } else if local.compared_end.get() == Offset::ZERO {
+            self.note_unrecorded_loss(id, key, &state);
+        }
+        let history = self.check.history(key);
+        if history.is_abandoned {
+            return;
+        }
+        let (view, end) = (&state.view, state.high_watermark);
+        let start = view.log_start();
+        let is_deletable = start <= history.deletable_end || history.is_internal;
+        assert!(is_deletable, "{id} has deleted {key:?} up to {start}");
+        if let Some(epoch) = state.serving_epoch {
+            let deleted = history.guaranteed_start(epoch);
+            assert!(
+                deleted <= start,
+                "{id} serves {key:?} from {start}, deleted up to {deleted}"
+            );
+        }
+        let mut position = local.compared_end.get().min(end).max(view.local_start());
+        while position < end {
+            let slice = match view.read(position, end, 1 << 20) {
+                Ok(slice) => slice,
+                // Continue with the records that the history lacks.
+                Err(_) if history.damaged_on == Some(id) && position < history.end => {
+                    position = history.end.min(end);
+                    continue;
+                }
+                Err(error) => panic!("{id} cannot read {key:?} at {position}: {error}"),
+            };
+            for batch in batches(slice.bytes) {
+                history.commit(id, batch.expect("the log has verified the batch"));
+            }
+            position = slice.next_offset;
+        }
+        local.compared_end.set(position);
+    }
+
+    /// Allows the only replica of a partition to lose the records that it had not synced.
+    fn note_unrecorded_loss(&mut self, id: MachineId, key: PartitionKey, state: &PublishedState) {
+        let Some(serving) = self.serving(id) else {
+            return;
+        };
+        let (own_id, image) = (
+            serving.registration.broker,
+            serving.reconciler.image().clone(),
+        );
+        let is_only_replica = image.partition(key).is_some_and(|it| it.isr == [own_id]);
+        let has_lost_power = self.machine(id).power_loss_ends.contains_key(&key);
+        let history = self.check.history(key);
+        let is_short = state.view.end() < history.end;
+        history.may_have_unrecorded_loss |=
+            is_only_replica && has_lost_power && history.has_unsynced_commits && is_short;
+    }
+
+    /// Checks that the leader of a new epoch has all committed records, unless a loss is allowed.
+    fn check_new_leader(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        epoch: LeaderEpoch,
+        state: &PublishedState,
+    ) {
+        if epoch <= self.check.history(key).started_epoch {
+            return;
+        }
+        self.note_unrecorded_loss(id, key, state);
+        let head = self.check.image.partition(key).and_then(|it| it.tier);
+        let history = self.check.history(key);
+        let (may_lose, is_recorded) = (
+            history.may_lose(),
+            history.loss_epoch > history.started_epoch,
+        );
+        (history.started_epoch, history.may_have_unrecorded_loss) = (epoch, false);
+        if history.damaged_on == Some(id) {
+            // The checker cannot compare a damaged log.
+            history.is_abandoned |= may_lose;
+            return;
+        }
+        let missing = history.first_missing(&state.view, head.map(|it| it.end).unwrap_or_default());
+        let end = missing
+            .as_ref()
+            .map_or(history.end, |it| it.header().base_offset);
+        let committed_end = history.end;
+        assert!(
+            may_lose || missing.is_none(),
+            "{id} leads {key:?} without the committed records {end}..{committed_end}"
+        );
+        if may_lose {
+            history.truncate(end, state.view.log_start());
+        }
+        if let Some(first) = missing {
+            history.loss_epoch = epoch;
+            self.note(format_args!("{key:?} loses {end}..{committed_end}"));
+            self.check_loss(id, key, &first, is_recorded);
+            self.rewind_consumers(key, end);
+        }
+    }
+
+    /// Checks the loss of records from `first` on. Unless an operator has accepted it, they were
+    /// unsynced, and every replica that had them has lost power.
+    fn check_loss(
+        &mut self,
+        leader: MachineId,
+        key: PartitionKey,
+        first: &Batch,
+        is_recorded: bool,
+    ) {
+        let history = self.check.history(key);
+        if history.is_loss_accepted && is_recorded {
+            return self.check.counts.count("losses that an operator accepted");
+        }
+        let from = first.header().base_offset;
+        assert!(
+            history.has_unsynced_commits,
+            "{key:?} has lost synced records from {from}"
+        );
+        self.check
+            .counts
+            .count("losses that durability `replicated` allows");
+        let replicas = self
+            .check
+            .image
+            .partition(key)
+            .map(|it| it.replicas.clone());
+        let replicas = replicas.unwrap_or_default();
+        for id in self.machine_ids().into_iter().filter(|id| *id != leader) {
+            let machine = self.machine(id);
+            if !is_recorded {
+                // A former replica refuses to give up the records.
+                let has_log = machine.disk.exists(&Log::dir(key)).unwrap_or(true);
+                self.check.history(key).is_abandoned |= has_log;
+                continue;
+            }
+            let has_lost_power = machine
+                .power_loss_ends
+                .get(&key)
+                .is_some_and(|end| from < *end);
+            let is_replica = machine.broker.is_some_and(|it| replicas.contains(&it));
+            let state = self.serving(id).and_then(|it| it.replicas.state(key));
+            let has_records =
+                state.is_some_and(|it| it.view.local_start() <= from && holds(&it.view, first));
+            assert!(
+                !has_records || has_lost_power || !is_replica,
+                "{key:?} has lost offset {from}, which {id} holds"
+            );
+        }
+    }
+
+    pub(in crate::cluster) fn observe_reconcile_event(
+        &mut self,
+        id: MachineId,
+        event: ReconcileEvent,
+    ) {
+        match event {
+            ReconcileEvent::Opened(key, report) => {
+                let is_intact = report.damaged.is_empty() && !report.start_lost;
+                let is_expected = is_intact || self.check.history(key).damaged_on == Some(id);
+                assert!(
+                    is_expected,
+                    "{id} has lost synced data of {key:?}: {report:?}"
+                );
+            }
+            ReconcileEvent::Offline(key, error) => {
+                self.note(format_args!("{id} cannot open {key:?}: {error}"));
+                assert!(
+                    self.machine(id).may_disk_fail(),
+                    "{id} cannot open {key:?}: {error}"
+                );
+            }
+            ReconcileEvent::Rebuilt(key) => {
+                self.note(format_args!("{id} rebuilds {key:?}"));
+                self.check.counts.count("replicas that were rebuilt");
+                let damaged_on = self.check.history(key).damaged_on.take();
+                assert_eq!(
+                    damaged_on,
+                    Some(id),
+                    "an intact replica of {key:?} was discarded"
+                );
+            }
+            ReconcileEvent::LossPossible(_) => {}
+            ReconcileEvent::Conflicts(conflicts) => {
+                for conflict in conflicts {
+                    let is_abandoned = self.check.history(conflict.key).is_abandoned;
+                    assert!(
+                        is_abandoned,
+                        "the leader lacks records of {id}: {conflict:?}"
+                    );
+                }
+            }
+        }
+    }
+
+    pub(in crate::cluster) fn on_records_deleted(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        before: Offset,
+        result: Result<Outcome, Rejection>,
+    ) {
+        let state = self.serving(id).and_then(|it| it.replicas.state(key));
+        if let (Ok(_), Some(epoch)) = (result, state.and_then(|it| it.leading_epoch)) {
+            self.note(format_args!("{id} has deleted {key:?} up to {before}"));
+            self.check.counts.count("deletions of records");
+            let history = self.check.history(key);
+            history.deletion = history.deletion.max((epoch, before));
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! Schedules the reconciler, the shards and their syncers, and executes their outputs.
+
+use headwater_core::node::Reconciler;
+use headwater_core::replica::{Outcome, Rejection};
+
+use super::replicas::{Effect, Replicas, Reply, ShardThreads};
+use super::{Caller, Timer};
+use crate::cluster::machine::{Exit, MachineId};
+use crate::cluster::simulation::Simulation;
+
+impl Simulation {
+    pub(super) fn schedule_reconcile(&mut self, id: MachineId) {
+        let Some(serving) = self.serving(id) else {
+            return;
+        };
+        if !std::mem::replace(&mut serving.is_reconcile_scheduled, true) {
+            let delay_ms_max = if self.rng.below(50) == 0 { 1_000 } else { 10 };
+            let delay_ms = self.rng.below(delay_ms_max);
+            self.set_timer(id, delay_ms, Timer::Reconcile);
+        }
+    }
+
+    pub(super) fn reconcile(&mut self, id: MachineId) {
+        let image = self
+            .metadata(id)
+            .expect("the metadata is open")
+            .image
+            .clone();
+        let serving = self.serving(id).expect("the logs are open");
+        serving.is_reconcile_scheduled = false;
+        self.run_reconciler(id, |reconciler, replicas| {
+            reconciler.reconcile(replicas, image);
+        });
+    }
+
+    /// Runs one iteration of the reconciler's thread.
+    pub(super) fn run_reconciler(
+        &mut self,
+        id: MachineId,
+        work: impl FnOnce(&mut Reconciler, &mut Replicas),
+    ) {
+        let commands = self.with_disk(id, |process| {
+            let serving = process.serving.as_mut()?;
+            let shards = serving.replicas.shards.iter_mut();
+            shards.for_each(ShardThreads::finish_checkpoint);
+            work(&mut serving.reconciler, &mut serving.replicas);
+            (serving.undecided_count == 0).then(|| {
+                let commands = serving.reconciler.commands(&mut serving.replicas);
+                serving.undecided_count = commands.len();
+                commands
+            })
+        });
+        self.flush(id);
+        for command in commands.flatten().unwrap_or_default() {
+            self.propose(id, command, Caller::Reconciler);
+        }
+    }
+
+    pub(super) fn on_reconciler_command_decided(&mut self, id: MachineId) {
+        if let Some(serving) = self.serving(id) {
+            serving.undecided_count -= 1;
+        }
+    }
+
+    /// Runs work of a shard's threads, and executes its outputs.
+    pub(super) fn run_shard<T>(
+        &mut self,
+        id: MachineId,
+        shard: usize,
+        work: impl FnOnce(&mut ShardThreads) -> T,
+    ) -> Option<T> {
+        let result = self.with_disk(id, |process| {
+            Some(work(&mut process.serving.as_mut()?.replicas.shards[shard]))
+        });
+        self.flush(id);
+        result.flatten()
+    }
+
+    pub(super) fn step_shard(&mut self, id: MachineId, shard: usize) {
+        self.run_shard(id, shard, |threads| {
+            threads.finish_checkpoint();
+            threads.shard.step();
+            (threads.needs_step, threads.is_step_scheduled) = (threads.shard.has_work(), false);
+        });
+    }
+
+    pub(super) fn finish_round(&mut self, id: MachineId, shard: usize) {
+        self.run_shard(id, shard, ShardThreads::run_round);
+        let delay_ms = self.rng.below(4);
+        self.set_timer(id, delay_ms, Timer::WriteMarks(shard));
+    }
+
+    pub(super) fn write_marks(&mut self, id: MachineId, shard: usize) {
+        self.run_syncer(id, shard, ShardThreads::write_marks);
+    }
+
+    /// Runs work of a syncer's thread, which then begins a checkpoint if one is due.
+    pub(super) fn run_syncer(&mut self, id: MachineId, shard: usize, work: fn(&mut ShardThreads)) {
+        let has_begun = self.run_shard(id, shard, |threads| {
+            work(threads);
+            threads.begin_checkpoint()
+        });
+        if has_begun == Some(true) {
+            let delay_ms = self.rng.within(1, 50);
+            self.set_timer(id, delay_ms, Timer::Checkpoint(shard));
+        }
+    }
+
+    pub(super) fn finish_checkpoint(&mut self, id: MachineId, shard: usize) {
+        self.run_shard(id, shard, ShardThreads::finish_checkpoint);
+    }
+
+    /// Executes the outputs of a process's replicas, and schedules the shards that have input.
+    pub(in crate::cluster) fn flush(&mut self, id: MachineId) {
+        let Some(serving) = self.serving(id) else {
+            return;
+        };
+        let effects = serving.replicas.take_effects();
+        let has_effects = !effects.is_empty();
+        for effect in effects {
+            self.execute(id, effect);
+        }
+        if has_effects {
+            self.send_fetches(id);
+            self.send_fetch_responses(id);
+            self.propose_isr_changes(id);
+        }
+        for shard in 0..self.scenario.shard_count {
+            let Some(serving) = self.serving(id) else {
+                return;
+            };
+            let threads = &mut serving.replicas.shards[shard];
+            if threads.needs_step && !std::mem::replace(&mut threads.is_step_scheduled, true) {
+                let delay_ms = self.rng.below(2);
+                self.set_timer(id, delay_ms, Timer::ShardStep(shard));
+            }
+        }
+    }
+
+    fn execute(&mut self, id: MachineId, effect: Effect) {
+        let Some(serving) = self.serving(id) else {
+            return;
+        };
+        match effect {
+            Effect::Reply(reply, result) => self.on_reply(id, reply, result),
+            Effect::Published(partition) => {
+                serving.replication.wake(&partition);
+                self.observe_replica(id, &partition);
+            }
+            Effect::Fetch(leader, key, fetch) => {
+                serving.replication.queue(leader).submit(key, fetch)
+            }
+            Effect::StopFetching(leader, key) => serving.replication.queue(leader).forget(key),
+            Effect::ProposeIsr(key, proposal) => serving.isr_proposals.push(key, proposal),
+            Effect::RoundStarted(shard) => {
+                let latency_ms = self.sync_latency_ms(id);
+                self.set_timer(id, latency_ms, Timer::RoundDone(shard));
+            }
+            Effect::Reconciled(event) => self.observe_reconcile_event(id, event),
+            Effect::ReplicaAdded => serving.replication.on_replica_added(&serving.replicas),
+        }
+    }
+
+    fn on_reply(&mut self, id: MachineId, reply: Reply, result: Result<Outcome, Rejection>) {
+        match reply {
+            Reply::Produce(request) => self.on_appended(id, request, result),
+            Reply::DeleteRecords(key, before) => self.on_records_deleted(id, key, before, result),
+        }
+    }
+
+    fn propose_isr_changes(&mut self, id: MachineId) {
+        if let Some(serving) = self.serving(id).filter(|it| !it.is_altering_isr)
+            && let Some(command) = serving
+                .isr_proposals
+                .take_command(serving.registration.broker)
+        {
+            serving.is_altering_isr = true;
+            self.propose(id, command.into(), Caller::Isr);
+        }
+    }
+
+    pub(super) fn on_isr_decided(&mut self, id: MachineId) {
+        if let Some(serving) = self.serving(id) {
+            serving.is_altering_isr = false;
+            self.propose_isr_changes(id);
+        }
+    }
+
+    /// Fails the pending requests and exits, as the broker does after a storage failure.
+    pub(super) fn exit_if_storage_failed(&mut self, id: MachineId) {
+        let Some(serving) = self.serving(id).filter(|it| it.storage.has_failed()) else {
+            return;
+        };
+        let reason = serving.storage.failure().unwrap_or_default();
+        self.note(format_args!("the storage of {id} has failed: {reason}"));
+        assert!(
+            self.machine(id).may_disk_fail(),
+            "{id} has failed: {reason}"
+        );
+        for shard in 0..self.scenario.shard_count {
+            self.run_shard(id, shard, |threads| {
+                threads.finish_checkpoint();
+                threads.shard.on_storage_failed();
+                threads.shard.step();
+            });
+        }
+        self.exit(id, Exit::Process);
+    }
+}

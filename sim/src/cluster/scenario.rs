@@ -1,0 +1,79 @@
+//! The parameters of a run. Each seed enables a different subset of faults and actions, because
+//! one that is always on hides the bugs that appear only without it (swarm testing).
+
+use clap::ValueEnum as _;
+
+use super::admin::Action;
+use super::faults::Fault;
+use crate::rng::Rng;
+
+#[derive(Debug)]
+pub(super) struct Scenario {
+    pub(super) broker_count: u64,
+    pub(super) shard_count: usize,
+    pub(super) topic_count: u64,
+    pub(super) replication_factor_max: u64,
+    /// Chance per mille that a producer alternates between busy and idle phases.
+    pub(super) idle_per_mille: u64,
+    /// Length of the phase with faults and administration.
+    pub(super) duration_ms: u64,
+    pub(super) faults: Vec<Fault>,
+    pub(super) fault_interval_ms_max: u64,
+    pub(super) fault_duration_ms_max: u64,
+    /// Whether changes of voters, leaders and ISRs trigger faults. Otherwise a fault rarely falls
+    /// into the milliseconds that such a change takes.
+    pub(super) has_triggered_faults: bool,
+    pub(super) actions: Vec<Action>,
+    pub(super) action_interval_ms_max: u64,
+    pub(super) messages: MessageFaults,
+    /// Maximum deviation of a clock, in milliseconds per second.
+    pub(super) clock_drift_max: u64,
+    /// Maximum size of a replication response.
+    pub(super) response_bytes_max: usize,
+    pub(super) move_bytes_per_second: u64,
+}
+
+/// Chances per mille.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct MessageFaults {
+    pub(super) lost: u64,
+    pub(super) duplicated: u64,
+    pub(super) delayed: u64,
+}
+
+impl Scenario {
+    pub(super) fn generate(rng: &mut Rng) -> Scenario {
+        let fault_share = *rng.choose(&[100, 200, 400, 700]);
+        let mut faults = Fault::value_variants().to_vec();
+        faults.retain(|fault| fault.is_injected() && rng.per_mille(fault_share));
+        let action_share = *rng.choose(&[100, 200, 400, 700]);
+        let mut actions = Action::all();
+        actions.retain(|action| rng.per_mille(action_share * action.weight() / 3));
+        let weighted = |action: Action| std::iter::repeat_n(action, action.weight() as usize);
+        let actions = actions.into_iter().flat_map(weighted).collect();
+        let mut rate = |max: u64| rng.below(2) * rng.below(max + 1);
+        let messages = MessageFaults {
+            lost: rate(30),
+            duplicated: rate(30),
+            delayed: rate(50),
+        };
+        Scenario {
+            broker_count: *rng.choose(&[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]),
+            shard_count: rng.within(1, 2) as usize,
+            topic_count: rng.within(1, 3),
+            replication_factor_max: *rng.choose(&[2, 2, 3, 3, 3, 5]),
+            idle_per_mille: *rng.choose(&[0, 300, 1_000]),
+            duration_ms: rng.within(50_000, 90_000),
+            faults,
+            fault_interval_ms_max: *rng.choose(&[3_000, 6_000, 15_000, 40_000]),
+            fault_duration_ms_max: *rng.choose(&[5_000, 15_000, 15_000, 50_000]),
+            has_triggered_faults: rng.below(2) == 0,
+            actions,
+            action_interval_ms_max: *rng.choose(&[1_000, 3_000, 8_000]),
+            messages,
+            clock_drift_max: *rng.choose(&[0, 10, 50]),
+            response_bytes_max: *rng.choose(&[1_000, 4_000, 64_000]),
+            move_bytes_per_second: *rng.choose(&[30_000, 100 << 20]),
+        }
+    }
+}
