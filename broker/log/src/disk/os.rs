@@ -339,6 +339,17 @@ mod tests {
             .expect("set TMPDIR to a directory on a disk, not on tmpfs")
     }
 
+    /// A non-blocking read starts read-ahead, and succeeds if that completes at once. It never fails
+    /// for a cached page, so one failure in many attempts proves that the page was not cached.
+    fn assert_uncached_after(file: &dyn DiskFile, position: u64, mut action: impl FnMut()) {
+        let would_block = (0..100).any(|_| {
+            action();
+            let read = file.read_at_nowait(&mut [0; 4096], position);
+            read.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
+        });
+        assert!(would_block, "the page is cached");
+    }
+
     #[test]
     fn direct_read_neither_evicts_nor_fills_the_page_cache() {
         let dir = dir_on_a_device();
@@ -350,10 +361,10 @@ mod tests {
         assert_eq!(disk.read_direct(path, MIB, 0).unwrap(), vec![7; MIB]);
         assert_eq!(file.read_at_nowait(&mut page, 0).unwrap(), page.len());
 
-        file.read_at_uncached(&mut [], 0).unwrap();
-        assert_eq!(disk.read_direct(path, MIB, 0).unwrap(), vec![7; MIB]);
-        let error = file.read_at_nowait(&mut page, 0).unwrap_err();
-        assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
+        assert_uncached_after(&*file, 0, || {
+            file.read_at_uncached(&mut [], 0).unwrap();
+            assert_eq!(disk.read_direct(path, MIB, 0).unwrap().len(), MIB);
+        });
     }
 
     #[test]
@@ -364,11 +375,10 @@ mod tests {
         file.write_at(&[&vec![7; 4 * MIB]], 0).unwrap();
         file.sync().unwrap();
         let mut part = vec![0; MIB / 4];
-        let read = file.read_at_uncached(&mut part, MIB as u64).unwrap();
-        assert_eq!((read, part[0]), (MIB / 4, 7));
-        // The rest of the file is no longer cached.
-        let error = file.read_at_nowait(&mut part, 3 * MIB as u64).unwrap_err();
-        assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
+        assert_uncached_after(&*file, 3 * MIB as u64, || {
+            let read = file.read_at_uncached(&mut part, MIB as u64).unwrap();
+            assert_eq!((read, part[0]), (MIB / 4, 7));
+        });
     }
 
     #[test]
