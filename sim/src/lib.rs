@@ -13,7 +13,6 @@ pub mod cluster;
 mod driver;
 mod ending;
 pub mod faults;
-pub mod groups;
 #[cfg(test)]
 mod lease;
 mod metadata;

@@ -8,7 +8,7 @@ use std::time::Instant;
 use anyhow::Context as _;
 use clap::Parser;
 use headwater_sim::faults::{Fault, Faults};
-use headwater_sim::{bugs, cluster, groups, run, seeds};
+use headwater_sim::{bugs, cluster, run, seeds};
 
 /// Simulates a broker's tier under seeded fault injection.
 #[derive(Parser)]
@@ -32,9 +32,6 @@ struct Args {
     /// Print the bugs that can be planted.
     #[arg(long)]
     list_bugs: bool,
-    /// Simulate consumer groups instead of the tier.
-    #[arg(long)]
-    groups: bool,
     /// Simulate whole clusters.
     #[arg(long)]
     cluster: bool,
@@ -56,10 +53,10 @@ struct Totals {
 
 fn main() -> anyhow::Result<ExitCode> {
     let args = Args::parse();
-    let bugs = match (args.groups, args.cluster) {
-        (true, _) => groups::bugs::BUGS,
-        (_, true) => cluster::bugs::BUGS,
-        _ => bugs::BUGS,
+    let bugs = if args.cluster {
+        cluster::bugs::BUGS
+    } else {
+        bugs::BUGS
     };
     if args.list_bugs {
         for (name, bug) in bugs {
@@ -79,9 +76,6 @@ fn main() -> anyhow::Result<ExitCode> {
     };
     let (first, count) = args.seed.map_or((args.first, args.seeds), |seed| (seed, 1));
     let (range, threads) = (first..first + count, args.threads);
-    if args.groups {
-        return Ok(groups::command::run_seeds(range, threads, bug, args.trace));
-    }
     if args.cluster {
         return Ok(cluster::command::run_seeds(range, threads, bug, args.trace));
     }

@@ -1,4 +1,4 @@
-//! The replication and quorum bugs that can be planted.
+//! The replication, quorum and group bugs that can be planted.
 
 use headwater_log::planted::Bug;
 
@@ -24,5 +24,19 @@ pub const BUGS: &[(&str, Bug)] = &[
     (
         "truncation-below-start-ignored",
         Bug::TruncationBelowStartIgnored,
+    ),
+    ("group-response-uncommitted", Bug::GroupResponseUncommitted),
+    ("group-any-connection", Bug::GroupAnyConnection),
+    ("group-grant-unreleased", Bug::GroupGrantUnreleased),
+    ("group-release-unconfirmed", Bug::GroupReleaseUnconfirmed),
+    ("group-commit-unchecked", Bug::GroupCommitUnchecked),
+    ("group-added-is-nowhere", Bug::GroupAddedIsNowhere),
+    ("group-start-early", Bug::GroupStartEarly),
+    ("group-rewrite-forgets", Bug::GroupRewriteForgets),
+    ("group-timers-forgotten", Bug::GroupTimersForgotten),
+    ("classic-commit-unchecked", Bug::ClassicCommitUnchecked),
+    (
+        "classic-generation-unwritten",
+        Bug::ClassicGenerationUnwritten,
     ),
 ];

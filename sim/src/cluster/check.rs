@@ -14,6 +14,7 @@ use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::Image;
 use headwater_core::quorum::Voters;
 use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
 pub use self::counts::Counts;
 use self::history::History;
@@ -53,6 +54,10 @@ impl Checker {
 
     pub(super) fn history(&mut self, key: PartitionKey) -> &mut History {
         self.histories.entry(key).or_default()
+    }
+
+    pub(super) fn committed_end(&self, key: PartitionKey) -> Offset {
+        self.histories.get(&key).map_or(Offset::ZERO, |it| it.end)
     }
 
     /// Returns the partitions of user topics.

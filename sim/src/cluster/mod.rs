@@ -11,6 +11,7 @@ mod clients;
 mod clock;
 pub mod command;
 mod faults;
+mod groups;
 mod machine;
 mod network;
 mod process;

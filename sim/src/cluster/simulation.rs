@@ -9,6 +9,7 @@ use headwater_core::ids::BrokerId;
 
 use super::check::Checker;
 use super::clients::{Consumer, Producer, Response};
+use super::groups::{GroupEvent, Groups};
 use super::machine::{Machine, MachineId};
 use super::network::{Envelope, Network};
 use super::process::{ProcessId, Timer};
@@ -35,6 +36,7 @@ pub(super) enum Event {
     Start(MachineId),
     Produce(usize),
     Consume(usize),
+    Group(GroupEvent),
     InjectFault,
     InjectTriggeredFault,
     Administer,
@@ -71,6 +73,7 @@ pub(super) struct Simulation {
     pub(super) broker_machines: BTreeMap<BrokerId, MachineId>,
     pub(super) producers: Vec<Producer>,
     pub(super) consumers: Vec<Consumer>,
+    pub(super) groups: Groups,
     pub(super) check: Checker,
 }
 
@@ -93,6 +96,7 @@ impl Simulation {
             broker_machines: BTreeMap::new(),
             producers: Vec::new(),
             consumers: Vec::new(),
+            groups: Groups::default(),
             check: Checker::default(),
         }
     }
@@ -108,9 +112,11 @@ impl Simulation {
         self.schedule(start_ms, Event::InjectFault);
         self.schedule(start_ms, Event::Administer);
         self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
+        self.schedule_groups();
         self.run_until(self.scenario.duration_ms);
         self.phase = Phase::Settling;
         self.end_faults();
+        self.end_group_faults();
         self.run_until(self.now_ms + SETTLE_MS);
         self.phase = Phase::Draining;
         while let Err(missing) = self.has_recovered() {
@@ -147,6 +153,7 @@ impl Simulation {
             Event::Start(machine) => self.start(machine),
             Event::Produce(producer) => self.step_producer(producer),
             Event::Consume(consumer) => self.step_consumer(consumer),
+            Event::Group(event) => self.on_group_event(event),
             Event::InjectFault => self.inject_periodic_fault(),
             Event::InjectTriggeredFault => {
                 let victim = self.random_machine();

@@ -61,7 +61,6 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
     let exhaustive = |command: Command| with_env(command, EXHAUSTIVE_VARIABLE, "1");
     Ok(match proof {
         Proof::TierSimulation => vec![simulator(seeds, &[])],
-        Proof::GroupSimulation => vec![simulator(seeds, &["--groups"])],
         Proof::ClusterSimulation => vec![simulator(seeds, &["--cluster"])],
         Proof::CrashImages => vec![exhaustive(cargo("test -p headwater-log -p headwater-core"))],
         Proof::Instructions => vec![xtask("instructions")],

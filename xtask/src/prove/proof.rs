@@ -27,8 +27,6 @@ const PACKAGING_SOURCES: &[&str] = &["xtask/src", "LICENSE"];
 pub(super) enum Proof {
     /// Simulates tiered storage.
     TierSimulation,
-    /// Simulates consumer groups.
-    GroupSimulation,
     /// Simulates clusters of three to five brokers.
     ClusterSimulation,
     /// Recovers from every crash image instead of a sample.
@@ -90,7 +88,7 @@ impl Proof {
     /// Returns the paths whose changes require running this proof.
     pub(super) fn inputs(self) -> Vec<&'static str> {
         match self {
-            Proof::TierSimulation | Proof::GroupSimulation | Proof::ClusterSimulation => {
+            Proof::TierSimulation | Proof::ClusterSimulation => {
                 [DETERMINISTIC_SOURCES, &["sim"]].concat()
             }
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],

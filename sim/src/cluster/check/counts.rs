@@ -7,6 +7,7 @@ use clap::ValueEnum as _;
 
 use crate::cluster::admin::CommandKind;
 use crate::cluster::faults::Fault;
+use crate::cluster::groups::{GroupFault, RequestKind};
 
 /// Event counts of one or more runs.
 #[derive(Clone, Default, Debug)]
@@ -15,6 +16,9 @@ pub struct Counts {
     faults: BTreeMap<Fault, u64>,
     /// The numbers of proposed and of accepted commands.
     commands: BTreeMap<CommandKind, [u64; 2]>,
+    group_faults: BTreeMap<GroupFault, u64>,
+    /// Only the accepted requests.
+    group_requests: BTreeMap<RequestKind, u64>,
     events: BTreeMap<&'static str, u64>,
 }
 
@@ -25,6 +29,14 @@ impl Counts {
 
     pub(in crate::cluster) fn count_command(&mut self, kind: CommandKind, is_accepted: bool) {
         self.commands.entry(kind).or_default()[usize::from(is_accepted)] += 1;
+    }
+
+    pub(in crate::cluster) fn count_group_fault(&mut self, fault: GroupFault) {
+        *self.group_faults.entry(fault).or_default() += 1;
+    }
+
+    pub(in crate::cluster) fn count_group_request(&mut self, kind: RequestKind) {
+        *self.group_requests.entry(kind).or_default() += 1;
     }
 
     pub(in crate::cluster) fn count(&mut self, event: &'static str) {
@@ -44,6 +56,8 @@ impl Counts {
         let faults = faults.map(|fault| format!("{fault:?}"));
         faults
             .chain(commands.map(|kind| format!("{kind:?}")))
+            .chain(absent(&self.group_faults))
+            .chain(absent(&self.group_requests))
             .collect()
     }
 
@@ -57,10 +71,23 @@ impl Counts {
             let counts = self.commands.entry(*kind).or_default();
             *counts = [counts[0] + proposed, counts[1] + accepted];
         }
+        for (fault, count) in &other.group_faults {
+            *self.group_faults.entry(*fault).or_default() += count;
+        }
+        for (kind, count) in &other.group_requests {
+            *self.group_requests.entry(*kind).or_default() += count;
+        }
         for (event, count) in &other.events {
             self.count_many(event, *count);
         }
     }
+}
+
+/// Returns the names of the variants that were never counted.
+fn absent<T: clap::ValueEnum + Ord + fmt::Debug>(counts: &BTreeMap<T, u64>) -> Vec<String> {
+    let variants = T::value_variants().iter();
+    let absent = variants.filter(|variant| !counts.contains_key(variant));
+    absent.map(|variant| format!("{variant:?}")).collect()
 }
 
 impl fmt::Display for Counts {
@@ -73,6 +100,12 @@ impl fmt::Display for Counts {
         writeln!(f, "{proposed:>12}  commands")?;
         for (kind, [proposed, accepted]) in &self.commands {
             writeln!(f, "{proposed:>12}    {kind:?} ({accepted} accepted)")?;
+        }
+        for (fault, count) in &self.group_faults {
+            writeln!(f, "{count:>12}  group faults: {fault:?}")?;
+        }
+        for (kind, count) in &self.group_requests {
+            writeln!(f, "{count:>12}  accepted group requests: {kind:?}")?;
         }
         for (event, count) in &self.events {
             writeln!(f, "{count:>12}  {event}")?;

@@ -46,7 +46,10 @@ impl Simulation {
 
     /// Returns the brokers that no fault has affected for `duration_ms`, if they are a majority of
     /// the voters.
-    fn undisturbed_majority(&self, duration_ms: u64) -> Option<BTreeSet<BrokerId>> {
+    pub(in crate::cluster) fn undisturbed_majority(
+        &self,
+        duration_ms: u64,
+    ) -> Option<BTreeSet<BrokerId>> {
         let since_ms = self.now_ms.checked_sub(duration_ms)?;
         let mut machines = self.machine_ids();
         machines.retain(|id| self.check.amnesiac != Some(*id));
@@ -125,7 +128,7 @@ impl Simulation {
 
     /// Whether a replica waits for an operator, or a restarted leader for the confirmation of its
     /// log (ADR 14).
-    fn awaits_other_replica(&mut self, key: PartitionKey) -> bool {
+    pub(in crate::cluster) fn awaits_other_replica(&mut self, key: PartitionKey) -> bool {
         self.machine_ids().into_iter().any(|id| {
             let local = self
                 .serving(id)

@@ -52,7 +52,7 @@ impl Simulation {
                 ));
             }
         }
-        Ok(())
+        self.check_groups_recovered()
     }
 
     /// Checks that a machine holds exactly the committed records, or no log if it has no replica.

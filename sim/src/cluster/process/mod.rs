@@ -12,7 +12,7 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use headwater_core::ids::Peer;
+use headwater_core::ids::{PartitionIdx, Peer};
 use headwater_core::metadata::Identity;
 use headwater_core::node::{IsrProposals, Reconciler, Session, Storage};
 
@@ -25,6 +25,7 @@ use self::replication::Replication;
 use self::shutdown::Shutdown;
 use self::startup::Startup;
 use super::clock::Clock;
+use super::groups::Coordinators;
 use super::machine::MachineId;
 use super::simulation::{Event, Simulation};
 
@@ -68,6 +69,7 @@ pub(super) struct Serving {
     isr_proposals: IsrProposals,
     is_altering_isr: bool,
     maintenance: Maintenance,
+    pub(super) coordinators: Coordinators,
 }
 
 /// Work that a process schedules for itself.
@@ -91,6 +93,8 @@ pub(super) enum Timer {
     /// The tick of all periodic work. Counts from the opening of the logs.
     Tick(u64),
     Scrub,
+    Coordinator(PartitionIdx),
+    CoordinatorTick,
     Shutdown,
 }
 
@@ -139,6 +143,8 @@ impl Simulation {
             Timer::WriteMarks(shard) => self.write_marks(id, shard),
             Timer::Checkpoint(shard) => self.finish_checkpoint(id, shard),
             Timer::Tick(count) => self.tick(id, count),
+            Timer::Coordinator(partition) => self.step_coordinator(id, partition),
+            Timer::CoordinatorTick => self.tick_coordinators(id),
             Timer::Scrub => self.scrub(id),
             Timer::Shutdown => self.advance_shutdown(id),
         }

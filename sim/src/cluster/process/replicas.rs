@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::metadata::{Image, LogEnd};
 use headwater_core::node::{
     Executor, OpenReplica, PublishedState, ReconcileEvent, ReplicaHost, Session, Shard, ShardHost,
@@ -27,6 +27,9 @@ const RETENTION_INTERVAL_MS: u64 = 2_000;
 pub(in crate::cluster) enum Reply {
     Produce(ProduceRequest),
     DeleteRecords(PartitionKey, Offset),
+    GroupAppend(PartitionIdx),
+    /// A coordinator ignores the outcome.
+    GroupLogStart,
 }
 
 /// An output of a shard or the reconciler. It takes effect unless the process crashes first.

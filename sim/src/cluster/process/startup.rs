@@ -22,6 +22,7 @@ use super::replication::Replication;
 use super::{Process, ProcessId, Serving, Timer};
 use crate::cluster::clock::Clock;
 use crate::cluster::faults::GUARD_LIMITS;
+use crate::cluster::groups::Coordinators;
 use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Simulation};
@@ -276,6 +277,7 @@ impl Simulation {
                 replication,
                 isr_proposals: IsrProposals::default(),
                 is_altering_isr: false,
+                coordinators: Coordinators::new(),
                 maintenance: Maintenance::new(registration, startup.disk, clock.now()),
             });
             Ok(())
@@ -286,6 +288,7 @@ impl Simulation {
             self.flush(id);
             self.set_timer(id, 1, Timer::Tick(0));
             self.start_scrub(id);
+            self.set_timer(id, 1, Timer::CoordinatorTick);
         }
     }
 }

@@ -1,0 +1,288 @@
+//! The I/O of a broker's coordinators, which stands in for `broker/src/group`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use headwater_core::group::limits::{STALL_THRESHOLD_MS, TICK_MS};
+use headwater_core::group::{
+    self, Driver, DriverContext, DriverInput, DriverOutput, GroupConfig, GroupMemory, Input,
+    Lookup, Rejection, Replay, ReplicaStatus, Topology,
+};
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::metadata::{Command, CreateGroupsTopic, Image};
+use headwater_core::node::PublishedState;
+use headwater_core::replica::{self, StepContext, Ticket};
+
+use super::connection::{Call, Query};
+use super::{GroupEvent, GroupFault, MemberRef};
+use crate::cluster::machine::MachineId;
+use crate::cluster::process::{Caller, Reply, Timer};
+use crate::cluster::simulation::Simulation;
+
+/// The drivers of one broker process.
+pub(in crate::cluster) struct Coordinators {
+    /// Indexed by partition.
+    slots: Vec<Slot>,
+    next_ticket: u64,
+    topology: Arc<Topology>,
+    topology_revision: u64,
+}
+
+struct Slot {
+    driver: Driver,
+    inputs: Vec<DriverInput>,
+    calls: BTreeMap<Ticket, Call>,
+    /// The time since which the coordinator has been able to expire members without a break.
+    available_since_ms: u64,
+    last_step_ms: u64,
+}
+
+impl Coordinators {
+    pub(in crate::cluster) fn new() -> Coordinators {
+        let config = GroupConfig {
+            rewrite_threshold_bytes: 0,
+            first_rebalance_delay_ms: 1_000,
+            ..GroupConfig::default()
+        };
+        let memory = GroupMemory::new(config.state_bytes_max as u64);
+        let slot = |partition| Slot {
+            driver: Driver::new(PartitionIdx(partition), config, memory.clone()),
+            inputs: Vec::new(),
+            calls: BTreeMap::new(),
+            available_since_ms: 0,
+            last_step_ms: 0,
+        };
+        Coordinators {
+            slots: (0..GROUPS_TOPIC_PARTITIONS).map(slot).collect(),
+            next_ticket: 0,
+            topology: Arc::default(),
+            topology_revision: 0,
+        }
+    }
+
+    fn slot(&mut self, partition: PartitionIdx) -> &mut Slot {
+        &mut self.slots[partition.0 as usize]
+    }
+
+    /// Queues an input for the next step.
+    fn push(&mut self, partition: PartitionIdx, input: DriverInput) {
+        self.slot(partition).inputs.push(input);
+    }
+
+    fn update_topology(&mut self, image: &Image) {
+        let revision = image.revision().0;
+        if std::mem::replace(&mut self.topology_revision, revision) == revision {
+            return;
+        }
+        let topology = Topology::from_image(image);
+        if topology != *self.topology {
+            self.topology = Arc::new(topology);
+            for slot in &mut self.slots {
+                let input = Input::Topology(self.topology.clone());
+                slot.inputs.push(DriverInput::Coordinator(input));
+            }
+        }
+    }
+}
+
+impl Simulation {
+    /// Passes a request to the local coordinator. The client retries after a change of the
+    /// metadata, and finds a remote coordinator itself.
+    pub(super) fn route_group_call(&mut self, broker: MachineId, call: Call) {
+        let (now_ms, unavailable) = (self.now_ms, Err(Rejection::NotCoordinator));
+        let Some(image) = self.accepting_image(broker) else {
+            return self.respond_to_group_call(call, unavailable, now_ms);
+        };
+        let group = &self.groups.groups[call.group];
+        let partition = group.partition();
+        if let Query::Group(request) = &call.query {
+            let route = match group::look_up(&image, &group.key, request) {
+                Lookup::Coordinator(route) => route,
+                Lookup::Respond(result) => return self.respond_to_group_call(call, result, now_ms),
+            };
+            let level = route.feature_level.filter(|&it| it > image.feature_level());
+            let raise = level.map(|level| Command::RaiseFeatureLevel { level });
+            let create = route.creates_topic.then(|| {
+                Command::CreateGroupsTopic(CreateGroupsTopic {
+                    id: TopicId(self.rng.uuid()),
+                    create_time_ms: 0,
+                })
+            });
+            if let Some(command) = raise.or(create) {
+                self.propose(broker, command, Caller::Background);
+                return self.respond_to_group_call(call, unavailable, now_ms);
+            }
+        }
+        let leader = group::coordinator_of(&image, partition);
+        if leader.is_some_and(|leader| self.machine_of(leader) != Some(broker)) {
+            return self.respond_to_group_call(call, unavailable, now_ms);
+        }
+        let coordinators = self.coordinators(broker).expect("the broker is running");
+        coordinators.next_ticket += 1;
+        let ticket = Ticket(coordinators.next_ticket);
+        let input = DriverInput::Coordinator(self.coordinator_input(&call, ticket));
+        let coordinators = self.coordinators(broker).expect("the broker is running");
+        coordinators.slot(partition).calls.insert(ticket, call);
+        coordinators.push(partition, input);
+        self.wake_coordinator(broker, partition);
+    }
+
+    /// Cancels the pending requests of a member that has closed its connection.
+    pub(super) fn cancel_group_calls(&mut self, broker: MachineId, member: MemberRef) {
+        let partition = self.groups.groups[member.group].partition();
+        let Some(slot) = self.coordinators(broker).map(|it| it.slot(partition)) else {
+            return;
+        };
+        let is_cancelled =
+            |_: &Ticket, call: &mut Call| call.sender.is_some_and(|it| it.0 == member);
+        for (ticket, _) in slot.calls.extract_if(.., is_cancelled) {
+            slot.inputs
+                .push(DriverInput::Coordinator(Input::Cancelled(ticket)));
+        }
+    }
+
+    fn coordinators(&mut self, id: MachineId) -> Option<&mut Coordinators> {
+        Some(&mut self.serving(id)?.coordinators)
+    }
+
+    fn accepting_image(&mut self, id: MachineId) -> Option<Arc<Image>> {
+        self.accepting(id)?;
+        Some(self.metadata(id)?.image.clone())
+    }
+
+    fn wake_coordinator(&mut self, id: MachineId, partition: PartitionIdx) {
+        let delay_ms = self.rng.below(4);
+        self.set_timer(id, delay_ms, Timer::Coordinator(partition));
+    }
+
+    pub(in crate::cluster) fn tick_coordinators(&mut self, id: MachineId) {
+        self.set_timer(id, TICK_MS, Timer::CoordinatorTick);
+        if self.check.image.groups_topic().is_some() {
+            for partition in 0..GROUPS_TOPIC_PARTITIONS {
+                self.step_coordinator(id, PartitionIdx(partition));
+            }
+        }
+    }
+
+    pub(in crate::cluster) fn on_group_records_appended(
+        &mut self,
+        id: MachineId,
+        partition: PartitionIdx,
+        result: Result<(), replica::Rejection>,
+    ) {
+        if let Some(coordinators) = self.coordinators(id) {
+            coordinators.push(partition, DriverInput::Appended(result));
+            self.wake_coordinator(id, partition);
+        }
+    }
+
+    /// Returns a driver's context, and the replica's state from which it was built.
+    fn driver_context(
+        &mut self,
+        id: MachineId,
+        image: &Image,
+        partition: PartitionIdx,
+    ) -> Option<(DriverContext, Option<Arc<PublishedState>>)> {
+        let process = self.process(id)?;
+        let (serving, now) = (process.serving.as_ref()?, process.clock.now());
+        let key = group::partition_key(image, partition);
+        let local = key.and_then(|key| serving.replicas.partitions.get(&key));
+        let state = local.and_then(|it| it.published());
+        let replica = match state
+            .as_ref()
+            .map(|it| (it.serving_epoch, it.high_watermark))
+        {
+            Some((Some(epoch), high_watermark)) => ReplicaStatus::Serving {
+                epoch,
+                high_watermark,
+            },
+            None if local.is_some() => ReplicaStatus::Offline,
+            _ => ReplicaStatus::NotServing,
+        };
+        let context = DriverContext {
+            step: StepContext {
+                now,
+                storage_full: serving.storage.is_full_for_groups(),
+                wall_clock_suspect: process.clock.is_suspect(),
+                lease_expired: !process.session.has_lease(now.monotonic_ms),
+                within_lease_grace_period: process.session.is_within_grace(now.monotonic_ms),
+            },
+            led_epoch: group::led_epoch(image, serving.registration.broker, partition),
+            replica,
+            is_restoring: false,
+        };
+        Some((context, state))
+    }
+
+    /// Steps one driver, and performs its outputs.
+    pub(in crate::cluster) fn step_coordinator(
+        &mut self,
+        broker: MachineId,
+        partition: PartitionIdx,
+    ) {
+        let Some(image) = self.metadata(broker).map(|it| it.image.clone()) else {
+            return;
+        };
+        let Some((context, state)) = self.driver_context(broker, &image, partition) else {
+            return;
+        };
+        let key = group::partition_key(&image, partition);
+        let is_stopping = self.accepting(broker).is_none();
+        let now_ms = self.now_ms;
+        let coordinators = self.coordinators(broker).expect("the broker is running");
+        coordinators.update_topology(&image);
+        let topology = coordinators.topology.clone();
+        let slot = coordinators.slot(partition);
+        let has_stalled = now_ms >= slot.last_step_ms + STALL_THRESHOLD_MS / 2;
+        let can_write = !context.step.lease_expired && !context.step.storage_full;
+        if has_stalled || !can_write || !slot.driver.is_active() {
+            slot.available_since_ms = now_ms;
+        }
+        slot.last_step_ms = now_ms;
+        slot.inputs.extend(is_stopping.then_some(DriverInput::Stop));
+        let available_since_ms = slot.available_since_ms;
+        for output in slot.driver.step(&context, slot.inputs.drain(..)) {
+            let Some(serving) = self.serving(broker) else {
+                return;
+            };
+            let coordinators = &mut serving.coordinators;
+            let key = || key.expect("the replica exists");
+            match output {
+                DriverOutput::Load => {
+                    let replay = Replay::load(&state.as_ref().expect("the replica serves").view);
+                    if let Err(group::LoadError::Replay(error)) = &replay {
+                        panic!("{broker} cannot replay {partition:?}: {error}");
+                    }
+                    coordinators.push(partition, DriverInput::Loaded(replay, topology.clone()));
+                    self.note(format_args!("{broker} loads the groups of {partition:?}"));
+                    self.wake_coordinator(broker, partition);
+                }
+                DriverOutput::Append(append) => {
+                    serving.storage.charge_groups(append.batch.bytes().len());
+                    serving.storage.charge(append.batch.bytes().len());
+                    let shard = serving.replicas.shard(key());
+                    shard.append(key(), append, Reply::GroupAppend(partition));
+                    self.flush(broker);
+                }
+                DriverOutput::Response(ticket, result) => {
+                    if let Some(call) = coordinators.slot(partition).calls.remove(&ticket) {
+                        self.respond_to_group_call(call, result, available_since_ms);
+                    }
+                }
+                DriverOutput::Assigned { group, member } => self.notify_assigned(&group, &member),
+                DriverOutput::AdvanceLogStart(start) => {
+                    let shard = serving.replicas.shard(key());
+                    shard.delete_records(key(), Some(start), Reply::GroupLogStart);
+                    self.flush(broker);
+                    // A replay from the new start shows whether the rewrite was complete.
+                    if self.has_group_fault(GroupFault::CoordinatorCrash, 8) {
+                        let delay_ms = self.rng.below(20);
+                        self.after_group_event(delay_ms, GroupEvent::Crash(broker));
+                    }
+                }
+                DriverOutput::ReleaseReserve => serving.storage.release_reserve_for_groups(),
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! The process of a consumer in a group. It acts only through a [`Context`].
+
+mod classic;
+mod native;
+
+use std::collections::BTreeMap;
+
+use headwater_core::group::{
+    Assignor, InstanceId, MemberId, Rejection, Request, Response, Topology,
+};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::names::TopicName;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use self::classic::ClassicMember;
+pub(super) use self::classic::decode_assignment;
+use self::native::NativeMember;
+use super::check::{GroupCheck, Sequence};
+use crate::rng::Rng;
+
+const REBALANCE_TIMEOUT_MS: u32 = 8_000;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Protocol {
+    Native(Assignor),
+    Classic,
+}
+
+/// The settings of a consumer, which outlive its processes.
+#[derive(Clone, Debug)]
+pub(super) struct MemberConfig {
+    pub(super) index: usize,
+    pub(super) protocol: Protocol,
+    pub(super) instance: Option<InstanceId>,
+    pub(super) session_timeout_ms: u32,
+    pub(super) topics: Vec<TopicName>,
+}
+
+impl MemberConfig {
+    fn new_id(&self, check: &mut GroupCheck) -> MemberId {
+        let id = format!("member-{}-{}", self.index, check.next_sequence());
+        MemberId::new(&id).expect("the id is valid")
+    }
+
+    fn heartbeat_interval_ms(&self) -> u64 {
+        u64::from(self.session_timeout_ms) / 3
+    }
+}
+
+/// Returns the [`MemberConfig::index`] that is part of each member id.
+pub(super) fn index_of(id: &MemberId) -> usize {
+    let index = id.as_str().split('-').nth(1).and_then(|it| it.parse().ok());
+    index.expect("the id contains the index")
+}
+
+/// Returns the partitions of those `topics` that exist.
+pub(super) fn partitions_of(topology: &Topology, topics: &[TopicName]) -> Vec<PartitionKey> {
+    let topics = topics.iter().filter_map(|name| topology.topic(name));
+    topics
+        .flat_map(|it| (0..it.partition_count).map(|index| it.id.partition(PartitionIdx(index))))
+        .collect()
+}
+
+#[derive(Debug)]
+pub(super) enum Action {
+    /// Closes the connection, and opens one to the coordinator.
+    Connect,
+    Send(Request),
+}
+
+/// The environment of one call to a [`Member`].
+pub(super) struct Context<'a> {
+    pub(super) now_ms: u64,
+    pub(super) config: &'a MemberConfig,
+    pub(super) rng: &'a mut Rng,
+    pub(super) check: &'a mut GroupCheck,
+    pub(super) topology: &'a Topology,
+    /// Returns a partition's high watermark.
+    pub(super) latest_offset: &'a dyn Fn(PartitionKey) -> Offset,
+    pub(super) actions: Vec<Action>,
+}
+
+impl Context<'_> {
+    fn send(&mut self, request: Request) {
+        self.actions.push(Action::Send(request));
+    }
+}
+
+/// A response as the member receives it.
+#[derive(Debug)]
+pub(in crate::cluster) struct Reply {
+    pub(super) request: Request,
+    pub(super) result: Result<Response, Rejection>,
+    /// The time at which the broker sent it.
+    pub(super) responded: Sequence,
+}
+
+/// The next offset to read in each partition.
+pub(super) type Positions = BTreeMap<PartitionKey, Offset>;
+
+pub(super) trait Member {
+    /// Runs the periodic work: connects, joins, commits and sends heartbeats when they are due.
+    fn poll(&mut self, context: &mut Context<'_>);
+
+    /// Handles a response on the current connection.
+    fn on_reply(&mut self, context: &mut Context<'_>, reply: Reply);
+
+    /// Joins again under the same id.
+    fn rejoin(&mut self, context: &mut Context<'_>);
+
+    /// Sends a heartbeat, if the protocol allows one now.
+    fn heartbeat(&mut self, context: &mut Context<'_>);
+
+    /// Sends an unscheduled commit.
+    fn commit(&mut self, context: &mut Context<'_>);
+
+    /// Ends the process, after leaving the group if `is_clean`.
+    fn stop(&mut self, context: &mut Context<'_>, is_clean: bool);
+
+    fn id(&self) -> Option<&MemberId>;
+
+    fn positions(&self) -> &Positions;
+
+    /// Moves the position of a partition in [`Member::positions`] after a fetch.
+    fn advance(&mut self, partition: PartitionKey, next: Offset);
+}
+
+/// Starts a process without any state.
+pub(super) fn start(config: &MemberConfig, check: &mut GroupCheck) -> Box<dyn Member> {
+    match config.protocol {
+        Protocol::Native(assignor) => Box::new(NativeMember::new(config.new_id(check), assignor)),
+        Protocol::Classic => Box::new(ClassicMember::new()),
+    }
+}

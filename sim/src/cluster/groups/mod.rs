@@ -1,0 +1,227 @@
+//! Consumer groups. Each broker runs the production drivers on its replicas of the groups topic.
+//!
+//! Native and classic members read the simulated topics and commit offsets. An operator describes,
+//! resets and deletes groups. [`check`] verifies that
+//!
+//! - a partition has one owner, and a generation one leader and one assignment;
+//! - an acknowledged commit is never lost, and members never move an offset back;
+//! - no record is skipped, also in partitions that were added later;
+//! - a silent member expires while its coordinator is available, whatever else has failed;
+//! - offsets can be committed while enough replicas of their log are connected.
+//!
+//! Once faults have stopped, each group must become stable, and read and commit all records.
+
+mod check;
+mod connection;
+mod consumers;
+mod coordinators;
+mod faults;
+mod host;
+mod liveness;
+mod member;
+mod recovery;
+mod requests;
+
+use std::sync::Arc;
+
+use clap::ValueEnum as _;
+use headwater_core::group::{Assignor, GroupKey, GroupSummary, InstanceId, Topology};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::names::TopicName;
+
+use self::check::GroupCheck;
+use self::connection::Call;
+use self::consumers::{Consumer, Delivery};
+pub(super) use self::coordinators::Coordinators;
+pub(super) use self::faults::GroupFault;
+use self::liveness::Probe;
+use self::member::{MemberConfig, Protocol};
+pub(super) use self::requests::RequestKind;
+use super::machine::{Exit, MachineId};
+use super::simulation::{Event, Simulation};
+
+/// Share of the seeds that have groups. The others keep the groups topic out of the cluster.
+const SEEDS_WITH_GROUPS_PER_MILLE: u64 = 700;
+
+pub(super) enum GroupEvent {
+    /// Creates the groups, once there are topics.
+    Create,
+    Poll(MemberRef),
+    /// A request reaches a broker.
+    Arrive(MachineId, Box<Call>),
+    Deliver(MemberRef, Box<Delivery>),
+    /// Sends a random request.
+    Request,
+    Fault,
+    Probe,
+    Crash(MachineId),
+}
+
+/// The indexes of a group and of one of its consumers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct MemberRef {
+    group: usize,
+    index: usize,
+}
+
+struct Group {
+    key: GroupKey,
+    topics: Vec<TopicName>,
+    /// Empty for a group whose offsets only the operator commits.
+    consumers: Vec<Consumer>,
+    /// Whether the operator resets and deletes offsets, which hides skipped records.
+    allows_edits: bool,
+    /// From the last description.
+    summary: Option<GroupSummary>,
+    check: GroupCheck,
+}
+
+impl Group {
+    fn partition(&self) -> PartitionIdx {
+        self.key.partition(GROUPS_TOPIC_PARTITIONS)
+    }
+}
+
+/// The clients of all groups.
+#[derive(Default)]
+pub(super) struct Groups {
+    groups: Vec<Group>,
+    /// The topics of the newest image.
+    topology: Arc<Topology>,
+    topology_revision: u64,
+    /// Empty once faults have stopped.
+    enabled_faults: Vec<GroupFault>,
+    is_calm: bool,
+    probe: Probe,
+}
+
+impl Groups {
+    fn consumer(&self, member: MemberRef) -> &Consumer {
+        &self.groups[member.group].consumers[member.index]
+    }
+
+    fn consumer_mut(&mut self, member: MemberRef) -> &mut Consumer {
+        &mut self.groups[member.group].consumers[member.index]
+    }
+
+    fn members(&self, group: usize) -> impl Iterator<Item = MemberRef> + use<> {
+        (0..self.groups[group].consumers.len()).map(move |index| MemberRef { group, index })
+    }
+}
+
+impl Simulation {
+    pub(super) fn schedule_groups(&mut self) {
+        if self.rng.per_mille(SEEDS_WITH_GROUPS_PER_MILLE) {
+            self.after_group_event(4_000, GroupEvent::Create);
+        }
+    }
+
+    pub(super) fn on_group_event(&mut self, event: GroupEvent) {
+        self.refresh_group_metadata();
+        match event {
+            GroupEvent::Create => self.create_groups(),
+            GroupEvent::Poll(member) => self.poll_member(member),
+            GroupEvent::Arrive(broker, call) => self.on_group_call(broker, *call),
+            GroupEvent::Deliver(member, delivery) => self.deliver_to_member(member, delivery),
+            GroupEvent::Request => self.send_random_group_request(),
+            GroupEvent::Probe => self.probe_groups(),
+            GroupEvent::Crash(id) => self.exit(id, Exit::Process),
+            GroupEvent::Fault => self.inject_member_fault(),
+        }
+    }
+
+    fn after_group_event(&mut self, delay_ms: u64, event: GroupEvent) {
+        self.schedule(delay_ms, Event::Group(event));
+    }
+
+    fn create_groups(&mut self) {
+        if self.groups.is_calm {
+            return;
+        }
+        if self.groups.topology.topics().next().is_none() {
+            return self.after_group_event(500, GroupEvent::Create);
+        }
+        self.groups.enabled_faults = GroupFault::draw(&mut self.rng);
+        let assignors = [
+            Assignor::Sticky,
+            Assignor::Sticky,
+            Assignor::Range,
+            Assignor::RoundRobin,
+        ];
+        for _ in 0..self.rng.within(1, 2) {
+            let members_max = *self.rng.choose(&[3, 3, 3, 6, 6, 6, 6, 50]);
+            let assignor = *self.rng.choose(&assignors);
+            self.create_group(Protocol::Native(assignor), 1, members_max);
+        }
+        for _ in 0..self.rng.within(0, 2) {
+            self.create_group(Protocol::Classic, 1, 6);
+        }
+        self.create_group(Protocol::Classic, 0, 0);
+        self.after_group_event(0, GroupEvent::Probe);
+        self.after_group_event(0, GroupEvent::Request);
+        self.after_group_event(3_000, GroupEvent::Fault);
+    }
+
+    fn create_group(&mut self, protocol: Protocol, members_min: u64, members_max: u64) {
+        let names = self.groups.topology.topics().map(|(name, _)| name.clone());
+        let mut topics: Vec<TopicName> = names.collect();
+        let first = self.rng.below(topics.len() as u64);
+        topics.rotate_left(first as usize);
+        topics.truncate(self.rng.within(1, 3) as usize);
+        let member_count = self.rng.within(members_min, members_max) as usize;
+        let consumer = |index| {
+            let instance = InstanceId::new(&format!("static-{index}")).expect("the id is valid");
+            Consumer::new(MemberConfig {
+                index,
+                protocol,
+                instance: self.rng.per_mille(250).then_some(instance),
+                session_timeout_ms: self.rng.within(3_000, 10_000) as u32,
+                topics: topics.clone(),
+            })
+        };
+        let consumers: Vec<_> = (0..member_count).map(consumer).collect();
+        // The keys map to few partitions, so that groups often share a coordinator.
+        let number = self.groups.groups.len();
+        let mut keys = (0..).map(|suffix| {
+            GroupKey::new("sim", &format!("group-{number}-{suffix}")).expect("the name is valid")
+        });
+        let partition = PartitionIdx(self.rng.below(3) as u32);
+        let key = keys.find(|key| key.partition(GROUPS_TOPIC_PARTITIONS) == partition);
+        self.groups.groups.push(Group {
+            key: key.expect("the keys do not end"),
+            topics,
+            allows_edits: consumers.is_empty() || self.rng.per_mille(250),
+            consumers,
+            summary: None,
+            check: GroupCheck::default(),
+        });
+        for member in self.groups.members(number) {
+            self.start_member(member);
+            let delay_ms = self.rng.below(8_000);
+            self.after_group_event(delay_ms, GroupEvent::Poll(member));
+        }
+    }
+
+    fn any_group_member(&mut self, group: usize) -> Option<MemberRef> {
+        let count = self.groups.groups[group].consumers.len();
+        self.groups
+            .members(group)
+            .nth(self.rng.below(count as u64) as usize)
+    }
+
+    /// Once faults have stopped, the operator only describes groups.
+    fn send_random_group_request(&mut self) {
+        let group = self.rng.below(self.groups.groups.len() as u64) as usize;
+        let kind = match self
+            .rng
+            .below(RequestKind::value_variants().len() as u64 + 4) as usize
+        {
+            index if !self.groups.is_calm => RequestKind::value_variants().get(index).copied(),
+            _ => None,
+        };
+        self.generate_group_request(group, kind.unwrap_or(RequestKind::Describe));
+        let delay_ms = self.rng.within(20, 400);
+        self.after_group_event(delay_ms, GroupEvent::Request);
+    }
+}
