@@ -31,6 +31,8 @@ pub(super) struct Scenario {
     /// Maximum size of a replication response.
     pub(super) response_bytes_max: usize,
     pub(super) move_bytes_per_second: u64,
+    /// Chance that a metadata step compacts the quorum's log, so that lagging brokers need snapshots.
+    pub(super) compaction_per_mille: u64,
 }
 
 /// Chances per mille.
@@ -74,6 +76,7 @@ impl Scenario {
             clock_drift_max: *rng.choose(&[0, 10, 50]),
             response_bytes_max: *rng.choose(&[1_000, 4_000, 64_000]),
             move_bytes_per_second: *rng.choose(&[30_000, 100 << 20]),
+            compaction_per_mille: *rng.choose(&[0, 2, 20]),
         }
     }
 }

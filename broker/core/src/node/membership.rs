@@ -1,7 +1,7 @@
 //! A running broker's standing in its cluster, and how it leaves.
 
 use crate::ids::{BrokerId, Peer};
-use crate::metadata::{Command, Image};
+use crate::metadata::{Command, Image, LostWrites, RegisterBroker};
 
 /// The state of a process's registration, according to the metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,4 +38,20 @@ pub fn shutdown_command(image: &Image, own_id: BrokerId) -> Option<Command> {
     let broker = image.broker(own_id)?;
     let has_peers = image.brokers().nth(1).is_some();
     (has_peers && !broker.fenced).then(|| Command::FenceBroker(broker.peer()))
+}
+
+/// Returns the registration with which a starting process repeats a rejected one, if `image` shows
+/// that its data directory is an old copy. It names the recorded incarnation, and so cannot displace
+/// any later one.
+pub fn claim_registration(image: &Image, rejected: &RegisterBroker) -> Option<RegisterBroker> {
+    let mut brokers = image.brokers();
+    let recorded = brokers
+        .find(|it| it.storage == rejected.storage)?
+        .incarnation;
+    let own = *rejected.incarnations.last()?;
+    (!rejected.incarnations.contains(&recorded)).then(|| RegisterBroker {
+        incarnations: vec![recorded, own],
+        lost_writes: LostWrites::Any,
+        ..rejected.clone()
+    })
 }

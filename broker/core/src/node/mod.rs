@@ -24,10 +24,12 @@ mod shard;
 mod startup;
 mod storage;
 mod syncer;
+#[cfg(test)]
+mod tests;
 
 pub use changes::Changes;
 pub use clock::{AnomalyDetector, ClockAnomaly};
-pub use membership::{Standing, shutdown_command};
+pub use membership::{Standing, claim_registration, shutdown_command};
 pub use metadata::{
     Backend, ForwardOutcome, MetadataDriver, MetadataOutput, ProposalError, QuorumBootstrap,
 };

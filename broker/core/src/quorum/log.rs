@@ -310,7 +310,7 @@ impl Log {
             .insert(0, (snapshot.last.index, snapshot.voters.clone()));
     }
 
-    #[cfg(test)]
+    #[cfg(any(test, feature = "planted"))]
     pub(super) fn set_compaction_threshold(&mut self, bytes: u64) {
         self.file.compaction_threshold_bytes = bytes;
     }

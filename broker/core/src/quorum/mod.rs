@@ -271,6 +271,12 @@ impl Quorum {
         addresses.into_values().flatten().collect()
     }
 
+    /// Makes the next step compact the log, whatever its size.
+    #[cfg(feature = "planted")]
+    pub fn request_compaction(&mut self) {
+        self.log.set_compaction_threshold(0);
+    }
+
     pub fn status(&self, context: &Context) -> Status {
         Status {
             term: self.hard_state.term(),

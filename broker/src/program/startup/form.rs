@@ -7,7 +7,9 @@ use headwater_core::ids::{IncarnationId, Peer};
 use headwater_core::metadata::{
     Identity, Image, LocalBackend, MetadataReport, RegisterBroker, Rejected, TypedCommand,
 };
-use headwater_core::node::{Backend, QuorumBootstrap, Session, StartupError, open_metadata};
+use headwater_core::node::{
+    Backend, QuorumBootstrap, Session, StartupError, claim_registration, open_metadata,
+};
 use headwater_log::Disk;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
@@ -177,8 +179,14 @@ pub(super) fn register(
     registration: RegisterBroker,
     findings: &Findings,
 ) -> anyhow::Result<Peer> {
-    let registered = metadata.propose(registration)?;
-    if registered.rolled_back {
+    let (registered, is_claimed) = match metadata.propose(registration.clone()) {
+        Ok(registered) => (registered, false),
+        Err(error) => match claim_registration(&metadata.image(), &registration) {
+            Some(claim) => (metadata.propose(claim)?, true),
+            None => return Err(error),
+        },
+    };
+    if registered.rolled_back || is_claimed {
         findings.add(Finding::new(
             FindingReason::StorageRolledBack,
             settings.data_dir.display().to_string(),

@@ -4,9 +4,13 @@
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::{AdminState, Durability, EffectiveConfig, Image, Partition};
+use headwater_core::limits::RECOVERY_LEADER_EPOCH_GAP;
+use headwater_core::metadata::{
+    AdminState, Command, Durability, EffectiveConfig, Image, Partition, Topic, TopicConfig,
+    UpdateTopic,
+};
 use headwater_core::placement::{Operation, default_replacement};
-use headwater_core::quorum::Survivor;
+use headwater_core::quorum::{Survivor, Voters};
 use headwater_log::{Disk as _, Log, PartitionKey};
 
 use crate::cluster::machine::{Exit, MachineId};
@@ -69,6 +73,19 @@ impl Simulation {
             {
                 // A decommission stops if its moves are cancelled, or were never proposed.
                 self.submit_operation(id, Operation::Undrain(broker.id));
+            }
+        }
+        for topic in image.topics() {
+            // A recovery of the quorum leaves one replica, and keeps the topic's settings.
+            let is_recovered = |it: &Partition| it.leader_epoch.0 >= RECOVERY_LEADER_EPOCH_GAP;
+            let is_short =
+                |it: &Partition| it.final_replicas().len() < topic.min_in_sync() as usize;
+            if topic
+                .partitions
+                .iter()
+                .any(|it| is_recovered(it) && is_short(it))
+            {
+                self.submit_command(id, reduce_to_one_replica(topic));
             }
         }
         for (key, partition) in image.all_partitions() {
@@ -165,7 +182,7 @@ impl Simulation {
         self.exit(id, Exit::Process);
         self.machine_mut(id).disk = disk;
         (self.check.amnesiac, self.check.membership_changed_ms) = (None, self.now_ms);
-        self.check.voters = headwater_core::quorum::Voters::single(broker);
+        self.check.voters = Voters::single(broker);
         for (key, _) in image.all_partitions() {
             self.check.history(key).is_loss_accepted = true;
         }
@@ -174,4 +191,21 @@ impl Simulation {
             self.add_machine();
         }
     }
+}
+
+fn reduce_to_one_replica(topic: &Topic) -> Command {
+    let mut config = topic.config.clone();
+    let minimum = TopicConfig {
+        min_in_sync_replicas: Some(1),
+        ..TopicConfig::default()
+    };
+    config.copy_settings(&["min_in_sync_replicas"], &minimum);
+    Command::UpdateTopic(UpdateTopic {
+        id: topic.id,
+        expected_revision: topic.revision,
+        partition_count: None,
+        replication_factor: Some(1),
+        assignments: Vec::new(),
+        config,
+    })
 }

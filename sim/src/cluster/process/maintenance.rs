@@ -30,6 +30,7 @@ pub(super) struct Maintenance {
     monitor: Monitor,
     is_monitor_waiting: bool,
     is_unfencing: bool,
+    is_confirming: bool,
     scrubber: Scrubber,
 }
 
@@ -39,6 +40,7 @@ impl Maintenance {
             monitor: Monitor::new(registration, true),
             is_monitor_waiting: false,
             is_unfencing: false,
+            is_confirming: false,
             scrubber: Scrubber::open(disk, SCRUB, now),
         }
     }
@@ -101,6 +103,12 @@ impl Simulation {
     }
 
     fn confirm_incarnation(&mut self, id: MachineId) {
+        if self
+            .serving(id)
+            .is_none_or(|it| it.maintenance.is_confirming)
+        {
+            return;
+        }
         let incarnation = IncarnationId(self.rng.uuid());
         let begin = |it: &mut Identity, wall_ms| it.begin_incarnation(incarnation, wall_ms);
         if let Some(Peer { broker, epoch }) = self.update_identity(id, begin) {
@@ -109,6 +117,10 @@ impl Simulation {
                 epoch,
                 incarnation,
             });
+            self.serving(id)
+                .expect("the logs are open")
+                .maintenance
+                .is_confirming = true;
             self.propose(id, command, Caller::Incarnation(incarnation));
         }
     }
@@ -119,6 +131,10 @@ impl Simulation {
         incarnation: IncarnationId,
         is_confirmed: bool,
     ) {
+        self.serving(id)
+            .expect("the logs are open")
+            .maintenance
+            .is_confirming = false;
         if let Some(broker) = self.machine(id).broker.filter(|_| is_confirmed) {
             self.update_identity(id, |it, _| it.confirm_registration(incarnation, broker));
         }

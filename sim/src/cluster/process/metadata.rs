@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, IncarnationId};
 use headwater_core::limits::QUORUM_TICK_MS;
-use headwater_core::metadata::{Applied, Command, EncodedCommand, Image};
+use headwater_core::metadata::{Applied, Command, EncodedCommand, Image, Rejected};
 use headwater_core::node::{ForwardOutcome, MetadataDriver, MetadataOutput, ProposalError};
 use headwater_core::quorum::{self, Context, Status};
 use headwater_core::replica::Ticket;
@@ -169,11 +169,15 @@ impl Simulation {
 
     pub(super) fn step_metadata(&mut self, id: MachineId) {
         let (random, calls_before) = (self.rng.bits(), self.machine(id).disk.call_count());
+        let compacts = self.rng.per_mille(self.scenario.compaction_per_mille);
         let stepped = self.with_disk(id, |process| {
             let now_ms = process.clock.now().monotonic_ms;
             let storage = process.serving.as_ref().map(|serving| &*serving.storage);
             let metadata = process.metadata.as_mut().expect("the metadata is open");
             metadata.has_input = false;
+            if compacts {
+                metadata.driver.request_compaction();
+            }
             metadata.driver.step(&Context { now_ms, random }, storage)
         });
         match stepped {
@@ -285,11 +289,15 @@ impl Simulation {
         match caller {
             Caller::Background => {}
             Caller::Registration => self.on_registration(id, result),
-            Caller::Join(process) => {
-                if let Ok(Applied::BrokerRegistered(registered)) = result {
+            Caller::Join(process) => match result {
+                Ok(Applied::BrokerRegistered(registered)) => {
                     self.send_response(id, process, Message::JoinResponse(registered.broker));
                 }
-            }
+                Err(ProposalError::Rejected(Rejected::BrokerRetired { .. })) => {
+                    self.remove_machine(process.machine)
+                }
+                _ => {}
+            },
             Caller::Unfence => self.on_unfence_decided(id),
             Caller::Incarnation(incarnation) => {
                 self.on_incarnation_decided(id, incarnation, result.is_ok());

@@ -68,6 +68,8 @@ pub(in crate::cluster) struct Host {
     effects: Effects,
     /// The round that waits for the disk.
     round: Option<SyncRound>,
+    /// Whether the reconciler waits for files to be released.
+    is_closing: bool,
 }
 
 impl Host {
@@ -114,8 +116,9 @@ impl ShardHost for Host {
         self.emit(Effect::RoundStarted(self.index));
     }
 
-    /// [`Replicas::close`] has already completed the round.
-    fn on_files_released(&mut self) {}
+    fn on_files_released(&mut self) {
+        self.is_closing = false;
+    }
 }
 
 /// Runs parallel syncs in the opposite order of the code.
@@ -220,6 +223,7 @@ impl Replicas {
                 clock: clock.clone(),
                 effects: effects.clone(),
                 round: None,
+                is_closing: false,
             };
             let session = session.clone();
             ShardThreads {
@@ -291,14 +295,21 @@ impl ReplicaHost for Replicas {
         requests.into_iter().map(open).collect()
     }
 
-    /// The reconciler blocks until the running round is complete, so the round runs now.
+    /// The reconciler blocks until the files are released, so the shards run until then.
     fn close(&mut self, keys: &[PartitionKey]) {
         for &key in keys {
             self.partitions.remove(&key);
-            self.shard(key).close(key);
+            let shard = self.shard(key);
+            shard.close(key);
+            shard.host.is_closing = true;
         }
-        for &key in keys {
-            self.threads(key).run_round();
+        for threads in &mut self.shards {
+            while threads.shard.host.is_closing {
+                if threads.shard.is_round_running() {
+                    threads.run_round();
+                }
+                threads.shard.step();
+            }
         }
     }
 

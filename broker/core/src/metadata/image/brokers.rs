@@ -13,7 +13,7 @@ use crate::limits::{
 };
 use crate::metadata::applied::{Applied, BrokerRegistration};
 use crate::metadata::command::{
-    ConfirmIncarnation, LostWrites, OPERATOR_LEVEL, REPLICAS_LEVEL, RegisterBroker,
+    ConfirmIncarnation, LostWrites, OPERATOR_LEVEL, OUTCOMES_LEVEL, REPLICAS_LEVEL, RegisterBroker,
 };
 use crate::metadata::entities::{AdminState, Broker};
 use crate::metadata::rejected::Rejected;
@@ -57,6 +57,13 @@ impl Image {
         let existing = self.brokers.get(&id);
         let rolled_back =
             existing.is_some_and(|broker| !register.incarnations.contains(&broker.incarnation));
+        // A delayed registration of a process that has since exited looks the same, and would
+        // displace its successor. Only a process that is still running can claim its registration.
+        if rolled_back && self.feature_level >= OUTCOMES_LEVEL && self.brokers.len() > 1 {
+            let allowed = "the broker has registered a later one; the request is outdated, or the \
+                           data directory is an old copy";
+            return Err(invalid("incarnations", &incarnation.to_string(), allowed));
+        }
         let epoch = BrokerEpoch(self.next_revision().0);
         let broker = Broker {
             id,

@@ -210,6 +210,14 @@ impl MetadataDriver {
         result
     }
 
+    /// Makes the next step compact the quorum's log, which is too short for that in a simulation.
+    #[cfg(feature = "planted")]
+    pub fn request_compaction(&mut self) {
+        if let Backend::Quorum(quorum) = &mut self.backend {
+            quorum.request_compaction();
+        }
+    }
+
     pub fn take_outputs(&mut self) -> Vec<MetadataOutput> {
         std::mem::take(&mut self.outputs)
     }
@@ -266,7 +274,11 @@ impl MetadataDriver {
         }
         let level = REPLICAS_LEVEL;
         local.propose(Command::RaiseFeatureLevel { level })?;
-        let own_id = local.propose(bootstrap.registration.clone())?.broker;
+        // The broker has confirmed newer incarnations since its start. The old one would count as a
+        // new process on an old copy of the disk.
+        let mut registration = bootstrap.registration.clone();
+        registration.incarnations = local.image().brokers().map(|it| it.incarnation).collect();
+        let own_id = local.propose(registration)?.broker;
         let quorum = Quorum::bootstrap(bootstrap.disk.clone(), local, own_id)?;
         tracing::info!(%own_id, "another broker is joining; a quorum manages the metadata from now on");
         self.backend = Backend::Quorum(Box::new(quorum));

@@ -39,6 +39,10 @@ pub struct Reconciler {
     /// Deleted topics and replicas whose files still exist.
     trash: Trash,
     has_trash: bool,
+    /// Deleted topics whose directories could not be moved to the trash.
+    undeleted_topics: BTreeSet<TopicId>,
+    /// Whether the last attempt to remove files has failed. Repeated failures are not logged.
+    has_trash_failed: bool,
     /// Replicas whose logs could not be opened.
     unopened_replicas: BTreeSet<PartitionKey>,
     /// Replicas that moved away. Their logs stay open until the leader has confirmed that it holds
@@ -57,6 +61,8 @@ impl Reconciler {
             leader_count: 0,
             trash,
             has_trash: true,
+            undeleted_topics: BTreeSet::new(),
+            has_trash_failed: false,
             unopened_replicas: BTreeSet::new(),
             removed_replicas: BTreeSet::new(),
             due: commands::DueCommands::default(),
@@ -157,12 +163,17 @@ impl Reconciler {
         changes
     }
 
-    /// Repairs faulty replicas and deletes removed ones, where that is safe.
+    /// Repairs faulty replicas and deletes removed ones, where that is safe. Retries failed
+    /// deletions.
     pub fn maintain(&mut self, host: &mut impl ReplicaHost) {
         if !self.is_paused {
             self.repair(host);
             self.dispose(host);
         }
+        for topic in std::mem::take(&mut self.undeleted_topics) {
+            self.move_to_trash(topic);
+        }
+        self.has_trash |= self.has_trash_failed;
     }
 
     /// Whether [`Reconciler::empty_trash`] may have work.
@@ -176,9 +187,10 @@ impl Reconciler {
             Ok(step) => {
                 self.due.deletions.extend(step.finished_topic.map(TopicId));
                 self.has_trash = step.has_more;
+                self.has_trash_failed &= !self.undeleted_topics.is_empty();
             }
             Err(error) => {
-                tracing::error!(%error, "cannot remove the files of a deleted topic; they remain until the next start");
+                self.on_trash_failed(&error);
                 self.has_trash = false;
             }
         }
@@ -240,8 +252,20 @@ impl Reconciler {
     fn delete_topic(&mut self, host: &mut impl ReplicaHost, topic: TopicId, partitions: u32) {
         let keys = (0..partitions).map(|index| topic.partition(PartitionIdx(index)));
         self.close(host, keys.collect());
+        self.move_to_trash(topic);
+    }
+
+    fn move_to_trash(&mut self, topic: TopicId) {
+        self.has_trash = true;
         if let Err(error) = self.trash.delete(topic.0) {
-            tracing::error!(%topic, %error, "cannot remove the files of a deleted topic; they remain until the next start");
+            self.undeleted_topics.insert(topic);
+            self.on_trash_failed(&error);
+        }
+    }
+
+    fn on_trash_failed(&mut self, error: &LogError) {
+        if !std::mem::replace(&mut self.has_trash_failed, true) {
+            tracing::error!(%error, "cannot remove the files of a deleted topic; retrying");
         }
     }
 

@@ -33,8 +33,7 @@ pub trait ShardHost {
     /// Sends a round to the syncer. Its result goes to `Shard::on_round_done`.
     fn start_round(&mut self, round: SyncRound);
 
-    /// Reports that the files of all partitions closed so far may be deleted. A running round may
-    /// still access them by path; later rounds never include a closed partition.
+    /// Reports that the files of all partitions closed so far may be deleted.
     fn on_files_released(&mut self);
 
     /// Runs a replica step that has appends, so that the host can time it.

@@ -108,6 +108,7 @@ impl<H: ShardHost> Shard<H> {
     /// Closes a replica and completes its pending requests. Its files are in use until
     /// [`ShardHost::on_files_released`].
     pub fn close(&mut self, key: PartitionKey) {
+        self.has_closed = true;
         self.push_input(key, Input::StopWrites);
         self.step_replicas();
         if let Some(slot) = self.slots.remove(&key) {
@@ -116,6 +117,16 @@ impl<H: ShardHost> Shard<H> {
             }
             self.host.publish(&slot.publisher, None);
             self.next_round.retain(|other| *other != key);
+        }
+    }
+
+    /// Releases the files of closed partitions once the syncer is idle. A late write of a deleted
+    /// replica's sync mark would make its successor, which starts empty, count as damaged.
+    pub(super) fn release_files(&mut self) {
+        let is_idle = !self.is_round_running && !self.mark_write_pending;
+        if self.has_closed && (is_idle || self.storage.has_failed()) {
+            self.has_closed = false;
+            self.host.on_files_released();
         }
     }
 

@@ -61,6 +61,8 @@ pub struct Shard<H: ShardHost> {
     truncations: Vec<PartitionKey>,
     /// Whether the syncer may still be writing the sync marks of its last round.
     mark_write_pending: bool,
+    /// Whether a partition was closed whose files are not released yet.
+    has_closed: bool,
     last_tick_ms: u64,
     /// Time of the last tick for leaders that wait for followers.
     last_follower_tick_ms: u64,
@@ -91,6 +93,7 @@ impl<H: ShardHost> Shard<H> {
             needs_reclaim: Vec::new(),
             truncations: Vec::new(),
             mark_write_pending: false,
+            has_closed: false,
             last_tick_ms: 0,
             last_follower_tick_ms: 0,
             is_stopping: false,
@@ -143,9 +146,7 @@ impl<H: ShardHost> Shard<H> {
         self.tick();
         self.step_replicas();
         self.truncate_logs();
-        if !self.is_round_running {
-            self.host.on_files_released();
-        }
+        self.release_files();
         self.start_round();
         self.reclaim_one_segment();
     }
@@ -242,7 +243,7 @@ impl<H: ShardHost> Shard<H> {
         if self.is_round_running || self.storage.has_failed() {
             return;
         }
-        if !self.truncations.is_empty() {
+        if !self.truncations.is_empty() || self.has_closed {
             return self.await_marks();
         }
         for key in std::mem::take(&mut self.unsynced) {

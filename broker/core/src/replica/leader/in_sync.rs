@@ -33,6 +33,9 @@ struct Follower {
     /// ISR. Without this, under constant load the high watermark would stay ahead of the follower,
     /// and it could never join.
     is_joining: bool,
+    /// Whether a fetch has shown that the follower's log is a prefix of the leader's. Until then it
+    /// must not join, not even if the leader's log is empty.
+    has_fetched: bool,
     /// The follower has stored everything below this offset.
     stored_end: Offset,
     /// The offset that the follower must reach next: the leader's log end at the monotonic time
@@ -63,6 +66,7 @@ impl IsrTracker {
             let untracked_follower = Follower {
                 is_member: false,
                 is_joining: false,
+                has_fetched: false,
                 stored_end: Offset::ZERO,
                 target_end: log_end,
                 target_since_ms: now_ms,
@@ -105,6 +109,7 @@ impl IsrTracker {
         if end > follower.stored_end {
             follower.last_progress_ms = now_ms;
         }
+        follower.has_fetched = true;
         follower.stored_end = end.max(follower.stored_end);
         follower.update_target(log_end, now_ms);
         follower.is_joining && !follower.is_member
@@ -145,7 +150,8 @@ impl IsrTracker {
     pub(super) fn tick(&mut self, log_end: Offset, now_ms: u64) {
         for follower in self.followers.values_mut() {
             follower.update_target(log_end, now_ms);
-            follower.is_joining &= !follower.is_lagging(now_ms, REPLICA_JOIN_MS_MAX);
+            follower.is_joining &=
+                follower.has_fetched && !follower.is_lagging(now_ms, REPLICA_JOIN_MS_MAX);
         }
     }
 
