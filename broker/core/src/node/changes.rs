@@ -17,6 +17,8 @@ pub struct Changes {
     pub(super) changed_roles: Vec<PartitionKey>,
     /// Topics whose settings have changed.
     pub(super) reconfigured_topics: Vec<TopicId>,
+    /// Topics whose new settings lower the minimum ISR size. They are not in `reconfigured_topics`.
+    pub(super) lowered_min_in_sync: Vec<TopicId>,
     /// Partitions whose tier head has changed.
     pub(super) changed_tier_heads: Vec<PartitionKey>,
     /// Changed partitions whose election waits for this broker's log end.
@@ -68,7 +70,11 @@ impl Changes {
                 !same_defaults || previous.config != topic.config || in_sync.0 != in_sync.1
             });
             if configured {
-                changes.reconfigured_topics.push(topic.id);
+                if previous.is_some_and(|it| topic.min_in_sync() < it.min_in_sync()) {
+                    changes.lowered_min_in_sync.push(topic.id);
+                } else {
+                    changes.reconfigured_topics.push(topic.id);
+                }
                 changes.has_topology_changed = true;
             }
             changes.diff_topic(&images, previous, topic);

@@ -5,6 +5,8 @@ mod commands;
 mod config;
 mod disposal;
 mod host;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -136,7 +138,9 @@ impl Reconciler {
             self.leader_count = self.leader_count + leads(after) - leads(before);
         }
         self.image = image;
-        // Apply settings before roles, because a new leader needs the current minimum ISR.
+        // A leader must never combine an ISR with a minimum size below that of the same image: it
+        // would commit records that the eligible replicas lack. So a higher minimum applies before
+        // the roles, and a lower one after them.
         for topic in &changes.reconfigured_topics {
             self.configure(host, *topic);
         }
@@ -149,6 +153,9 @@ impl Reconciler {
             self.send_role(host, *key);
         }
         self.update_removed(host, &changes.removed_replicas);
+        for topic in &changes.lowered_min_in_sync {
+            self.configure(host, *topic);
+        }
         let mut added = changes.added_replicas.clone();
         added.retain(|key| !host.contains(*key));
         self.open(host, &added, clean);

@@ -1,0 +1,111 @@
+//! The order in which the reconciler passes changes to a replica.
+
+use std::sync::Arc;
+
+use headwater_log::sim::SimDisk;
+use headwater_log::{
+    FileCache, Journal, JournalLimits, LogEnv, LogError, MarkStore, PartitionKey, RecoveryReport,
+    TopicDisposition, Trash,
+};
+
+use super::{ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost};
+use crate::ids::BrokerId;
+use crate::metadata::testing::{cluster, create, peer, topic_id};
+use crate::metadata::{Command, EffectiveConfig, Image, LogEnd, UpdateTopic};
+use crate::node::{OpenReplica, PublishedState};
+use crate::replica::Input;
+use crate::role::Role;
+
+#[derive(PartialEq, Debug)]
+enum Call {
+    MinInSync(usize),
+    Role,
+}
+
+/// Records the calls to replicas that are already open.
+impl ReplicaHost for Vec<Call> {
+    fn open(
+        &mut self,
+        _: Vec<OpenReplica>,
+    ) -> Vec<(PartitionKey, Result<RecoveryReport, LogError>)> {
+        Vec::new()
+    }
+
+    fn close(&mut self, _: &[PartitionKey]) {}
+
+    fn contains(&self, _: PartitionKey) -> bool {
+        true
+    }
+
+    fn set_role(&mut self, _: PartitionKey, _: Role) {
+        self.push(Call::Role);
+    }
+
+    fn send(&mut self, _: PartitionKey, input: Input) {
+        if let Input::Configure(config) = input {
+            self.push(Call::MinInSync(config.min_in_sync));
+        }
+    }
+
+    fn published(&self) -> Vec<(PartitionKey, Arc<PublishedState>)> {
+        Vec::new()
+    }
+
+    fn log_ends(&mut self, _: &[PartitionKey]) -> Vec<(PartitionKey, LogEnd)> {
+        Vec::new()
+    }
+
+    fn report(&mut self, _: &Image, _: ReconcileEvent) {}
+}
+
+fn reconciler() -> Reconciler {
+    let disk = Arc::new(SimDisk::new(1));
+    let marks = Arc::new(MarkStore::open(disk.clone(), 1).unwrap());
+    let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 1).unwrap();
+    let env = LogEnv {
+        disk,
+        marks,
+        journal: Arc::new(journal),
+        files: Arc::new(FileCache::new(1)),
+    };
+    let (trash, _) = Trash::open(env, |_| TopicDisposition::Keep).unwrap();
+    let config = ReconcilerConfig {
+        defaults: EffectiveConfig::default(),
+        background_sync_ms: 1_000,
+        tier_shares_disk: None,
+        index_interval_bytes: 4096,
+        segment_bytes_divisor: 1,
+    };
+    Reconciler::new(BrokerId(1), config, trash)
+}
+
+/// Returns the calls for an image that deposes the leader and changes the minimum ISR size from 2.
+fn calls_for_minimum(min_in_sync: u32) -> Vec<Call> {
+    let (mut reconciler, mut image) = (reconciler(), cluster(3));
+    image
+        .apply(&Command::CreateTopic(create("orders", 1, 1)))
+        .unwrap();
+    reconciler.reconcile(&mut Vec::<Call>::new(), Arc::new(image.clone()));
+
+    image.apply(&Command::FenceBroker(peer(&image, 1))).unwrap();
+    let topic = image.topic_by_id(topic_id(1)).unwrap();
+    let mut update = UpdateTopic {
+        id: topic.id,
+        expected_revision: topic.revision,
+        partition_count: None,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config: topic.config.clone(),
+    };
+    update.config.min_in_sync_replicas = Some(min_in_sync);
+    image.apply(&Command::UpdateTopic(update)).unwrap();
+    let mut calls = Vec::new();
+    reconciler.reconcile(&mut calls, Arc::new(image));
+    calls
+}
+
+#[test]
+fn a_higher_minimum_isr_precedes_the_role_and_a_lower_one_follows_it() {
+    assert_eq!(calls_for_minimum(3), [Call::MinInSync(3), Call::Role]);
+    assert_eq!(calls_for_minimum(1), [Call::Role, Call::MinInSync(1)]);
+}
