@@ -14,6 +14,7 @@ use crate::shared::Shared;
 use crate::{DiskFile, LogError};
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset};
 use std::collections::VecDeque;
+use std::fmt;
 use std::io;
 use std::ops::Range;
 use std::path::PathBuf;
@@ -73,6 +74,25 @@ pub(crate) struct PendingSync {
     pub(crate) position: (Offset, u64),
     /// Whether the log was truncated after the job was created.
     pub(crate) is_stale: bool,
+}
+
+/// Shows the offsets, epochs and segment boundaries, but no records.
+impl fmt::Debug for Log {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let segments: Vec<Offset> = self.segments.iter().map(|it| it.base_offset()).collect();
+        f.debug_struct("Log")
+            .field("log_start", &self.log_start)
+            .field("local_start", &self.local_start)
+            .field("durable_starts", &self.shared.durable_starts())
+            .field("synced_end", &self.synced_end)
+            .field("end", &self.end)
+            .field("commit_mark", &self.commit_mark())
+            .field("epochs", &self.epochs.entries())
+            .field("writable_epoch", &self.writable_epoch)
+            .field("segments", &segments)
+            .field("failed", &self.failed)
+            .finish_non_exhaustive()
+    }
 }
 
 impl Log {

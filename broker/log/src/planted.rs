@@ -96,6 +96,12 @@ pub enum Bug {
     DeleteRecordsOnLeaderOnly,
     /// A follower ignores a truncation below its local start, and so never rejoins the ISR.
     TruncationBelowStartIgnored,
+    /// Replicas stay eligible after the ISR has regained its minimum size.
+    EligibleOutlivesCommits,
+    /// A replica that may have lost writes in a restart becomes eligible.
+    LostWritesStayEligible,
+    /// A repaired replica returns under the leader epoch in which it reported its discarded log.
+    RepairKeepsEpoch,
     /// The owner object of a retired broker is attributed to a copy of the cluster.
     RetiredOwnerIsForeign,
     /// Requests also keep a broker unfenced, although they do not show that it can receive.

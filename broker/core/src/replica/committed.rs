@@ -10,6 +10,7 @@ use crate::limits::COMMIT_MARK_INTERVAL_MS;
 /// The mark is used only to prevent the truncation or deletion of committed records. A restarted
 /// leader does not serve reads based on it, because the leader's disk may have been restored from
 /// an old copy.
+#[derive(Debug)]
 pub(super) struct CommitTracker {
     mark: CommitMark,
     persisted: CommitMark,

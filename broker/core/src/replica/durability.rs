@@ -5,6 +5,7 @@ use headwater_record::Offset;
 use crate::metadata::Durability;
 
 /// A partition's durability class, and any pending change to it.
+#[derive(Debug)]
 pub(super) struct DurabilityClass {
     current: Durability,
     /// A requested class, and the offset up to which the log must be synced before that class takes

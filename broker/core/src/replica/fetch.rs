@@ -12,7 +12,7 @@ use headwater_log::{Log, LogError, LogView};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
 /// A follower's fetch request, which also reports its progress.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Fetch {
     /// The leader epoch that the follower is in.
     pub leader_epoch: LeaderEpoch,

@@ -17,6 +17,7 @@ use super::local::LocalLog;
 use super::messages::{Output, StepContext};
 
 /// A follower's volatile state.
+#[derive(Debug)]
 pub(super) struct Follower {
     pub(super) epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.

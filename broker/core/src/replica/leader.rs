@@ -34,6 +34,7 @@ use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 
 /// A leader's volatile state.
+#[derive(Debug)]
 pub(super) struct Leader {
     pub(super) epoch: LeaderEpoch,
     in_sync: IsrTracker,
@@ -201,10 +202,9 @@ impl Leader {
             .any(|id| *id == follower.broker);
         let log_start = fetch.log_start.unwrap_or(Offset::MAX);
         self.deletions.record_log_start(follower, log_start);
-        // A follower that has not yet stored the new log start must not join the ISR. If it were
-        // elected leader, deleted records would reappear.
-        let lacks_start = log_start < local.durable_log_start;
-        if planted::substitute(Bug::DeleteRecordsOnLeaderOnly, lacks_start, false)
+        if self
+            .deletions
+            .lacks_start(follower, local.durable_log_start)
             && self.in_sync.effective_isr().all(|peer| peer != follower)
         {
             return;
@@ -228,6 +228,9 @@ impl Leader {
         outputs: &mut Vec<Output>,
     ) {
         self.in_sync.tick(local.log.end(), context.now.monotonic_ms);
+        // A follower that has left the ISR keeps its progress, so a tick alone can start its join.
+        self.in_sync
+            .cancel_joins(|peer| self.deletions.lacks_start(peer, local.durable_log_start));
         self.propose_isr(local, context, outputs);
         self.apply_retention(local, context, outputs);
     }

@@ -11,6 +11,7 @@ use super::durability::DurabilityClass;
 use super::messages::{Output, StepContext};
 
 /// A log, with its stored, committed and tiered offsets.
+#[derive(Debug)]
 pub(super) struct LocalLog {
     pub(super) log: Log,
     pub(super) config: ReplicaConfig,

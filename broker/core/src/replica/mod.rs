@@ -58,7 +58,7 @@ use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 
 /// The state that is published to readers.
-#[derive(PartialEq, Eq)]
+#[derive(PartialEq, Eq, Debug)]
 struct PublishedState {
     log_start: Offset,
     local_start: Offset,
@@ -71,6 +71,9 @@ struct PublishedState {
 }
 
 /// One partition on this broker. The module documentation lists the invariants.
+///
+/// The exhaustive search tells states apart by the `Debug` output, so it must include every field.
+#[derive(Debug)]
 pub struct Replica {
     local: LocalLog,
     role: Role,
@@ -81,6 +84,7 @@ pub struct Replica {
     fetch: Option<Fetch>,
 }
 
+#[derive(Debug)]
 enum Role {
     /// No role has been assigned yet.
     Idle,

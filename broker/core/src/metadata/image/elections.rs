@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
 
 use super::Image;
 use super::live::LiveBrokers;
@@ -85,7 +86,7 @@ impl Image {
                 LostWrites::Unsynced => settings.durability == Durability::Replicated,
                 LostWrites::Any => true,
             };
-            if has_lost {
+            if planted::substitute(Bug::LostWritesStayEligible, has_lost, false) {
                 partition.demote_after_loss(broker);
             }
         });
@@ -337,7 +338,7 @@ impl Partition {
             eligible.append(&mut self.isr);
             eligible.retain(|broker| !members.contains(broker));
             eligible.sort();
-        } else {
+        } else if planted::substitute(Bug::EligibleOutlivesCommits, true, false) {
             eligible.clear();
         }
         (self.isr, self.eligible) = (members, eligible);

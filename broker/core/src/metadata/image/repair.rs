@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
 
 use super::Image;
 use super::elections::ElectionSettings;
@@ -114,7 +115,8 @@ impl Image {
                         partition.offline.retain(|id| *id != broker);
                         // The replica may have been discarded and rebuilt, so bump the leader epoch
                         // to make the leader forget the progress that it recorded for the replica.
-                        partition.leader_epoch.0 += 1;
+                        partition.leader_epoch.0 +=
+                            planted::substitute(Bug::RepairKeepsEpoch, 1, 0);
                     }
                     RepairAction::Discard => {}
                 });

@@ -12,6 +12,7 @@ mod producers;
 mod reassignments;
 mod repair;
 mod restore;
+mod safety;
 mod tier;
 
 use headwater_record::LeaderEpoch;

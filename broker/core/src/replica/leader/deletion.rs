@@ -9,6 +9,7 @@ use crate::ids::Peer;
 use crate::limits::REPLICA_LAG_MS_MAX;
 use crate::replica::messages::{Outcome, Output, Rejection, Ticket};
 
+#[derive(Debug)]
 struct PendingDeletion {
     before_offset: Offset,
     ticket: Ticket,
@@ -16,7 +17,7 @@ struct PendingDeletion {
 }
 
 /// Pending requests, and the log starts that followers have reported.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct Deletions {
     pending: VecDeque<PendingDeletion>,
     follower_log_starts: BTreeMap<Peer, Offset>,
@@ -37,6 +38,17 @@ impl Deletions {
 
     pub(super) fn record_log_start(&mut self, follower: Peer, log_start: Offset) {
         self.follower_log_starts.insert(follower, log_start);
+    }
+
+    /// Whether the follower has not yet reported that it stored `log_start`. It must not join the
+    /// ISR until it has: if it were elected leader, deleted records would reappear.
+    pub(super) fn lacks_start(&self, follower: Peer, log_start: Offset) -> bool {
+        let reported = self.follower_log_starts.get(&follower).copied();
+        planted::substitute(
+            Bug::DeleteRecordsOnLeaderOnly,
+            reported.unwrap_or_default() < log_start,
+            false,
+        )
     }
 
     /// Discards the followers' reported log starts. Called on each role update, after which the

@@ -16,7 +16,7 @@ use crate::monitor::FollowerLag;
 /// While an ISR proposal is pending, commits wait both for the followers being added and for those
 /// being removed. So whether or not the proposal is accepted, every member of the ISR in the
 /// metadata has all committed records.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct IsrTracker {
     /// The partition epoch in the metadata.
     partition_epoch: u32,
@@ -25,7 +25,7 @@ pub(super) struct IsrTracker {
     proposed: Option<Vec<Peer>>,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 struct Follower {
     /// Whether the metadata lists the follower in the ISR.
     is_member: bool,
@@ -152,6 +152,13 @@ impl IsrTracker {
             follower.update_target(log_end, now_ms);
             follower.is_joining &=
                 follower.has_fetched && !follower.is_lagging(now_ms, REPLICA_JOIN_MS_MAX);
+        }
+    }
+
+    /// Stops the selected followers from joining the ISR, unless they are already proposed.
+    pub(super) fn cancel_joins(&mut self, is_selected: impl Fn(Peer) -> bool) {
+        for (peer, follower) in &mut self.followers {
+            follower.is_joining &= !is_selected(*peer);
         }
     }
 

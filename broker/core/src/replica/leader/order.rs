@@ -7,11 +7,12 @@ use crate::replica::messages::{Order, OrderStream};
 
 /// The current window of each stream that writes to a partition. An entry lives until its stream is
 /// closed, so the number of open streams bounds the size.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct OrderWindows {
     streams: HashMap<OrderStream, Window>,
 }
 
+#[derive(Debug)]
 struct Window {
     number: u32,
     next_position: u64,

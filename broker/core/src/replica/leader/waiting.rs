@@ -11,6 +11,7 @@ use crate::replica::messages::{Acks, Append, Outcome, Output, Rejection, Ticket}
 
 /// A validated append. Rejections wait in the same queue, so that responses keep the order of the
 /// batches.
+#[derive(Debug)]
 struct PendingAppend {
     ticket: Ticket,
     result: Result<Outcome, Rejection>,
@@ -36,7 +37,7 @@ impl PendingAppend {
 }
 
 /// Appends that wait for durability, oldest first, in one queue per `acks` level.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(super) struct WaitingAppends {
     acks_leader: VecDeque<PendingAppend>,
     acks_all: VecDeque<PendingAppend>,

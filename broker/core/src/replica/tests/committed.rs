@@ -172,3 +172,41 @@ fn deleting_records_succeeds_when_the_isr_has_stored_the_new_start() {
     assert_eq!(responses, [(9, Ok(Outcome::StartMoved(end)))]);
     assert_eq!(follower.replica.log().durable_log_start(), end);
 }
+
+#[test]
+fn a_follower_joins_the_isr_only_with_the_leaders_log_start() {
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
+    leader.lead(1, &[FOLLOWER]);
+    leader.write(5);
+    let fetch = follower.follow(1);
+    catch_up(&mut leader, &mut follower, fetch);
+    leader.lead(2, &[]);
+    let (ticket, before) = (Ticket(9), None);
+    leader.run(Input::DeleteRecords { ticket, before });
+    leader.lead_with(2, &[], &[FOLLOWER]);
+    let fetch = follower.follow(2);
+    assert_eq!(fetch.stored_end, leader.replica.log().end());
+    leader.run(Input::FetchReceived {
+        follower: FOLLOWER,
+        fetch,
+    });
+    leader.run(Input::Tick);
+    assert_eq!(leader.proposed, None);
+    catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(leader.proposed.unwrap().in_sync, [FOLLOWER]);
+}
+
+#[test]
+fn a_follower_that_missed_a_deletion_does_not_rejoin_on_its_earlier_progress() {
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
+    leader.lead(1, &[FOLLOWER]);
+    leader.write(5);
+    let fetch = follower.follow(1);
+    catch_up(&mut leader, &mut follower, fetch);
+    leader.lead_with(1, &[], &[FOLLOWER]);
+    let (ticket, before) = (Ticket(9), None);
+    let responses = leader.run(Input::DeleteRecords { ticket, before }).1;
+    assert_eq!(responses, [(9, Ok(Outcome::StartMoved(Offset::new(5))))]);
+    leader.run(Input::Tick);
+    assert_eq!(leader.proposed, None);
+}
