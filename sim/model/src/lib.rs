@@ -5,11 +5,12 @@
 
 #![cfg(feature = "search")]
 
+mod replica;
 mod search;
 
 pub use self::search::{Report, Search, Size, Violation, check};
 
 /// Returns every search.
 pub fn searches() -> Vec<Search> {
-    Vec::new()
+    replica::searches()
 }
