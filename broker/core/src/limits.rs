@@ -264,3 +264,5 @@ pub const CLOCK_DOWNTIME_MAX_MS: u64 = 24 * 3_600_000;
 pub const CLOCK_ANOMALY_PAUSE_MS: u64 = 3_600_000;
 /// Number of topic deletions that a broker confirms at a time: one group commit of the metadata.
 pub const DELETIONS_CONFIRMED_AT_ONCE_MAX: usize = 128;
+/// Time for which a shard keeps a follower's fetch for a partition that it has not opened yet.
+pub const EARLY_FETCH_MS_MAX: u64 = 600_000;

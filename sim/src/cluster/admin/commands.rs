@@ -42,12 +42,12 @@ macro_rules! command_kinds {
 
 command_kinds! {
     external: FormCluster CreateTopic UpdateTopic DeleteTopic AllocateProducerIds InitNamedProducer
-        RaiseFeatureLevel AdoptTier SetTopicDefaults CreateGroupsTopic SetAdminState RetireBroker
+        RaiseFeatureLevel AdoptTier SetTopicDefaults CreateGroupsTopic SetAdminState
         MoveReplicas ElectUncleanLeader SetRack TakeDisruptionToken ReturnDisruptionToken
         ReassignPartitions ElectLeaders;
     internal: RegisterBroker ConfirmIncarnation ConfirmTopicDeleted CommitTierHeads
         ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
-        ReclaimLeadership ReportReplicas;
+        ReclaimLeadership ReportReplicas RetireBroker;
 }
 
 impl Simulation {
@@ -90,7 +90,6 @@ impl Simulation {
                 broker,
                 admin_state: *self.rng.choose(&[AdminState::Active, AdminState::Drained]),
             },
-            CommandKind::RetireBroker => Command::RetireBroker { broker },
             CommandKind::MoveReplicas => Command::MoveReplicas(MoveReplicas {
                 moves: vec![self.generate_move(&image, false)?],
             }),

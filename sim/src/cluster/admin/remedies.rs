@@ -13,6 +13,7 @@ use headwater_core::placement::{Operation, default_replacement};
 use headwater_core::quorum::{Survivor, Voters};
 use headwater_log::{Disk as _, Log, PartitionKey};
 
+use super::{Action, CommandKind};
 use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::simulation::Simulation;
 
@@ -22,7 +23,13 @@ impl Simulation {
         for id in self.machine_ids() {
             let broker = self.machine(id).broker;
             if broker.is_some_and(|it| self.check.image.is_retired(it)) && self.rng.below(4) == 0 {
-                self.check.counts.count("brokers that were retired");
+                // The quorum's leader has appended the command itself.
+                self.check
+                    .counts
+                    .count_command(CommandKind::RetireBroker, false);
+                self.check
+                    .counts
+                    .count_command(CommandKind::RetireBroker, true);
                 self.check.amnesiac.take_if(|it| *it == id);
                 self.remove_machine(id);
             }
@@ -175,7 +182,7 @@ impl Simulation {
         self.check.counts.count("recoveries of the quorum");
         self.scenario
             .actions
-            .retain(|it| *it != super::Action::RecoverQuorum);
+            .retain(|it| *it != Action::RecoverQuorum);
         survivor
             .form_quorum(broker, &image)
             .expect("the disk is healthy");

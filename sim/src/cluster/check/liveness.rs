@@ -61,10 +61,17 @@ impl Simulation {
         let is_majority = |voters: &BTreeSet<BrokerId>| {
             voters.is_empty() || 2 * voters.intersection(&brokers).count() > voters.len()
         };
-        let voters = &self.check.voters;
-        let is_stable = self.check.membership_changed_ms < since_ms;
-        (is_majority(&voters.current) && is_majority(&voters.outgoing) && is_stable)
-            .then_some(brokers)
+        // A change of voters may have reached only some brokers.
+        let connected = self
+            .machines
+            .iter()
+            .filter(|it| it.broker.is_some_and(|id| brokers.contains(&id)));
+        let processes = connected.filter_map(|it| it.process.as_ref());
+        let known = processes.filter_map(|it| Some(&it.metadata.as_ref()?.status.voters));
+        let mut configurations = known.chain([&self.check.voters]);
+        let has_quorum =
+            configurations.all(|it| is_majority(&it.current) && is_majority(&it.outgoing));
+        (has_quorum && self.check.membership_changed_ms < since_ms).then_some(brokers)
     }
 
     fn check_metadata_progress(&mut self) {

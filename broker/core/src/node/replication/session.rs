@@ -85,12 +85,15 @@ impl<P: LeaderPartition> FetchSession<P> {
     /// Registers a follower's request for records. `lookup` finds a local partition.
     pub fn add_fetch(&mut self, update: FetchUpdate, lookup: impl Fn(PartitionKey) -> Option<P>) {
         let FetchUpdate { key, fetch, .. } = update;
+        // The follower may have ignored earlier responses, or could not apply their high watermark
+        // yet, so it gets the bounds again. A leaving follower needs a response in any case.
+        let sent_bounds = (!fetch.is_leaving).then_some((Offset::ZERO, Offset::ZERO));
         if let Some(&token) = self.tokens.get(&key)
             && let Some(partition) = self.partitions.get_mut(&token)
         {
             if partition.handle.published().is_some() {
                 partition.fetch = Some(fetch);
-                partition.sent_bounds = partition.sent_bounds.filter(|_| !fetch.is_leaving);
+                partition.sent_bounds = sent_bounds;
                 return self.ready.push_back(token);
             }
             // The replica may have been closed and reopened under another handle.
@@ -109,7 +112,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             handle,
             fetch: Some(fetch),
             is_watched: false,
-            sent_bounds: (!fetch.is_leaving).then_some((Offset::ZERO, Offset::ZERO)),
+            sent_bounds,
             has_failed: false,
             backlog_end: None,
         };

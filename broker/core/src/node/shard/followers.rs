@@ -3,7 +3,7 @@
 use headwater_log::PartitionKey;
 
 use super::{Shard, ShardHost};
-use crate::limits::{SHARD_TICK_FOLLOWERS_MS, SHARD_TICK_FULL_MS};
+use crate::limits::{EARLY_FETCH_MS_MAX, SHARD_TICK_FOLLOWERS_MS, SHARD_TICK_FULL_MS};
 use crate::monitor::FollowerLags;
 use crate::replica::{Fetch, Input, Peer};
 
@@ -12,10 +12,22 @@ impl<H: ShardHost> Shard<H> {
     /// because it may have arrived too early: the follower may learn of a new leader before the
     /// leader itself does, or may not be a known replica yet.
     pub fn on_follower_fetch(&mut self, key: PartitionKey, follower: Peer, fetch: Fetch) {
-        if let Some(slot) = self.slots.get_mut(&key) {
-            slot.last_fetches
-                .retain(|(peer, _)| peer.broker != follower.broker);
-            slot.last_fetches.push((follower, fetch));
+        let last_fetches = match self.slots.get_mut(&key) {
+            Some(slot) => &mut slot.last_fetches,
+            None => {
+                let (arrived_ms, last_fetches) = self.early_fetches.entry(key).or_default();
+                *arrived_ms = self.host.now().monotonic_ms;
+                last_fetches
+            }
+        };
+        last_fetches.retain(|(peer, _)| peer.broker != follower.broker);
+        last_fetches.push((follower, fetch));
+        self.push_input(key, Input::FetchReceived { follower, fetch });
+    }
+
+    pub(super) fn replay_fetches(&mut self, key: PartitionKey) {
+        let last_fetches = self.slots.get(&key).map(|slot| slot.last_fetches.clone());
+        for (follower, fetch) in last_fetches.unwrap_or_default() {
             self.push_input(key, Input::FetchReceived { follower, fetch });
         }
     }
@@ -46,6 +58,8 @@ impl<H: ShardHost> Shard<H> {
         }
         if tick_all {
             self.last_tick_ms = now_ms;
+            self.early_fetches
+                .retain(|_, (arrived_ms, _)| !is_due(*arrived_ms, EARLY_FETCH_MS_MAX));
         }
         self.last_follower_tick_ms = now_ms;
         let slots = self

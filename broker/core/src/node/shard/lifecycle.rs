@@ -52,7 +52,7 @@ impl<H: ShardHost> Shard<H> {
         let slot = ReplicaSlot {
             replica: Replica::new(log, request.config),
             role: request.role.clone(),
-            last_fetches: Vec::new(),
+            last_fetches: self.early_fetches.remove(&key).unwrap_or_default().1,
             publisher,
             inbox: Vec::new(),
             sync_wanted: false,
@@ -62,6 +62,7 @@ impl<H: ShardHost> Shard<H> {
             self.push_input(key, tiered.into());
         }
         self.push_input(key, request.role.into());
+        self.replay_fetches(key);
         if self.storage.has_failed() {
             self.push_input(key, Input::StopWrites);
         }
@@ -96,11 +97,8 @@ impl<H: ShardHost> Shard<H> {
         if let Some(leader) = before.leader() {
             self.host.stop_fetching(leader, key);
         }
-        let last_fetches = slot.last_fetches.clone();
         self.push_input(key, role.into());
-        for (follower, fetch) in last_fetches {
-            self.push_input(key, Input::FetchReceived { follower, fetch });
-        }
+        self.replay_fetches(key);
         self.step_replicas();
         self.publish(key);
     }

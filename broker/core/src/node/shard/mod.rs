@@ -25,12 +25,14 @@ use super::storage::Storage;
 use crate::replica::{Append, Fetch, Input, Output, Peer, Rejection, Replica, StepContext, Ticket};
 use crate::role::Role;
 
+/// The last fetch of each follower.
+type LastFetches = Vec<(Peer, Fetch)>;
+
 struct ReplicaSlot<P> {
     replica: Replica,
     /// The role that the replica was last assigned.
     role: Role,
-    /// The last fetch of each follower.
-    last_fetches: Vec<(Peer, Fetch)>,
+    last_fetches: LastFetches,
     publisher: P,
     inbox: Vec<Input>,
     /// Whether the partition is listed in `unsynced`.
@@ -46,6 +48,9 @@ pub struct Shard<H: ShardHost> {
     /// Interval at which segment roll, retention and background sync are checked.
     retention_interval_ms: u64,
     slots: BTreeMap<PartitionKey, Box<ReplicaSlot<H::Publisher>>>,
+    /// The last fetches for partitions that are not open, with the arrival time of the latest. A
+    /// follower does not repeat a fetch that has no response.
+    early_fetches: BTreeMap<PartitionKey, (u64, LastFetches)>,
     replies: HashMap<Ticket, H::Reply>,
     next_ticket: u64,
     /// Partitions whose replica has pending input and must be stepped.
@@ -84,6 +89,7 @@ impl<H: ShardHost> Shard<H> {
             session,
             retention_interval_ms,
             slots: BTreeMap::new(),
+            early_fetches: BTreeMap::new(),
             replies: HashMap::new(),
             next_ticket: 0,
             needs_step: Vec::new(),
