@@ -6,8 +6,8 @@ use std::sync::Arc;
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::limits::RECOVERY_LEADER_EPOCH_GAP;
 use headwater_core::metadata::{
-    AdminState, Command, Durability, EffectiveConfig, Image, Partition, Topic, TopicConfig,
-    UpdateTopic,
+    AdminState, Broker, Command, Durability, EffectiveConfig, Image, Partition, Rejected, Topic,
+    TopicConfig, UpdateTopic,
 };
 use headwater_core::placement::{Operation, default_replacement};
 use headwater_core::quorum::{Survivor, Voters};
@@ -115,6 +115,17 @@ impl Simulation {
             new,
             accept_loss: true,
         };
+        let is_short = matches!(
+            operation.clone().plan(image),
+            Err(Rejected::TooFewBrokersLeft { .. })
+        );
+        let is_ready = |id: MachineId| {
+            let broker = self.machine(id).broker.and_then(|it| image.broker(it));
+            broker.is_some_and(Broker::accepts_replicas)
+        };
+        if is_short && self.machine_ids().into_iter().all(is_ready) {
+            return self.add_machine();
+        }
         self.submit_operation(id, operation);
     }
 

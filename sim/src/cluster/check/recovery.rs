@@ -66,7 +66,7 @@ impl Simulation {
         if history.is_abandoned {
             return Err(format!("{key:?} needs an operator"));
         }
-        let end = history.end;
+        let (end, is_internal) = (history.end, history.is_internal);
         let serving = self.serving(id).ok_or("a broker does not serve")?;
         let local = serving.replicas.partitions.get(&key);
         if !partition.replicas.contains(&serving.registration.broker) {
@@ -78,7 +78,8 @@ impl Simulation {
             return Err(format!("{id} has not repaired {key:?}"));
         }
         let ends = [state.high_watermark, state.view.end(), compared_end];
-        if ends == [end; 3] {
+        // Group members keep committing, and followers learn the high watermark a little later.
+        if ends == [end; 3] || (is_internal && state.view.end() == end) {
             Ok(())
         } else {
             Err(format!("{id} has {key:?} up to {ends:?}, not {end}"))
