@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
+use headwater_core::ids::BrokerId;
 use headwater_core::metadata::AdminState;
 use headwater_log::sim::{self, SimOp};
 use headwater_log::{Disk as _, GuardLimits, Log};
@@ -79,27 +80,36 @@ impl Simulation {
     pub(super) fn inject_periodic_fault(&mut self) {
         if self.phase == Phase::Faults {
             let victim = self.choose_victim();
-            self.inject_random_fault(victim);
-            let interval_ms = self.rng.within(200, self.scenario.fault_interval_ms_max);
+            let duration_ms = self.inject_random_fault(victim);
+            let interval_ms = match self.scenario.fault_interval_ms_max {
+                Some(max) => self.rng.within(200, max),
+                None => duration_ms + self.rng.within(200, 3_000),
+            };
             self.schedule(interval_ms, Event::InjectFault);
         }
     }
 
-    /// Injects a fault right after a change of the metadata, if the scenario has such faults.
-    pub(super) fn trigger_fault(&mut self, per_mille: u64) {
+    /// Injects a fault into one of the brokers that a change of the metadata affects, right after
+    /// the change, if the scenario has such faults.
+    pub(super) fn trigger_fault(&mut self, per_mille: u64, affected: &[BrokerId]) {
         let is_enabled = self.phase == Phase::Faults && self.scenario.has_triggered_faults;
-        if is_enabled && self.rng.per_mille(per_mille) {
-            let delay_ms = self.rng.below(6);
-            self.schedule(delay_ms, Event::InjectTriggeredFault);
+        if is_enabled && !affected.is_empty() && self.rng.per_mille(per_mille) {
+            let (broker, delay_ms) = (*self.rng.choose(affected), self.rng.below(6));
+            if let Some(victim) = self.machine_of(broker) {
+                self.schedule(delay_ms, Event::InjectTriggeredFault(victim));
+            }
         }
     }
 
-    pub(super) fn inject_random_fault(&mut self, victim: MachineId) {
-        if self.scenario.faults.is_empty() || self.phase != Phase::Faults {
-            return;
+    /// Returns the time for which the fault disturbs the victim.
+    pub(super) fn inject_random_fault(&mut self, victim: MachineId) -> u64 {
+        let is_enabled = !self.scenario.faults.is_empty() && self.phase == Phase::Faults;
+        if !is_enabled || self.machine(victim).is_removed {
+            return 0;
         }
         let fault = *self.rng.choose(&self.scenario.faults);
-        let until_ms = self.now_ms + self.rng.within(500, self.scenario.fault_duration_ms_max);
+        let (min_ms, max_ms) = self.scenario.fault_duration_ms;
+        let until_ms = self.now_ms + self.rng.within(min_ms, max_ms);
         if self.inject(fault, victim, until_ms) {
             self.note(format_args!(
                 "fault: {fault:?} on {victim} until {until_ms}"
@@ -109,6 +119,8 @@ impl Simulation {
                 self.check.counts.count_fault(fault);
             }
         }
+        let disturbed_until_ms = self.machine(victim).faults.disturbed_until_ms;
+        disturbed_until_ms.saturating_sub(self.now_ms)
     }
 
     /// Picks a machine, preferring leaders.

@@ -154,7 +154,7 @@ impl Simulation {
             self.note(format_args!("{} exits: {exit:?}", process.id));
             self.close_streams_of(process.id);
             let downtime_ms = match self.phase {
-                Phase::Faults => self.rng.within(100, self.scenario.fault_duration_ms_max),
+                Phase::Faults => self.rng.within(100, self.scenario.fault_duration_ms.1),
                 Phase::Settling | Phase::Draining => 500,
             };
             self.schedule(downtime_ms, Event::Start(id));

@@ -18,8 +18,11 @@ pub(super) struct Scenario {
     /// Length of the phase with faults and administration.
     pub(super) duration_ms: u64,
     pub(super) faults: Vec<Fault>,
-    pub(super) fault_interval_ms_max: u64,
-    pub(super) fault_duration_ms_max: u64,
+    /// `None` if each fault starts after the previous one has ended. Only then can the majority stay
+    /// undisturbed for as long as the liveness checks need.
+    pub(super) fault_interval_ms_max: Option<u64>,
+    /// The shortest and the longest duration of a fault.
+    pub(super) fault_duration_ms: (u64, u64),
     /// Whether changes of voters, leaders and ISRs trigger faults. Otherwise a fault rarely falls
     /// into the milliseconds that such a change takes.
     pub(super) has_triggered_faults: bool,
@@ -59,6 +62,7 @@ impl Scenario {
             duplicated: rate(30),
             delayed: rate(50),
         };
+        let has_long_faults = rng.below(4) == 0;
         Scenario {
             broker_count: *rng.choose(&[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]),
             shard_count: rng.within(1, 2) as usize,
@@ -67,9 +71,14 @@ impl Scenario {
             idle_per_mille: *rng.choose(&[0, 300, 1_000]),
             duration_ms: rng.within(50_000, 90_000),
             faults,
-            fault_interval_ms_max: *rng.choose(&[3_000, 6_000, 15_000, 40_000]),
-            fault_duration_ms_max: *rng.choose(&[5_000, 15_000, 15_000, 50_000]),
-            has_triggered_faults: rng.below(2) == 0,
+            fault_interval_ms_max: (!has_long_faults)
+                .then(|| *rng.choose(&[3_000, 6_000, 15_000, 40_000])),
+            fault_duration_ms: if has_long_faults {
+                (28_000, 35_000)
+            } else {
+                (500, *rng.choose(&[5_000, 15_000]))
+            },
+            has_triggered_faults: !has_long_faults && rng.below(3) > 0,
             actions,
             action_interval_ms_max: *rng.choose(&[1_000, 3_000, 8_000]),
             messages,

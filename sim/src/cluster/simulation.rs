@@ -38,7 +38,7 @@ pub(super) enum Event {
     Consume(usize),
     Group(GroupEvent),
     InjectFault,
-    InjectTriggeredFault,
+    InjectTriggeredFault(MachineId),
     Administer,
     /// New partitions get clients, faults expire, and liveness is checked.
     Supervise,
@@ -155,10 +155,7 @@ impl Simulation {
             Event::Consume(consumer) => self.step_consumer(consumer),
             Event::Group(event) => self.on_group_event(event),
             Event::InjectFault => self.inject_periodic_fault(),
-            Event::InjectTriggeredFault => {
-                let victim = self.random_machine();
-                self.inject_random_fault(victim);
-            }
+            Event::InjectTriggeredFault(victim) => _ = self.inject_random_fault(victim),
             Event::Administer => self.administer(),
             Event::Supervise => {
                 self.expire_faults();

@@ -53,6 +53,7 @@ impl Action {
         match self {
             Action::Command(CommandKind::ReassignPartitions | CommandKind::UpdateTopic)
             | Action::Operation(OperationKind::Decommission | OperationKind::ElectUncleanLeader)
+            | Action::AddBroker
             | Action::DeleteRecords => 6,
             Action::RecoverQuorum => 1,
             _ => 2,
@@ -89,10 +90,18 @@ impl Simulation {
                     self.submit_operation(id, operation);
                 }
             }
-            Action::AddBroker if self.machine_ids().len() < MACHINES_MAX => self.add_machine(),
-            Action::AddBroker => {}
+            Action::AddBroker => self.add_broker(),
             Action::DeleteRecords => _ = self.delete_records(),
             Action::RecoverQuorum => self.recover_quorum(id),
+        }
+    }
+
+    /// Replaces a decommissioned broker, and sometimes grows the cluster beyond its first size.
+    fn add_broker(&mut self) {
+        let count = self.machine_ids().len();
+        let is_short = count < self.scenario.broker_count as usize;
+        if is_short || (count < MACHINES_MAX && self.rng.below(8) == 0) {
+            self.add_machine();
         }
     }
 
@@ -238,7 +247,8 @@ impl Simulation {
         let shard = self.accepting(id)?.replicas.shard(key);
         shard.delete_records(key, Some(before), Reply::DeleteRecords(key, before));
         self.flush(id);
-        self.trigger_fault(200);
+        let replicas = self.check.image.partition(key)?.replicas.clone();
+        self.trigger_fault(200, &replicas);
         Some(())
     }
 }

@@ -66,7 +66,7 @@ impl Simulation {
             check.membership_changed_ms = self.now_ms;
             check.counts.count("changes of voters");
             self.note(format_args!("broker {broker} has {:?}", status.voters));
-            self.trigger_fault(500);
+            self.trigger_fault(500, &Vec::from_iter(status.voters.current.iter().copied()));
         }
     }
 
@@ -105,7 +105,7 @@ impl Simulation {
             if after.moving_to.is_empty() && !before.moving_to.is_empty() {
                 counts.count("moves that ended");
             }
-            self.trigger_fault(10);
+            self.trigger_fault(10, &after.replicas);
         }
         self.note(format_args!("{key:?} is {after:?}"));
         self.check_candidates(key, after);
