@@ -168,7 +168,10 @@ impl Quorum {
             if may_lead && self.is_session_expired(context, broker) {
                 return Some((broker.id, Command::FenceBroker(broker.peer())));
             }
+            // The leader leaves its own retirement to its successor, because brokers ignore the
+            // messages of a retired broker, including `TimeoutNow`.
             let has_left = broker.admin_state == AdminState::Leaving
+                && broker.id != self.id
                 && broker.replica_count == 0
                 && !voters.contains(broker.id);
             let retire = Command::RetireBroker { broker: broker.id };
@@ -224,7 +227,7 @@ impl Quorum {
     ///
     /// - The set grows once enough brokers have caught up. It has one, three or five members.
     /// - A broker that is being decommissioned stays a voter until another broker can replace it
-    ///   or, if none can, until it holds no replicas.
+    ///   or, if no other one responds, until it holds no replicas.
     /// - A dead broker stays a voter until a learner can replace it.
     fn next_voters(&self, context: &Context) -> Option<Voters> {
         let Voters { current, outgoing } = self.log.voters();
@@ -267,8 +270,14 @@ impl Quorum {
                 && broker.replica_count > 0
                 && current.contains(&broker.id)
         };
-        let must_wait =
-            new_voters.len() < current.len() && self.image.brokers().any(is_draining_voter);
+        // A learner is behind the commit index whenever the voters acknowledge an entry before it.
+        let can_vote_soon = |broker: &&Broker| {
+            broker.admin_state != AdminState::Leaving
+                && (current.contains(&broker.id) || self.is_responsive(context, broker.id))
+        };
+        let must_wait = new_voters.len() < current.len()
+            && (self.image.brokers().any(is_draining_voter)
+                || self.image.brokers().filter(can_vote_soon).count() >= current.len());
         // A new configuration takes effect as soon as it is appended. Unless a majority of the new
         // voters is available, nothing could ever commit again.
         let has_majority =
