@@ -5,7 +5,7 @@ use std::time::Instant;
 use anyhow::{Context as _, Result};
 
 /// Names and cargo arguments. `--workspace` with a target filter lets the steps share one build of each library.
-const STEPS: [(&str, &str); 5] = [
+const STEPS: [(&str, &str); 7] = [
     ("format", "fmt --all --check"),
     (
         "dependency and repository rules",
@@ -20,6 +20,15 @@ const STEPS: [(&str, &str); 5] = [
         "clippy --locked --workspace --all-targets -- -D warnings",
     ),
     ("tests", "test --locked --workspace"),
+    // Built alone, because stateright would change the features of the broker's dependencies.
+    (
+        "clippy of the models",
+        "clippy --locked -p headwater-model --features search --all-targets -- -D warnings",
+    ),
+    (
+        "small exhaustive searches",
+        "test --locked -p headwater-model --features search",
+    ),
 ];
 
 /// Stops at the first step that fails.

@@ -110,6 +110,12 @@ pub enum Bug {
     VoteUnwritten,
     /// A voter stops campaigning as soon as its log has the entry that removes it.
     RemovedVoterDoesNotCampaign,
+    /// The quorum's leader commits an entry of an earlier term once a majority has it.
+    CommitsEarlierTerm,
+    /// A voter compares only the lengths of the logs, and not their last terms.
+    VoteComparesLength,
+    /// During a change of voters, a majority of the incoming voters suffices.
+    OutgoingVotersIgnored,
     /// Group responses do not wait for their records to be committed.
     GroupResponseUncommitted,
     /// Requests on a member's superseded connections are accepted.

@@ -5,6 +5,7 @@
 
 #![cfg(feature = "search")]
 
+mod quorum;
 mod replica;
 mod search;
 
@@ -12,5 +13,5 @@ pub use self::search::{Report, Search, Size, Violation, check};
 
 /// Returns every search.
 pub fn searches() -> Vec<Search> {
-    replica::searches()
+    quorum::searches().chain(replica::searches()).collect()
 }

@@ -62,6 +62,10 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
     Ok(match proof {
         Proof::TierSimulation => vec![simulator(seeds, &[])],
         Proof::ClusterSimulation => vec![simulator(seeds, &["--cluster"])],
+        Proof::Model => vec![
+            cargo("test -p headwater-model --features search"),
+            cargo("run -p headwater-model --features search"),
+        ],
         Proof::CrashImages => vec![exhaustive(cargo("test -p headwater-log -p headwater-core"))],
         Proof::Instructions => vec![xtask("instructions")],
         Proof::SingleBroker => SINGLE_BROKER_TESTS

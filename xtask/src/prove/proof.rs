@@ -29,6 +29,8 @@ pub(super) enum Proof {
     TierSimulation,
     /// Simulates clusters of three to five brokers.
     ClusterSimulation,
+    /// Visits every state of the quorum and of replication within fixed bounds.
+    Model,
     /// Recovers from every crash image instead of a sample.
     CrashImages,
     /// Compares the instruction counts of the hot paths with the committed ones.
@@ -91,6 +93,7 @@ impl Proof {
             Proof::TierSimulation | Proof::ClusterSimulation => {
                 [DETERMINISTIC_SOURCES, &["sim"]].concat()
             }
+            Proof::Model => vec!["broker/core", "broker/log", "sim/model"],
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],
             Proof::Instructions => vec!["broker/log", "proto/record"],
             Proof::SingleBroker => [

@@ -1,4 +1,4 @@
-//! Links in the documentation and paths in ARCHITECTURE.md must resolve.
+//! Links in the documentation, paths in ARCHITECTURE.md and tests in docs/design must exist.
 
 use std::fs;
 
@@ -61,6 +61,44 @@ fn every_relative_link_resolves_to_a_file_and_heading() {
         }
     }
     expect_none("broken links", &findings);
+}
+
+#[test]
+fn every_test_named_in_a_design_document_exists() {
+    let mut findings = Vec::new();
+    for (page, text) in files() {
+        if !page.starts_with("docs/design") {
+            continue;
+        }
+        let spans = text.lines().flat_map(code_spans);
+        let tests: Vec<_> = spans.filter_map(|span| span.split_once(".rs::")).collect();
+        if tests.is_empty() {
+            findings.push(format!("{}: names no test", page.display()));
+        }
+        for (file, name) in tests {
+            let source = fs::read_to_string(repository().join(format!("{file}.rs")));
+            if !source.is_ok_and(|source| has_test(&source, name)) {
+                findings.push(format!("{}: {file}.rs::{name}", page.display()));
+            }
+        }
+    }
+    expect_none("missing tests", &findings);
+}
+
+#[test]
+fn only_a_function_with_a_test_attribute_is_a_test() {
+    let source = "#[test]\n#[ignore]\nfn a() {}\nfn b() {}\n#[tokio::test]\nasync fn cd() {}";
+    let found = ["a", "b", "c", "cd"].map(|name| has_test(source, name));
+    assert_eq!(found, [true, false, false, true]);
+}
+
+fn has_test(source: &str, name: &str) -> bool {
+    source.match_indices(&format!("fn {name}(")).any(|(at, _)| {
+        let since_previous_function = source[..at].rsplit("fn ").next().unwrap_or_default();
+        ["#[test]", "#[tokio::test"]
+            .iter()
+            .any(|attribute| since_previous_function.contains(attribute))
+    })
 }
 
 fn code_spans(line: &str) -> impl Iterator<Item = &str> {

@@ -14,6 +14,7 @@ use crate::limits::{
 };
 
 /// The state of a campaigning broker.
+#[derive(Clone, Debug)]
 pub(super) struct Candidate {
     is_pre_vote: bool,
     /// Voters that have granted their vote.
@@ -130,8 +131,13 @@ impl Quorum {
             self.enter_term(context, term);
         }
         let current_term = self.hard_state.term();
+        let is_up_to_date = planted::substitute(
+            Bug::VoteComparesLength,
+            last >= self.log.last(),
+            last.index >= self.log.last().index,
+        );
         let is_granted = self.rejoin.is_none()
-            && last >= self.log.last()
+            && is_up_to_date
             && if is_pre_vote {
                 term > current_term
             } else {

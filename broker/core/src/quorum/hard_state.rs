@@ -16,7 +16,7 @@ pub(super) const FILE: &str = "metadata/vote";
 pub(super) struct HardState {
     file: MarkFile,
     term: u64,
-    voted_for: Option<BrokerId>,
+    pub(super) voted_for: Option<BrokerId>,
 }
 
 impl HardState {

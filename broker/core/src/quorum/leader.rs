@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_log::planted::{self, Bug};
+
 use super::entry::Payload;
 use super::message::Body;
 use super::peer_timestamps::PeerTimestamps;
@@ -15,6 +17,7 @@ use crate::limits::{
 use crate::metadata::MetadataError;
 
 /// The volatile state of a leader.
+#[derive(Clone, Debug)]
 pub(super) struct LeaderState {
     pub(super) elected_at_ms: u64,
     /// Index of this term's no-op entry. Committing it commits all earlier entries.
@@ -30,6 +33,7 @@ pub(super) struct LeaderState {
 }
 
 /// The leader's replication state for one follower.
+#[derive(Clone, Debug)]
 pub(super) struct Follower {
     /// The highest index known to match the leader's log.
     pub(super) match_index: u64,
@@ -37,9 +41,9 @@ pub(super) struct Follower {
     next_index: u64,
     /// The commit index last sent.
     sent_commit_index: u64,
-    last_sent_ms: Option<u64>,
+    pub(super) last_sent_ms: Option<u64>,
     /// Send time of a snapshot that is not yet acknowledged.
-    snapshot_sent_ms: Option<u64>,
+    pub(super) snapshot_sent_ms: Option<u64>,
     /// Send time of the last snapshot that the follower requested.
     requested_snapshot_sent_ms: Option<u64>,
 }
@@ -169,7 +173,8 @@ impl Quorum {
             None => 0,
         };
         let majority_index = self.log.voters().majority_value(match_index);
-        if majority_index >= leader_state.term_start_index {
+        let is_of_this_term = majority_index >= leader_state.term_start_index;
+        if planted::substitute(Bug::CommitsEarlierTerm, is_of_this_term, true) {
             self.commit_index = self.commit_index.max(majority_index);
         }
     }

@@ -20,7 +20,7 @@ pub(super) struct Log {
     file: EntryLog,
     /// Position of the snapshot. The first entry follows it.
     start: Position,
-    start_checksum: u32,
+    pub(super) start_checksum: u32,
     entries: Vec<Entry>,
     /// Number of entries at the start of `entries` that are already persisted.
     saved_count: usize,
@@ -29,7 +29,7 @@ pub(super) struct Log {
     file_entry_count: usize,
     /// Voter configurations with the index at which each takes effect. Never empty: the first is
     /// the snapshot's.
-    voters: Vec<(u64, Voters)>,
+    pub(super) voters: Vec<(u64, Voters)>,
 }
 
 impl Log {

@@ -25,8 +25,7 @@
 //! thus knows the latest of its messages that the quorum has certainly received
 //! ([`Status::confirmed_ms`]). Sessions and leases are measured from that time.
 //!
-//! `docs/format/metadata.md` describes the files. `tests/` runs a cluster on faulty disks and
-//! networks.
+//! `docs/design/quorum.md` lists the rules, and `docs/format/metadata.md` describes the files.
 
 mod apply;
 mod election;
@@ -39,6 +38,8 @@ mod leader;
 mod log;
 mod maintenance;
 mod message;
+#[cfg(any(test, feature = "model"))]
+pub mod model;
 mod peer_timestamps;
 mod propose;
 mod rejoin;
@@ -179,6 +180,7 @@ pub struct Quorum {
     outputs: Vec<Output>,
 }
 
+#[derive(Clone, Debug)]
 enum Role {
     Follower,
     Candidate(Candidate),
@@ -272,7 +274,7 @@ impl Quorum {
     }
 
     /// Makes the next step compact the log, whatever its size.
-    #[cfg(feature = "planted")]
+    #[cfg(any(test, feature = "planted"))]
     pub fn request_compaction(&mut self) {
         self.log.set_compaction_threshold(0);
     }

@@ -9,6 +9,7 @@ use crate::replica::Ticket;
 
 /// The image after all entries up to `index`, committed or not. It never leaves the leader: results
 /// travel in the log, so they are reported only once the entries that they rest on are committed.
+#[derive(Clone, Debug)]
 pub(super) struct Speculation {
     index: u64,
     image: Arc<Image>,

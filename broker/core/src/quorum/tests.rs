@@ -8,6 +8,8 @@
 mod cluster;
 mod membership;
 mod outcomes;
+mod scenarios;
+mod script;
 
 use std::collections::BTreeSet;
 

@@ -9,9 +9,10 @@ use crate::limits::QUORUM_TRANSFER_MS;
 use crate::metadata::SAFETY_LEVEL;
 
 /// A transfer in progress.
+#[derive(Clone, Debug)]
 pub(super) struct Transfer {
     target: BrokerId,
-    started_at_ms: u64,
+    pub(super) started_at_ms: u64,
     timeout_now_sent: bool,
 }
 

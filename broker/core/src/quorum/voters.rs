@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use headwater_log::planted::{self, Bug};
+
 use crate::ids::BrokerId;
 use crate::pb::quorum as pb;
 
@@ -41,7 +43,9 @@ impl Voters {
             numbers.get(numbers.len() / 2).copied()
         };
         let current = majority_of(&self.current).unwrap_or(0);
-        majority_of(&self.outgoing).map_or(current, |outgoing| outgoing.min(current))
+        let outgoing = majority_of(&self.outgoing);
+        planted::substitute(Bug::OutgoingVotersIgnored, outgoing, None)
+            .map_or(current, |outgoing| outgoing.min(current))
     }
 
     /// Whether the voters that match the predicate form a majority of each set.

@@ -89,7 +89,7 @@ fn storage(broker: u32) -> StorageId {
     StorageId(Uuid::from_u128(100 + u128::from(broker)))
 }
 
-fn register(broker: u32, feature_level_max: u32) -> Command {
+pub(super) fn register(broker: u32, feature_level_max: u32) -> Command {
     Command::RegisterBroker(RegisterBroker {
         storage: storage(broker),
         incarnations: vec![IncarnationId(Uuid::from_u128(1))],
