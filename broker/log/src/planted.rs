@@ -28,6 +28,10 @@ pub enum Bug {
     SweepForgetsUploads,
     /// Garbage collection deletes the pages of a manifest that is being written.
     SweepForgetsPages,
+    /// Garbage collection deletes the segments of a commit whose outcome is unknown.
+    SweepForgetsAbandoned,
+    /// A new leader keeps a log start below the start of the tier.
+    TierStartIgnored,
     /// Garbage collection ignores the grace period of new objects.
     SweepForgetsGrace,
     /// A new leader starts deleting immediately.

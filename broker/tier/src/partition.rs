@@ -129,9 +129,9 @@ pub struct Partition {
     uploads: BTreeMap<Offset, Upload>,
     /// The pages that the manifest in flight may reference; `None` if there is no such manifest.
     manifest_in_flight: Option<Vec<Uuid>>,
-    /// Pages of manifests whose commit was rejected or abandoned. Such a commit may still take
-    /// effect until the head changes, so the pages must not be garbage collected before then.
-    abandoned_pages: Vec<Uuid>,
+    /// Segments and pages of manifests whose commit was rejected or abandoned. Such a commit may
+    /// still take effect until the head changes, so they must not be garbage collected before then.
+    abandoned_objects: Vec<Uuid>,
     retention_check_running: bool,
     gc_running: bool,
     consecutive_failures: u32,
@@ -162,7 +162,7 @@ impl Partition {
             replaced_heads: VecDeque::new(),
             uploads: BTreeMap::new(),
             manifest_in_flight: None,
-            abandoned_pages: Vec::new(),
+            abandoned_objects: Vec::new(),
             retention_check_running: false,
             gc_running: false,
             consecutive_failures: 0,
@@ -268,7 +268,7 @@ impl Partition {
             }
         }
         self.head = head;
-        self.abandoned_pages.clear();
+        self.abandoned_objects.clear();
         let end = head.map_or(Offset::ZERO, |head| head.end);
         self.uploads.retain(|&start, _| start >= end);
     }
@@ -421,7 +421,7 @@ impl Partition {
             .manifest_in_flight
             .iter()
             .flatten()
-            .chain(&self.abandoned_pages)
+            .chain(&self.abandoned_objects)
             .copied();
         actions.push(Action::CollectGarbage(GcJob {
             key: self.key,
@@ -491,7 +491,12 @@ impl Partition {
         match rejection_reason {
             None => self.record_success(),
             Some(reason) => {
-                self.abandoned_pages.extend(pages.into_iter().flatten());
+                self.abandoned_objects.extend(pages.into_iter().flatten());
+                let uploaded = self.uploads.values().filter(|upload| {
+                    planted::substitute(Bug::SweepForgetsAbandoned, upload.result.is_some(), false)
+                });
+                self.abandoned_objects
+                    .extend(uploaded.map(|upload| upload.id));
                 // Drop all uploads. If the current head differs from the expected one, the finished
                 // uploads may not start where it ends, and keeping only the uploads in flight would
                 // leave a gap before them.

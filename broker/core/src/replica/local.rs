@@ -28,7 +28,7 @@ pub(super) struct LocalLog {
     /// Number of pending jobs for the epochs file.
     pending_epoch_job_count: usize,
     /// The requested log start. It is applied once the log is synced up to that offset.
-    pending_start: Offset,
+    pub(super) pending_start: Offset,
     sync_running: bool,
     /// Monotonic time at which the oldest unsynced byte was written.
     unsynced_since_ms: Option<u64>,

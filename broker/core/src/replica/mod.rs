@@ -126,6 +126,7 @@ impl Replica {
         let mut fetch = None;
         match &mut self.role {
             Role::Leader(leader) => {
+                self.local.follow_tier_start(&mut outputs);
                 leader.complete_requests(&mut self.local, context, &mut outputs)
             }
             Role::Follower(follower) => {

@@ -136,6 +136,15 @@ impl LocalLog {
         }
     }
 
+    /// Advances a leader's log start to the start of the tier. A former leader may have trimmed the
+    /// tier before this replica learned of the new log start. Reads below it would fail for good.
+    pub(super) fn follow_tier_start(&mut self, outputs: &mut Vec<Output>) {
+        let start = planted::substitute(Bug::TierStartIgnored, self.tier_range.start, Offset::ZERO);
+        if start > self.pending_start && !self.is_behind_tier() {
+            self.retain(start, outputs);
+        }
+    }
+
     /// Whether retention covers both the local disk and the tier, in which case the tier's planner
     /// decides it.
     ///

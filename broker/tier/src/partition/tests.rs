@@ -373,7 +373,7 @@ fn garbage_collection_uses_the_time_at_which_the_head_was_confirmed() {
 }
 
 #[test]
-fn pages_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
+fn objects_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
     let mut fixture = Fixture::new(Some(head(1, 0, 10)));
     let log = log(0, &[(10, 20)]);
     let actions = fixture.plan(Some(head(1, 0, 10)), &log, 0);
@@ -385,7 +385,7 @@ fn pages_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
     let [Action::WriteManifest(write)] = actions.as_slice() else {
         panic!("{actions:?}");
     };
-    let page = write.page_ids().next().unwrap();
+    let objects = [write.page_ids().next().unwrap(), upload.upload_id];
     fixture
         .partition
         .on_manifest_written(write, Ok(head(2, 0, 20)), now(1), 0)
@@ -393,22 +393,22 @@ fn pages_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
     fixture
         .partition
         .on_commit_result(Some("no answer"), now(2), 0);
-    let keeps_page = |actions: &[Action]| {
+    let kept = |actions: &[Action]| {
         actions.iter().find_map(|action| match action {
-            Action::CollectGarbage(job) => Some(job.in_progress.contains(&page)),
+            Action::CollectGarbage(job) => Some(objects.map(|id| job.in_progress.contains(&id))),
             _ => None,
         })
     };
     // The commit got no response, so the metadata command may still be in flight and make this
     // manifest the head.
     assert_eq!(
-        keeps_page(&fixture.plan(Some(head(1, 0, 10)), &log, GRACE_MS)),
-        Some(true)
+        kept(&fixture.plan(Some(head(1, 0, 10)), &log, GRACE_MS)),
+        Some([true; 2])
     );
     fixture.partition.gc_at_ms = 0;
     fixture.partition.gc_running = false;
     assert_eq!(
-        keeps_page(&fixture.plan(Some(head(3, 0, 20)), &log, GRACE_MS + 1)),
-        Some(false)
+        kept(&fixture.plan(Some(head(3, 0, 20)), &log, GRACE_MS + 1)),
+        Some([false; 2])
     );
 }

@@ -248,6 +248,18 @@ fn the_planner_owns_total_retention_of_a_tiered_topic() {
 }
 
 #[test]
+fn a_leader_adopts_the_start_of_a_tier_that_a_former_leader_trimmed() {
+    let mut harness = replica_with_segments(tiered_config(), 4);
+    assert_eq!(harness.settle(tier_head_with_eager_deletion(3)), (0, 3, 2));
+    let trimmed = Input::Tiered {
+        start: segment_start(2),
+        end: segment_start(3),
+        eager_local_deletion: false,
+    };
+    assert_eq!(harness.settle(trimmed), (2, 3, 2));
+}
+
+#[test]
 fn a_log_start_beyond_the_high_watermark_is_ignored() {
     let mut harness = replica_with_segments(tiered_config(), 2);
     assert_eq!(harness.settle(retain(4)), (0, 0, 3));
