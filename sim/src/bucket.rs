@@ -1,78 +1,49 @@
-//! A simulated object store: its contents and the requests that reach it.
-//!
-//! Requests arrive after a delay, in any order, and even if the sender has died. The response that
-//! a caller sees may differ from what happened.
+//! The contents of the simulated object store.
 
-mod client;
-
-pub use client::BucketClient;
-pub(crate) use client::flipped;
-
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
 use headwater_tier::{ListedObject, ObjectMeta, StoreError, StoreErrorKind};
 
-/// Offset of the store's clock from the world's.
-const CLOCK_AHEAD_MS: u64 = 1_600_000_000_000;
+/// The store's wall clock at time 0. It differs from that of every broker.
+const START_WALL_MS: u64 = 1_600_000_000_000;
 
 #[derive(Clone, Debug)]
-pub struct Object {
-    pub bytes: Bytes,
-    /// Write time, by the world's clock.
-    pub written_ms: u64,
+pub(crate) struct Object {
+    pub(crate) bytes: Bytes,
+    pub(crate) written_ms: u64,
 }
 
-/// The contents of the store.
 #[derive(Default)]
-pub struct Bucket {
+pub(crate) struct Bucket {
     objects: BTreeMap<String, Object>,
     /// Deleted objects with their deletion times. A stale listing may still include them.
-    ghosts: BTreeMap<String, (Object, u64)>,
-    /// Every key that an upload was ever streamed to.
-    created: BTreeSet<String>,
-    /// Number of reads corrupted in transit, by key.
-    transient: BTreeMap<String, u64>,
+    deleted: BTreeMap<String, (Object, u64)>,
 }
 
 impl Bucket {
-    /// Returns an object, bypassing fault injection.
-    pub fn get(&self, key: &str) -> Option<&Object> {
+    pub(crate) fn get(&self, key: &str) -> Option<&Object> {
         self.objects.get(key)
     }
 
-    pub fn objects(&self) -> impl Iterator<Item = (&String, &Object)> {
-        self.objects.iter()
-    }
-
-    /// Returns how many reads of this object were corrupted in transit.
-    pub fn falsified(&self, key: &str) -> u64 {
-        self.transient.get(key).copied().unwrap_or_default()
-    }
-
-    pub(crate) fn falsify(&mut self, key: &str) {
-        *self.transient.entry(key.to_owned()).or_default() += 1;
-    }
-
-    /// Records a streamed upload, and returns whether it is the first to this key.
-    pub(crate) fn is_new_key(&mut self, key: &str) -> bool {
-        self.created.insert(key.to_owned())
+    pub(crate) fn objects<'a>(
+        &'a self,
+        prefix: &'a str,
+    ) -> impl Iterator<Item = (&'a String, &'a Object)> {
+        with_prefix(&self.objects, prefix)
     }
 
     /// Silently replaces or removes an object.
-    pub fn damage(&mut self, key: &str, bytes: Option<Bytes>) {
+    pub(crate) fn damage(&mut self, key: &str, bytes: Option<Bytes>) {
         match (bytes, self.objects.get_mut(key)) {
             (Some(bytes), Some(object)) => object.bytes = bytes,
-            (None, Some(_)) => {
-                self.objects.remove(key);
-            }
-            _ => {}
+            _ => drop(self.objects.remove(key)),
         }
     }
 
     pub(crate) fn put(&mut self, key: &str, bytes: Bytes, now_ms: u64) {
-        self.ghosts.remove(key);
+        self.deleted.remove(key);
         let object = Object {
             bytes,
             written_ms: now_ms,
@@ -104,30 +75,20 @@ impl Bucket {
         self.find("stat", key).map(meta)
     }
 
-    /// Returns a listing as of `lag_ms` ago.
+    /// Lists the objects that existed at `as_of_ms`.
     pub(crate) fn list(
         &self,
         prefix: &str,
         after: Option<&str>,
         limit: usize,
-        now_ms: u64,
-        lag_ms: u64,
+        as_of_ms: u64,
     ) -> Vec<ListedObject> {
-        let then_ms = now_ms.saturating_sub(lag_ms);
-        let present = self
-            .objects
-            .iter()
-            .filter(|(_, object)| object.written_ms <= then_ms || lag_ms == 0);
-        let gone = self
-            .ghosts
-            .iter()
-            .filter(|(_, (_, deleted_ms))| *deleted_ms > then_ms);
-        let all: BTreeMap<&String, &Object> = present
-            .chain(gone.map(|(key, (object, _))| (key, object)))
-            .collect();
-        let behind = |key: &str| after.is_none_or(|after| key > after);
+        let deleted_since = with_prefix(&self.deleted, prefix)
+            .filter(|(_, (_, deleted_ms))| *deleted_ms > as_of_ms)
+            .map(|(key, (object, _))| (key, object));
+        let all: BTreeMap<_, _> = self.objects(prefix).chain(deleted_since).collect();
         all.into_iter()
-            .filter(|(key, _)| key.starts_with(prefix) && behind(key))
+            .filter(|(key, object)| object.written_ms <= as_of_ms && Some(key.as_str()) > after)
             .take(limit)
             .map(|(key, object)| ListedObject {
                 key: key.clone(),
@@ -141,20 +102,27 @@ impl Bucket {
         let Some(object) = self.objects.remove(key) else {
             return false;
         };
-        self.ghosts.insert(key.to_owned(), (object, now_ms));
+        self.deleted.insert(key.to_owned(), (object, now_ms));
         true
     }
 
     fn find(&self, action: &'static str, key: &str) -> Result<&Object, StoreError> {
-        let absent = || StoreError::new(StoreErrorKind::NotFound, action, key, "not there");
-        self.objects.get(key).ok_or_else(absent)
+        let missing = || StoreError::new(StoreErrorKind::NotFound, action, key, "no such object");
+        self.objects.get(key).ok_or_else(missing)
     }
 }
 
+fn with_prefix<'a, T>(
+    map: &'a BTreeMap<String, T>,
+    prefix: &'a str,
+) -> impl Iterator<Item = (&'a String, &'a T)> {
+    map.range(prefix.to_owned()..)
+        .take_while(move |(key, _)| key.starts_with(prefix))
+}
+
 fn meta(object: &Object) -> ObjectMeta {
-    let written_ms = object.written_ms + CLOCK_AHEAD_MS;
     ObjectMeta {
         size_bytes: object.bytes.len() as u64,
-        modified_ms: i64::try_from(written_ms).ok(),
+        modified_ms: i64::try_from(object.written_ms + START_WALL_MS).ok(),
     }
 }

@@ -39,7 +39,7 @@ impl QuietStore {
     pub fn keys(&self) -> Vec<String> {
         self.lock()
             .bucket
-            .objects()
+            .objects("")
             .map(|(key, _)| key.clone())
             .collect()
     }
@@ -105,7 +105,7 @@ impl Store for QuietStore {
         limit: usize,
     ) -> Result<Vec<ListedObject>, StoreError> {
         let state = self.lock();
-        Ok(state.bucket.list(prefix, after, limit, state.now_ms, 0))
+        Ok(state.bucket.list(prefix, after, limit, state.now_ms))
     }
 
     async fn delete(&self, key: &str) -> Result<(), StoreError> {

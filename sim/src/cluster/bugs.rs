@@ -1,4 +1,4 @@
-//! The replication, quorum and group bugs that can be planted.
+//! The bugs that can be planted.
 
 use headwater_log::planted::Bug;
 
@@ -39,4 +39,36 @@ pub const BUGS: &[(&str, Bug)] = &[
         "classic-generation-unwritten",
         Bug::ClassicGenerationUnwritten,
     ),
+    ("drop-before-head", Bug::DropBeforeHead),
+    ("skip-verify", Bug::SkipVerify),
+    ("skip-verify-manifest", Bug::SkipVerifyManifest),
+    ("head-of-any-epoch", Bug::HeadOfAnyEpoch),
+    ("head-of-any-parent", Bug::HeadOfAnyParent),
+    ("reuse-upload", Bug::ReuseUpload),
+    ("sweep-by-listing", Bug::SweepByListing),
+    ("sweep-forgets-replaced", Bug::SweepForgetsReplaced),
+    ("sweep-forgets-uploads", Bug::SweepForgetsUploads),
+    ("sweep-forgets-grace", Bug::SweepForgetsGrace),
+    ("sweep-at-once", Bug::SweepAtOnce),
+    ("owner-ignored", Bug::OwnerIgnored),
+    ("owner-of-any-epoch", Bug::OwnerOfAnyEpoch),
+    ("manifest-taken", Bug::ManifestTaken),
+    ("page-twice", Bug::PageTwice),
+    ("upload-from-start", Bug::UploadFromStart),
+    ("manifest-gap", Bug::ManifestGap),
+    ("rejected-leaves-gap", Bug::RejectedLeavesGap),
+    ("retain-counts-twice", Bug::RetainCountsTwice),
+    ("retain-counts-gone", Bug::RetainCountsGone),
+    ("read-skips-crc", Bug::ReadSkipsCrc),
+    ("upload-unsynced", Bug::UploadUnsynced),
+    ("start-not-durable", Bug::StartNotDurable),
+    ("fence-ignored", Bug::FenceIgnored),
+    ("frame-unsynced", Bug::FrameUnsynced),
+    ("checkpoint-unsynced", Bug::CheckpointUnsynced),
+    ("lease-ignored", Bug::LeaseIgnored),
+    ("sweep-held-up", Bug::SweepHeldUp),
+    ("sweep-forgets-abandoned", Bug::SweepForgetsAbandoned),
+    ("tier-start-ignored", Bug::TierStartIgnored),
+    ("retired-owner-is-foreign", Bug::RetiredOwnerIsForeign),
+    ("unknown-epoch-keeps-log", Bug::UnknownEpochKeepsLog),
 ];

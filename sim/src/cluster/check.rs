@@ -17,7 +17,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 pub use self::counts::Counts;
-use self::history::History;
+pub(super) use self::history::History;
 use self::liveness::Progress;
 use super::machine::MachineId;
 

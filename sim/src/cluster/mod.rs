@@ -20,6 +20,7 @@ mod simulation;
 mod stream;
 #[cfg(test)]
 mod tests;
+mod tier;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

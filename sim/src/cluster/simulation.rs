@@ -15,6 +15,7 @@ use super::network::{Envelope, Network};
 use super::process::{ProcessId, Timer};
 use super::scenario::Scenario;
 use super::stream::{Direction, StreamId, Streams};
+use super::tier::TierWorld;
 use crate::rng::Rng;
 use crate::trace::Trace;
 
@@ -74,6 +75,7 @@ pub(super) struct Simulation {
     pub(super) producers: Vec<Producer>,
     pub(super) consumers: Vec<Consumer>,
     pub(super) groups: Groups,
+    pub(super) tier: Option<TierWorld>,
     pub(super) check: Checker,
 }
 
@@ -97,6 +99,7 @@ impl Simulation {
             producers: Vec::new(),
             consumers: Vec::new(),
             groups: Groups::default(),
+            tier: TierWorld::for_seed(seed),
             check: Checker::default(),
         }
     }
@@ -117,6 +120,7 @@ impl Simulation {
         self.phase = Phase::Settling;
         self.end_faults();
         self.end_group_faults();
+        self.end_tier_faults();
         self.run_until(self.now_ms + SETTLE_MS);
         self.phase = Phase::Draining;
         while let Err(missing) = self.has_recovered() {
@@ -126,12 +130,18 @@ impl Simulation {
             self.run_until(self.now_ms + 1_000);
         }
         self.note(format_args!("the cluster has recovered"));
+        self.finish_tier();
     }
 
-    fn run_until(&mut self, end_ms: u64) {
-        while let Some(next) = self.queue.first_entry()
-            && next.key().0 <= end_ms
-        {
+    pub(super) fn run_until(&mut self, end_ms: u64) {
+        loop {
+            let next_ms = self.queue.keys().next().map_or(end_ms, |key| key.0);
+            if self.step_tier(next_ms.min(end_ms)) {
+                continue;
+            }
+            let Some(next) = self.queue.first_entry().filter(|it| it.key().0 <= end_ms) else {
+                break;
+            };
             let ((time_ms, ..), event) = next.remove_entry();
             self.set_time(time_ms);
             self.handle(event);
@@ -139,9 +149,12 @@ impl Simulation {
         self.set_time(end_ms);
     }
 
-    fn set_time(&mut self, now_ms: u64) {
+    pub(super) fn set_time(&mut self, now_ms: u64) {
         self.now_ms = now_ms;
         self.shared_now_ms.set(now_ms);
+        if let Some(tier) = &self.tier {
+            tier.advance_to(now_ms);
+        }
     }
 
     fn handle(&mut self, event: Event) {
@@ -163,6 +176,7 @@ impl Simulation {
                 self.create_missing_topic();
                 self.attach_clients();
                 self.check_liveness();
+                self.check_tier_ownership();
                 self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
             }
         }

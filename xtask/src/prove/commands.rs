@@ -60,8 +60,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
     };
     let exhaustive = |command: Command| with_env(command, EXHAUSTIVE_VARIABLE, "1");
     Ok(match proof {
-        Proof::TierSimulation => vec![simulator(seeds, &[])],
-        Proof::ClusterSimulation => vec![simulator(seeds, &["--cluster"])],
+        Proof::ClusterSimulation => vec![simulator(seeds)],
         Proof::Model => vec![
             cargo("test -p headwater-model --features search"),
             cargo("run -p headwater-model --features search"),
@@ -156,11 +155,9 @@ fn kafka_proofs(filters: &str) -> Vec<Command> {
     ]
 }
 
-fn simulator(seeds: u64, flags: &[&str]) -> Command {
+fn simulator(seeds: u64) -> Command {
     let mut command = cargo("run -p headwater-sim");
-    command
-        .args(["--", "--seeds", &seeds.to_string()])
-        .args(flags);
+    command.args(["--", "--seeds", &seeds.to_string()]);
     command
 }
 

@@ -25,9 +25,7 @@ const PACKAGING_SOURCES: &[&str] = &["xtask/src", "LICENSE"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Proof {
-    /// Simulates tiered storage.
-    TierSimulation,
-    /// Simulates clusters of three to five brokers.
+    /// Simulates whole clusters, half of them with a tier.
     ClusterSimulation,
     /// Visits every state of the quorum and of replication within fixed bounds.
     Model,
@@ -90,9 +88,7 @@ impl Proof {
     /// Returns the paths whose changes require running this proof.
     pub(super) fn inputs(self) -> Vec<&'static str> {
         match self {
-            Proof::TierSimulation | Proof::ClusterSimulation => {
-                [DETERMINISTIC_SOURCES, &["sim"]].concat()
-            }
+            Proof::ClusterSimulation => [DETERMINISTIC_SOURCES, &["sim"]].concat(),
             Proof::Model => vec!["broker/core", "broker/log", "sim/model"],
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],
             Proof::Instructions => vec!["broker/log", "proto/record"],

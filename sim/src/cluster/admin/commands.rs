@@ -121,6 +121,9 @@ impl Simulation {
     }
 
     pub(super) fn delete_topic_command(&self, id: TopicId) -> Command {
-        Command::DeleteTopic(DeleteTopic { id, tiered: false })
+        Command::DeleteTopic(DeleteTopic {
+            id,
+            tiered: self.tier.is_some(),
+        })
     }
 }

@@ -73,6 +73,9 @@ impl Simulation {
             segment_bytes: Some(*self.rng.choose(&[64 << 10, 256 << 10])),
             ..TopicConfig::default()
         };
+        if let Some(tier) = &self.tier {
+            tier.randomize(&mut config);
+        }
         for (key, value) in KAFKA_VALUES {
             if self.rng.below(8) == 0 {
                 config
@@ -119,6 +122,9 @@ impl Simulation {
                 let minimum = &mut update.config.min_in_sync_replicas;
                 *minimum = minimum.map(|it| it.min(factor as u32));
             }
+        }
+        if let Some(tier) = self.tier.as_ref().filter(|_| self.rng.below(4) == 0) {
+            tier.randomize(&mut update.config);
         }
         Some(Command::UpdateTopic(update))
     }

@@ -8,12 +8,14 @@ use clap::ValueEnum as _;
 use crate::cluster::admin::CommandKind;
 use crate::cluster::faults::Fault;
 use crate::cluster::groups::{GroupFault, RequestKind};
+use crate::cluster::tier::TierFault;
 
 /// Event counts of one or more runs.
 #[derive(Clone, Default, Debug)]
 pub struct Counts {
     pub simulated_ms: u64,
     faults: BTreeMap<Fault, u64>,
+    tier_faults: BTreeMap<TierFault, u64>,
     /// The numbers of proposed and of accepted commands.
     commands: BTreeMap<CommandKind, [u64; 2]>,
     group_faults: BTreeMap<GroupFault, u64>,
@@ -25,6 +27,10 @@ pub struct Counts {
 impl Counts {
     pub(in crate::cluster) fn count_fault(&mut self, fault: Fault) {
         *self.faults.entry(fault).or_default() += 1;
+    }
+
+    pub(in crate::cluster) fn count_tier_fault(&mut self, fault: TierFault) {
+        *self.tier_faults.entry(fault).or_default() += 1;
     }
 
     pub(in crate::cluster) fn count_command(&mut self, kind: CommandKind, is_accepted: bool) {
@@ -55,6 +61,7 @@ impl Counts {
         let commands = commands.filter(|kind| !self.commands.contains_key(kind));
         let faults = faults.map(|fault| format!("{fault:?}"));
         faults
+            .chain(absent(&self.tier_faults))
             .chain(commands.map(|kind| format!("{kind:?}")))
             .chain(absent(&self.group_faults))
             .chain(absent(&self.group_requests))
@@ -66,6 +73,9 @@ impl Counts {
         self.simulated_ms += other.simulated_ms;
         for (fault, count) in &other.faults {
             *self.faults.entry(*fault).or_default() += count;
+        }
+        for (fault, count) in &other.tier_faults {
+            *self.tier_faults.entry(*fault).or_default() += count;
         }
         for (kind, [proposed, accepted]) in &other.commands {
             let counts = self.commands.entry(*kind).or_default();
@@ -94,6 +104,11 @@ impl fmt::Display for Counts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{:>12}  faults", self.faults.values().sum::<u64>())?;
         for (fault, count) in &self.faults {
+            writeln!(f, "{count:>12}    {fault:?}")?;
+        }
+        let tier_faults: u64 = self.tier_faults.values().sum();
+        writeln!(f, "{tier_faults:>12}  faults of the tier")?;
+        for (fault, count) in &self.tier_faults {
             writeln!(f, "{count:>12}    {fault:?}")?;
         }
         let proposed: u64 = self.commands.values().map(|it| it[0]).sum();

@@ -13,7 +13,7 @@ use crate::cluster::process::ProcessId;
 
 #[derive(Default)]
 pub(in crate::cluster) struct History {
-    batches: BTreeMap<Offset, Batch>,
+    pub(in crate::cluster) batches: BTreeMap<Offset, Batch>,
     pub(in crate::cluster) end: Offset,
     offsets: BTreeMap<BatchId, Offset>,
     /// The next sequence of each idempotent producer.

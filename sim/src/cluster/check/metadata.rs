@@ -27,6 +27,7 @@ impl Simulation {
         }
         if image.revision() > self.check.image.revision() {
             let before = std::mem::replace(&mut self.check.image, image.clone());
+            self.observe_tier_metadata(&before);
             for (key, after) in image.all_partitions() {
                 self.observe_partition(key, before.partition(key), after);
             }

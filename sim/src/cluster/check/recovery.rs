@@ -52,7 +52,8 @@ impl Simulation {
                 ));
             }
         }
-        self.check_groups_recovered()
+        self.check_groups_recovered()?;
+        self.has_tier_recovered()
     }
 
     /// Checks that a machine holds exactly the committed records, or no log if it has no replica.

@@ -16,11 +16,18 @@ impl Simulation {
         let Some(state) = local.published() else {
             return;
         };
+        self.observe_tiered_replica(id, key, &state);
         let is_deleted = self.check.image.partition(key).is_none();
         if is_deleted || !self.check.history(key).covers(state.role_epoch) {
             return;
         }
         if let Some(epoch) = state.leading_epoch {
+            // After an unclean election, a leader may first reset its log to the tier's end.
+            let head = self.check.image.partition(key).and_then(|it| it.tier);
+            let is_behind_tier = head.is_some_and(|head| state.high_watermark < head.end);
+            if is_behind_tier && self.check.history(key).may_lose() {
+                return;
+            }
             self.check_new_leader(id, key, epoch, &state);
         } else if local.compared_end.get() == Offset::ZERO {
             self.note_unrecorded_loss(id, key, &state);

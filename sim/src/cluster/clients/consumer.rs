@@ -1,7 +1,7 @@
 //! Consumers, which read a partition from its start to the high watermark, from the current leader.
 
 use headwater_core::node::PublishedState;
-use headwater_log::PartitionKey;
+use headwater_log::{LogView, PartitionKey};
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 use super::Response;
@@ -88,12 +88,44 @@ impl Simulation {
             return;
         };
         let state = serving.replicas.state(request.key);
+        let is_cold = |view: &LogView| request.position.max(view.log_start()) < view.local_start();
+        if let Some(state) = &state
+            && let Some(epoch) = state.serving_epoch.filter(|_| is_cold(&state.view))
+        {
+            return self.fetch_cold(id, request, epoch, state);
+        }
         let response = FetchResponse {
             fetched: state.and_then(|state| self.read_local(id, &request, &state)),
             leader_hint: self.leader_hint(id, request.key),
             request,
         };
         self.respond_to_client(Response::Fetch(response));
+    }
+
+    fn fetch_cold(
+        &mut self,
+        id: MachineId,
+        request: FetchRequest,
+        epoch: LeaderEpoch,
+        state: &PublishedState,
+    ) {
+        let (log_start, high_watermark) = (state.view.log_start(), state.high_watermark);
+        let range = (request.position.max(log_start), high_watermark);
+        self.read_cold(id, request.key, range, move |simulation, slice| {
+            let batches = batches(slice.bytes).collect::<Result<_, _>>();
+            let batches = batches.expect("the tier has verified the batches");
+            let fetched = Some(Fetched {
+                epoch,
+                log_start,
+                high_watermark,
+                batches,
+            });
+            simulation.respond_to_client(Response::Fetch(FetchResponse {
+                request,
+                fetched,
+                leader_hint: None,
+            }));
+        });
     }
 
     fn read_local(

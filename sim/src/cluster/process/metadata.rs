@@ -15,6 +15,7 @@ use crate::cluster::admin::{AdminRequest, CommandKind};
 use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::Simulation;
+use crate::cluster::tier::CommitReply;
 
 const PROPOSE_TIMEOUT_MS: u64 = 5_000;
 const PROPOSE_BACKOFF_MS: u64 = 100;
@@ -31,6 +32,7 @@ pub(in crate::cluster) enum Caller {
     Reconciler,
     Isr,
     Monitor,
+    Tier(CommitReply),
     Admin(AdminRequest),
 }
 
@@ -305,6 +307,7 @@ impl Simulation {
             Caller::Reconciler => self.on_reconciler_command_decided(id),
             Caller::Isr => self.on_isr_decided(id),
             Caller::Monitor => self.on_monitor_command_decided(id),
+            Caller::Tier(reply) => drop(reply.send(result)),
             Caller::Admin(request) => self.on_admin_command_decided(id, request, result),
         }
     }

@@ -242,12 +242,13 @@ impl Simulation {
             journal_salt: self.rng.bits(),
             guard: GUARD_LIMITS,
         };
+        let tier = self.tier.as_ref().map(|it| &it.settings);
         let config = ReconcilerConfig {
             defaults: EffectiveConfig::default(),
             background_sync_ms: 2_000,
-            tier_shares_disk: None,
+            tier_shares_disk: tier.map(|it| it.shares_disk),
             index_interval_bytes: 512,
-            segment_bytes_divisor: 16,
+            segment_bytes_divisor: tier.map_or(16, |it| it.segment_bytes_divisor),
         };
         let replication = Replication::new(self.scenario.move_bytes_per_second);
         let opened = self.try_start(id, |process| {
@@ -289,6 +290,7 @@ impl Simulation {
             self.set_timer(id, 1, Timer::Tick(0));
             self.start_scrub(id);
             self.set_timer(id, 1, Timer::CoordinatorTick);
+            self.start_tier_driver(id);
         }
     }
 }

@@ -1,0 +1,195 @@
+//! Invariants of the tier's heads and objects: heads form a chain, their objects hold exactly the
+//! committed records, and no referenced object is deleted.
+
+mod history;
+mod reads;
+mod replicas;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::Partition;
+use headwater_log::{PartitionKey, crc32c};
+use headwater_tier::{Entry, Head, Manifest, decode_page, keys};
+use uuid::Uuid;
+
+pub(super) use self::history::History;
+pub(super) use self::reads::ReadRequest;
+use self::replicas::ReplicaFacts;
+use crate::bucket::Bucket;
+
+/// The ground truth about the store. All times are by the store's clock.
+#[derive(Default)]
+pub(super) struct TierCheck {
+    pub(super) cluster: Uuid,
+    /// Time for which the objects of a replaced head must stay.
+    pub(super) grace_ms: u64,
+    pub(super) partitions: BTreeMap<PartitionKey, TieredPartition>,
+    /// The time until which each object that a head has referenced must stay.
+    protected_until_ms: BTreeMap<String, u64>,
+    uploaded: BTreeSet<String>,
+    /// Objects of which a read was corrupted.
+    pub(super) corrupted_in_transit: BTreeSet<String>,
+    /// Objects that were damaged in the store.
+    pub(super) damaged: BTreeSet<String>,
+    /// Prefixes of which a listing was stale.
+    pub(super) stale_prefixes: BTreeSet<String>,
+    /// The time at which each topic was deleted.
+    pub(super) deleted_topics: BTreeMap<TopicId, u64>,
+    /// The time from which no head may be committed and no object deleted, after an adoption.
+    pub(super) fenced_from_ms: Option<u64>,
+}
+
+#[derive(Default)]
+pub(super) struct TieredPartition {
+    pub(super) head: Option<Head>,
+    pub(super) entries: Vec<Entry>,
+    /// The keys of the head's manifest, pages and segments.
+    pub(super) objects: BTreeSet<String>,
+    replicas: ReplicaFacts,
+}
+
+impl TierCheck {
+    pub(super) fn on_upload(&mut self, key: String) {
+        assert!(!self.uploaded.contains(&key), "{key} is uploaded twice");
+        self.uploaded.insert(key);
+    }
+
+    pub(super) fn on_deletion(&mut self, key: &str, now_ms: u64) {
+        let is_referenced = self.is_protected(key, now_ms);
+        assert!(!is_referenced, "{key} is deleted, but a head references it");
+        let is_allowed = !self.is_fenced(now_ms) || key.contains("/clock/");
+        assert!(is_allowed, "{key} is deleted after the adoption");
+    }
+
+    pub(super) fn on_topic_deleted(&mut self, topic: TopicId, now_ms: u64) {
+        let prefix = keys::topic_prefix(self.cluster, topic.0);
+        self.protected_until_ms
+            .retain(|key, _| !key.starts_with(&prefix));
+        self.partitions.retain(|key, _| key.topic != topic.0);
+        self.deleted_topics.insert(topic, now_ms);
+    }
+
+    fn is_protected(&self, key: &str, now_ms: u64) -> bool {
+        self.protected_until_ms.get(key) > Some(&now_ms)
+    }
+
+    fn is_fenced(&self, now_ms: u64) -> bool {
+        self.fenced_from_ms.is_some_and(|from_ms| now_ms > from_ms)
+    }
+
+    /// Checks a head that has replaced the one in `before`.
+    pub(super) fn on_head(
+        &mut self,
+        bucket: &Bucket,
+        history: History<'_>,
+        (key, before): (PartitionKey, &Partition),
+        head: Head,
+        now_ms: u64,
+    ) {
+        assert!(
+            !self.is_fenced(now_ms),
+            "{head:?} is committed after the adoption"
+        );
+        let epoch = before.leader_epoch;
+        assert!(
+            head.leader_epoch >= epoch,
+            "{head:?} is committed in {epoch:?}"
+        );
+        let (manifest, entries, objects) = read_head(bucket, self.cluster, key, head);
+        let parent = before.tier;
+        let extends = |old: Head| old.start <= head.start && old.end <= head.end;
+        assert!(
+            manifest.parent == parent.map(|parent| parent.number) && parent.is_none_or(extends),
+            "{head:?} with parent {:?} replaces {parent:?}",
+            manifest.parent
+        );
+        let partition = self.partitions.entry(key).or_default();
+        partition.replicas.check_head(head);
+        let verified_end = parent.map_or(head.start, |parent| parent.end.max(head.start));
+        for batch in history.between(verified_end, head.end) {
+            let (offset, epoch) = (batch.header().base_offset, batch.header().leader_epoch);
+            let listed = manifest.epochs.at(offset.max(head.start));
+            assert_eq!(listed, Some(epoch), "the epoch of {offset} in {head:?}");
+        }
+        for entry in entries
+            .iter()
+            .filter(|entry| !partition.entries.contains(entry))
+        {
+            check_segment(bucket, history, key, entry);
+        }
+        for object in std::mem::take(&mut partition.objects) {
+            self.protected_until_ms
+                .insert(object, now_ms + self.grace_ms);
+        }
+        let protected = objects.iter().map(|object| (object.clone(), u64::MAX));
+        self.protected_until_ms.extend(protected);
+        (partition.head, partition.entries, partition.objects) = (Some(head), entries, objects);
+    }
+}
+
+/// Reads a head's manifest and pages without faults, and checks that its entries are contiguous.
+/// Also returns the keys of all its objects.
+fn read_head(
+    bucket: &Bucket,
+    cluster: Uuid,
+    key: PartitionKey,
+    head: Head,
+) -> (Manifest, Vec<Entry>, BTreeSet<String>) {
+    let mut objects = BTreeSet::new();
+    let mut read = |object: String| {
+        let stored = bucket.get(&object);
+        let stored = stored.unwrap_or_else(|| panic!("{head:?} references the missing {object}"));
+        assert!(
+            objects.insert(object),
+            "{head:?} references an object twice"
+        );
+        &stored.bytes
+    };
+    let manifest = Manifest::decode(read(keys::manifest(cluster, key, head.number)));
+    let manifest = manifest.unwrap_or_else(|error| panic!("the manifest of {head:?} {error}"));
+    assert_eq!(
+        (manifest.key, manifest.head()),
+        (key, head),
+        "the head's manifest"
+    );
+    let mut entries = Vec::new();
+    for page in &manifest.pages {
+        let page = decode_page(read(page.object_key(key)), page);
+        entries.extend(page.unwrap_or_else(|error| panic!("a page of {head:?} {error}")));
+    }
+    entries.extend(&manifest.entries);
+    // A page may begin below the start.
+    entries.retain(|entry| entry.end > head.start);
+    let mut end = head.start;
+    for entry in &entries {
+        read(entry.object_key(key));
+        assert_eq!(
+            entry.start.max(head.start),
+            end,
+            "{head:?} has a gap or an overlap"
+        );
+        end = entry.end;
+    }
+    assert_eq!(end, head.end, "the last entry of {head:?}");
+    (manifest, entries, objects)
+}
+
+/// Checks that an object is intact and holds exactly the committed records.
+pub(super) fn check_segment(
+    bucket: &Bucket,
+    history: History<'_>,
+    key: PartitionKey,
+    entry: &Entry,
+) {
+    let object = entry.object_key(key);
+    let bytes = &bucket.get(&object).expect("a head's objects exist").bytes;
+    let checksummed = entry.segment_bytes as usize + entry.footer_bytes as usize;
+    assert!(
+        bytes.len() as u64 == entry.object_bytes() && crc32c(&bytes[..checksummed]) == entry.crc,
+        "a head references the damaged {object}"
+    );
+    let records = bytes.slice(..entry.segment_bytes as usize);
+    let end = history.check_batches(records, entry.base_offset, &object);
+    assert_eq!(end, entry.end, "the end of {object}");
+}

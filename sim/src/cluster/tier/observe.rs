@@ -1,0 +1,121 @@
+//! Passes changes of the metadata and the replicas to the tier's checks.
+
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::{EffectiveConfig, Image};
+use headwater_core::node::PublishedState;
+use headwater_core::replica::{Input, TierView};
+use headwater_log::PartitionKey;
+use headwater_record::{LeaderEpoch, Offset};
+use headwater_tier::Retention;
+
+use super::TierWorld;
+use super::check::History;
+use crate::cluster::machine::MachineId;
+use crate::cluster::process::ProcessId;
+use crate::cluster::simulation::Simulation;
+
+impl Simulation {
+    pub(super) fn tier_and_history(&mut self, key: PartitionKey) -> (&mut TierWorld, History<'_>) {
+        let history = History::of(self.check.history(key));
+        (self.tier.as_mut().expect("the run has a tier"), history)
+    }
+
+    /// Checks the heads in which the newest image differs from `before`.
+    pub(in crate::cluster) fn observe_tier_metadata(&mut self, before: &Image) {
+        let (image, now_ms) = (self.check.image.clone(), self.store_now_ms());
+        let (Some(world), Some(cluster)) = (&mut self.tier, image.cluster()) else {
+            return;
+        };
+        world.check.cluster = cluster.id.0;
+        for topic in before
+            .topics()
+            .filter(|it| image.topic_by_id(it.id).is_none())
+        {
+            world.check.on_topic_deleted(topic.id, now_ms);
+        }
+        for (key, after) in image.all_partitions() {
+            let config = topic_config(&image, key).expect("the topic exists");
+            let (ms, bytes) = config.retention_limits();
+            let (world, history) = self.tier_and_history(key);
+            world.check.on_settings(key, Retention { ms, bytes });
+            if let Some(before) = before.partition(key).filter(|it| it.tier != after.tier) {
+                let head = after.tier.expect("a head is never removed");
+                world
+                    .check
+                    .on_head(&world.bucket, history, (key, before), head, now_ms);
+                self.check.counts.count("tier heads");
+            }
+            // Without tiering, the replicas apply retention themselves.
+            if !config.tiering
+                && config.retention_limits() != EffectiveConfig::default().retention_limits()
+            {
+                self.check.history(key).deletable_end = Offset::MAX;
+            }
+        }
+    }
+
+    pub(in crate::cluster) fn observe_tiered_replica(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        state: &PublishedState,
+    ) {
+        let (Some(world), Some(partition)) = (&mut self.tier, self.check.image.partition(key))
+        else {
+            return;
+        };
+        let wall_ms = self.machines[id.0].clock.wall_ms();
+        world.check.on_replica((id, key), partition, state, wall_ms);
+    }
+
+    /// Returns the view with which the driver of a running process plans.
+    pub(super) fn view_for_tier(
+        &mut self,
+        process: ProcessId,
+        key: PartitionKey,
+    ) -> Option<TierView> {
+        let machine = &self.machines[process.machine.0];
+        let replica = machine
+            .process
+            .as_ref()?
+            .serving
+            .as_ref()?
+            .replicas
+            .replica(key)?;
+        let check = &mut self.tier.as_mut()?.check;
+        check.on_view(key, replica, machine.clock.wall_ms());
+        Some(replica.tier_view())
+    }
+
+    pub(super) fn apply_tier_retention(
+        &mut self,
+        process: ProcessId,
+        key: PartitionKey,
+        start: Offset,
+    ) {
+        let (id, exists) = (process.machine, self.check.image.partition(key).is_some());
+        if self.replica_of(process, key).is_none() {
+            return;
+        }
+        let history = self.check.history(key);
+        history.deletable_end = history.deletable_end.max(start);
+        // A loss may have removed records that retention has counted.
+        if exists && history.covers(LeaderEpoch::default()) {
+            let wall_ms = self.machine(id).clock.wall_ms();
+            let (world, history) = self.tier_and_history(key);
+            world.check.on_retention(history, key, start, wall_ms);
+        }
+        self.check.counts.count("deletions by retention");
+        let replicas = &mut self.serving(id).expect("the replica is open").replicas;
+        replicas
+            .shard(key)
+            .push_input(key, Input::ApplyRetention { start });
+        self.flush(id);
+        self.trigger_fault(50);
+    }
+}
+
+pub(super) fn topic_config(image: &Image, key: PartitionKey) -> Option<EffectiveConfig> {
+    let topic = image.topic_by_id(TopicId(key.topic))?;
+    Some(image.effective_config(topic, &EffectiveConfig::default()))
+}

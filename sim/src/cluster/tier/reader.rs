@@ -1,0 +1,105 @@
+//! Reads and timestamp lookups in the tier.
+
+use std::sync::Arc;
+
+use headwater_log::{PartitionKey, ReadSlice};
+use headwater_record::Offset;
+use headwater_tier::Tier;
+
+use super::check::ReadRequest;
+use crate::cluster::clock::WALL_MS;
+use crate::cluster::machine::MachineId;
+use crate::cluster::process::ProcessId;
+use crate::cluster::simulation::Simulation;
+
+/// A client of the tier: a broker process, or an operator's command.
+pub(super) type Reader = (Option<ProcessId>, Arc<Tier>);
+
+impl Simulation {
+    /// Reads records below `limit` with the broker's current head. `respond` is not called if the
+    /// read fails.
+    pub(in crate::cluster) fn read_cold(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        (from, limit): (Offset, Offset),
+        respond: impl FnOnce(&mut Simulation, ReadSlice) + Send + 'static,
+    ) -> Option<()> {
+        let head = self.metadata(id)?.image.partition(key)?.tier?;
+        let reader = self
+            .reader(id)
+            .filter(|_| (head.start..head.end).contains(&from))?;
+        self.spawn_read(reader, ReadRequest { key, head, from }, limit, respond);
+        Some(())
+    }
+
+    fn reader(&mut self, id: MachineId) -> Option<Reader> {
+        let process = self.process(id)?.id;
+        let tier = self.tier_world().processes.get(&process)?.tier.clone();
+        Some((Some(process), tier))
+    }
+
+    pub(super) fn spawn_read(
+        &mut self,
+        (process, tier): Reader,
+        request: ReadRequest,
+        limit: Offset,
+        respond: impl FnOnce(&mut Simulation, ReadSlice) + Send + 'static,
+    ) {
+        let ReadRequest { key, head, from } = request;
+        let runtime = self.tier_world().runtime.clone();
+        let bytes_max = runtime.within(1, 8_000) as usize;
+        self.spawn_tier_task(process, async move {
+            let result = tier
+                .read(key, head.number, from, limit.min(head.end), bytes_max)
+                .await;
+            runtime.after(0, move |simulation| {
+                let now_ms = simulation.store_now_ms();
+                let (world, history) = simulation.tier_and_history(key);
+                world.check.on_read(history, request, &result, now_ms);
+                if let Ok(slice) = result {
+                    simulation.check.counts.count("reads from the tier");
+                    respond(simulation, slice);
+                }
+            });
+        });
+    }
+
+    /// Reads at a random offset, or looks up a random time. Consumers rarely lag enough for that.
+    pub(super) fn start_cold_reader(&mut self) {
+        let runtime = self.tier_world().runtime.clone();
+        runtime.after(runtime.within(100, 1_000), Simulation::start_cold_reader);
+        let keys = self.check.user_partitions();
+        if !keys.is_empty() {
+            self.read_randomly(runtime.random(|rng| *rng.choose(&keys)));
+        }
+    }
+
+    fn read_randomly(&mut self, key: PartitionKey) -> Option<()> {
+        let id = self.machine_of(self.check.image.partition(key)?.leader?)?;
+        let head = self.metadata(id)?.image.partition(key)?.tier;
+        let head = head.filter(|head| head.start < head.end)?;
+        let (reader, runtime) = (self.reader(id)?, self.tier_world().runtime.clone());
+        let from = Offset::new(runtime.within(head.start.get(), head.end.get() - 1));
+        let request = ReadRequest { key, head, from };
+        if runtime.within(0, 4) > 0 {
+            self.spawn_read(reader, request, head.end, |_, _| {});
+            return Some(());
+        }
+        let timestamp_ms = WALL_MS.saturating_add_unsigned(runtime.within(0, self.now_ms));
+        let (process, tier) = reader;
+        self.spawn_tier_task(process, async move {
+            let result = tier
+                .find_time(key, head.number, from, timestamp_ms, 1 << 20)
+                .await;
+            runtime.after(0, move |simulation| {
+                let now_ms = simulation.store_now_ms();
+                let (world, history) = simulation.tier_and_history(key);
+                world
+                    .check
+                    .on_lookup(history, (request, timestamp_ms), &result, now_ms);
+            });
+        });
+        Some(())
+    }
+}
