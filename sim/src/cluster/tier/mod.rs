@@ -132,7 +132,7 @@ impl Simulation {
     }
 
     fn inject_store_outage(&mut self) {
-        let (now_ms, duration_ms_max) = (self.now_ms, self.scenario.fault_duration_ms_max);
+        let (now_ms, duration_ms_max) = (self.now_ms, self.scenario.fault_duration_ms.1);
         let runtime = &self.tier_world().runtime;
         if runtime.injects(TierFault::StoreOutage) {
             let until_ms = now_ms + runtime.within(100, duration_ms_max);

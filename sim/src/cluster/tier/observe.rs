@@ -111,7 +111,7 @@ impl Simulation {
             .shard(key)
             .push_input(key, Input::ApplyRetention { start });
         self.flush(id);
-        self.trigger_fault(50);
+        self.trigger_fault(50, Vec::from_iter(self.machine(id).broker).as_slice());
     }
 }
 
