@@ -3,6 +3,7 @@
 mod generations;
 mod offsets;
 mod ownership;
+mod rewrite;
 
 use std::collections::BTreeMap;
 
@@ -19,6 +20,7 @@ use self::offsets::OffsetCheck;
 pub(super) use self::offsets::{number_of, numbered, numbered_for_kafka};
 use self::ownership::OwnershipCheck;
 pub(super) use self::ownership::Reader;
+pub(super) use self::rewrite::check_log_start;
 
 /// Allowance for ticks and drifting clocks when a silent member must have expired.
 const EXPIRY_SLACK_MS: u64 = 3_000;
@@ -107,6 +109,9 @@ impl GroupCheck {
                 let session = (caller.member.clone(), caller.join_epoch);
                 self.ownership.check_accepted(&session, exchange.arrived);
             }
+            (Request::Join(join), Ok(Response::Joined { join_epoch, .. })) => {
+                self.ownership.on_joined(&join.member, *join_epoch, now);
+            }
             (_, Ok(Response::Offsets(offsets))) => {
                 for (partition, progress) in offsets.iter().filter(|it| exists(&it.0)) {
                     let committed = match progress {
@@ -123,7 +128,7 @@ impl GroupCheck {
     }
 
     /// Checks a group in the response to a describe or list request. The coordinator has been able
-    /// to expire members during `available_ms`, which ends now.
+    /// to expire members during `available_ms`, which ends at the request's arrival.
     pub(super) fn on_description(
         &self,
         group: &GroupDescription,

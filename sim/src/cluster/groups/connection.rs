@@ -38,6 +38,7 @@ pub(in crate::cluster) struct Call {
     pub(super) query: Query,
     sent: Sequence,
     arrived: Sequence,
+    arrived_ms: u64,
 }
 
 impl Simulation {
@@ -102,6 +103,7 @@ impl Simulation {
             query,
             sent,
             arrived: sent,
+            arrived_ms: self.now_ms,
         })
     }
 
@@ -115,6 +117,7 @@ impl Simulation {
             }
         }
         let group = &mut self.groups.groups[call.group];
+        call.arrived_ms = self.now_ms;
         call.arrived = match &call.query {
             Query::Group(request) => group.check.on_arrival(request, self.now_ms),
             Query::List => group.check.next_sequence(),
@@ -166,7 +169,8 @@ impl Simulation {
             _ => None,
         };
         if let Some(description) = description {
-            let available_ms = available_since_ms..self.now_ms;
+            // The response may have waited for a commit, so it can be as old as its request.
+            let available_ms = available_since_ms..call.arrived_ms;
             group
                 .check
                 .on_description(description, call.arrived, topology, available_ms);

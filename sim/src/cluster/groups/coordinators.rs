@@ -14,6 +14,7 @@ use headwater_core::metadata::{Command, CreateGroupsTopic, Image};
 use headwater_core::node::PublishedState;
 use headwater_core::replica::{self, StepContext, Ticket};
 
+use super::check::check_log_start;
 use super::connection::{Call, Query};
 use super::{GroupEvent, GroupFault, MemberRef};
 use crate::cluster::machine::MachineId;
@@ -256,6 +257,7 @@ impl Simulation {
                     }
                     coordinators.push(partition, DriverInput::Loaded(replay, topology.clone()));
                     self.note(format_args!("{broker} loads the groups of {partition:?}"));
+                    self.inject_group_outage(partition);
                     self.wake_coordinator(broker, partition);
                 }
                 DriverOutput::Append(append) => {
@@ -275,7 +277,10 @@ impl Simulation {
                     let shard = serving.replicas.shard(key());
                     shard.delete_records(key(), Some(start), Reply::GroupLogStart);
                     self.flush(broker);
-                    // A replay from the new start shows whether the rewrite was complete.
+                    if self.rng.per_mille(200) {
+                        let state = state.as_ref().expect("the replica serves");
+                        check_log_start(state, start, &context.step);
+                    }
                     if self.has_group_fault(GroupFault::CoordinatorCrash, 8) {
                         let delay_ms = self.rng.below(20);
                         self.after_group_event(delay_ms, GroupEvent::Crash(broker));

@@ -1,10 +1,14 @@
 //! Faults of group members and of their connections.
 
 use clap::ValueEnum;
+use headwater_core::ids::PartitionIdx;
 
 use super::GroupEvent;
 use crate::cluster::simulation::Simulation;
 use crate::rng::Rng;
+
+/// Long enough for every member to expire.
+const OUTAGE_MS: u64 = 18_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, ValueEnum)]
 pub(in crate::cluster) enum GroupFault {
@@ -17,6 +21,8 @@ pub(in crate::cluster) enum GroupFault {
     /// All members crash, which lets the operator edit the group.
     GroupCrash,
     GroupRestart,
+    /// All members crash as a new coordinator loads, and the group gets no request for a while.
+    GroupOutage,
     /// A coordinator's broker is killed as the start of its log advances.
     CoordinatorCrash,
 }
@@ -52,7 +58,8 @@ impl Simulation {
         let delay_ms = self.rng.within(100, 1_500);
         self.after_group_event(delay_ms, GroupEvent::Fault);
         let group = self.rng.below(self.groups.groups.len() as u64) as usize;
-        let Some(member) = self.any_group_member(group) else {
+        let is_down = self.now_ms < self.groups.groups[group].outage_until_ms;
+        let Some(member) = self.any_group_member(group).filter(|_| !is_down) else {
             return;
         };
         if self.has_group_fault(GroupFault::MemberCrash, 120) {
@@ -77,11 +84,28 @@ impl Simulation {
         }
     }
 
+    pub(super) fn inject_group_outage(&mut self, partition: PartitionIdx) {
+        for index in 0..self.groups.groups.len() {
+            let group = &self.groups.groups[index];
+            let has_members = group.summary.as_ref().is_some_and(|it| it.member_count > 0);
+            if has_members
+                && group.partition() == partition
+                && self.has_group_fault(GroupFault::GroupOutage, 150)
+            {
+                self.groups.groups[index].outage_until_ms = self.now_ms + OUTAGE_MS;
+                for member in self.groups.members(index) {
+                    self.stop_member(member, false);
+                }
+            }
+        }
+    }
+
     /// Stops the faults of members, and leaves each group at least one.
     pub(in crate::cluster) fn end_group_faults(&mut self) {
         self.groups.is_calm = true;
         self.groups.enabled_faults.clear();
         for group in 0..self.groups.groups.len() {
+            self.groups.groups[group].outage_until_ms = 0;
             for member in self.groups.members(group) {
                 self.groups.consumer_mut(member).paused_until_ms = 0;
             }

@@ -5,6 +5,7 @@
 //!
 //! - a partition has one owner, and a generation one leader and one assignment;
 //! - an acknowledged commit is never lost, and members never move an offset back;
+//! - a coordinator deletes only records that it has rewritten and committed;
 //! - no record is skipped, also in partitions that were added later;
 //! - a silent member expires while its coordinator is available, whatever else has failed;
 //! - offsets can be committed while enough replicas of their log are connected.
@@ -72,6 +73,8 @@ struct Group {
     consumers: Vec<Consumer>,
     /// Whether the operator resets and deletes offsets, which hides skipped records.
     allows_edits: bool,
+    /// Until this time no member runs, and the operator only lists the group.
+    outage_until_ms: u64,
     /// From the last description.
     summary: Option<GroupSummary>,
     check: GroupCheck,
@@ -193,6 +196,7 @@ impl Simulation {
             topics,
             allows_edits: consumers.is_empty() || self.rng.per_mille(250),
             consumers,
+            outage_until_ms: 0,
             summary: None,
             check: GroupCheck::default(),
         });
@@ -217,6 +221,7 @@ impl Simulation {
             .rng
             .below(RequestKind::value_variants().len() as u64 + 4) as usize
         {
+            _ if self.now_ms < self.groups.groups[group].outage_until_ms => Some(RequestKind::List),
             index if !self.groups.is_calm => RequestKind::value_variants().get(index).copied(),
             _ => None,
         };

@@ -24,9 +24,11 @@ pub(in super::super) struct Reader {
 #[derive(Debug, Default)]
 pub(super) struct OwnershipCheck {
     readers: BTreeMap<PartitionKey, Vec<Reader>>,
-    /// Sessions that lost a partition without releasing it, with the time from which their requests
-    /// must be rejected.
+    /// Sessions that were replaced, or lost a partition without releasing it, with the time from
+    /// which their requests must be rejected.
     fenced: BTreeMap<(MemberId, GroupEpoch), Sequence>,
+    /// The epoch of each member's last join.
+    joins: BTreeMap<MemberId, GroupEpoch>,
 }
 
 impl OwnershipCheck {
@@ -56,11 +58,22 @@ impl OwnershipCheck {
         }
     }
 
+    /// Records a join, which fences the member's previous session.
+    pub(super) fn on_joined(&mut self, member: &MemberId, epoch: GroupEpoch, now: Sequence) {
+        if let Some(previous) = self
+            .joins
+            .insert(member.clone(), epoch)
+            .filter(|it| *it < epoch)
+        {
+            self.fenced.entry((member.clone(), previous)).or_insert(now);
+        }
+    }
+
     /// Checks a session whose request reached the broker at `arrived` and succeeded.
     pub(super) fn check_accepted(&self, session: &(MemberId, GroupEpoch), arrived: Sequence) {
         assert!(
             self.fenced.get(session).is_none_or(|&it| it > arrived),
-            "{session:?} is still in its group, although another member reads its partitions"
+            "{session:?} is accepted, although it was replaced or another member reads its partitions"
         );
     }
 }

@@ -1,0 +1,62 @@
+//! The start of a coordinator's log advances only past records that committed ones repeat.
+
+use std::sync::Arc;
+
+use headwater_core::group::{
+    Coordinator, GroupConfig, GroupDescription, Input, Output, Replay, Response,
+};
+use headwater_core::node::PublishedState;
+use headwater_core::replica::{StepContext, Ticket};
+use headwater_record::{Offset, batches};
+
+/// Checks that the committed records from `start` on hold the same groups as all committed records.
+/// Otherwise a failover right after the deletion would lose state.
+pub(in super::super) fn check_log_start(
+    state: &PublishedState,
+    start: Offset,
+    context: &StepContext,
+) {
+    let current = state.view.log_start();
+    if current < start
+        && let Some(before) = committed_groups(state, current, context)
+        && let Some(after) = committed_groups(state, start, context)
+    {
+        assert!(
+            before == after,
+            "a log start of {start} turns the committed groups {before:?} into {after:?}"
+        );
+    }
+}
+
+/// Returns `None` if the log is damaged.
+fn committed_groups(
+    state: &PublishedState,
+    start: Offset,
+    context: &StepContext,
+) -> Option<Vec<GroupDescription>> {
+    let (mut replay, end) = (Replay::new(start), state.high_watermark);
+    while replay.end() < end {
+        for batch in batches(state.view.read(replay.end(), end, 1 << 20).ok()?.bytes) {
+            let batch = batch.expect("the log has verified the batch");
+            replay.apply(&batch).expect("a coordinator wrote the batch");
+        }
+    }
+    let committed = Input::Committed(replay.end());
+    let list = Input::List {
+        ticket: Ticket(0),
+        namespace: None,
+        after: None,
+        max: usize::MAX,
+    };
+    let context = StepContext {
+        lease_expired: false,
+        ..*context
+    };
+    let mut coordinator =
+        Coordinator::new(GroupConfig::default(), replay, Arc::default(), &context);
+    let mut outputs = coordinator.step(&context, [committed, list]).into_iter();
+    outputs.find_map(|output| match output {
+        Output::Response(_, Ok(Response::Groups(groups))) => Some(groups),
+        _ => None,
+    })
+}
