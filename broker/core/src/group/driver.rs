@@ -110,12 +110,12 @@ impl Driver {
     }
 
     fn enqueue(&mut self, input: Input, now_ms: u64, outputs: &mut Vec<DriverOutput>) {
-        match (&input, ticket_of(&input)) {
-            (_, Some(ticket)) if self.is_stopping => outputs.push(reject(ticket)),
-            (Input::Cancelled(ticket), _) if !self.is_active() => self
-                .queued
-                .retain(|(_, queued)| ticket_of(queued) != Some(*ticket)),
-            (_, None) if !self.is_active() => {}
+        if let Input::Cancelled(ticket) = input {
+            self.queued.retain(|it| ticket_of(&it.1) != Some(ticket));
+        }
+        match ticket_of(&input) {
+            Some(ticket) if self.is_stopping => outputs.push(reject(ticket)),
+            None if !self.is_active() => {}
             _ => self.queued.push_back((now_ms + COORDINATOR_WAIT_MS, input)),
         }
     }

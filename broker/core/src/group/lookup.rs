@@ -31,7 +31,7 @@ pub enum Lookup {
 /// use, because older broker versions cannot read it.
 pub fn look_up(image: &Image, group: &GroupKey, request: &Request) -> Lookup {
     let creates_topic = image.groups_topic().is_none();
-    if creates_topic && let Some(response) = response_without_topic(group, request) {
+    if creates_topic && let Some(response) = response_without_topic(image, group, request) {
         return Lookup::Respond(response);
     }
     let kafka_level = needs_kafka_level(group, request).then_some(KAFKA_LEVEL);
@@ -59,11 +59,15 @@ pub fn led_epoch(image: &Image, broker: BrokerId, partition: PartitionIdx) -> Op
 }
 
 fn response_without_topic(
+    image: &Image,
     group: &GroupKey,
     request: &Request,
 ) -> Option<Result<Response, Rejection>> {
     match request {
         Request::Join(_) | Request::Commit { .. } | Request::Classic(_) => None,
+        // In a cluster the image may be stale, and a consumer that wrongly finds no offset skips or
+        // repeats records. The command that creates the topic also brings the image up to date.
+        Request::FetchOffsets { .. } if image.brokers().nth(1).is_some() => None,
         Request::FetchOffsets { partitions } => {
             let partitions = partitions.iter().flatten();
             let no_offsets = partitions.map(|&partition| (partition, Progress::NoOffset));
@@ -90,5 +94,21 @@ fn needs_kafka_level(group: &GroupKey, request: &Request) -> bool {
             group.name().is_empty() || offsets.iter().any(|(_, it)| it.sentinel.is_some())
         }
         _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::group::testing::key;
+    use crate::metadata::testing::cluster;
+
+    #[test]
+    fn only_a_single_broker_concludes_from_its_image_that_no_offset_is_committed() {
+        let (group, fetch) = (key("billing"), Request::FetchOffsets { partitions: None });
+        let no_offsets = Lookup::Respond(Ok(Response::Offsets(Vec::new())));
+        assert_eq!(look_up(&cluster(1), &group, &fetch), no_offsets);
+        let lookup = look_up(&cluster(2), &group, &fetch);
+        assert!(matches!(lookup, Lookup::Coordinator(route) if route.creates_topic));
     }
 }

@@ -169,3 +169,12 @@ fn a_stopping_coordinator_completes_its_appends() {
     assert_eq!(fixture.step([DriverInput::Appended(Ok(()))]), ["accept 1"]);
     assert!(fixture.driver.is_idle());
 }
+
+#[test]
+fn a_cancelled_request_does_not_reach_the_next_coordinator() {
+    let mut fixture = Fixture::committing();
+    fixture.lead(2, 0);
+    let cancel = DriverInput::Coordinator(Input::Cancelled(Ticket(2)));
+    assert_eq!(fixture.step([commit(2), cancel]), ["reject 1"]);
+    assert_eq!(fixture.driver.capacity(), QUEUED_REQUESTS_MAX);
+}
