@@ -277,10 +277,8 @@ impl Simulation {
                     let shard = serving.replicas.shard(key());
                     shard.delete_records(key(), Some(start), Reply::GroupLogStart);
                     self.flush(broker);
-                    if self.rng.per_mille(200) {
-                        let state = state.as_ref().expect("the replica serves");
-                        check_log_start(state, start, &context.step);
-                    }
+                    let state = state.as_ref().expect("the replica serves");
+                    check_log_start(state, start, &context.step);
                     if self.has_group_fault(GroupFault::CoordinatorCrash, 8) {
                         let delay_ms = self.rng.below(20);
                         self.after_group_event(delay_ms, GroupEvent::Crash(broker));
