@@ -110,6 +110,14 @@ pub enum Bug {
     RetiredOwnerIsForeign,
     /// Requests also keep a broker unfenced, although they do not show that it can receive.
     AnyMessageRenewsSession,
+    /// An address that a broker once reported overrides its later registrations.
+    ReportedAddressKept,
+    /// A broker accepts a stream that is meant for the previous owner of its address.
+    RecipientUnchecked,
+    /// A forwarded batch whose stream broke is reported as not stored.
+    ForwardedOutcomeAssumed,
+    /// Forwarded batches share a connection with the followers' fetches.
+    ConnectionShared,
     /// Quorum votes are not persisted.
     VoteUnwritten,
     /// A voter stops campaigning as soon as its log has the entry that removes it.

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::Image;
 use headwater_core::peer::{AddressBook, TrafficClass};
+use headwater_core::quorum;
 use headwater_proto::internal::v1::GetBrokerRequest;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use parking_lot::Mutex;
@@ -30,6 +31,9 @@ pub type ImageSource = Arc<dyn Fn() -> Arc<Image> + Send + Sync>;
 /// Carries the sender's cluster id in every request between brokers.
 pub(crate) const CLUSTER_HEADER: &str = "headwater-cluster";
 
+/// Carries the id of the broker that a request is meant for, if the sender knows it.
+pub(crate) const RECIPIENT_HEADER: &str = "headwater-recipient";
+
 /// A connection to another broker. It connects on the first call and reconnects after a failure.
 /// Its calls carry the cluster secret.
 pub type PeerChannel = InterceptedService<Channel, AuthInterceptor>;
@@ -39,7 +43,7 @@ pub struct Peers {
     secret: Arc<Secret>,
     /// The sum of the receive windows for fetch responses from all leaders.
     follower_windows_bytes: u64,
-    channels: Mutex<HashMap<(String, TrafficClass), PeerChannel>>,
+    channels: Mutex<HashMap<(String, TrafficClass), Channel>>,
     cluster_id: Arc<OnceLock<ClusterId>>,
     addresses: Mutex<AddressBook>,
 }
@@ -77,7 +81,8 @@ impl Peers {
             }
             _ => HTTP2_STREAM_WINDOW_BYTES,
         };
-        self.connect(&address, traffic, window_bytes)
+        let channel = self.connect(&address, traffic, window_bytes)?;
+        Some(self.authenticate(channel, Some(broker)))
     }
 
     /// Returns this broker's cluster id, or `None` until it has formed or joined a cluster.
@@ -115,23 +120,24 @@ impl Peers {
         self.addresses.lock().record(image, broker, address);
     }
 
-    /// Returns the connection to `host:port`, or `None` if the address is invalid.
-    pub fn channel_to_address(&self, address: &str) -> Option<PeerChannel> {
-        self.connect(address, TrafficClass::Quorum, HTTP2_STREAM_WINDOW_BYTES)
+    /// See [`AddressBook::expire`].
+    pub(crate) fn expire_addresses(&self, quorum: &quorum::Status, now_ms: u64) {
+        self.addresses.lock().expire(quorum, now_ms);
     }
 
-    fn connect(
-        &self,
-        address: &str,
-        traffic: TrafficClass,
-        window_bytes: u32,
-    ) -> Option<PeerChannel> {
+    /// Returns the connection to `host:port`, or `None` if the address is invalid.
+    pub fn channel_to_address(&self, address: &str) -> Option<PeerChannel> {
+        let channel = self.connect(address, TrafficClass::Quorum, HTTP2_STREAM_WINDOW_BYTES)?;
+        Some(self.authenticate(channel, None))
+    }
+
+    fn connect(&self, address: &str, traffic: TrafficClass, window_bytes: u32) -> Option<Channel> {
         let key = (address.to_owned(), traffic);
         let mut channels = self.channels.lock();
         if let Some(channel) = channels.get(&key) {
             return Some(channel.clone());
         }
-        let channel = self.open_channel(address, window_bytes)?;
+        let channel = open_channel(address, window_bytes)?;
         channels.insert(key, channel.clone());
         Some(channel)
     }
@@ -139,22 +145,31 @@ impl Peers {
     /// Opens a dedicated connection, so that a stalled probe blocks no other traffic.
     pub(crate) fn connect_dedicated(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
         let address = image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?;
-        self.open_channel(address, HTTP2_STREAM_WINDOW_BYTES)
+        let channel = open_channel(address, HTTP2_STREAM_WINDOW_BYTES)?;
+        Some(self.authenticate(channel, Some(broker)))
     }
 
-    fn open_channel(&self, address: &str, window_bytes: u32) -> Option<PeerChannel> {
-        let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
-        let channel = endpoint
-            .connect_timeout(PEER_CONNECT_TIMEOUT)
-            .tcp_nodelay(true)
-            .http2_keep_alive_interval(PEER_KEEPALIVE_INTERVAL)
-            .keep_alive_timeout(PEER_KEEPALIVE_TIMEOUT)
-            .initial_stream_window_size(window_bytes)
-            .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
-            .connect_lazy();
-        let interceptor = AuthInterceptor(self.secret.clone(), self.cluster_id.clone());
-        Some(InterceptedService::new(channel, interceptor))
+    fn authenticate(&self, channel: Channel, recipient: Option<BrokerId>) -> PeerChannel {
+        let interceptor = AuthInterceptor {
+            secret: self.secret.clone(),
+            cluster_id: self.cluster_id.clone(),
+            recipient,
+        };
+        InterceptedService::new(channel, interceptor)
     }
+}
+
+fn open_channel(address: &str, window_bytes: u32) -> Option<Channel> {
+    let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
+    let channel = endpoint
+        .connect_timeout(PEER_CONNECT_TIMEOUT)
+        .tcp_nodelay(true)
+        .http2_keep_alive_interval(PEER_KEEPALIVE_INTERVAL)
+        .keep_alive_timeout(PEER_KEEPALIVE_TIMEOUT)
+        .initial_stream_window_size(window_bytes)
+        .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
+        .connect_lazy();
+    Some(channel)
 }
 
 /// Returns the HTTP/2 receive window for one leader: an equal share of `total_bytes`.
@@ -168,20 +183,27 @@ fn follower_window_bytes(total_bytes: u64, brokers: usize) -> u32 {
         .clamp(REPLICATION_WINDOW_BYTES_MIN, HTTP2_STREAM_WINDOW_BYTES)
 }
 
-/// Adds the cluster's secret and id to each call.
+/// Adds the cluster's secret and id, and the recipient's id, to each call.
 #[derive(Clone)]
-pub struct AuthInterceptor(Arc<Secret>, Arc<OnceLock<ClusterId>>);
+pub struct AuthInterceptor {
+    secret: Arc<Secret>,
+    cluster_id: Arc<OnceLock<ClusterId>>,
+    recipient: Option<BrokerId>,
+}
 
 impl Interceptor for AuthInterceptor {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        let bearer = format!("Bearer {}", self.0.text());
+        let bearer = format!("Bearer {}", self.secret.text());
         let bearer = MetadataValue::try_from(bearer).expect("a secret is made of digits");
         let metadata = request.metadata_mut();
         metadata.insert("authorization", bearer);
         metadata.insert("headwater-role", MetadataValue::from_static("broker"));
-        if let Some(cluster) = self.1.get() {
+        if let Some(cluster) = self.cluster_id.get() {
             let cluster = MetadataValue::try_from(cluster.to_string()).expect("a UUID is ASCII");
             metadata.insert(CLUSTER_HEADER, cluster);
+        }
+        if let Some(recipient) = self.recipient {
+            metadata.insert(RECIPIENT_HEADER, recipient.0.into());
         }
         Ok(request)
     }

@@ -44,6 +44,10 @@ pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readin
     let mut monitor = ContactMonitor::default();
     loop {
         sleep(CONTACT_POLL_INTERVAL).await;
+        if let Some(forwarding) = &parts.forwarding {
+            let (quorum, now) = (parts.metadata.quorum(), parts.clock.now());
+            forwarding.peers.expire_addresses(&quorum, now.monotonic_ms);
+        }
         let observed = observe(&parts).await;
         if !monitor.confirm(observed) {
             continue;

@@ -17,6 +17,6 @@ pub mod replica_service;
 pub mod replication;
 pub(crate) mod rpc;
 
-pub(crate) use connections::CLUSTER_HEADER;
 pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers};
+pub(crate) use connections::{CLUSTER_HEADER, RECIPIENT_HEADER};
 pub use headwater_core::peer::TrafficClass;

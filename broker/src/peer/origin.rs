@@ -1,14 +1,16 @@
-//! Rejects requests from brokers of another cluster. Two clusters may share a secret and, over time, an address.
+//! Rejects requests from brokers of another cluster, and requests for another broker. Two clusters
+//! may share a secret and, over time, any two brokers an address.
 
-use headwater_core::ids::ClusterId;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Image, SAFETY_LEVEL};
+use headwater_core::peer::is_recipient;
 use headwater_core::reason::Reason;
 use tonic::metadata::MetadataMap;
 use tonic::{Request, Status};
 use uuid::Uuid;
 
-use crate::peer::CLUSTER_HEADER;
 use crate::peer::rpc::status::status_with_reason;
+use crate::peer::{CLUSTER_HEADER, RECIPIENT_HEADER};
 
 /// The sender of a request on the internal listener, according to its headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,12 +70,32 @@ impl Origin {
     }
 }
 
+/// Rejects a request that names another broker as its recipient.
+pub(crate) fn check_recipient(own_id: BrokerId, headers: &http::HeaderMap) -> Result<(), Status> {
+    let recipient = headers.get(RECIPIENT_HEADER);
+    let recipient = recipient.and_then(|it| it.to_str().ok()?.parse().ok());
+    if is_recipient(own_id, recipient.map(BrokerId)) {
+        return Ok(());
+    }
+    let message = format!("{RECIPIENT_HEADER}: this is broker {own_id}");
+    Err(status_with_reason(Reason::BrokerNotFound, message))
+}
+
 #[cfg(test)]
 mod tests {
     use headwater_core::ids::StorageId;
     use headwater_core::metadata::{Command, FormCluster};
 
     use super::*;
+
+    #[test]
+    fn only_a_request_for_another_broker_is_rejected() {
+        let mut headers = http::HeaderMap::new();
+        assert!(check_recipient(BrokerId(1), &headers).is_ok());
+        headers.insert(RECIPIENT_HEADER, 2.into());
+        assert!(check_recipient(BrokerId(1), &headers).is_err());
+        assert!(check_recipient(BrokerId(2), &headers).is_ok());
+    }
 
     #[test]
     fn a_missing_cluster_id_is_accepted_only_below_the_safety_level() {

@@ -2,8 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use headwater_log::planted::{self, Bug};
+
 use crate::ids::{BrokerEpoch, BrokerId};
+use crate::limits::QUORUM_SESSION_MS;
 use crate::metadata::Image;
+use crate::quorum::Status;
 
 /// Name of the listener for brokers and the operator.
 pub const INTERNAL_LISTENER: &str = "internal";
@@ -20,12 +24,15 @@ struct ReportedAddress {
     address: String,
     /// The broker's epoch and address in the image when it reported this address.
     registration: Option<(BrokerEpoch, String)>,
+    /// Time of the first [`AddressBook::expire`] after the report.
+    idle_since_ms: Option<u64>,
 }
 
 impl ReportedAddress {
     fn is_current(&self, registration: Option<(BrokerEpoch, &str)>) -> bool {
         let known = self.registration.as_ref();
-        known.map(|(epoch, address)| (*epoch, address.as_str())) == registration
+        let known = known.map(|(epoch, address)| (*epoch, address.as_str()));
+        planted::substitute(Bug::ReportedAddressKept, known == registration, true)
     }
 }
 
@@ -44,9 +51,32 @@ impl AddressBook {
         let reported = ReportedAddress {
             address: address.to_owned(),
             registration: registration(image, broker).map(|(epoch, it)| (epoch, it.to_owned())),
+            idle_since_ms: None,
         };
         self.reported.insert(broker, reported);
     }
+
+    /// Drops the reports that were not repeated for a session while the quorum worked. Call this
+    /// periodically.
+    ///
+    /// A message of a broker's previous process can be read after its new registration. Two
+    /// followers of the quorum exchange no messages, so no later report would correct that address.
+    pub fn expire(&mut self, quorum: &Status, now_ms: u64) {
+        self.reported.retain(|_, reported| {
+            let expiry_ms = *reported.idle_since_ms.get_or_insert(now_ms) + QUORUM_SESSION_MS;
+            let is_expired = quorum.fresh_as_of_ms.is_some_and(|ms| ms >= expiry_ms);
+            !planted::substitute(Bug::ReportedAddressKept, is_expired, false)
+        });
+    }
+}
+
+/// Whether broker `own_id` accepts a call for `recipient`, which older brokers do not name.
+///
+/// An address can pass from one broker to another. A stream to the wrong broker would stay open
+/// after the caller has learnt the right address.
+pub fn is_recipient(own_id: BrokerId, recipient: Option<BrokerId>) -> bool {
+    let is_recipient = recipient.is_none_or(|recipient| recipient == own_id);
+    planted::substitute(Bug::RecipientUnchecked, is_recipient, true)
 }
 
 fn registration(image: &Image, broker: BrokerId) -> Option<(BrokerEpoch, &str)> {
@@ -76,6 +106,22 @@ mod tests {
         assert_eq!(book.address(&image, PEER), Some("b:1"));
         register_at(&mut image, &[3, 4], "c:1");
         assert_eq!(book.address(&image, PEER), Some("c:1"));
+    }
+
+    #[test]
+    fn a_late_report_of_an_old_address_expires_only_while_the_quorum_works() {
+        let (mut image, mut book) = (cluster(2), AddressBook::default());
+        register_at(&mut image, &[2, 3], "new:1");
+        book.record(&image, PEER, "old:1");
+        let fresh_as_of = |ms| Status {
+            fresh_as_of_ms: Some(ms),
+            ..Status::default()
+        };
+        book.expire(&fresh_as_of(1_000), 1_000);
+        book.expire(&fresh_as_of(1_000), 60_000);
+        assert_eq!(book.address(&image, PEER), Some("old:1"));
+        book.expire(&fresh_as_of(60_000), 60_000);
+        assert_eq!(book.address(&image, PEER), Some("new:1"));
     }
 
     #[test]

@@ -8,7 +8,7 @@ mod route;
 mod sender;
 mod traffic;
 
-pub use addresses::{AddressBook, INTERNAL_LISTENER};
+pub use addresses::{AddressBook, INTERNAL_LISTENER, is_recipient};
 pub use contact::{ContactMonitor, ProbeResult, QuorumConnectivity, in_quorum};
 pub use discovery::Discovery;
 pub use receiver::{AppendReceiver, ClosedStream, request_memory_bytes};

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use headwater_log::planted::{self, Bug};
+
 use crate::replica::{OrderStream, Rejection};
 
 /// A message of the stream.
@@ -95,7 +97,9 @@ impl<B, R> AppendSender<B, R> {
             Queued::Batch(_, reply) => Some((reply, Rejection::NotLeader)),
             Queued::StreamEnded(_) => None,
         });
-        sent.map(|reply| (reply, Rejection::OutcomeUnknown))
+        let bug = Bug::ForwardedOutcomeAssumed;
+        let unknown = planted::substitute(bug, Rejection::OutcomeUnknown, Rejection::NotLeader);
+        sent.map(move |reply| (reply, unknown.clone()))
             .chain(unsent)
     }
 }

@@ -1,5 +1,7 @@
 //! The connections that a broker opens to each peer.
 
+use headwater_log::planted::{self, Bug};
+
 use crate::limits::INTERNAL_CONNECTIONS_MAX;
 use crate::metadata::{Image, SAFETY_LEVEL};
 
@@ -30,7 +32,7 @@ impl TrafficClass {
         let fits =
             || (image.brokers().count() + 1) * TrafficClass::COUNT <= INTERNAL_CONNECTIONS_MAX;
         if image.feature_level() >= SAFETY_LEVEL || fits() {
-            self
+            planted::substitute(Bug::ConnectionShared, self, TrafficClass::Quorum)
         } else {
             TrafficClass::Quorum
         }

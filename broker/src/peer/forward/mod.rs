@@ -28,7 +28,7 @@ use crate::peer::{ImageSource, PeerChannel, Peers, TrafficClass};
 
 /// The client for forwarded requests.
 pub struct Forwarding {
-    peers: Arc<Peers>,
+    pub(super) peers: Arc<Peers>,
     image: ImageSource,
     /// One queue per leader, created on first use and never removed.
     append_queues: Mutex<HashMap<BrokerId, mpsc::UnboundedSender<Outbound>>>,

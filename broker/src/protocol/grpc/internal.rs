@@ -36,7 +36,7 @@ use crate::facade::Broker;
 use crate::metadata::MetadataHandle;
 use crate::peer::finding_service::FindingServer;
 use crate::peer::forward::ForwardServer;
-use crate::peer::origin::Origin;
+use crate::peer::origin::{Origin, check_recipient};
 use crate::peer::peer_service::PeerServer;
 use crate::peer::quorum_service::QuorumServer;
 use crate::peer::replica_service::ReplicaServer;
@@ -102,7 +102,8 @@ pub(crate) async fn serve(
         let serving = serving.borrow().clone();
         let origin = request.extensions().get::<Origin>().zip(serving.as_ref());
         let checked = origin.map_or(Ok(()), |(origin, ServingHandles { broker, .. })| {
-            origin.check(broker.cluster_id(), &broker.image())
+            origin.check(broker.cluster_id(), &broker.image())?;
+            check_recipient(broker.id(), request.headers())
         });
         let make =
             |serving| services.get_or_init(|| serving_routes(serving, stopped_serving.clone()));
