@@ -10,6 +10,10 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("session-ignored", Bug::SessionIgnored),
     ("serves-at-once", Bug::ServesAtOnce),
     ("resumes-behind", Bug::ResumesBehind),
+    ("reported-address-kept", Bug::ReportedAddressKept),
+    ("recipient-unchecked", Bug::RecipientUnchecked),
+    ("forwarded-outcome-assumed", Bug::ForwardedOutcomeAssumed),
+    ("connection-shared", Bug::ConnectionShared),
     ("vote-unwritten", Bug::VoteUnwritten),
     ("stale-fetch-after-move", Bug::StaleFetchAfterMove),
     (

@@ -2,6 +2,7 @@
 
 mod consumer;
 mod producer;
+mod window;
 
 pub(super) use self::consumer::{Consumer, FetchRequest, FetchResponse};
 pub(super) use self::producer::{BatchId, ProduceRequest, ProduceResponse, Producer};
@@ -33,6 +34,23 @@ impl Simulation {
                 self.add_consumer(key);
             }
         }
+    }
+
+    /// Decides whether a new client reaches only one broker, and returns that broker.
+    pub(super) fn choose_proxy(&mut self) -> Option<MachineId> {
+        let is_proxied = self.rng.per_mille(self.scenario.proxied_per_mille);
+        is_proxied.then(|| self.random_machine())
+    }
+
+    /// Replaces a proxy that is gone for good with `other`.
+    fn current_proxy(&self, proxy: Option<MachineId>, other: MachineId) -> Option<MachineId> {
+        proxy.map(|it| {
+            if self.machine(it).is_removed {
+                other
+            } else {
+                it
+            }
+        })
     }
 
     /// Returns the partition's leader according to one broker, unless that is the broker itself.

@@ -46,6 +46,8 @@ pub(super) enum Fault {
     /// Two brokers cannot reach each other.
     LinkCut,
     ConnectionReset,
+    /// A broker restarts at another address, which may have been another broker's.
+    AddressChange,
     /// A broker's large messages are lost, but its small ones arrive.
     WrongMtu,
     DiskSlow,
@@ -188,6 +190,7 @@ impl Simulation {
                 self.disturb(other, until_ms);
             }
             Fault::ConnectionReset => return process.is_some_and(|it| self.reset_streams_of(it)),
+            Fault::AddressChange => self.change_address(victim),
             Fault::WrongMtu => faults.mtu_until_ms = until_ms,
             Fault::DiskSlow => faults.disk_slow_until_ms = until_ms,
             Fault::DiskStall => faults.disk_stall_ms = (now_ms, until_ms),

@@ -11,7 +11,7 @@ use headwater_record::Offset;
 
 use super::clock::MachineClock;
 use super::faults::Fault;
-use super::process::Process;
+use super::process::{Address, Process};
 use super::simulation::{Event, Phase, Simulation};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -31,6 +31,8 @@ impl fmt::Display for MachineId {
 pub(super) struct Machine {
     pub(super) disk: SimDisk,
     pub(super) clock: MachineClock,
+    /// The address of the internal listener.
+    pub(super) address: Address,
     pub(super) boot_count: u64,
     pub(super) broker: Option<BrokerId>,
     pub(super) process: Option<Process>,
@@ -84,7 +86,9 @@ impl Simulation {
             self.check.counts.count_fault(Fault::ClockDrift);
         }
         let id = MachineId(self.machines.len());
+        let address = self.new_address();
         self.machines.push(Machine {
+            address,
             disk: SimDisk::new(self.rng.bits()),
             clock: MachineClock {
                 simulation_ms: self.shared_now_ms.clone(),

@@ -6,17 +6,23 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{EncodedCommand, RegisterBroker};
 use headwater_core::node::ForwardOutcome;
 use headwater_core::quorum;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
-use super::clients::{FetchRequest, ProduceRequest, Response};
+use super::clients::{FetchRequest, FetchResponse, ProduceRequest, Response};
 use super::faults::Fault;
 use super::machine::MachineId;
-use super::process::ProcessId;
+use super::process::{Address, ProcessId};
 use super::simulation::{Event, Simulation};
 
 /// A message to a broker.
 #[derive(Clone)]
 pub(super) enum Message {
-    Raft(BrokerId, quorum::Message),
+    /// Carries the sender's id and address.
+    Raft(BrokerId, Address, quorum::Message),
+    /// Queries the identity of the process at an address.
+    Identify(ProcessId),
+    Identity(Option<BrokerId>, Address),
     /// A command for the quorum's leader, with the id of the call.
     Propose(ProcessId, u64, EncodedCommand),
     ProposeResponse(u64, ForwardOutcome),
@@ -24,6 +30,10 @@ pub(super) enum Message {
     JoinResponse(BrokerId),
     Produce(ProduceRequest),
     Fetch(FetchRequest),
+    /// The leader's response to a forwarded fetch.
+    FetchResponse(FetchResponse),
+    /// A forwarded request to delete the records before an offset.
+    DeleteRecords(PartitionKey, Offset),
 }
 
 #[derive(Clone)]
@@ -141,13 +151,22 @@ impl Simulation {
             return self.schedule(pause_ms, Event::Arrive(envelope));
         }
         match envelope.message {
-            Message::Raft(from, message) => self.on_raft_message(to, from, message),
+            Message::Raft(from, address, message) => {
+                self.record_address(to, from, &address);
+                self.on_raft_message(to, from, message);
+            }
+            Message::Identify(from) => self.on_identify(to, from),
+            Message::Identity(broker, address) => self.on_identity(to, broker, &address),
             Message::Propose(from, call, command) => self.on_propose(to, from, call, command),
             Message::ProposeResponse(call, outcome) => self.on_propose_response(to, call, outcome),
             Message::Join(from, registration) => self.on_join(to, from, registration),
             Message::JoinResponse(broker) => self.on_join_response(to, broker),
-            Message::Produce(request) => self.on_produce(to, request),
-            Message::Fetch(request) => self.on_fetch(to, request),
+            Message::Produce(request) => _ = self.on_produce(to, request),
+            Message::Fetch(request) => _ = self.on_fetch(to, request),
+            Message::FetchResponse(response) => self.respond_to_client(Response::Fetch(response)),
+            Message::DeleteRecords(key, before) => {
+                _ = self.on_delete_records(to, key, before, true)
+            }
         }
     }
 }

@@ -36,6 +36,12 @@ pub(super) struct Scenario {
     pub(super) move_bytes_per_second: u64,
     /// Chance that a metadata step compacts the quorum's log, so that lagging brokers need snapshots.
     pub(super) compaction_per_mille: u64,
+    /// Chance per mille that a client reaches only one broker, which forwards its requests.
+    pub(super) proxied_per_mille: u64,
+    /// A broker's memory for the batches that others forward to it.
+    pub(super) forward_memory_bytes: usize,
+    /// The flow-control window of a stream of forwarded batches.
+    pub(super) forward_window_bytes: usize,
 }
 
 /// Chances per mille.
@@ -86,6 +92,9 @@ impl Scenario {
             response_bytes_max: *rng.choose(&[1_000, 4_000, 64_000]),
             move_bytes_per_second: *rng.choose(&[30_000, 100 << 20]),
             compaction_per_mille: *rng.choose(&[0, 2, 20]),
+            proxied_per_mille: *rng.choose(&[0, 300, 700]),
+            forward_memory_bytes: *rng.choose(&[1_000, 4_000, 1 << 20]),
+            forward_window_bytes: *rng.choose(&[50, 500, 1 << 20]),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use headwater_core::node::{FetchResponse, FetchUpdate};
 
-use super::process::ProcessId;
+use super::process::{ForwardFrame, ProcessId};
 use super::simulation::{Event, Simulation};
 
 /// A client closes a stream that has been blocked for this long, as its keepalive would.
@@ -23,12 +23,14 @@ pub(super) enum Direction {
 pub(super) enum Frame {
     Fetches(Vec<FetchUpdate>),
     FetchResponses(Vec<FetchResponse>),
+    Forward(ForwardFrame),
 }
 
 impl Frame {
     fn is_large(&self) -> bool {
         match self {
             Frame::Fetches(_) => false,
+            Frame::Forward(frame) => matches!(frame, ForwardFrame::Request(_)),
             Frame::FetchResponses(responses) => responses.iter().any(|it| !it.batches.is_empty()),
         }
     }
@@ -137,6 +139,8 @@ impl Simulation {
         let frames = &stream.queues[direction as usize].frames;
         let is_blocked = self.is_cut(client, server)
             || (self.loses_large_messages(from) && frames.iter().any(Frame::is_large))
+            || (matches!(frames.front(), Some(Frame::Fetches(_)))
+                && self.are_fetches_blocked(stream.client, server))
             || self.remaining_pause_ms(to).is_some();
         let stream = self.streams.0.get_mut(&id).expect("the stream exists");
         let queue = &mut stream.queues[direction as usize];
@@ -152,6 +156,7 @@ impl Simulation {
             match frame {
                 Frame::Fetches(updates) => self.on_follower_fetches(to, id, updates),
                 Frame::FetchResponses(responses) => self.on_fetch_responses(to, id, responses),
+                Frame::Forward(frame) => _ = self.on_forward_frame(to, id, frame),
             }
         }
         if !is_client_open {

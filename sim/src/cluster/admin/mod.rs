@@ -18,7 +18,7 @@ use headwater_record::Offset;
 pub(super) use self::commands::CommandKind;
 use self::operations::OperationKind;
 use super::machine::MachineId;
-use super::process::{Caller, Reply};
+use super::process::Caller;
 use super::simulation::{Event, Phase, Simulation};
 
 const MACHINES_MAX: usize = 7;
@@ -233,7 +233,7 @@ impl Simulation {
         assert!(is_known, "{id} has created {topic} and does not know it");
     }
 
-    /// Deletes the first records of a partition, on its leader.
+    /// Deletes the first records of a partition, on its leader or through another broker.
     fn delete_records(&mut self) -> Option<()> {
         let (key, kept) = (
             self.random_partition()?,
@@ -242,13 +242,7 @@ impl Simulation {
         let id = self.machine_of(self.check.image.partition(key)?.leader?)?;
         let state = self.accepting(id)?.replicas.state(key)?;
         let before = Offset::new(state.high_watermark.get().saturating_sub(kept));
-        let history = self.check.history(key);
-        history.deletable_end = history.deletable_end.max(before);
-        let shard = self.accepting(id)?.replicas.shard(key);
-        shard.delete_records(key, Some(before), Reply::DeleteRecords(key, before));
-        self.flush(id);
-        let replicas = self.check.image.partition(key)?.replicas.clone();
-        self.trigger_fault(200, &replicas);
-        Some(())
+        let proxy = self.choose_proxy();
+        self.on_delete_records(proxy.unwrap_or(id), key, before, proxy.is_none())
     }
 }

@@ -105,10 +105,11 @@ impl Simulation {
             .topic_by_id(TopicId(key.topic))
             .expect("the topic exists");
         let partition = &topic.partitions[key.index as usize];
+        let is_undisturbed = |proxy| self.machine(proxy).faults.disturbed_until_ms < self.now_ms;
         let is_waiting = self
             .producers
             .iter()
-            .any(|it| it.key == key && it.is_waiting());
+            .any(|it| it.key == key && it.is_waiting() && it.proxy.is_none_or(is_undisturbed));
         let is_blocked = self.awaits_other_replica(key);
         let history = self.check.history(key);
         let is_exempt = history.is_abandoned || history.damaged_on.is_some() || is_blocked;

@@ -1,12 +1,14 @@
 //! Consumers, which read a partition from its start to the high watermark, from the current leader.
 
 use headwater_core::node::PublishedState;
+use headwater_core::peer::Destination;
 use headwater_log::{LogView, PartitionKey};
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 use super::Response;
 use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
+use crate::cluster::process::ProcessId;
 use crate::cluster::simulation::{Event, Simulation};
 
 const FETCH_BYTES_MAX: usize = 16_000;
@@ -19,6 +21,8 @@ pub(in crate::cluster) struct Consumer {
     epoch: LeaderEpoch,
     /// The presumed leader.
     broker: MachineId,
+    /// The only broker that the consumer reaches, unless it connects to leaders directly.
+    proxy: Option<MachineId>,
     /// Number of the current request. Responses to earlier ones are stale.
     request_number: u64,
     is_waiting: bool,
@@ -30,8 +34,12 @@ pub(in crate::cluster) struct FetchRequest {
     key: PartitionKey,
     position: Offset,
     number: u64,
+    is_direct: bool,
+    /// The process that has forwarded the request.
+    forwarder: Option<ProcessId>,
 }
 
+#[derive(Clone)]
 pub(in crate::cluster) struct FetchResponse {
     request: FetchRequest,
     /// `None` if the broker cannot serve the request.
@@ -39,6 +47,7 @@ pub(in crate::cluster) struct FetchResponse {
     leader_hint: Option<MachineId>,
 }
 
+#[derive(Clone)]
 struct Fetched {
     epoch: LeaderEpoch,
     log_start: Offset,
@@ -48,13 +57,14 @@ struct Fetched {
 
 impl Simulation {
     pub(super) fn add_consumer(&mut self, key: PartitionKey) {
-        let broker = self.random_machine();
+        let (broker, proxy) = (self.random_machine(), self.choose_proxy());
         self.schedule(0, Event::Consume(self.consumers.len()));
         self.consumers.push(Consumer {
             key,
             position: Offset::ZERO,
             epoch: LeaderEpoch::default(),
             broker,
+            proxy,
             request_number: 0,
             is_waiting: false,
         });
@@ -63,7 +73,9 @@ impl Simulation {
     /// Sends a consumer's next fetch. If the last one got no response, it tries another broker.
     pub(in crate::cluster) fn step_consumer(&mut self, index: usize) {
         let other = self.random_machine();
+        let proxy = self.current_proxy(self.consumers[index].proxy, other);
         let consumer = &mut self.consumers[index];
+        consumer.proxy = proxy;
         if self.check.image.partition(consumer.key).is_none() {
             return;
         }
@@ -76,30 +88,52 @@ impl Simulation {
             key: consumer.key,
             position: consumer.position,
             number: consumer.request_number,
+            is_direct: proxy.is_none(),
+            forwarder: None,
         };
-        let broker = consumer.broker;
+        let broker = proxy.unwrap_or(consumer.broker);
         self.send_request(broker, self.now_ms, Message::Fetch(request));
         let interval_ms = self.rng.within(100, 600);
         self.schedule(interval_ms, Event::Consume(index));
     }
 
-    pub(in crate::cluster) fn on_fetch(&mut self, id: MachineId, request: FetchRequest) {
-        let Some(serving) = self.accepting(id) else {
-            return;
+    pub(in crate::cluster) fn on_fetch(
+        &mut self,
+        id: MachineId,
+        mut request: FetchRequest,
+    ) -> Option<()> {
+        let state = match self.route(id, request.key, request.is_direct)? {
+            Destination::Local => self.serving(id)?.replicas.state(request.key),
+            Destination::Forward(leader) => {
+                let target = self.resolve(id, leader)?;
+                (request.is_direct, request.forwarder) = (true, Some(self.process(id)?.id));
+                self.check.counts.count("forwarded fetches");
+                self.send(id, target, Message::Fetch(request));
+                return Some(());
+            }
+            Destination::Redirect(_) | Destination::Offline => None,
         };
-        let state = serving.replicas.state(request.key);
         let is_cold = |view: &LogView| request.position.max(view.log_start()) < view.local_start();
         if let Some(state) = &state
             && let Some(epoch) = state.serving_epoch.filter(|_| is_cold(&state.view))
         {
-            return self.fetch_cold(id, request, epoch, state);
+            self.fetch_cold(id, request, epoch, state);
+            return Some(());
         }
         let response = FetchResponse {
             fetched: state.and_then(|state| self.read_local(id, &request, &state)),
             leader_hint: self.leader_hint(id, request.key),
             request,
         };
-        self.respond_to_client(Response::Fetch(response));
+        self.respond_to_fetch(id, response);
+        Some(())
+    }
+
+    fn respond_to_fetch(&mut self, id: MachineId, response: FetchResponse) {
+        match response.request.forwarder {
+            Some(forwarder) => self.send_response(id, forwarder, Message::FetchResponse(response)),
+            None => self.respond_to_client(Response::Fetch(response)),
+        }
     }
 
     fn fetch_cold(
@@ -120,11 +154,14 @@ impl Simulation {
                 high_watermark,
                 batches,
             });
-            simulation.respond_to_client(Response::Fetch(FetchResponse {
-                request,
-                fetched,
-                leader_hint: None,
-            }));
+            simulation.respond_to_fetch(
+                id,
+                FetchResponse {
+                    request,
+                    fetched,
+                    leader_hint: None,
+                },
+            );
         });
     }
 

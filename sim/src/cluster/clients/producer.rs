@@ -5,16 +5,17 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use headwater_core::replica::{
-    Acks, Append, DuplicateMatch, Outcome, PipelinePosition, Rejection, Ticket,
+    Acks, Append, DuplicateMatch, Order, Outcome, PipelinePosition, Rejection, Ticket,
 };
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record};
 
 use super::Response;
+use super::window::ProduceStream;
 use crate::cluster::clock::WALL_MS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
-use crate::cluster::process::Reply;
+use crate::cluster::process::StreamWindow;
 use crate::cluster::simulation::{Event, Phase, Simulation};
 
 const REQUEST_TIMEOUT_MS: u64 = 1_500;
@@ -75,6 +76,11 @@ pub(in crate::cluster) struct Producer {
     pending: VecDeque<PendingBatch>,
     /// The presumed leader.
     broker: MachineId,
+    /// The only broker that the producer reaches, unless it connects to leaders directly.
+    pub(in crate::cluster) proxy: Option<MachineId>,
+    /// Set for a gRPC producer behind a proxy. Its windows keep even a plain producer's batches in
+    /// order.
+    stream: Option<ProduceStream>,
     /// Arrival time of the last request.
     last_arrival_ms: u64,
     backoff_until_ms: u64,
@@ -102,8 +108,12 @@ pub(in crate::cluster) struct ProduceRequest {
     pub(in crate::cluster) key: PartitionKey,
     pub(in crate::cluster) acks: Acks,
     pub(in crate::cluster) batch: Batch,
-    attempt: u64,
+    pub(in crate::cluster) attempt: u64,
     pipeline: PipelinePosition,
+    pub(in crate::cluster) is_direct: bool,
+    pub(in crate::cluster) window: Option<StreamWindow>,
+    /// Set by the broker that receives the client's stream.
+    pub(in crate::cluster) order: Option<Order>,
 }
 
 pub(in crate::cluster) struct ProduceResponse {
@@ -113,13 +123,13 @@ pub(in crate::cluster) struct ProduceResponse {
 }
 
 impl ProduceRequest {
-    fn to_append(&self) -> Append {
+    pub(in crate::cluster) fn to_append(&self) -> Append {
         Append {
             ticket: Ticket(0),
             batch: self.batch.clone(),
             acks: self.acks,
             expected_offset: None,
-            order: None,
+            order: self.order,
             duplicate_match: match self.pipeline {
                 PipelinePosition::Unknown => DuplicateMatch::SameBytes,
                 _ => DuplicateMatch::SameSequences,
@@ -171,6 +181,7 @@ impl Producer {
     fn reinitialize(&mut self, id: u64) {
         self.pending.clear();
         self.next_sequence = 0;
+        self.stream.iter_mut().for_each(ProduceStream::break_window);
         self.id = self.id.map(|_| id as i64);
     }
 }
@@ -188,7 +199,11 @@ impl Simulation {
         } else {
             0
         };
+        let proxy = self.choose_proxy();
+        let has_stream = proxy.is_some() && kind != Kind::Kafka;
         let producer = Producer {
+            proxy,
+            stream: has_stream.then(ProduceStream::default),
             index,
             kind,
             key,
@@ -202,7 +217,7 @@ impl Simulation {
                 0
             },
             next_record: 0,
-            in_flight_max: if is_plain {
+            in_flight_max: if is_plain && !has_stream {
                 1
             } else {
                 self.rng.within(1, 5) as usize
@@ -223,7 +238,9 @@ impl Simulation {
     /// Applies timeouts, creates a batch and sends what is due.
     pub(in crate::cluster) fn step_producer(&mut self, index: usize) {
         let (now_ms, other, new_id) = (self.now_ms, self.random_machine(), self.next_id());
+        let proxy = self.current_proxy(self.producers[index].proxy, other);
         let producer = &mut self.producers[index];
+        producer.proxy = proxy;
         if self.check.image.partition(producer.key).is_none() {
             return producer.pending.clear();
         }
@@ -235,6 +252,10 @@ impl Simulation {
         let mut attempts = producer.pending.iter().filter_map(|it| it.attempt);
         if attempts.any(|attempt| now_ms >= attempt.sent_ms + REQUEST_TIMEOUT_MS) {
             producer.broker = other;
+            producer
+                .stream
+                .iter_mut()
+                .for_each(ProduceStream::disconnect);
             match producer.id {
                 Some(_) => producer.pending.iter_mut().for_each(|it| it.attempt = None),
                 None => producer.pending.clear(),
@@ -257,6 +278,17 @@ impl Simulation {
     }
 
     fn send_batches(&mut self, index: usize) {
+        let proxy = self.producers[index].proxy;
+        let process = proxy.and_then(|it| Some(self.process(it)?.id));
+        let producer = &mut self.producers[index];
+        let is_idle = producer.pending.iter().all(|it| it.attempt.is_none());
+        let window = producer
+            .stream
+            .as_mut()
+            .map(|it| it.window(process, is_idle));
+        if window.is_some_and(|it| it.is_none()) {
+            return;
+        }
         for position in 0..self.producers[index].pending.len() {
             let number = self.next_id();
             let producer = &mut self.producers[index];
@@ -286,37 +318,39 @@ impl Simulation {
                 acks: producer.acks,
                 batch: pending.batch.clone(),
                 attempt: number,
+                is_direct: proxy.is_none(),
+                window: window.flatten(),
+                order: None,
                 pipeline,
             });
-            let (broker, after_ms) = (producer.broker, producer.last_arrival_ms);
+            let (broker, after_ms) = (proxy.unwrap_or(producer.broker), producer.last_arrival_ms);
             self.producers[index].last_arrival_ms = self.send_request(broker, after_ms, request);
         }
     }
 
-    pub(in crate::cluster) fn on_produce(&mut self, id: MachineId, request: ProduceRequest) {
-        if let Some(serving) = self.accepting(id) {
-            let (key, append) = (request.key, request.to_append());
-            serving.storage.charge(request.batch.bytes().len());
-            let shard = serving.replicas.shard(key);
-            shard.append(key, append, Reply::Produce(request));
-            self.flush(id);
-        }
-    }
-
-    /// Checks the outcome of an append on the leader, and responds to the producer.
+    /// Checks the outcome of an append on the leader.
     pub(in crate::cluster) fn on_appended(
         &mut self,
         id: MachineId,
-        request: ProduceRequest,
+        request: &ProduceRequest,
         result: Result<Outcome, Rejection>,
-    ) {
+    ) -> Result<Offset, Rejection> {
         let result = result.map(|outcome| match outcome {
             Outcome::Appended { appended, .. } => appended.base_offset,
             Outcome::StartMoved(_) => panic!("an append has moved the log start"),
         });
         if let Ok(offset) = result {
-            self.check_append(id, &request, offset);
+            self.check_append(id, request, offset);
         }
+        result
+    }
+
+    pub(in crate::cluster) fn respond_to_producer(
+        &mut self,
+        id: MachineId,
+        request: ProduceRequest,
+        result: Result<Offset, Rejection>,
+    ) {
         let response = ProduceResponse {
             leader_hint: self.leader_hint(id, request.key),
             request,
@@ -377,6 +411,10 @@ impl Simulation {
             (Err(rejection), Some(_)) => rejection,
         };
         pending.attempt = None;
+        producer
+            .stream
+            .iter_mut()
+            .for_each(ProduceStream::break_window);
         producer.backoff_until_ms = self.now_ms + RETRY_BACKOFF_MS;
         match rejection {
             Rejection::OutcomeUnknown if producer.id.is_none() => producer.pending.clear(),

@@ -55,6 +55,8 @@ impl Simulation {
             self.run_syncer(id, shard, ShardThreads::flush_marks_if_idle);
         }
         self.tick_replication(id);
+        self.tick_forwarding(id);
+        self.expire_addresses(id);
         if is_due(REPAIR_INTERVAL_MS) {
             self.run_reconciler(id, |reconciler, replicas| reconciler.maintain(replicas));
         }

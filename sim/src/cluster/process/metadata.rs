@@ -242,8 +242,9 @@ impl Simulation {
         };
         match output {
             MetadataOutput::Send { to, message } => {
-                let message = Message::Raft(metadata.own_id, message);
-                if let Some(to) = self.machine_of(to) {
+                let own_id = metadata.own_id;
+                let message = Message::Raft(own_id, self.machine(id).address.clone(), message);
+                if let Some(to) = self.resolve(id, to) {
                     self.send(id, to, message);
                 }
             }
@@ -253,7 +254,7 @@ impl Simulation {
                 command,
             } => {
                 metadata.outgoing_calls.insert(call, ticket);
-                let listening = self.machine_of(to);
+                let listening = self.resolve(id, to);
                 match listening.filter(|to| self.machine(*to).process.is_some()) {
                     Some(to) => {
                         self.send(id, to, Message::Propose(process, call, command));

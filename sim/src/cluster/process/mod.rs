@@ -1,7 +1,10 @@
 //! A broker's process: the threads, timers and sockets around `headwater_core::node`.
 
+mod forwarding;
 mod maintenance;
 mod metadata;
+mod peers;
+mod proxy;
 mod replicas;
 mod replication;
 mod shutdown;
@@ -15,10 +18,15 @@ use std::sync::Arc;
 use headwater_core::ids::{PartitionIdx, Peer};
 use headwater_core::metadata::Identity;
 use headwater_core::node::{IsrProposals, Reconciler, Session, Storage};
+use headwater_core::peer::{AddressBook, Discovery};
 
+pub(super) use self::forwarding::ForwardFrame;
+use self::forwarding::Forwarding;
 use self::maintenance::Maintenance;
 pub(super) use self::metadata::Caller;
 use self::metadata::Metadata;
+pub(super) use self::peers::Address;
+pub(super) use self::proxy::StreamWindow;
 use self::replicas::Replicas;
 pub(super) use self::replicas::{LocalPartition, Reply};
 use self::replication::Replication;
@@ -47,6 +55,10 @@ pub(super) struct Process {
     pub(super) clock: Rc<Clock>,
     pub(super) session: Session,
     identity: Identity,
+    address: Address,
+    addresses: AddressBook,
+    /// `Some` until a restarted member knows the quorum's leader.
+    discovery: Option<Discovery>,
     /// `None` once the logs are open.
     startup: Option<Startup>,
     /// `None` while the broker joins the cluster.
@@ -66,6 +78,7 @@ pub(super) struct Serving {
     undecided_count: usize,
     pub(super) replicas: Replicas,
     replication: Replication,
+    forwarding: Forwarding,
     isr_proposals: IsrProposals,
     is_altering_isr: bool,
     maintenance: Maintenance,
@@ -76,6 +89,7 @@ pub(super) struct Serving {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Timer {
     Join,
+    Discover,
     Register,
     QuorumTick,
     MetadataStep,
@@ -131,6 +145,7 @@ impl Simulation {
         }
         match timer {
             Timer::Join => self.request_join(id),
+            Timer::Discover => _ = self.continue_discovery(id),
             Timer::Register => self.register(id),
             Timer::QuorumTick => self.tick_quorum(id),
             Timer::MetadataStep => self.step_metadata(id),

@@ -17,6 +17,7 @@ use headwater_core::scrub::LocalReplicas;
 use headwater_log::{Checkpoint, LogError, LogView, Now, PartitionKey, RecoveryReport};
 use headwater_record::Offset;
 
+use super::forwarding::ForwardedBatch;
 use crate::cluster::clients::ProduceRequest;
 use crate::cluster::clock::Clock;
 use crate::cluster::stream::StreamId;
@@ -26,6 +27,7 @@ const RETENTION_INTERVAL_MS: u64 = 2_000;
 /// The origin of a request to a replica, which gets its outcome.
 pub(in crate::cluster) enum Reply {
     Produce(ProduceRequest),
+    Forwarded(ProduceRequest, ForwardedBatch),
     DeleteRecords(PartitionKey, Offset),
     GroupAppend(PartitionIdx),
     /// A coordinator ignores the outcome.

@@ -151,7 +151,7 @@ impl Simulation {
 
     fn open_replication_stream(&mut self, id: MachineId, leader: BrokerId) -> Option<()> {
         let (client, follower) = (self.process(id)?.id, self.serving(id)?.registration);
-        let target = self.machine_of(leader)?;
+        let target = self.resolve(id, leader)?;
         self.serving(target)?;
         if !Standing::of(&self.metadata(target)?.image, follower).is_registered() {
             return None;

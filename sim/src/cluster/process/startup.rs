@@ -12,9 +12,11 @@ use headwater_core::node::{
     Admission, IsrProposals, MetadataDriver, ProposalError, QuorumBootstrap, Reconciler,
     ReconcilerConfig, Session, StartupError, StorageConfig, open_logs, open_metadata,
 };
+use headwater_core::peer::{AddressBook, INTERNAL_LISTENER};
 use headwater_log::{Disk, DiskGuard, GuardLimits, JournalLimits};
 use uuid::Uuid;
 
+use super::forwarding::Forwarding;
 use super::maintenance::Maintenance;
 use super::metadata::{Caller, Metadata};
 use super::replicas::Replicas;
@@ -27,7 +29,7 @@ use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Simulation};
 
-const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(1));
+pub(super) const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(1));
 const JOIN_RETRY_MS: u64 = 1_000;
 /// Small, so that journal blocks get reused.
 const JOURNAL_LIMITS: JournalLimits = JournalLimits {
@@ -44,14 +46,14 @@ pub(super) struct Startup {
 }
 
 impl Process {
-    fn registration(&self) -> RegisterBroker {
+    pub(super) fn registration(&self) -> RegisterBroker {
         RegisterBroker {
             storage: self.identity.storage(),
             incarnations: self.identity.incarnations().to_vec(),
             node_name: self.id.machine.to_string(),
             version: String::new(),
             feature_level_max: FEATURE_LEVEL,
-            addresses: BTreeMap::new(),
+            addresses: BTreeMap::from([(INTERNAL_LISTENER.to_owned(), self.address.to_string())]),
             lost_writes: self.identity.startup_state().lost_writes(),
             rack: String::new(),
         }
@@ -108,6 +110,9 @@ impl Simulation {
             clock: Rc::new(clock),
             session: Session::never_expiring(),
             identity,
+            address: self.machine(id).address.clone(),
+            addresses: AddressBook::default(),
+            discovery: None,
             startup: Some(Startup {
                 disk,
                 incarnation: IncarnationId(self.rng.uuid()),
@@ -203,6 +208,7 @@ impl Simulation {
         self.machine_mut(id).broker = Some(broker);
         self.broker_machines.insert(broker, id);
         self.tick_quorum(id);
+        self.start_discovery(id);
         self.register(id);
     }
 
@@ -276,6 +282,7 @@ impl Simulation {
                 undecided_count: 0,
                 replicas,
                 replication,
+                forwarding: Forwarding::default(),
                 isr_proposals: IsrProposals::default(),
                 is_altering_isr: false,
                 coordinators: Coordinators::new(),

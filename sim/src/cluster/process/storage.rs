@@ -163,11 +163,18 @@ impl Simulation {
 
     fn on_reply(&mut self, id: MachineId, reply: Reply, result: Result<Outcome, Rejection>) {
         match reply {
-            Reply::Produce(request) => self.on_appended(id, request, result),
             Reply::GroupAppend(partition) => {
                 self.on_group_records_appended(id, partition, result.map(drop))
             }
             Reply::GroupLogStart => {}
+            Reply::Produce(request) => {
+                let result = self.on_appended(id, &request, result);
+                self.respond_to_producer(id, request, result);
+            }
+            Reply::Forwarded(request, batch) => {
+                let result = self.on_appended(id, &request, result);
+                self.complete_forwarded(id, batch, result);
+            }
             Reply::DeleteRecords(key, before) => self.on_records_deleted(id, key, before, result),
         }
     }

@@ -1,0 +1,159 @@
+//! Addresses. A broker reaches another only at the address in its production address book.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use headwater_core::ids::BrokerId;
+use headwater_core::node::Backend;
+use headwater_core::peer::{Discovery, INTERNAL_LISTENER, is_recipient};
+
+use super::startup::CLUSTER;
+use super::{ProcessId, Timer};
+use crate::cluster::machine::{Exit, MachineId};
+use crate::cluster::network::Message;
+use crate::cluster::simulation::Simulation;
+
+const DISCOVERY_INTERVAL_MS: u64 = 1_000;
+
+pub(in crate::cluster) type Address = Rc<str>;
+
+impl Simulation {
+    /// Returns an address that no machine has had.
+    pub(in crate::cluster) fn new_address(&mut self) -> Address {
+        format!("host-{}:1", self.next_id()).into()
+    }
+
+    /// Restarts a machine at a new address, or two machines at each other's.
+    pub(in crate::cluster) fn change_address(&mut self, id: MachineId) {
+        let (other, mut address) = (self.random_machine(), self.new_address());
+        if other != id && self.rng.below(2) == 0 {
+            self.exit(other, Exit::Process);
+            let old = self.machine(id).address.clone();
+            address = std::mem::replace(&mut self.machine_mut(other).address, old);
+        }
+        self.exit(id, Exit::Process);
+        self.note(format_args!("{id} moves to {address}"));
+        self.machine_mut(id).address = address;
+    }
+
+    fn machine_at(&self, address: &str) -> Option<MachineId> {
+        let mut machines = self.machines.iter();
+        machines
+            .position(|it| *it.address == *address)
+            .map(MachineId)
+    }
+
+    /// Returns the machine that accepts the calls of `from` for `broker`.
+    pub(in crate::cluster) fn resolve(
+        &self,
+        from: MachineId,
+        broker: BrokerId,
+    ) -> Option<MachineId> {
+        let process = self.machine(from).process.as_ref()?;
+        let image = &process.metadata.as_ref()?.image;
+        let target = self.machine_at(process.addresses.address(image, broker)?)?;
+        is_recipient(self.machine(target).broker?, Some(broker)).then_some(target)
+    }
+
+    pub(in crate::cluster) fn record_address(
+        &mut self,
+        id: MachineId,
+        broker: BrokerId,
+        address: &str,
+    ) {
+        if let Some(process) = self.process(id)
+            && let Some(metadata) = &process.metadata
+        {
+            process.addresses.record(&metadata.image, broker, address);
+        }
+    }
+
+    pub(super) fn expire_addresses(&mut self, id: MachineId) {
+        if let Some(process) = self.process(id)
+            && let Some(metadata) = &process.metadata
+        {
+            let now_ms = process.clock.now().monotonic_ms;
+            process.addresses.expire(&metadata.status, now_ms);
+        }
+    }
+
+    /// Starts the discovery of a quorum member. Its `join` setting names the addresses that the
+    /// machines have now.
+    pub(super) fn start_discovery(&mut self, id: MachineId) {
+        let machines = self.machine_ids().into_iter();
+        let configured: Vec<_> = machines
+            .map(|it| self.machine(it).address.to_string())
+            .collect();
+        let Some(process) = self.process(id) else {
+            return;
+        };
+        let backend = process.metadata.as_ref().map(|it| it.driver.backend());
+        if let Some(Backend::Quorum(quorum)) = backend {
+            let logged: BTreeSet<String> = quorum.logged_addresses(INTERNAL_LISTENER);
+            let own_address = Some(process.address.to_string());
+            process.discovery = Some(Discovery::new(&configured, &logged, own_address));
+            self.query_identities(id);
+        }
+    }
+
+    /// Returns the machines at the discovery's `addresses`, or `None` once it has ended.
+    fn discovery_targets(
+        &mut self,
+        id: MachineId,
+        addresses: fn(&Discovery) -> Vec<String>,
+    ) -> Option<Vec<MachineId>> {
+        let process = self.process(id)?;
+        if !Discovery::is_needed(&process.metadata.as_ref()?.status) {
+            process.discovery = None;
+        }
+        let addresses = addresses(process.discovery.as_ref()?);
+        Some(
+            addresses
+                .iter()
+                .filter_map(|it| self.machine_at(it))
+                .collect(),
+        )
+    }
+
+    fn query_identities(&mut self, id: MachineId) -> Option<()> {
+        let targets = self.discovery_targets(id, |it| it.addresses().cloned().collect())?;
+        let process = self.process(id)?.id;
+        for target in targets {
+            self.send(id, target, Message::Identify(process));
+        }
+        self.set_timer(id, DISCOVERY_INTERVAL_MS, Timer::Discover);
+        Some(())
+    }
+
+    /// Ends a round of the discovery with a join request, and begins the next.
+    pub(super) fn continue_discovery(&mut self, id: MachineId) -> Option<()> {
+        let targets = self.discovery_targets(id, |it| it.join_addresses().cloned().collect())?;
+        let process = self.process(id)?;
+        let request = Message::Join(process.id, process.registration());
+        if !targets.is_empty() {
+            self.check
+                .counts
+                .count("join requests of restarted brokers");
+            let target = *self.rng.choose(&targets);
+            self.send(id, target, request);
+        }
+        self.query_identities(id)
+    }
+
+    pub(in crate::cluster) fn on_identify(&mut self, id: MachineId, from: ProcessId) {
+        let broker = self.metadata(id).map(|it| it.own_id);
+        let response = Message::Identity(broker, self.machine(id).address.clone());
+        self.send_response(id, from, response);
+    }
+
+    pub(in crate::cluster) fn on_identity(
+        &mut self,
+        id: MachineId,
+        broker: Option<BrokerId>,
+        address: &str,
+    ) {
+        if let Some(member) = Discovery::member(CLUSTER, (CLUSTER, broker)) {
+            self.record_address(id, member, address);
+        }
+    }
+}
