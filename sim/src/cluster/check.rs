@@ -1,6 +1,7 @@
 //! The checker. It records everything that is committed, and panics when a broker contradicts it.
 
 mod counts;
+mod health;
 mod history;
 mod liveness;
 mod metadata;
@@ -18,6 +19,7 @@ use headwater_record::Offset;
 
 pub use self::counts::Counts;
 pub(super) use self::history::History;
+use self::health::Health;
 use self::liveness::Progress;
 use super::machine::MachineId;
 
@@ -43,6 +45,7 @@ pub(super) struct Checker {
     pub(super) producer_id_blocks: BTreeMap<i64, i64>,
     histories: BTreeMap<PartitionKey, History>,
     progress: Progress,
+    health: Health,
     pub(super) counts: Counts,
 }
 

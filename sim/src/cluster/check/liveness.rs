@@ -7,13 +7,14 @@ use headwater_core::metadata::Command;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
+use crate::cluster::machine::MachineId;
 use crate::cluster::process::Caller;
 use crate::cluster::simulation::Simulation;
 
 /// Bound for a commit of the metadata. It covers several elections.
 const METADATA_BOUND_MS: u64 = 15_000;
 /// Bound for a commit of records. A leader waits 10 s before it removes a follower from the ISR.
-const RECORDS_BOUND_MS: u64 = 25_000;
+pub(super) const RECORDS_BOUND_MS: u64 = 25_000;
 /// An idle quorum gets a command after this time.
 const PROBE_AFTER_MS: u64 = 3_000;
 
@@ -39,9 +40,14 @@ impl Simulation {
             }
         }
         self.check_metadata_progress();
+        self.check_health();
         for key in self.check.user_partitions() {
             self.check_partition_progress(key);
         }
+    }
+
+    pub(super) fn is_undisturbed(&self, id: MachineId) -> bool {
+        self.machine(id).faults.disturbed_until_ms < self.now_ms
     }
 
     /// Returns the brokers that no fault has affected for `duration_ms`, if they are a majority of
@@ -105,7 +111,7 @@ impl Simulation {
             .topic_by_id(TopicId(key.topic))
             .expect("the topic exists");
         let partition = &topic.partitions[key.index as usize];
-        let is_undisturbed = |proxy| self.machine(proxy).faults.disturbed_until_ms < self.now_ms;
+        let is_undisturbed = |proxy| self.is_undisturbed(proxy);
         let is_waiting = self
             .producers
             .iter()
@@ -121,6 +127,7 @@ impl Simulation {
         if self.now_ms - progress.stalled_since_ms < RECORDS_BOUND_MS {
             return;
         }
+        self.assert_reported_unhealthy(key, "commits nothing");
         let Some(brokers) = self.undisturbed_majority(RECORDS_BOUND_MS) else {
             return;
         };

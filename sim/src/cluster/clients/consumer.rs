@@ -55,6 +55,13 @@ struct Fetched {
     batches: Vec<Batch>,
 }
 
+impl Consumer {
+    /// The broker that gets the next fetch.
+    pub(in crate::cluster) fn server(&self) -> MachineId {
+        self.proxy.unwrap_or(self.broker)
+    }
+}
+
 impl Simulation {
     pub(super) fn add_consumer(&mut self, key: PartitionKey) {
         let (broker, proxy) = (self.random_machine(), self.choose_proxy());
@@ -91,7 +98,7 @@ impl Simulation {
             is_direct: proxy.is_none(),
             forwarder: None,
         };
-        let broker = proxy.unwrap_or(consumer.broker);
+        let broker = consumer.server();
         self.send_request(broker, self.now_ms, Message::Fetch(request));
         let interval_ms = self.rng.within(100, 600);
         self.schedule(interval_ms, Event::Consume(index));
