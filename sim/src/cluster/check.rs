@@ -18,8 +18,8 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 pub use self::counts::Counts;
-pub(super) use self::history::History;
 use self::health::Health;
+pub(super) use self::history::History;
 use self::liveness::Progress;
 use super::machine::MachineId;
 

@@ -50,7 +50,7 @@ pub(super) async fn join(
     Ok((directory, ClusterMembership { cluster, joined }))
 }
 
-/// Runs the rounds of [`Discovery`] until the quorum's leader is known.
+/// Runs the rounds of [`Discovery`]. Returns if this broker was retired.
 pub(super) async fn discover_peers(
     settings: Arc<Settings>,
     peers: Arc<Peers>,
@@ -63,26 +63,21 @@ pub(super) async fn discover_peers(
         return;
     };
     let logged_addresses = metadata.metadata_log_addresses();
-    let discovery = Discovery::new(&settings.join, logged_addresses, own_address);
-    while Discovery::is_needed(&metadata.quorum()) {
-        join_all(
-            discovery
-                .addresses()
-                .map(|it| identify(&peers, &metadata, it)),
-        )
-        .await;
+    let (own_id, own_address) = (metadata.own_id(), own_address.as_deref());
+    let mut discovery = Discovery::new(own_id, own_address, &settings.join, logged_addresses);
+    loop {
+        let addresses = discovery.query_addresses(&metadata.image(), &metadata.quorum());
+        join_all(addresses.iter().map(|it| identify(&peers, &metadata, it))).await;
         tokio::time::sleep(JOIN_RETRY).await;
-        if Discovery::is_needed(&metadata.quorum()) {
-            let others: Vec<_> = discovery.join_addresses().collect();
-            if let Err(error) = request_join(others, &peers, &command).await {
-                tracing::warn!(
-                    error = format!("{error:#}"),
-                    "this broker cannot rejoin the cluster"
-                );
-                if let Ok(reason) = error.downcast::<RetiredError>() {
-                    drop(retired.set(reason));
-                    return;
-                }
+        let addresses = discovery.join_addresses(&metadata.quorum());
+        if let Err(error) = request_join(&addresses, &peers, &command).await {
+            tracing::warn!(
+                error = format!("{error:#}"),
+                "this broker cannot rejoin the cluster"
+            );
+            if let Ok(reason) = error.downcast::<RetiredError>() {
+                drop(retired.set(reason));
+                return;
             }
         }
     }

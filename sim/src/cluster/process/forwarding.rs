@@ -12,8 +12,9 @@ use headwater_record::Offset;
 use super::proxy::ClientStream;
 use super::{ProcessId, Reply, Serving};
 use crate::cluster::clients::ProduceRequest;
+use crate::cluster::faults::Fault;
 use crate::cluster::machine::MachineId;
-use crate::cluster::simulation::Simulation;
+use crate::cluster::simulation::{Phase, Simulation};
 use crate::cluster::stream::{Direction, Frame, StreamId};
 
 /// Bound for the time that a forwarded batch waits for memory in a cluster without faults. It is
@@ -244,6 +245,12 @@ impl Simulation {
     ) {
         let frame = Frame::Forward(ForwardFrame::Outcome(batch.number, result));
         self.send_frame(batch.stream, Direction::ToClient, frame);
+        // A fault at a random time rarely falls between an append and its outcome.
+        let may_reset = self.scenario.faults.contains(&Fault::ConnectionReset);
+        if may_reset && self.phase == Phase::Faults && self.rng.per_mille(20) {
+            self.check.counts.count_fault(Fault::ConnectionReset);
+            self.close_client(batch.stream);
+        }
         if let Some(serving) = self.serving(id) {
             serving.forwarding.used_bytes -= batch.memory_bytes;
             // The caller is executing effects, and flushes afterwards.

@@ -57,7 +57,7 @@ pub(super) struct Process {
     identity: Identity,
     address: Address,
     addresses: AddressBook,
-    /// `Some` until a restarted member knows the quorum's leader.
+    /// `Some` if the process has started as a member of a quorum.
     discovery: Option<Discovery>,
     /// `None` once the logs are open.
     startup: Option<Startup>,

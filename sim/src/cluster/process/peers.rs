@@ -87,49 +87,42 @@ impl Simulation {
         let Some(process) = self.process(id) else {
             return;
         };
-        let backend = process.metadata.as_ref().map(|it| it.driver.backend());
-        if let Some(Backend::Quorum(quorum)) = backend {
-            let logged: BTreeSet<String> = quorum.logged_addresses(INTERNAL_LISTENER);
-            let own_address = Some(process.address.to_string());
-            process.discovery = Some(Discovery::new(&configured, &logged, own_address));
+        if let Some(metadata) = &process.metadata
+            && let Backend::Quorum(quorum) = metadata.driver.backend()
+        {
+            let (own_id, logged) = (metadata.own_id, quorum.logged_addresses(INTERNAL_LISTENER));
+            let discovery = Discovery::new(own_id, Some(&process.address), &configured, &logged);
+            process.discovery = Some(discovery);
             self.query_identities(id);
         }
     }
 
-    /// Returns the machines at the discovery's `addresses`, or `None` once it has ended.
-    fn discovery_targets(
-        &mut self,
-        id: MachineId,
-        addresses: fn(&Discovery) -> Vec<String>,
-    ) -> Option<Vec<MachineId>> {
-        let process = self.process(id)?;
-        if !Discovery::is_needed(&process.metadata.as_ref()?.status) {
-            process.discovery = None;
-        }
-        let addresses = addresses(process.discovery.as_ref()?);
-        Some(
-            addresses
-                .iter()
-                .filter_map(|it| self.machine_at(it))
-                .collect(),
-        )
+    fn machines_at(&self, addresses: &BTreeSet<String>) -> Vec<MachineId> {
+        addresses
+            .iter()
+            .filter_map(|it| self.machine_at(it))
+            .collect()
     }
 
     fn query_identities(&mut self, id: MachineId) -> Option<()> {
-        let targets = self.discovery_targets(id, |it| it.addresses().cloned().collect())?;
-        let process = self.process(id)?.id;
-        for target in targets {
-            self.send(id, target, Message::Identify(process));
+        let process = self.process(id)?;
+        let (from, metadata) = (process.id, process.metadata.as_ref()?);
+        let discovery = process.discovery.as_mut()?;
+        let addresses = discovery.query_addresses(&metadata.image, &metadata.status);
+        for target in self.machines_at(&addresses) {
+            self.send(id, target, Message::Identify(from));
         }
         self.set_timer(id, DISCOVERY_INTERVAL_MS, Timer::Discover);
         Some(())
     }
 
-    /// Ends a round of the discovery with a join request, and begins the next.
+    /// Ends a round of the discovery with its join request, and begins the next.
     pub(super) fn continue_discovery(&mut self, id: MachineId) -> Option<()> {
-        let targets = self.discovery_targets(id, |it| it.join_addresses().cloned().collect())?;
         let process = self.process(id)?;
         let request = Message::Join(process.id, process.registration());
+        let status = &process.metadata.as_ref()?.status;
+        let addresses = process.discovery.as_mut()?.join_addresses(status);
+        let targets = self.machines_at(&addresses);
         if !targets.is_empty() {
             self.check
                 .counts
