@@ -55,14 +55,16 @@ impl LocalLog {
     pub(super) fn tier_view(&self, leader_epoch: Option<LeaderEpoch>) -> TierView {
         let limit = self.uploadable_end();
         let sealed = self.log.sealed(limit);
-        let sealed_end = sealed.last().map_or(Offset::ZERO, |last| last.end_offset);
+        // Dropped segments stay in the log until they are reclaimed, and must not count.
+        let local_start = self.log.local_start();
+        let sealed_end = sealed.last().map_or(local_start, |last| last.end_offset);
         TierView {
             log_start: planted::substitute(
                 Bug::StartNotDurable,
                 self.log.durable_log_start(),
                 self.log.log_start(),
             ),
-            local_start: self.log.local_start(),
+            local_start,
             upload_limit: limit,
             end: self.log.end(),
             leader_epoch,

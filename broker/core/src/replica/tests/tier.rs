@@ -260,6 +260,15 @@ fn a_leader_adopts_the_start_of_a_tier_that_a_former_leader_trimmed() {
 }
 
 #[test]
+fn a_dropped_segment_does_not_count_towards_retention_before_it_is_reclaimed() {
+    let mut harness = replica_with_segments(tiered_config(), 2);
+    let active_bytes = harness.replica.tier_view().remaining_bytes;
+    harness.step([tier_head_with_eager_deletion(2)]);
+    let view = harness.replica.tier_view();
+    assert_eq!((view.sealed.len(), view.remaining_bytes), (0, active_bytes));
+}
+
+#[test]
 fn a_log_start_beyond_the_high_watermark_is_ignored() {
     let mut harness = replica_with_segments(tiered_config(), 2);
     assert_eq!(harness.settle(retain(4)), (0, 0, 3));
