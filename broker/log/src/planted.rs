@@ -118,6 +118,16 @@ pub enum Bug {
     ForwardedOutcomeAssumed,
     /// Forwarded batches share a connection with the followers' fetches.
     ConnectionShared,
+    /// A delayed registration displaces the broker's next process.
+    LateRegistrationAccepted,
+    /// A single broker bootstraps a quorum with the incarnation of its start.
+    BootstrapWithOldIncarnation,
+    /// A replica's files are deleted while its sync mark is being written.
+    MarkOutlivesReplica,
+    /// A leader does not repeat a high watermark that its follower has ignored.
+    BoundsSentOnce,
+    /// A topic counts as synced as soon as its durability is `fsync`.
+    DurabilityChangeIgnored,
     /// Quorum votes are not persisted.
     VoteUnwritten,
     /// A voter stops campaigning as soon as its log has the entry that removes it.

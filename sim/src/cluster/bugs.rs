@@ -14,6 +14,14 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("recipient-unchecked", Bug::RecipientUnchecked),
     ("forwarded-outcome-assumed", Bug::ForwardedOutcomeAssumed),
     ("connection-shared", Bug::ConnectionShared),
+    ("late-registration-accepted", Bug::LateRegistrationAccepted),
+    (
+        "bootstrap-with-old-incarnation",
+        Bug::BootstrapWithOldIncarnation,
+    ),
+    ("mark-outlives-replica", Bug::MarkOutlivesReplica),
+    ("bounds-sent-once", Bug::BoundsSentOnce),
+    ("durability-change-ignored", Bug::DurabilityChangeIgnored),
     ("vote-unwritten", Bug::VoteUnwritten),
     ("stale-fetch-after-move", Bug::StaleFetchAfterMove),
     (

@@ -758,6 +758,10 @@ pub struct Broker {
     /// Level 7.
     #[prost(enumeration = "Impairment", tag = "12")]
     pub impairment: i32,
+    #[prost(uint64, tag = "13")]
+    pub confirmed_revision: u64,
+    #[prost(uint64, tag = "14")]
+    pub synced_revision: u64,
 }
 /// A removed broker, whose data directory may never register again.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -790,6 +794,8 @@ pub struct Topic {
     /// Unless the config sets one, the minimum ISR is two instead of one. Level 4.
     #[prost(bool, tag = "8")]
     pub default_min_isr_is_two: bool,
+    #[prost(uint64, tag = "9")]
+    pub fsync_revision: u64,
 }
 /// A partition's replicas and leadership. Replicas are broker ids.
 #[derive(Clone, PartialEq, ::prost::Message)]

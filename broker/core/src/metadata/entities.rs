@@ -7,7 +7,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::impairment::Impairment;
 use super::tier::TierHead;
-use super::topic_config::TopicConfig;
+use super::topic_config::{Durability, TopicConfig};
 use crate::ids::{
     BrokerEpoch, BrokerId, ClusterId, IncarnationId, PartitionIdx, Peer, ProducerId, Revision,
     StorageId, TopicId,
@@ -49,6 +49,11 @@ pub struct Broker {
     pub admin_state: AdminState,
     /// As last reported by the broker. Survives restarts.
     pub impairment: Option<Impairment>,
+    /// Revision of the broker's last confirmation of an incarnation, or 0.
+    pub confirmed_revision: Revision,
+    /// Revision of the confirmation before that. Confirmations are a minute apart, so the broker
+    /// has applied all settings up to this revision, and has synced what they require.
+    pub synced_revision: Revision,
     /// Number of replicas on the broker, derived from the topics.
     pub replica_count: usize,
 }
@@ -114,6 +119,8 @@ pub struct Topic {
     pub create_time_ms: i64,
     /// Revision of the topic's last change, not counting leader changes.
     pub revision: Revision,
+    /// Revision at which the durability last changed from `replicated` to `fsync`, or 0.
+    pub fsync_revision: Revision,
 }
 
 impl Topic {
@@ -135,6 +142,14 @@ impl Topic {
         let matches_factor =
             |partition: &Partition| partition.final_replicas().len() == factor as usize;
         self.replication_factor == factor && self.partitions.iter().all(matches_factor)
+    }
+
+    pub(super) fn durability(&self, default: Durability) -> Durability {
+        if self.config.kafka.requires_fsync() {
+            Durability::Fsync
+        } else {
+            self.config.durability.unwrap_or(default)
+        }
     }
 
     /// Returns the minimum ISR size for committing records.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use headwater_log::planted::{self, Bug};
 use headwater_record::LeaderEpoch;
 
 use super::Image;
@@ -59,7 +60,8 @@ impl Image {
             existing.is_some_and(|broker| !register.incarnations.contains(&broker.incarnation));
         // A delayed registration of a process that has since exited looks the same, and would
         // displace its successor. Only a process that is still running can claim its registration.
-        if rolled_back && self.feature_level >= OUTCOMES_LEVEL && self.brokers.len() > 1 {
+        let must_claim = self.feature_level >= OUTCOMES_LEVEL && self.brokers.len() > 1;
+        if rolled_back && planted::substitute(Bug::LateRegistrationAccepted, must_claim, false) {
             let allowed = "the broker has registered a later one; the request is outdated, or the \
                            data directory is an old copy";
             return Err(invalid("incarnations", &incarnation.to_string(), allowed));
@@ -83,6 +85,8 @@ impl Image {
                 .map(|broker| broker.admin_state)
                 .unwrap_or_default(),
             impairment: existing.and_then(|broker| broker.impairment),
+            confirmed_revision: existing.map(|it| it.confirmed_revision).unwrap_or_default(),
+            synced_revision: existing.map(|it| it.synced_revision).unwrap_or_default(),
             replica_count: existing.map_or(0, |broker| broker.replica_count),
         };
         let is_first = self.brokers.is_empty();
@@ -266,6 +270,7 @@ impl Image {
         &mut self,
         confirm: &ConfirmIncarnation,
     ) -> Result<Applied, Rejected> {
+        let revision = (self.feature_level >= OUTCOMES_LEVEL).then(|| self.next_revision());
         let Some(broker) = self.brokers.get_mut(&confirm.broker) else {
             return Err(Rejected::BrokerNotFound {
                 broker: confirm.broker,
@@ -280,6 +285,9 @@ impl Image {
             });
         }
         broker.incarnation = confirm.incarnation;
+        if let Some(revision) = revision {
+            broker.synced_revision = std::mem::replace(&mut broker.confirmed_revision, revision);
+        }
         self.clear_last_known(confirm.broker);
         Ok(Applied::IncarnationConfirmed)
     }

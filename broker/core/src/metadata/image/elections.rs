@@ -7,7 +7,7 @@ use headwater_log::planted::{self, Bug};
 
 use super::Image;
 use super::live::LiveBrokers;
-use crate::ids::{BrokerId, Peer, TopicId};
+use crate::ids::{BrokerId, Peer, Revision, TopicId};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::LostWrites;
 use crate::metadata::entities::{Partition, Topic};
@@ -77,13 +77,18 @@ impl Image {
     /// Records that a restarted broker may have lost writes. Depending on `lost`, this affects none
     /// of its partitions, only those that acknowledge writes before fsync, or all of them.
     pub(super) fn record_lost_writes(&mut self, broker: BrokerId, lost: LostWrites) {
+        let synced_revision = self.broker(broker).map(|it| it.synced_revision);
         self.change_partitions_of(broker, |partition, settings| {
             if let Some(end) = partition.last_known.get_mut(&broker) {
                 *end = None;
             }
             let has_lost = match lost {
                 LostWrites::None => false,
-                LostWrites::Unsynced => settings.durability == Durability::Replicated,
+                LostWrites::Unsynced => {
+                    let was_replicated = synced_revision < Some(settings.fsync_revision);
+                    settings.durability == Durability::Replicated
+                        || planted::substitute(Bug::DurabilityChangeIgnored, was_replicated, false)
+                }
                 LostWrites::Any => true,
             };
             if planted::substitute(Bug::LostWritesStayEligible, has_lost, false) {
@@ -149,17 +154,15 @@ impl Image {
 pub(super) struct ElectionSettings {
     pub(super) min_in_sync: u32,
     durability: Durability,
+    fsync_revision: Revision,
 }
 
 impl ElectionSettings {
     pub(super) fn of(topic: &Topic, default_durability: Durability) -> ElectionSettings {
         ElectionSettings {
             min_in_sync: topic.min_in_sync(),
-            durability: if topic.config.kafka.requires_fsync() {
-                Durability::Fsync
-            } else {
-                topic.config.durability.unwrap_or(default_durability)
-            },
+            durability: topic.durability(default_durability),
+            fsync_revision: topic.fsync_revision,
         }
     }
 }

@@ -6,7 +6,7 @@ use headwater_record::Compression;
 
 use super::Image;
 use super::placement::replica_brokers;
-use crate::ids::TopicId;
+use crate::ids::{Revision, TopicId};
 use crate::limits::{GROUPS_TOPIC_PARTITIONS, GROUPS_TOPIC_SEGMENT_BYTES};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{CreateGroupsTopic, REPLICAS_LEVEL};
@@ -45,6 +45,7 @@ impl Image {
             }),
             replication_factor,
             default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),
+            fsync_revision: Revision::default(),
             partitions,
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),

@@ -8,7 +8,7 @@ use headwater_record::LeaderEpoch;
 use super::Image;
 use super::brokers::invalid;
 use super::placement::replica_brokers;
-use crate::ids::{BrokerId, TopicId};
+use crate::ids::{BrokerId, Revision, TopicId};
 use crate::limits::{
     COUNTER_MAX, DELETED_TOPIC_HEADS_MAX, DELETED_TOPICS_MAX, KAFKA_LONG_VALUES_BYTES_MAX,
     NAME_BYTES_MAX, NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX, REPLICATION_FACTOR_MAX,
@@ -16,11 +16,12 @@ use crate::limits::{
 };
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{
-    CreateTopic, DeleteTopic, GROUPS_LEVEL, KAFKA_LEVEL, SAFETY_LEVEL, UpdateTopic,
+    CreateTopic, DeleteTopic, GROUPS_LEVEL, KAFKA_LEVEL, OUTCOMES_LEVEL, SAFETY_LEVEL, UpdateTopic,
 };
 use crate::metadata::entities::{DeletedTopic, Topic, TopicDefaults};
 use crate::metadata::rejected::Rejected;
 use crate::metadata::tier::TierHead;
+use crate::metadata::topic_config::Durability;
 use crate::metadata::topic_config::TopicConfig;
 use crate::names::TopicName;
 
@@ -69,8 +70,29 @@ impl Image {
         if self.topic_defaults.as_ref() == Some(defaults) {
             return Ok(Applied::NoChange);
         }
+        let before = self.default_durability();
         self.topic_defaults = Some(defaults.clone());
+        if before != self.default_durability() {
+            let topics = self.all_topics().map(|it| (it.id, it.durability(before)));
+            for (id, durability) in topics.collect::<Vec<_>>() {
+                self.record_durability_change(id, durability);
+            }
+        }
         Ok(Applied::TopicDefaultsSet)
+    }
+
+    /// Records a topic's change from `replicated` to `fsync`. Its replicas can lose committed
+    /// records with their page cache until they have learned of the change.
+    fn record_durability_change(&mut self, id: TopicId, before: Durability) {
+        let (default, revision) = (self.default_durability(), self.next_revision());
+        let is_fsync = |topic: &Topic| topic.durability(default) == Durability::Fsync;
+        if self.feature_level >= OUTCOMES_LEVEL
+            && before == Durability::Replicated
+            && self.topic_by_id(id).is_some_and(is_fsync)
+            && let Some(topic) = self.topic_mut(id)
+        {
+            Arc::make_mut(topic).fsync_revision = revision;
+        }
     }
 
     pub(super) fn create_topic(&mut self, create: &CreateTopic) -> Result<Applied, Rejected> {
@@ -101,6 +123,7 @@ impl Image {
             replication_factor,
             partitions,
             default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),
+            fsync_revision: Revision::default(),
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),
         };
@@ -199,6 +222,7 @@ impl Image {
             return Err(Rejected::PartitionsShrink { current, requested });
         }
         let config_changed = topic.config != *config;
+        let durability = topic.durability(self.default_durability());
         // The two values can differ: a restored topic has fewer replicas than its replication
         // factor.
         let factors = [topic.replication_factor, topic.final_replica_count() as u32];
@@ -236,6 +260,7 @@ impl Image {
         topic.revision = revision;
         topic.update_default_min_in_sync();
         topic.apply_min_in_sync();
+        self.record_durability_change(*id, durability);
         Ok(Applied::TopicUpdated {
             id: *id,
             config_changed,

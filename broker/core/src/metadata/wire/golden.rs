@@ -112,6 +112,8 @@ fn broker(id: u32) -> Broker {
         fenced: true,
         admin_state: AdminState::Leaving,
         impairment: Some(Impairment::Recovering),
+        confirmed_revision: Revision(0),
+        synced_revision: Revision(0),
         replica_count: 0,
     }
 }
@@ -278,6 +280,7 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
         config: config(),
         replication_factor: 3,
         default_min_in_sync_is_two: true,
+        fsync_revision: Revision(0),
         partitions: vec![partition],
         create_time_ms: TIME_MS,
         revision: Revision(40),

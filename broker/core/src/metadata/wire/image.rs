@@ -91,6 +91,8 @@ impl From<&Broker> for pb::Broker {
             admin_state: admin_state_number(broker.admin_state),
             rack: broker.rack.clone(),
             impairment: impairment_number(broker.impairment),
+            confirmed_revision: broker.confirmed_revision.0,
+            synced_revision: broker.synced_revision.0,
         }
     }
 }
@@ -261,6 +263,8 @@ fn read_broker(message: pb::Broker) -> Result<Broker, WireError> {
         admin_state: read_admin_state(message.admin_state)?,
         rack: message.rack,
         impairment: read_impairment(message.impairment)?,
+        confirmed_revision: Revision(message.confirmed_revision),
+        synced_revision: Revision(message.synced_revision),
         replica_count: 0,
     })
 }

@@ -50,6 +50,7 @@ pub(super) fn topic_header(topic: &Topic) -> pb::Topic {
         partitions: Vec::new(),
         create_time_ms: topic.create_time_ms,
         revision: topic.revision.0,
+        fsync_revision: topic.fsync_revision.0,
         default_min_isr_is_two: topic.default_min_in_sync_is_two,
     }
 }
@@ -132,6 +133,7 @@ impl pb::Topic {
             partitions,
             create_time_ms: self.create_time_ms,
             revision: Revision(self.revision),
+            fsync_revision: Revision(self.fsync_revision),
         })
     }
 }

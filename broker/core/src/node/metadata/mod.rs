@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_log::Disk;
+use headwater_log::planted::{self, Bug};
 
 use self::pending::PendingCommands;
 pub use self::pending::{ForwardOutcome, ProposalError};
@@ -277,7 +278,12 @@ impl MetadataDriver {
         // The broker has confirmed newer incarnations since its start. The old one would count as a
         // new process on an old copy of the disk.
         let mut registration = bootstrap.registration.clone();
-        registration.incarnations = local.image().brokers().map(|it| it.incarnation).collect();
+        let current = local.image().brokers().map(|it| it.incarnation).collect();
+        registration.incarnations = planted::substitute(
+            Bug::BootstrapWithOldIncarnation,
+            current,
+            registration.incarnations,
+        );
         let own_id = local.propose(registration)?.broker;
         let quorum = Quorum::bootstrap(bootstrap.disk.clone(), local, own_id)?;
         tracing::info!(%own_id, "another broker is joining; a quorum manages the metadata from now on");

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use headwater_log::planted::{self, Bug};
 use headwater_log::{LogError, Now, PartitionKey};
 use headwater_record::Offset;
 
@@ -93,7 +94,11 @@ impl<P: LeaderPartition> FetchSession<P> {
         {
             if partition.handle.published().is_some() {
                 partition.fetch = Some(fetch);
-                partition.sent_bounds = sent_bounds;
+                partition.sent_bounds = planted::substitute(
+                    Bug::BoundsSentOnce,
+                    sent_bounds,
+                    sent_bounds.and(partition.sent_bounds),
+                );
                 return self.ready.push_back(token);
             }
             // The replica may have been closed and reopened under another handle.

@@ -1,5 +1,6 @@
 //! Opens and closes a shard's partitions, and changes their roles.
 
+use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, LogEnv, LogError, PartitionKey, RecoveryReport};
 use headwater_record::Offset;
 
@@ -121,7 +122,8 @@ impl<H: ShardHost> Shard<H> {
     /// Releases the files of closed partitions once the syncer is idle. A late write of a deleted
     /// replica's sync mark would make its successor, which starts empty, count as damaged.
     pub(super) fn release_files(&mut self) {
-        let is_idle = !self.is_round_running && !self.mark_write_pending;
+        let is_idle = !self.is_round_running
+            && !planted::substitute(Bug::MarkOutlivesReplica, self.mark_write_pending, false);
         if self.has_closed && (is_idle || self.storage.has_failed()) {
             self.has_closed = false;
             self.host.on_files_released();

@@ -1,11 +1,13 @@
 //! Rules of the metadata that keep committed records on every replica that may lead.
 
 use super::elections::{
-    KEY, fence, isr_change, partition_state, propose_isr, three_brokers, unfence,
+    KEY, fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
 };
 use super::*;
+use crate::metadata::command::LostWrites;
 use crate::metadata::in_sync::IsrChange;
 use crate::metadata::testing::peer;
+use crate::metadata::topic_config::Durability;
 use crate::replica::{Disposal, LogMatch};
 
 /// Broker 1 leads alone, broker 3 is eligible, and broker 2 is neither.
@@ -81,4 +83,28 @@ fn a_log_that_differs_below_its_start_is_reset_unless_it_may_lead() {
         [1, 2, 3].map(decide),
         [Disposal::Keep, Disposal::Reset, Disposal::Keep]
     );
+}
+
+#[test]
+fn a_power_loss_soon_after_a_change_to_fsync_ends_eligibility() {
+    for (confirmations, eligible) in [(0, "[]"), (1, "[]"), (2, "[3]")] {
+        let mut image = below_minimum_isr();
+        for durability in [Durability::Replicated, Durability::Fsync] {
+            let change = update(&image, "orders", |it| {
+                it.config.durability = Some(durability)
+            });
+            image.apply(&change).unwrap();
+        }
+        for number in 0..confirmations {
+            let confirm = Command::ConfirmIncarnation(ConfirmIncarnation {
+                broker: BrokerId(3),
+                epoch: peer(&image, 3).epoch,
+                incarnation: incarnation(50 + number),
+            });
+            image.apply(&confirm).unwrap();
+        }
+        restart(&mut image, 3, LostWrites::Unsynced);
+        let expected = format!("led by 1 under 0, in sync [1], eligible {eligible}");
+        assert_eq!(partition_state(&image), expected, "{confirmations}");
+    }
 }
