@@ -9,8 +9,6 @@ mod bucket;
 pub mod cluster;
 mod quiet_store;
 pub mod rng;
-#[cfg(test)]
-mod search;
 pub mod seeds;
 pub mod trace;
 

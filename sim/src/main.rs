@@ -1,12 +1,21 @@
 //! Runs the simulator on a range of seeds and reports the failures.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
+use std::ops::{ControlFlow, Range};
 use std::process::ExitCode;
+use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::ensure;
 use clap::Parser;
+use headwater_log::planted::Bug;
 use headwater_sim::cluster::bugs::BUGS;
-use headwater_sim::cluster::command::run_seeds;
+use headwater_sim::cluster::{Counts, run};
+use headwater_sim::seeds;
+
+/// From this many seeds on, every fault and every command must occur.
+const SEEDS_WITH_FULL_COVERAGE: u64 = 500;
+/// Several failures are collected, because they may have different causes.
+const FAILURES_MAX: usize = 40;
 
 /// Simulates whole clusters under seeded fault injection.
 #[derive(Parser)]
@@ -15,45 +24,123 @@ struct Args {
     /// Number of seeds to run.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// Run only this seed.
-    #[arg(long)]
-    seed: Option<u64>,
     /// The first seed.
     #[arg(long, default_value_t = 1)]
     first: u64,
+    /// Run only this seed.
+    #[arg(long, conflicts_with_all = ["seeds", "first"])]
+    seed: Option<u64>,
+    /// Start no seed after this many minutes.
+    #[arg(long)]
+    minutes: Option<u64>,
     /// Print the event trace.
     #[arg(long)]
     trace: bool,
-    /// Plant this bug.
-    #[arg(long)]
-    bug: Option<String>,
+    /// Plant each of these bugs, or "all", and search for a seed that finds it.
+    #[arg(long, value_delimiter = ',')]
+    bug: Vec<String>,
     /// Print the bugs that can be planted.
     #[arg(long)]
     list_bugs: bool,
-    /// Number of threads.
+    /// Number of threads [default: one per CPU].
     #[arg(long)]
     threads: Option<usize>,
+}
+
+impl Args {
+    fn range(&self) -> Range<u64> {
+        let (first, count) = self.seed.map_or((self.first, self.seeds), |seed| (seed, 1));
+        first..first.saturating_add(count)
+    }
 }
 
 fn main() -> anyhow::Result<ExitCode> {
     let args = Args::parse();
     if args.list_bugs {
-        for (name, bug) in BUGS {
-            println!("{name:<24} {bug:?}");
-        }
+        BUGS.iter().for_each(|(name, _)| println!("{name}"));
         return Ok(ExitCode::SUCCESS);
     }
-    let bug = match &args.bug {
-        Some(name) => {
-            let known = BUGS
-                .iter()
-                .find(|(known, _)| known == name)
-                .with_context(|| format!("no bug is called {name}; see --list-bugs"));
-            Some(known?.1)
-        }
-        None => None,
+    for name in &args.bug {
+        let is_known = name == "all" || BUGS.iter().any(|(known, _)| known == name);
+        ensure!(is_known, "no bug is called {name}; see --list-bugs");
+    }
+    let has_passed = if args.bug.is_empty() {
+        run_seeds(&args)
+    } else {
+        // A violation is a panic, and here it is the expected result.
+        std::panic::set_hook(Box::new(|_| {}));
+        let is_chosen = |name: &str| args.bug.iter().any(|it| it == name || it == "all");
+        let chosen = BUGS.iter().filter(|(name, _)| is_chosen(name));
+        chosen
+            .filter(|(name, bug)| !find_bug(&args, name, *bug))
+            .count()
+            == 0
     };
-    let (first, count) = args.seed.map_or((args.first, args.seeds), |seed| (seed, 1));
-    let (range, threads) = (first..first + count, args.threads);
-    Ok(run_seeds(range, threads, bug, args.trace))
+    Ok(ExitCode::from(u8::from(!has_passed)))
+}
+
+/// Prints the failures and the coverage. Returns whether all seeds have passed.
+fn run_seeds(args: &Args) -> bool {
+    let (started, mut seed_count, mut failure_count) = (Instant::now(), 0, 0);
+    let time_limit = args
+        .minutes
+        .map(|it| Duration::from_secs(it.saturating_mul(60)));
+    let mut counts = Counts::default();
+    let run = |seed| run(seed, None, args.trace);
+    seeds::each(args.range(), args.threads, run, |seed, outcome| {
+        print!("{}", outcome.trace.text());
+        counts.add(&outcome.counts);
+        seed_count += 1;
+        if let Some(failure) = outcome.failure {
+            println!("seed {seed} fails {failure}");
+            failure_count += 1;
+        }
+        if failure_count < FAILURES_MAX && time_limit.is_none_or(|it| started.elapsed() < it) {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        }
+    });
+    let seconds = started.elapsed().as_secs_f64();
+    println!("{counts}{seed_count:>12}  seeds in {seconds:.1} s");
+    let missing = counts.missing();
+    if failure_count > 0 {
+        println!("{failure_count} seeds failed; repeat one with --seed SEED --trace");
+        false
+    } else if seed_count >= SEEDS_WITH_FULL_COVERAGE && !missing.is_empty() {
+        println!(
+            "these faults and commands never occurred: {}",
+            missing.join(", ")
+        );
+        false
+    } else {
+        println!("no invariant was violated");
+        true
+    }
+}
+
+/// Prints the first seed that fails with the bug and passes without it. Returns whether there is one.
+fn find_bug(args: &Args, name: &str, bug: Bug) -> bool {
+    let mut found = Vec::new();
+    let run = |seed| {
+        let outcome = run(seed, Some(bug), args.trace);
+        let failure = outcome
+            .failure
+            .filter(|_| run(seed, None, false).failure.is_none());
+        (outcome.trace, failure)
+    };
+    seeds::each(args.range(), args.threads, run, |seed, (trace, failure)| {
+        print!("{}", trace.text());
+        found.extend(failure.map(|failure| (seed, failure)));
+        if found.is_empty() {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        }
+    });
+    match found.iter().min() {
+        Some((seed, failure)) => println!("{name}: seed {seed} fails {failure}"),
+        None => println!("{name}: not found by the seeds {:?}", args.range()),
+    }
+    !found.is_empty()
 }

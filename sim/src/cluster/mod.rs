@@ -9,7 +9,6 @@ pub mod bugs;
 mod check;
 mod clients;
 mod clock;
-pub mod command;
 mod faults;
 mod groups;
 mod machine;

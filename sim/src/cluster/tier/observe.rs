@@ -111,7 +111,8 @@ impl Simulation {
             .shard(key)
             .push_input(key, Input::ApplyRetention { start });
         self.flush(id);
-        self.trigger_fault(50, Vec::from_iter(self.machine(id).broker).as_slice());
+        let broker = self.machine(id).broker;
+        self.trigger_fault(50, broker.as_slice());
     }
 }
 
