@@ -2,7 +2,7 @@
 
 use headwater_core::metadata::KAFKA_LEVEL;
 use headwater_proto::v1;
-use headwater_wait::observe;
+use headwater_wait::{Wait, observe};
 use kafka_protocol::messages::InitProducerIdRequest;
 
 use super::raw::{RawBatch, record};
@@ -66,10 +66,11 @@ async fn producers_with_ids_from_different_brokers_survive_a_recreated_topic() {
     recreate(&mut brokers[0], "t0").await;
     let revision = brokers[0].broker.image().revision();
     for harness in &brokers {
-        let mut topology = harness.broker.metadata().watch_topology();
-        while harness.broker.image().revision() < revision {
-            topology.changed().await.unwrap();
-        }
+        Wait::seconds(60)
+            .until("the recreated topic", async || {
+                harness.broker.image().revision() >= revision
+            })
+            .await;
         cluster::wait_for_partitions(harness, "t0", |partition| partition.isr.len() == 3).await;
         harness.broker.metadata().wait_reconciled().await;
     }

@@ -222,7 +222,7 @@ fn writes_that_hit_a_full_disk_are_retried_and_do_not_fail_the_storage() {
 #[test]
 fn a_partition_is_opened_with_the_reserve_on_a_full_disk() {
     let disk = SimDisk::new(1);
-    let full = disk.inject(Fault::once(SimOp::CreateDir).on_path("topics").disk_full());
+    let full = disk.inject(Fault::once(SimOp::CreateDir).on_path("topics/").disk_full());
     let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
     assert!(disk.trigger_count(full) == 1 && fixture.storage.is_full());
 }
