@@ -7,7 +7,7 @@ use futures::future::join_all;
 use headwater_broker::runtime::findings::{Finding, FindingReason};
 use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
 use headwater_core::metadata::{Command, Identity, Partition, SAFETY_LEVEL};
-use headwater_log::OsDisk;
+use headwater_log::{OsDisk, crc32c, crc32c_append};
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_wait::{Wait, observe};
 use uuid::Uuid;
@@ -267,6 +267,48 @@ async fn a_killed_cluster_of_level_8_recovers_with_its_kafka_values() {
     ];
     assert_eq!(values, expected);
     assert!(topic(&"n".repeat(249)).is_some());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_killed_cluster_of_level_9_replays_its_outcomes_without_diverging() {
+    for harness in recover_fixture("data-0.1-level-9").await {
+        let image = harness.broker.image();
+        let names: Vec<&str> = image.topics().map(|topic| topic.name.name()).collect();
+        assert_eq!(names, ["kept", "moved"]);
+        assert_eq!(
+            image.topics().last().unwrap().partitions[0].replicas.len(),
+            1
+        );
+        assert_eq!(harness.broker.metadata().quorum().divergence, None);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_broker_with_diverged_metadata_reports_it_and_takes_the_leaders() {
+    let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("data-0.1-level-9/{broker}")));
+    edit_snapshot(dirs[2].path(), b"default/kept", b"default/lost");
+    let brokers = start(dirs.into()).await;
+    let finding = wait_for_finding(&brokers[2], FindingReason::MetadataDiverged).await;
+    assert!(
+        finding.message.ends_with("snapshot has replaced it"),
+        "{finding:?}"
+    );
+    wait_for_partitions(&brokers[2], "kept", |partition| partition.isr.len() == 3).await;
+}
+
+/// Replaces bytes in the first frame of the metadata log, and corrects the frame's checksum.
+fn edit_snapshot(dir: &Path, old: &[u8], new: &[u8]) {
+    const FRAME_START: usize = 24;
+    let path = dir.join("metadata/log");
+    let mut log = std::fs::read(&path).unwrap();
+    let (header, rest) = log[FRAME_START..].split_at_mut(8);
+    let len = u32::from_le_bytes(header[..4].try_into().unwrap());
+    let covered = &mut rest[..8 + len as usize];
+    let position = covered.windows(old.len()).position(|it| it == old);
+    covered[position.unwrap()..][..new.len()].copy_from_slice(new);
+    let crc = crc32c_append(crc32c(&header[..4]), covered);
+    header[4..].copy_from_slice(&crc.to_le_bytes());
+    std::fs::write(path, log).unwrap();
 }
 
 /// Starts the three brokers of a fixture, and checks their records and their group.

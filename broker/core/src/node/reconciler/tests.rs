@@ -1,5 +1,6 @@
-//! The order in which the reconciler passes changes to a replica.
+//! The order in which the reconciler passes changes to a replica, and when it passes none.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_log::sim::SimDisk;
@@ -11,7 +12,7 @@ use headwater_log::{
 use super::{ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost};
 use crate::ids::BrokerId;
 use crate::metadata::testing::{cluster, create, peer, topic_id};
-use crate::metadata::{Command, EffectiveConfig, Image, LogEnd, UpdateTopic};
+use crate::metadata::{Command, DeleteTopic, EffectiveConfig, Image, LogEnd, UpdateTopic};
 use crate::node::{OpenReplica, PublishedState};
 use crate::replica::Input;
 use crate::role::Role;
@@ -108,4 +109,71 @@ fn calls_for_minimum(min_in_sync: u32) -> Vec<Call> {
 fn a_higher_minimum_isr_precedes_the_role_and_a_lower_one_follows_it() {
     assert_eq!(calls_for_minimum(3), [Call::MinInSync(3), Call::Role]);
     assert_eq!(calls_for_minimum(1), [Call::Role, Call::MinInSync(1)]);
+}
+
+/// Tracks the open replicas and the maintenance rounds.
+#[derive(Default)]
+struct Host {
+    open: BTreeSet<PartitionKey>,
+    disposal_rounds: usize,
+}
+
+impl ReplicaHost for Host {
+    fn open(
+        &mut self,
+        requests: Vec<OpenReplica>,
+    ) -> Vec<(PartitionKey, Result<RecoveryReport, LogError>)> {
+        self.open.extend(requests.iter().map(|it| it.key));
+        Vec::new()
+    }
+
+    fn close(&mut self, keys: &[PartitionKey]) {
+        self.open.retain(|key| !keys.contains(key));
+    }
+
+    fn contains(&self, key: PartitionKey) -> bool {
+        self.open.contains(&key)
+    }
+
+    fn set_role(&mut self, _: PartitionKey, _: Role) {}
+
+    fn send(&mut self, _: PartitionKey, _: Input) {}
+
+    fn published(&self) -> Vec<(PartitionKey, Arc<PublishedState>)> {
+        Vec::new()
+    }
+
+    fn log_ends(&mut self, _: &[PartitionKey]) -> Vec<(PartitionKey, LogEnd)> {
+        Vec::new()
+    }
+
+    fn report(&mut self, _: &Image, event: ReconcileEvent) {
+        self.disposal_rounds += usize::from(matches!(event, ReconcileEvent::Conflicts(_)));
+    }
+}
+
+#[test]
+fn nothing_is_deleted_while_the_image_has_diverged() {
+    let (mut reconciler, mut host, mut image) = (reconciler(), Host::default(), cluster(1));
+    let mut reconcile = |image: &Image| {
+        reconciler.reconcile(&mut host, Arc::new(image.clone()));
+        reconciler.maintain(&mut host);
+        (
+            host.open.len(),
+            reconciler.leader_count(),
+            host.disposal_rounds,
+        )
+    };
+    image
+        .apply(&Command::CreateTopic(create("orders", 1, 2)))
+        .unwrap();
+    assert_eq!(reconcile(&image), (2, 2, 1));
+    let (id, tiered) = (topic_id(1), false);
+    image
+        .apply(&Command::DeleteTopic(DeleteTopic { id, tiered }))
+        .unwrap();
+    let mut diverged = image.clone();
+    diverged.mark_diverged();
+    assert_eq!(reconcile(&diverged), (2, 2, 1));
+    assert_eq!(reconcile(&image), (0, 0, 2));
 }
