@@ -22,7 +22,7 @@ const ROUNDS: usize = 5;
 const COMMANDS_PER_ROUND: u32 = 300;
 /// Lets the follower finish each command. It would otherwise process several at the cost of one.
 const PAUSE: Duration = Duration::from_millis(5);
-const CREATIONS_IN_FLIGHT: usize = 128;
+const CREATIONS_IN_FLIGHT: usize = 16;
 /// The topic that changes. Every broker has a replica of it.
 const UPDATED_TOPIC: &str = "updated";
 
@@ -90,11 +90,10 @@ async fn create_topic(admin: &Admin, name: String, replication_factor: i32) {
         ..Topic::default()
     };
     WAIT.until("the topic exists", async || {
-        if admin.create_topic_as(topic.clone(), false).await.is_err() {
-            let found = admin.get_topic(&topic.name).await;
-            found.map_err(|error| error.to_string())?;
+        match admin.create_topic_as(topic.clone(), false).await {
+            Err(error) if error.reason() != "TOPIC_EXISTS" => Err(error.to_string()),
+            _ => Ok(()),
         }
-        Ok::<(), String>(())
     })
     .await;
 }
