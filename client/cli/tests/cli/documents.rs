@@ -55,6 +55,8 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/operations/tiering.md#Disaster recovery", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
     ("clients/", "", "needs other toolchains; .ci/run runs these programs"),
     ("examples/", "", "needs other toolchains; examples/check builds these programs"),
+    ("docs/design/", "cargo ", "takes minutes; .ci/run runs the exhaustive search"),
+    ("e2e/chaos/", "", "needs root; .ci/run runs a short chaos test"),
     ("proto/", "", "needs cargo-fuzz; not tested"),
     ("sim/", "cargo run ", "needs a release build; .ci/run runs the simulator"),
 ];

@@ -24,7 +24,7 @@ const MEMORY_WAIT_MS_MAX: u64 = 8_000;
 const FAULT_EFFECT_MS: u64 = 25_000;
 
 pub(in crate::cluster) enum ForwardFrame {
-    Request(ForwardRequest<ProduceRequest>),
+    Request(Box<ForwardRequest<ProduceRequest>>),
     /// The leader has read this many bytes.
     WindowUpdate(usize),
     Outcome(u64, Result<Offset, Rejection>),
@@ -131,7 +131,7 @@ impl Simulation {
                 .filter(|it| it.unread_bytes < window_bytes)?;
             let request = outbound.sender.next_request()?;
             outbound.unread_bytes += size(&request);
-            let frame = Frame::Forward(ForwardFrame::Request(request));
+            let frame = Frame::Forward(ForwardFrame::Request(Box::new(request)));
             self.send_frame(stream, Direction::ToServer, frame);
         }
     }
@@ -166,6 +166,7 @@ impl Simulation {
         let outbound = outbound.find(|(_, it)| it.stream == Some(stream));
         match frame {
             ForwardFrame::Request(request) => {
+                let request = *request;
                 let inbound = forwarding.inbound.get_mut(&stream)?;
                 inbound.unread.push_back((now_ms, request));
                 self.read_forwarded(id);

@@ -16,15 +16,24 @@ use crate::metadata::{
 };
 use crate::pb::metadata as pb;
 
-/// Checks the bytes of outcomes that change nothing, and that they decode to their results.
-fn check_results(file: &str, results: &[Result<Applied, Rejected>]) {
+/// Encodes an outcome that changes nothing, and checks that it decodes to its result.
+fn encode_result(result: &Result<Applied, Rejected>) -> Vec<u8> {
     let image = Image::empty_at(9);
-    let encode = |result: &_| Outcome::encode(&image, &image, result);
-    let decode = |bytes: &[u8]| Outcome::decode(bytes).unwrap().result;
-    check(file, results, encode, decode);
-    for result in results {
-        assert_eq!(decode(&encode(result)), *result);
-    }
+    let bytes = Outcome::encode(&image, &image, result);
+    assert_eq!(Outcome::decode(&bytes).unwrap().result, *result);
+    bytes
+}
+
+/// Encodes an outcome whose delta sets the revisions that track a change to `fsync`.
+fn encode_change() -> Vec<u8> {
+    let before = image();
+    let mut after = pb::Image::decode(before.encode().as_slice()).unwrap();
+    after.brokers[0].confirmed_revision = 41;
+    after.brokers[0].synced_revision = 42;
+    after.topics[0].fsync_revision = 43;
+    let after = Image::decode(&after.encode_to_vec()).unwrap();
+    let before = Image::decode(&before.encode()).unwrap();
+    Outcome::encode(&before, &after, &Ok(Applied::NoChange))
 }
 
 #[test]
@@ -102,7 +111,13 @@ fn results_keep_their_bytes() {
         }),
         Applied::FeatureLevelRaised { level: 10 },
     ];
-    check_results("metadata.Outcome", &results.map(Ok));
+    let rejected = Rejected::Internal {
+        message: "a".into(),
+    };
+    let mut outcomes = Vec::from(results.map(|applied| encode_result(&Ok(applied))));
+    outcomes.extend([encode_result(&Err(rejected)), encode_change()]);
+    let reencode = |bytes: &[u8]| pb::Outcome::decode(bytes).unwrap().encode_to_vec();
+    check("metadata.Outcome", &outcomes, Vec::clone, reencode);
 }
 
 #[rustfmt::skip]
