@@ -42,6 +42,11 @@ impl Simulation {
 
     /// Fails if a broker has reported healthy during the whole bound in which a partition stalled.
     pub(super) fn assert_reported_unhealthy(&self, key: PartitionKey, stall: &str) {
+        // A single broker does not probe its disk, so it does not report a stall.
+        let is_standalone = self.check.image.brokers().nth(1).is_none();
+        if is_standalone && self.undisturbed_majority(RECORDS_BOUND_MS).is_none() {
+            return;
+        }
         let mut brokers = self.check.health.healthy_since_ms.iter();
         if let Some((id, _)) = brokers.find(|(_, ms)| self.now_ms - **ms >= RECORDS_BOUND_MS) {
             let partition = self.check.image.partition(key);

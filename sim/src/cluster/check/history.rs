@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Partition;
 use headwater_core::replica::Acks;
 use headwater_log::LogView;
@@ -28,6 +29,8 @@ pub(in crate::cluster) struct History {
     pub(super) started_epoch: LeaderEpoch,
     /// The last leader epoch that may have begun without some committed records.
     pub(in crate::cluster) loss_epoch: LeaderEpoch,
+    /// The replicas that were fenced when `loss_epoch` began. The election did not wait for them.
+    pub(super) fenced_at_loss: BTreeSet<BrokerId>,
     /// The last leader epoch whose leader was not in the ISR before.
     non_isr_election_epoch: LeaderEpoch,
     /// Whether the only replica has restarted and may have lost unsynced records. The metadata does

@@ -94,6 +94,10 @@ impl Simulation {
         if before == Some(after) {
             return;
         }
+        if before.is_some_and(|it| it.loss_epoch < after.loss_epoch) {
+            let fenced = image.brokers().filter(|it| it.fenced);
+            history.fenced_at_loss = fenced.map(|it| it.id).collect();
+        }
         history.on_metadata(before, after);
         if let Some(before) = before {
             let counts = &mut self.check.counts;

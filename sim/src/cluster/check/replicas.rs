@@ -128,7 +128,7 @@ impl Simulation {
     }
 
     /// Checks the loss of records from `first` on. Unless an operator has accepted it, they were
-    /// unsynced, and every replica that had them has lost power.
+    /// unsynced, and every replica that had them has lost power or was fenced at the election.
     fn check_loss(
         &mut self,
         leader: MachineId,
@@ -153,7 +153,9 @@ impl Simulation {
             .image
             .partition(key)
             .map(|it| it.replicas.clone());
-        let replicas = replicas.unwrap_or_default();
+        let mut replicas = replicas.unwrap_or_default();
+        let fenced = &self.check.history(key).fenced_at_loss;
+        replicas.retain(|it| !fenced.contains(it));
         for id in self.machine_ids().into_iter().filter(|id| *id != leader) {
             let machine = self.machine(id);
             if !is_recorded {
