@@ -21,6 +21,10 @@ impl Simulation {
         fresh_as_of_ms: Option<u64>,
         image: &Arc<Image>,
     ) {
+        assert!(
+            status.divergence.is_none(),
+            "the image of broker {broker} has diverged"
+        );
         // A single broker has no terms and no indexes.
         if status.term > 0 {
             self.check_quorum(broker, status, fresh_as_of_ms, image);

@@ -276,6 +276,9 @@ impl Simulation {
                 let (kind, caller) = caller.expect("a command is decided once");
                 match &result {
                     Ok(_) => self.check.counts.count_command(kind, true),
+                    Err(ProposalError::Rejected(Rejected::Internal { message })) => {
+                        panic!("{kind:?} has hit a bug: {message}")
+                    }
                     Err(error) => self.note(format_args!("{id}: {kind:?} failed: {error:?}")),
                 }
                 self.on_decided(id, caller, result);
