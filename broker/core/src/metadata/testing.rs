@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::command::{
     AllocateProducerIds, Command, CreateTopic, FEATURE_LEVEL, FormCluster, InitNamedProducer,
-    LostWrites, RegisterBroker,
+    LostWrites, RegisterBroker, UpdateTopic,
 };
 use super::entities::TopicDefaults;
 use super::image::Image;
@@ -162,4 +162,18 @@ pub(crate) fn cluster(broker_count: u32) -> Image {
         image.apply(&Command::UnfenceBroker(broker)).unwrap();
     }
     image
+}
+
+pub(crate) fn update(image: &Image, topic: &str, change: impl FnOnce(&mut UpdateTopic)) -> Command {
+    let topic = image.topic(&name(topic)).unwrap();
+    let mut update = UpdateTopic {
+        id: topic.id,
+        expected_revision: topic.revision,
+        partition_count: None,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config: topic.config.clone(),
+    };
+    change(&mut update);
+    Command::UpdateTopic(update)
 }

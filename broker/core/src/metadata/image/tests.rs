@@ -24,7 +24,7 @@ use crate::metadata::applied::BrokerRegistration;
 use crate::metadata::command::{ConfirmIncarnation, CreateTopic, DeleteTopic, UpdateTopic};
 use crate::metadata::testing::{
     CLUSTER, STORAGE, cluster, create, form_cluster, incarnation, name, register, registration,
-    topic_id,
+    topic_id, update,
 };
 use crate::metadata::topic_config::Retention;
 
@@ -43,20 +43,6 @@ fn assert_rejected(image: &Image, command: Command, reason: &str, message: &str)
         (reason, message)
     );
     assert_eq!(&after, image, "a rejected command changed the image");
-}
-
-fn update(image: &Image, topic: &str, change: impl FnOnce(&mut UpdateTopic)) -> Command {
-    let topic = image.topic(&name(topic)).unwrap();
-    let mut update = UpdateTopic {
-        id: topic.id,
-        expected_revision: topic.revision,
-        partition_count: None,
-        replication_factor: None,
-        assignments: Vec::new(),
-        config: topic.config.clone(),
-    };
-    change(&mut update);
-    Command::UpdateTopic(update)
 }
 
 #[test]

@@ -11,8 +11,8 @@ use headwater_log::{
 
 use super::{ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost};
 use crate::ids::BrokerId;
-use crate::metadata::testing::{cluster, create, peer, topic_id};
-use crate::metadata::{Command, DeleteTopic, EffectiveConfig, Image, LogEnd, UpdateTopic};
+use crate::metadata::testing::{cluster, create, peer, topic_id, update};
+use crate::metadata::{Command, DeleteTopic, EffectiveConfig, Image, LogEnd};
 use crate::node::{OpenReplica, PublishedState};
 use crate::replica::Input;
 use crate::role::Role;
@@ -89,17 +89,10 @@ fn calls_for_minimum(min_in_sync: u32) -> Vec<Call> {
     reconciler.reconcile(&mut Vec::<Call>::new(), Arc::new(image.clone()));
 
     image.apply(&Command::FenceBroker(peer(&image, 1))).unwrap();
-    let topic = image.topic_by_id(topic_id(1)).unwrap();
-    let mut update = UpdateTopic {
-        id: topic.id,
-        expected_revision: topic.revision,
-        partition_count: None,
-        replication_factor: None,
-        assignments: Vec::new(),
-        config: topic.config.clone(),
-    };
-    update.config.min_in_sync_replicas = Some(min_in_sync);
-    image.apply(&Command::UpdateTopic(update)).unwrap();
+    let command = update(&image, "orders", |it| {
+        it.config.min_in_sync_replicas = Some(min_in_sync)
+    });
+    image.apply(&command).unwrap();
     let mut calls = Vec::new();
     reconciler.reconcile(&mut calls, Arc::new(image));
     calls
