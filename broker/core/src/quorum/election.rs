@@ -50,6 +50,27 @@ impl Quorum {
         }
     }
 
+    /// Makes a learner without a leader contact the voters in the next step, so that they learn its
+    /// address. It may have missed its promotion, and then they need its vote.
+    ///
+    /// The message is a pre-vote request for term 0, which every version rejects.
+    pub fn announce_if_due(&mut self, context: &Context) {
+        let silent_ms = context.now_ms.saturating_sub(self.announced_ms);
+        let is_due = self.leader.is_none() && silent_ms >= QUORUM_ELECTION_TIMEOUT_MS_MAX;
+        if !is_due || self.may_campaign() {
+            return;
+        }
+        self.announced_ms = context.now_ms;
+        for voter in self.log.voters().all() {
+            let request = Body::RequestVote {
+                last_log: self.log.last(),
+                is_pre_vote: true,
+                is_transfer: false,
+            };
+            self.send(context, voter, 0, request);
+        }
+    }
+
     /// Whether this broker may campaign. A removed voter still may until its removal is committed,
     /// because the remaining voters may lack that entry and be unable to elect a leader without it.
     /// Its own vote does not count (section 4.2.2 of the Raft thesis).

@@ -177,6 +177,8 @@ pub struct Quorum {
     lease_renewed_at_ms: Option<u64>,
     /// Set by [`Quorum::resign`].
     is_resigning: bool,
+    /// Time of the last message of [`Quorum::announce_if_due`].
+    announced_ms: u64,
     outputs: Vec<Output>,
 }
 
@@ -240,6 +242,7 @@ impl Quorum {
             last_confirmed_ms: None,
             lease_renewed_at_ms: None,
             is_resigning: false,
+            announced_ms: 0,
             outputs: Vec::new(),
             log,
         }

@@ -83,6 +83,8 @@ impl Quorum {
             caught_up_ms: _,
             last_confirmed_ms: _,
             lease_renewed_at_ms: _,
+            // Used only to report addresses.
+            announced_ms: _,
             // Only reported.
             divergence: _,
         } = self;

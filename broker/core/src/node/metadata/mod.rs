@@ -245,6 +245,7 @@ impl MetadataDriver {
                     self.pending.add(context.now_ms, ticket, command);
                 }
                 self.inputs.extend(self.pending.proposals());
+                quorum.announce_if_due(context);
                 let stepped = retry_with_reserve(storage, || {
                     quorum.step(context, std::mem::take(&mut self.inputs))
                 });

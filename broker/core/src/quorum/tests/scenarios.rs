@@ -3,7 +3,7 @@
 
 use super::script::{Envelope, Script};
 use super::*;
-use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS};
+use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS, QUORUM_SESSION_MS};
 use crate::quorum::entry::Payload;
 
 /// Counts the delivered messages between `broker` and any other that match the predicate.
@@ -79,6 +79,27 @@ fn a_learner_that_missed_its_promotion_still_votes() {
     assert!(script.campaign(&[2, 3]));
     script.settle(&[2, 3]);
     script.assert_converged(&[2, 3]);
+}
+
+#[test]
+fn only_a_learner_without_a_leader_announces_itself_and_no_term_changes() {
+    let mut script = Script::stable(4);
+    let recipients = |script: &mut Script, id| {
+        script.in_flight.clear();
+        script.announce(id);
+        Vec::from_iter(script.in_flight.iter().map(|it| it.to))
+    };
+    assert_eq!(recipients(&mut script, 4), []);
+    for id in 1..=4 {
+        script.advance(id, QUORUM_SESSION_MS);
+    }
+    assert_eq!(recipients(&mut script, 2), []);
+    assert_eq!(recipients(&mut script, 4), [1, 2, 3]);
+    script.deliver(&[1, 2, 3, 4]);
+    assert_eq!([1, 2, 3, 4].map(|id| script.term(id)), [1; 4]);
+    assert_eq!(recipients(&mut script, 4), []);
+    script.advance(4, QUORUM_ELECTION_TIMEOUT_MS_MAX);
+    assert_eq!(recipients(&mut script, 4), [1, 2, 3]);
 }
 
 /// etcd: `prevote_checkquorum`.

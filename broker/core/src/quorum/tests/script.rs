@@ -125,6 +125,13 @@ impl Script {
         self.advance(id, QUORUM_ELECTION_TIMEOUT_MS_MAX + 1);
     }
 
+    pub(super) fn announce(&mut self, id: u32) {
+        let (quorum, now_ms) = self.brokers.get_mut(&id).unwrap();
+        let (now_ms, random) = (*now_ms, RANDOM);
+        quorum.announce_if_due(&Context { now_ms, random });
+        self.step(id, Vec::new());
+    }
+
     pub(super) fn resign(&mut self, id: u32) {
         let (quorum, now_ms) = self.brokers.get_mut(&id).unwrap();
         let (now_ms, random) = (*now_ms, RANDOM);
