@@ -69,6 +69,12 @@ pub struct Observation {
     pub probes: Vec<(BrokerId, bool)>,
 }
 
+impl Observation {
+    pub fn is_disk_stalled(&self) -> bool {
+        self.disk_probe_age_ms >= STALL_MS
+    }
+}
+
 /// Detects impairments, see the module documentation. The impairment itself is stored in the
 /// cluster metadata. This struct holds only timers and probe counters.
 #[derive(Debug)]
@@ -151,7 +157,7 @@ impl Monitor {
         let is_stalled = connected_ms >= STALL_MS && are_most_stalled(&followers);
         let fault = if observation.disk_full {
             Some(Impairment::DiskFull)
-        } else if observation.disk_probe_age_ms >= STALL_MS {
+        } else if observation.is_disk_stalled() {
             Some(Impairment::DiskStalled)
         } else {
             (is_connected && (is_unreachable || is_stalled)).then_some(Impairment::Replication)

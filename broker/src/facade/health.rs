@@ -89,6 +89,7 @@ impl Broker {
             image: &image,
             quorum: &self.metadata.quorum(),
             is_session_expired: self.session.is_expired(self.clock.now().monotonic_ms),
+            is_disk_stalled: self.storage.is_stalled(),
             is_unverified_leader: &|key| {
                 let topic = image.topic_by_id(TopicId(key.topic));
                 let state = topic.and_then(|it| self.published_state(it, key.index as usize));

@@ -17,19 +17,21 @@ pub struct ClusterView<'a> {
     pub image: &'a Image,
     pub quorum: &'a Status,
     pub is_session_expired: bool,
+    pub is_disk_stalled: bool,
     /// Whether this broker leads the partition, but serves no reads until another replica has
     /// confirmed its log.
     pub is_unverified_leader: &'a dyn Fn(PartitionKey) -> bool,
 }
 
 /// Returns the findings about the quorum, the brokers and their replicas. A single-broker cluster
-/// can only have too few in-sync replicas, and only after a recovery or a restore.
+/// can only have a stalled disk or, after a recovery or a restore, too few in-sync replicas.
 pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
     let image = view.image;
+    let mut findings = Vec::from_iter(stalled_disk_finding(view));
     if image.brokers().count() < 2 {
-        return under_min_isr_finding(image).into_iter().collect();
+        findings.extend(under_min_isr_finding(image));
+        return findings;
     }
-    let mut findings = Vec::new();
     if !in_quorum(image, view.quorum, view.is_session_expired) {
         let voters = view.quorum.voters.current.len();
         let message = format!(
@@ -47,6 +49,14 @@ pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
     findings.extend(under_min_isr_finding(image));
     findings.extend(replication_findings(image));
     findings
+}
+
+fn stalled_disk_finding(view: &ClusterView) -> Option<Finding> {
+    let broker = view.image.broker(view.own_id)?;
+    view.is_disk_stalled.then(|| {
+        let message = format!("the disk of broker {} does not respond", broker.id);
+        Finding::new(Reason::StorageStalled, &broker.node_name, message)
+    })
 }
 
 fn divergence_finding(view: &ClusterView) -> Option<Finding> {
@@ -254,4 +264,27 @@ fn format_brokers(ids: &BTreeSet<BrokerId>) -> String {
     let plural = if ids.len() == 1 { "" } else { "s" };
     let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
     format!("broker{plural} {}", ids.join(", "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::health::HealthReport;
+    use crate::metadata::testing::cluster;
+
+    #[test]
+    fn a_single_broker_with_a_stalled_disk_is_unhealthy() {
+        let image = cluster(1);
+        for is_disk_stalled in [false, true] {
+            let report = HealthReport::from_iter(cluster_findings(&ClusterView {
+                own_id: BrokerId(1),
+                image: &image,
+                quorum: &Status::default(),
+                is_session_expired: false,
+                is_disk_stalled,
+                is_unverified_leader: &|_| false,
+            }));
+            assert_eq!(report.is_healthy(), !is_disk_stalled);
+        }
+    }
 }

@@ -44,6 +44,9 @@ findings! {
     StorageFull "STORAGE_FULL" Critical,
         "Free space is below the low water mark. Produce requests are rejected.",
         "grow the volume; otherwise shorten retention, or delete records or topics";
+    StorageStalled "STORAGE_STALLED" Critical,
+        "A test write to the data directory has not completed. The broker's replicas take no records.",
+        "check the disk and the kernel log; the broker continues when the disk responds";
     PartitionOffline "PARTITION_OFFLINE" Critical,
         "The log of a partition could not be opened.",
         "repair or restore the named file, then restart the broker";

@@ -18,6 +18,7 @@ pub struct Storage {
     log: LogEnv,
     guard: Mutex<DiskGuard>,
     full: AtomicBool,
+    stalled: AtomicBool,
     /// Bytes that may be written before the low water mark is reached: the value at the last disk
     /// check, less the bytes charged since.
     headroom_bytes: AtomicI64,
@@ -48,6 +49,7 @@ impl Storage {
             log,
             guard: Mutex::new(guard),
             full: AtomicBool::new(false),
+            stalled: AtomicBool::new(false),
             headroom_bytes: AtomicI64::new(i64::MAX),
             reserved_bytes: AtomicI64::new(0),
             copied_bytes: AtomicI64::new(0),
@@ -76,6 +78,15 @@ impl Storage {
     /// Whether the disk guard rejects new records.
     pub fn is_full(&self) -> bool {
         self.full.load(Ordering::Relaxed)
+    }
+
+    /// Whether the monitor's last [probe](Storage::probe) is overdue.
+    pub fn is_stalled(&self) -> bool {
+        self.stalled.load(Ordering::Relaxed)
+    }
+
+    pub fn set_stalled(&self, is_stalled: bool) {
+        self.stalled.store(is_stalled, Ordering::Relaxed);
     }
 
     /// Whether group records are rejected too.

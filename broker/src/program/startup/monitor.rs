@@ -54,12 +54,6 @@ pub(super) async fn run(parts: MonitorParts) {
     loop {
         sleep(MONITOR_INTERVAL).await;
         let image = metadata.image();
-        if image
-            .brokers()
-            .all(|it| it.id == own_peer.broker && it.impairment.is_none())
-        {
-            continue;
-        }
         let probes = monitor.probe_targets(&image).into_iter().map(|target| {
             let channel = peers.connect_dedicated(&image, target);
             let sent = probe::send(channel, cluster, own_peer);
@@ -78,6 +72,7 @@ pub(super) async fn run(parts: MonitorParts) {
         }
         let started = disk_probe.as_ref().map(|(started, _)| started);
         observation.disk_probe_age_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
+        storage.set_stalled(observation.is_disk_stalled());
         observation.now_ms = clock.now().monotonic_ms;
         observation.session_expired = session.is_expired(observation.now_ms);
         observation.disk_full = storage.is_full();

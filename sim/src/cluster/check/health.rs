@@ -42,11 +42,6 @@ impl Simulation {
 
     /// Fails if a broker has reported healthy during the whole bound in which a partition stalled.
     pub(super) fn assert_reported_unhealthy(&self, key: PartitionKey, stall: &str) {
-        // A single broker does not probe its disk, so it does not report a stall.
-        let is_standalone = self.check.image.brokers().nth(1).is_none();
-        if is_standalone && self.undisturbed_majority(RECORDS_BOUND_MS).is_none() {
-            return;
-        }
         let mut brokers = self.check.health.healthy_since_ms.iter();
         if let Some((id, _)) = brokers.find(|(_, ms)| self.now_ms - **ms >= RECORDS_BOUND_MS) {
             let partition = self.check.image.partition(key);
@@ -57,7 +52,7 @@ impl Simulation {
     fn check_read_progress(&mut self, index: usize) {
         let consumer = &self.consumers[index];
         let (key, position) = (consumer.key, consumer.position);
-        let is_reachable = self.is_undisturbed(consumer.server());
+        let is_reachable = self.is_usable(consumer.server());
         let exists = self.check.image.partition(key).is_some();
         let history = self.check.history(key);
         let is_intact = !history.is_abandoned && history.damaged_on.is_none();
@@ -86,6 +81,7 @@ impl Simulation {
             image: &metadata.image,
             quorum: &metadata.status,
             is_session_expired: process.session.is_expired(process.clock.now().monotonic_ms),
+            is_disk_stalled: serving.storage.is_stalled(),
             is_unverified_leader: &|key| {
                 replicas
                     .state(key)

@@ -19,7 +19,11 @@ pub(super) const RECORDS_BOUND_MS: u64 = 25_000;
 const PROBE_AFTER_MS: u64 = 3_000;
 
 #[derive(Default)]
-pub(super) struct Progress(BTreeMap<PartitionKey, PartitionProgress>);
+pub(super) struct Progress {
+    partitions: BTreeMap<PartitionKey, PartitionProgress>,
+    /// The time since which each unfenced broker has had no session.
+    sessionless_since_ms: BTreeMap<BrokerId, u64>,
+}
 
 #[derive(Default)]
 struct PartitionProgress {
@@ -31,23 +35,28 @@ struct PartitionProgress {
 
 impl Simulation {
     pub(in crate::cluster) fn check_liveness(&mut self) {
-        for machine in &mut self.machines {
+        for (index, machine) in self.machines.iter_mut().enumerate() {
             let process = machine.process.as_ref();
             let is_up = process.is_some_and(|it| it.metadata.is_some() && it.shutdown.is_none());
-            if !is_up || machine.may_disk_fail() {
+            let is_amnesiac = self.check.amnesiac == Some(MachineId(index));
+            if !is_up || is_amnesiac || machine.may_disk_fail() {
                 let until_ms = &mut machine.faults.disturbed_until_ms;
                 *until_ms = self.now_ms.max(*until_ms);
             }
         }
         self.check_metadata_progress();
+        self.check_fencing();
         self.check_health();
         for key in self.check.user_partitions() {
             self.check_partition_progress(key);
         }
     }
 
-    pub(super) fn is_undisturbed(&self, id: MachineId) -> bool {
-        self.machine(id).faults.disturbed_until_ms < self.now_ms
+    /// Whether clients can use a broker. Another broker's fault may have cut it off.
+    pub(super) fn is_usable(&self, id: MachineId) -> bool {
+        let machine = self.machine(id);
+        let broker = machine.broker.and_then(|it| self.check.image.broker(it));
+        machine.faults.disturbed_until_ms < self.now_ms && broker.is_some_and(|it| !it.fenced)
     }
 
     /// Returns the brokers that no fault has affected for `duration_ms`, if they are a majority of
@@ -75,8 +84,8 @@ impl Simulation {
         let processes = connected.filter_map(|it| it.process.as_ref());
         let known = processes.filter_map(|it| Some(&it.metadata.as_ref()?.status.voters));
         let mut configurations = known.chain([&self.check.voters]);
-        let has_quorum =
-            configurations.all(|it| is_majority(&it.current) && is_majority(&it.outgoing));
+        let has_quorum = !brokers.is_empty()
+            && configurations.all(|it| is_majority(&it.current) && is_majority(&it.outgoing));
         (has_quorum && self.check.membership_changed_ms < since_ms).then_some(brokers)
     }
 
@@ -105,22 +114,44 @@ impl Simulation {
         }
     }
 
+    /// Checks that a connected majority fences the brokers that have no session, since they cannot
+    /// lead.
+    fn check_fencing(&mut self) {
+        let before = std::mem::take(&mut self.check.progress.sessionless_since_ms);
+        let image = self.check.image.clone();
+        for broker in image.brokers().filter(|it| !it.fenced) {
+            let process = self.machine_of(broker.id).and_then(|id| self.process(id));
+            if process.is_some_and(|it| !it.session.is_expired(it.clock.now().monotonic_ms)) {
+                continue;
+            }
+            let since_ms = before.get(&broker.id).copied().unwrap_or(self.now_ms);
+            let sessionless = &mut self.check.progress.sessionless_since_ms;
+            sessionless.insert(broker.id, since_ms);
+            assert!(
+                self.now_ms - since_ms < METADATA_BOUND_MS
+                    || self.undisturbed_majority(METADATA_BOUND_MS).is_none(),
+                "broker {} has no session and is not fenced",
+                broker.id
+            );
+        }
+    }
+
     fn check_partition_progress(&mut self, key: PartitionKey) {
         let image = self.check.image.clone();
         let topic = image
             .topic_by_id(TopicId(key.topic))
             .expect("the topic exists");
         let partition = &topic.partitions[key.index as usize];
-        let is_undisturbed = |proxy| self.is_undisturbed(proxy);
+        let is_usable = |proxy| self.is_usable(proxy);
         let is_waiting = self
             .producers
             .iter()
-            .any(|it| it.key == key && it.is_waiting() && it.proxy.is_none_or(is_undisturbed));
+            .any(|it| it.key == key && it.is_waiting() && it.proxy.is_none_or(is_usable));
         let is_blocked = self.awaits_other_replica(key);
         let history = self.check.history(key);
         let is_exempt = history.is_abandoned || history.damaged_on.is_some() || is_blocked;
         let state = (history.end, partition.replicas.clone(), topic.min_in_sync());
-        let progress = self.check.progress.0.entry(key).or_default();
+        let progress = self.check.progress.partitions.entry(key).or_default();
         if !is_waiting || is_exempt || progress.state != state {
             (progress.state, progress.stalled_since_ms) = (state, self.now_ms);
         }

@@ -164,9 +164,6 @@ impl Simulation {
             return;
         };
         let maintenance = &self.serving(id).expect("the logs are open").maintenance;
-        if maintenance.is_monitor_waiting {
-            return;
-        }
         let targets = maintenance.monitor.probe_targets(&image).into_iter();
         let probes =
             targets.map(|it| (it, self.machine_of(it).is_some_and(|to| self.probe(id, to))));
@@ -189,6 +186,10 @@ impl Simulation {
             probes,
             ..Observation::default()
         };
+        serving.storage.set_stalled(observation.is_disk_stalled());
+        if serving.maintenance.is_monitor_waiting {
+            return;
+        }
         for threads in &serving.replicas.shards {
             observation.followers.merge(threads.shard.follower_lags());
         }
