@@ -72,8 +72,11 @@ impl CommitTracker {
     /// Whether the mark's offset differs from the persisted one. A change of epoch alone needs no
     /// write. With an outdated epoch on disk, the mark can only be reset more readily, and never
     /// protects records that it should not.
+    ///
+    /// A reset is not written until the mark is raised again. A restart would take the local start
+    /// for a mark of the new epoch, although the records below it may be lost.
     pub(super) fn is_dirty(&self) -> bool {
-        self.mark.end != self.persisted.end
+        self.reset_from.is_none() && self.mark.end != self.persisted.end
     }
 
     pub(super) fn persist_if_due(&mut self, log: &Log, now_ms: u64) -> Result<(), LogError> {

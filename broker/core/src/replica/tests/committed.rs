@@ -76,6 +76,21 @@ fn a_log_that_differs_below_its_start_after_a_loss_needs_a_reset() {
 }
 
 #[test]
+fn a_restart_after_a_loss_does_not_protect_the_records_below_the_start() {
+    let (mut leader, mut follower) = (empty_replica(), restarted_replica());
+    follower.lead(1, &[]);
+    let (ticket, before) = (Ticket(9), None);
+    follower.run(Input::DeleteRecords { ticket, before });
+    follower.now.monotonic_ms += 1_000;
+    follower.run(FOLLOW_AFTER_LOSS);
+    let mut follower = Harness::open(follower.disk.clone(), config(Durability::Fsync));
+    leader.lead(2, &[]);
+    let fetch = follower.run(FOLLOW_AFTER_LOSS).0.unwrap();
+    catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(follower.replica.log_match(), LogMatch::DiffersBelowStart);
+}
+
+#[test]
 fn an_unverified_leader_resigns_for_a_complete_follower_with_a_longer_log() {
     let (mut leader, mut follower) = (empty_replica(), empty_replica());
     follower.lead(1, &[FOLLOWER]);
