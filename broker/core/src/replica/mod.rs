@@ -126,8 +126,8 @@ impl Replica {
         let mut fetch = None;
         match &mut self.role {
             Role::Leader(leader) => {
+                leader.complete_requests(&mut self.local, context, &mut outputs);
                 self.local.follow_tier_start(&mut outputs);
-                leader.complete_requests(&mut self.local, context, &mut outputs)
             }
             Role::Follower(follower) => {
                 follower.finish_step(&self.local, &mut outputs);

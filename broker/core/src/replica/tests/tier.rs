@@ -2,6 +2,7 @@
 
 use headwater_log::sim::{Fault, SimOp};
 
+use super::follower::FOLLOWER;
 use super::*;
 
 const RECORDS_PER_SEGMENT: u64 = 10;
@@ -257,6 +258,31 @@ fn a_leader_adopts_the_start_of_a_tier_that_a_former_leader_trimmed() {
         eager_local_deletion: false,
     };
     assert_eq!(harness.settle(trimmed), (2, 3, 2));
+}
+
+#[test]
+fn a_new_leader_adopts_the_start_of_the_tier_before_it_serves() {
+    let disk = replica_with_segments(tiered_config(), 4).disk;
+    let mut harness = Harness::open(disk, tiered_config());
+    harness.step([Input::Tiered {
+        start: segment_start(2),
+        end: segment_start(3),
+        eager_local_deletion: false,
+    }]);
+    harness.lead(2, &[FOLLOWER]);
+    let fetch = Fetch {
+        leader_epoch: LeaderEpoch(2),
+        fetch_offset: segment_start(5),
+        last_epoch: Some(LeaderEpoch(1)),
+        stored_end: segment_start(5),
+        log_start: Some(Offset::ZERO),
+        rejected_truncation: None,
+        is_leaving: false,
+    };
+    let follower = FOLLOWER;
+    harness.step([Input::FetchReceived { follower, fetch }]);
+    assert_eq!(harness.replica.leader_epoch(), Some(LeaderEpoch(2)));
+    assert_eq!(harness.replica.log().log_start(), segment_start(2));
 }
 
 #[test]
