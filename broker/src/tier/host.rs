@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::ids::{Peer, TopicId};
 use headwater_core::metadata::{Command, CommitTierHeads, EffectiveConfig, Image, TierHeadResults};
 use headwater_log::{Now, PartitionKey};
 use headwater_tier::StoreError;
@@ -28,7 +28,7 @@ use crate::storage::partition::registry::Registry;
 /// The parts of the broker that the tier's driver uses.
 pub struct HostParts {
     pub tier: Arc<BrokerTier>,
-    pub broker: BrokerId,
+    pub registration: Peer,
     pub metadata: MetadataHandle,
     pub registry: Arc<Registry>,
     pub storage: Arc<Storage>,
@@ -49,7 +49,7 @@ struct BrokerHost {
 pub fn drive(parts: HostParts, mut stop: watch::Receiver<bool>) -> impl Future<Output = ()> {
     let tier = parts.tier.clone();
     let settings = DriverSettings {
-        broker: parts.broker,
+        registration: parts.registration,
         url: tier.url.clone(),
         is_private: tier.is_private,
         defaults: parts.defaults.clone(),

@@ -23,7 +23,7 @@ use std::sync::Arc;
 use futures::future::{BoxFuture, Either, select};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _, select_biased};
-use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::ids::{Peer, TopicId};
 use headwater_core::metadata::{EffectiveConfig, Image};
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
@@ -46,7 +46,8 @@ use crate::tier::Tier;
 /// The broker's settings that concern the driver.
 #[derive(Clone, Debug)]
 pub struct DriverSettings {
-    pub broker: BrokerId,
+    /// The process's registration. The image may lack it, if the broker was retired at once.
+    pub registration: Peer,
     /// The store's URL for error messages, with secrets redacted.
     pub url: String,
     /// Whether only this broker can reach the store. It is then used only for partitions with a
@@ -123,13 +124,11 @@ pub struct Driver {
 impl Driver {
     /// Creates the driver of a process that has registered.
     pub fn new(parts: DriverParts) -> Driver {
-        let image = parts.host.image();
-        let broker = image.broker(parts.settings.broker);
-        let broker = broker.expect("a broker is registered before it serves");
+        let Peer { broker, epoch } = parts.settings.registration;
         Driver {
             owner: Owner {
-                broker: broker.id.0,
-                epoch: broker.epoch.0,
+                broker: broker.0,
+                epoch: epoch.0,
                 process_id: parts.host.new_uuid(),
             },
             parts: Arc::new(parts),
@@ -220,7 +219,7 @@ impl Driver {
     async fn tick(&mut self) {
         self.commit();
         let image = self.refresh_image();
-        let (state, broker) = (&self.parts.state, self.parts.settings.broker);
+        let (state, broker) = (&self.parts.state, self.parts.settings.registration.broker);
         self.partitions.retain(|key, partition_state| {
             let partition = image.partition(*key);
             let is_led =

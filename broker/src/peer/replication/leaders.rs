@@ -6,6 +6,7 @@ use headwater_core::ids::ClusterId;
 use headwater_core::node::MoveThrottle;
 use tokio::sync::watch;
 
+use super::CurrentStreams;
 use crate::peer::ImageSource;
 use crate::runtime::clock::Clock;
 use crate::runtime::memory::PeerBudget;
@@ -24,6 +25,7 @@ pub struct Leaders {
     pub clock: Clock,
     /// Limits the total rate at which replica moves copy records from this broker.
     pub throttle: MoveThrottle,
+    pub streams: CurrentStreams,
     /// Becomes `true` when this broker stops serving clients, which ends the streams.
     pub stopped_serving: watch::Receiver<bool>,
 }

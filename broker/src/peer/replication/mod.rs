@@ -9,6 +9,7 @@
 //!  shard ◀─ Input::Replicate ────────── follower ◀═══ session ◀─ published state ── shard
 //! ```
 
+mod current;
 mod follower;
 mod leaders;
 pub mod probe;
@@ -18,5 +19,6 @@ mod session;
 mod tests;
 mod wire;
 
+pub use current::CurrentStreams;
 pub use follower::{Connect, Followers};
 pub use leaders::Leaders;

@@ -115,6 +115,14 @@ impl Leaders {
         mut requests: Receiving<v1::ReplicateRequest>,
         fetch_sender: &mpsc::Sender<Result<Vec<FetchUpdate>, Status>>,
     ) -> Result<(), Status> {
+        // A probe sends no fetches, and must not supersede the follower's stream.
+        while request.fetches.is_empty() {
+            match requests.message().await? {
+                Some(next) => request = next,
+                None => return Ok(()),
+            }
+        }
+        let mut claim = self.streams.claim(follower.broker);
         loop {
             let mut updates = request
                 .fetches
@@ -122,18 +130,25 @@ impl Leaders {
                 .map(wire::decode_fetch)
                 .collect::<Result<Vec<FetchUpdate>, _>>()
                 .map_err(|error| status_with_reason(Reason::InvalidRequest, error.to_string()))?;
-            for FetchUpdate { key, fetch, .. } in &updates {
-                self.registry.shard_of(*key).send(Message::FollowerFetch {
-                    key: *key,
-                    follower,
-                    fetch: *fetch,
-                });
-            }
+            claim.if_current(|| {
+                for &FetchUpdate { key, fetch, .. } in &updates {
+                    self.registry.shard_of(key).send(Message::FollowerFetch {
+                        key,
+                        follower,
+                        fetch,
+                    });
+                }
+            });
             updates.retain(|updates| updates.wants_records);
             if !updates.is_empty() && fetch_sender.send(Ok(updates)).await.is_err() {
                 return Ok(());
             }
-            match requests.message().await? {
+            let next = tokio::select! {
+                biased;
+                () = claim.superseded() => None,
+                next = requests.message() => next?,
+            };
+            match next {
                 Some(next) => request = next,
                 None => return Ok(()),
             }

@@ -151,6 +151,7 @@ impl LogsOpen {
             memory: memory.peers.clone(),
             clock: data.clock.clone(),
             throttle: MoveThrottle::new(base.settings.move_bytes_per_second),
+            streams: Default::default(),
             stopped_serving: base.process.stopped_serving.subscribe(),
         }
     }
@@ -208,7 +209,7 @@ impl LogsOpen {
         };
         let parts = HostParts {
             tier: tier.clone(),
-            broker: data.ids.broker_id,
+            registration: data.registration,
             metadata: data.metadata.clone(),
             registry: data.registry.clone(),
             storage: data.storage.clone(),

@@ -66,7 +66,7 @@ impl DriverParts {
             head: proposal.head,
         });
         let command = CommitTierHeads {
-            broker: self.settings.broker,
+            broker: self.settings.registration.broker,
             heads: heads.collect(),
         };
         let rejected = self.host.commit_heads(command).await?.rejected.into_iter();

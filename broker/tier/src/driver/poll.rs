@@ -83,7 +83,9 @@ impl Driver {
         // Skip the partition if the replica has not yet applied a new leadership, or another broker
         // now leads it.
         let epoch = serving.leader_epoch;
-        if (partition.leader, partition.leader_epoch) != (Some(self.parts.settings.broker), epoch) {
+        if (partition.leader, partition.leader_epoch)
+            != (Some(self.parts.settings.registration.broker), epoch)
+        {
             return false;
         }
         if self.partition_in_epoch(key, epoch).is_none() {

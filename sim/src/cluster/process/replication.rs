@@ -160,6 +160,8 @@ impl Simulation {
         let stream = self.connect(client, server)?;
         let session = (follower, FetchSession::new(follower.broker));
         let sessions = &mut self.serving(target)?.replication.sessions;
+        // The follower has closed its earlier streams, but they may still deliver fetches.
+        sessions.retain(|_, (other, _)| other.broker != follower.broker);
         sessions.insert(stream, session);
         let follower = self.serving(id)?.replication.followers.get_mut(&leader)?;
         follower.stream = Some(stream);

@@ -79,7 +79,7 @@ impl Simulation {
         };
         let published = self.publish_to_driver(id).expect("the logs are open");
         let cluster = published.image.cluster().expect("the cluster is formed").id;
-        let broker = self.machine(id).broker.expect("the broker has registered");
+        let registration = self.serving(id).expect("the logs are open").registration;
         let world = self.tier_world();
         let started = TierProcess {
             tier: Arc::new(world.open(process.to_string(), cluster.0)),
@@ -98,7 +98,7 @@ impl Simulation {
             fence: Arc::default(),
             state: started.state.clone(),
             settings: DriverSettings {
-                broker,
+                registration,
                 url: "simulated".to_owned(),
                 is_private: false,
                 defaults: EffectiveConfig::default(),

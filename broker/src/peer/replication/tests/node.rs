@@ -365,6 +365,7 @@ async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock
         memory: Memory::new(&split, false).peers,
         clock,
         throttle: MoveThrottle::new(u64::MAX),
+        streams: Default::default(),
         stopped_serving,
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
