@@ -124,20 +124,26 @@ fn find_bug(args: &Args, name: &str, bug: Bug) -> bool {
     let mut found = Vec::new();
     let run = |seed| {
         let outcome = run(seed, Some(bug), args.trace);
-        let failure = outcome
-            .failure
-            .filter(|_| run(seed, None, false).failure.is_none());
-        (outcome.trace, failure)
+        let unplanted = outcome.failure.as_ref().map(|_| run(seed, None, false));
+        (outcome, unplanted.and_then(|it| it.failure))
     };
-    seeds::each(args.range(), args.threads, run, |seed, (trace, failure)| {
-        print!("{}", trace.text());
-        found.extend(failure.map(|failure| (seed, failure)));
-        if found.is_empty() {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
-    });
+    seeds::each(
+        args.range(),
+        args.threads,
+        run,
+        |seed, (outcome, unplanted)| {
+            print!("{}", outcome.trace.text());
+            match unplanted {
+                Some(failure) => println!("seed {seed} fails without the bug {failure}"),
+                None => found.extend(outcome.failure.map(|failure| (seed, failure))),
+            }
+            if found.is_empty() {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        },
+    );
     match found.iter().min() {
         Some((seed, failure)) => println!("{name}: seed {seed} fails {failure}"),
         None => println!("{name}: not found by the seeds {:?}", args.range()),

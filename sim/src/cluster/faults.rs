@@ -91,8 +91,8 @@ impl Simulation {
         }
     }
 
-    /// Injects a fault into one of the brokers that a change of the metadata affects, right after
-    /// the change, if the scenario has such faults.
+    /// Injects a fault into one of the brokers that an event affects, right after the event, if the
+    /// scenario has such faults.
     pub(super) fn trigger_fault(&mut self, per_mille: u64, affected: &[BrokerId]) {
         let is_enabled = self.phase == Phase::Faults && self.scenario.has_triggered_faults;
         if is_enabled && !affected.is_empty() && self.rng.per_mille(per_mille) {
@@ -230,7 +230,16 @@ impl Simulation {
         });
         let has_three_voters = check.voters.current.len() >= 3 && check.voters.outgoing.is_empty();
         let is_stable = check.membership_changed_ms + 15_000 < self.now_ms;
-        is_intact && has_three_voters && is_stable && check.amnesiac.is_none()
+        let knows_voters = |broker: &&BrokerId| {
+            let process = self
+                .machine_of(**broker)
+                .and_then(|id| self.machine(id).process.as_ref());
+            let metadata = process.and_then(|it| it.metadata.as_ref());
+            metadata.is_some_and(|it| it.status.voters == check.voters)
+        };
+        let voters = &check.voters.current;
+        let is_committed = 2 * voters.iter().filter(knows_voters).count() > voters.len();
+        is_intact && has_three_voters && is_committed && is_stable && check.amnesiac.is_none()
     }
 
     fn lose_disk(&mut self, victim: MachineId) -> bool {

@@ -53,6 +53,9 @@ pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
             message.unwrap_or_default()
         )
     });
+    if failure.is_some() {
+        simulation.note_state();
+    }
     simulation.check.counts.simulated_ms = simulation.now_ms;
     Outcome {
         failure,

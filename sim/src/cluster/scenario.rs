@@ -23,9 +23,13 @@ pub(super) struct Scenario {
     pub(super) fault_interval_ms_max: Option<u64>,
     /// The shortest and the longest duration of a fault.
     pub(super) fault_duration_ms: (u64, u64),
-    /// Whether changes of voters, leaders and ISRs trigger faults. Otherwise a fault rarely falls
-    /// into the milliseconds that such a change takes.
+    /// Whether changes of voters, leaders and ISRs, and a producer's last batch before a pause,
+    /// trigger faults. Otherwise a fault rarely falls into the milliseconds that these take.
     pub(super) has_triggered_faults: bool,
+    /// Chance that a change of a partition triggers a fault, if the scenario has such faults.
+    pub(super) partition_fault_per_mille: u64,
+    /// Chance that a partition's new leader triggers an action on that partition.
+    pub(super) triggered_action_per_mille: u64,
     pub(super) actions: Vec<Action>,
     pub(super) action_interval_ms_max: u64,
     pub(super) messages: MessageFaults,
@@ -85,6 +89,8 @@ impl Scenario {
                 (500, *rng.choose(&[5_000, 15_000]))
             },
             has_triggered_faults: !has_long_faults && rng.below(3) > 0,
+            partition_fault_per_mille: *rng.choose(&[10, 10, 100]),
+            triggered_action_per_mille: *rng.choose(&[0, 300, 800]),
             actions,
             action_interval_ms_max: *rng.choose(&[1_000, 3_000, 8_000]),
             messages,

@@ -6,6 +6,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use headwater_core::ids::BrokerId;
+use headwater_log::PartitionKey;
 
 use super::check::Checker;
 use super::clients::{Consumer, Producer, Response};
@@ -41,6 +42,8 @@ pub(super) enum Event {
     InjectFault,
     InjectTriggeredFault(MachineId),
     Administer,
+    /// An action that concerns this partition, if it concerns any.
+    AdministerPartition(PartitionKey),
     /// New partitions get clients, faults expire, and liveness is checked.
     Supervise,
 }
@@ -170,6 +173,7 @@ impl Simulation {
             Event::InjectFault => self.inject_periodic_fault(),
             Event::InjectTriggeredFault(victim) => _ = self.inject_random_fault(victim),
             Event::Administer => self.administer(),
+            Event::AdministerPartition(key) => self.run_random_action(Some(key)),
             Event::Supervise => {
                 self.expire_faults();
                 self.remove_retired_machines();
@@ -196,6 +200,26 @@ impl Simulation {
     pub(super) fn next_id(&mut self) -> u64 {
         self.event_count += 1;
         self.event_count
+    }
+
+    /// Adds the state of every quorum member and replica to the trace.
+    pub(super) fn note_state(&mut self) {
+        for (index, machine) in self.machines.iter().enumerate() {
+            let (id, process) = (MachineId(index), machine.process.as_ref());
+            if let Some(metadata) = process.and_then(|it| it.metadata.as_ref()) {
+                let line = format_args!("{id} has {:?}", metadata.status);
+                self.trace.line(self.now_ms, line);
+            }
+            let serving = process.and_then(|it| it.serving.as_ref());
+            let Some(replicas) = serving.map(|it| &it.replicas) else {
+                continue;
+            };
+            for &key in replicas.partitions.keys() {
+                let replica = replicas.replica(key);
+                let line = format_args!("{id} has {key:?}: {replica:?}");
+                self.trace.line(self.now_ms, line);
+            }
+        }
     }
 
     pub(super) fn note(&mut self, line: fmt::Arguments<'_>) {

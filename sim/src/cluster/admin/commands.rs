@@ -8,6 +8,7 @@ use headwater_core::metadata::{
     ElectionKind, FormCluster, InitNamedProducer, MoveReplicas,
 };
 use headwater_core::names::ProducerName;
+use headwater_log::PartitionKey;
 
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
@@ -51,8 +52,14 @@ command_kinds! {
 }
 
 impl Simulation {
-    /// Generates a command from the image of one broker. It need not be valid.
-    pub(super) fn generate_command(&mut self, id: MachineId, kind: CommandKind) -> Option<Command> {
+    /// Generates a command from the image of one broker. It need not be valid. One that concerns a
+    /// partition or a topic concerns that of `key`.
+    pub(super) fn generate_command(
+        &mut self,
+        id: MachineId,
+        kind: CommandKind,
+        key: Option<PartitionKey>,
+    ) -> Option<Command> {
         let image = self.metadata(id)?.image.clone();
         let (broker, time_ms) = (self.random_broker()?, self.machine(id).clock.wall_ms());
         Some(match kind {
@@ -64,11 +71,8 @@ impl Simulation {
                 let number = self.rng.below(self.scenario.topic_count + 1);
                 self.generate_create_topic(number)
             }
-            CommandKind::UpdateTopic => self.generate_update_topic(&image)?,
-            CommandKind::DeleteTopic => {
-                let key = self.random_partition()?;
-                self.delete_topic_command(TopicId(key.topic))
-            }
+            CommandKind::UpdateTopic => self.generate_update_topic(&image, TopicId(key?.topic))?,
+            CommandKind::DeleteTopic => self.delete_topic_command(TopicId(key?.topic)),
             CommandKind::AllocateProducerIds => AllocateProducerIds { count: 1_000 }.into(),
             CommandKind::InitNamedProducer => {
                 let name = format!("producer-{}", self.rng.below(3));
@@ -91,10 +95,10 @@ impl Simulation {
                 admin_state: *self.rng.choose(&[AdminState::Active, AdminState::Drained]),
             },
             CommandKind::MoveReplicas => Command::MoveReplicas(MoveReplicas {
-                moves: vec![self.generate_move(&image, false)?],
+                moves: vec![self.generate_move(&image, key?, false)?],
             }),
             CommandKind::ReassignPartitions => Command::ReassignPartitions(MoveReplicas {
-                moves: vec![self.generate_move(&image, true)?],
+                moves: vec![self.generate_move(&image, key?, true)?],
             }),
             CommandKind::ElectUncleanLeader => {
                 let (partition, broker) = self.generate_unclean_election(&image)?;

@@ -71,27 +71,43 @@ pub(super) struct AdminRequest {
 
 impl Simulation {
     pub(super) fn administer(&mut self) {
+        if self.phase == Phase::Faults {
+            let interval_ms = self.rng.within(50, self.scenario.action_interval_ms_max);
+            self.schedule(interval_ms, Event::Administer);
+            self.run_random_action(None);
+        }
+    }
+
+    /// Reacts to a partition's new leader, as an operator reacts to a failover.
+    pub(super) fn trigger_action(&mut self, key: PartitionKey) {
+        if self.rng.per_mille(self.scenario.triggered_action_per_mille) {
+            let delay_ms = self.rng.below(3_000);
+            self.schedule(delay_ms, Event::AdministerPartition(key));
+        }
+    }
+
+    pub(super) fn run_random_action(&mut self, preferred: Option<PartitionKey>) {
         if self.phase != Phase::Faults || self.scenario.actions.is_empty() {
             return;
         }
-        let interval_ms = self.rng.within(50, self.scenario.action_interval_ms_max);
-        self.schedule(interval_ms, Event::Administer);
         let Some(id) = self.random_accepting_machine() else {
             return;
         };
+        let preferred = preferred.filter(|it| self.check.user_partitions().contains(it));
+        let key = preferred.or_else(|| self.random_partition());
         match *self.rng.choose(&self.scenario.actions) {
             Action::Command(kind) => {
-                if let Some(command) = self.generate_command(id, kind) {
+                if let Some(command) = self.generate_command(id, kind, key) {
                     self.submit_command(id, command);
                 }
             }
             Action::Operation(kind) => {
-                if let Some(operation) = self.generate_operation(id, kind) {
+                if let Some(operation) = self.generate_operation(id, kind, key) {
                     self.submit_operation(id, operation);
                 }
             }
             Action::AddBroker => self.add_broker(),
-            Action::DeleteRecords => _ = self.delete_records(),
+            Action::DeleteRecords => _ = key.and_then(|key| self.delete_records(key)),
             Action::RecoverQuorum => self.recover_quorum(id),
         }
     }
@@ -234,11 +250,8 @@ impl Simulation {
     }
 
     /// Deletes the first records of a partition, on its leader or through another broker.
-    fn delete_records(&mut self) -> Option<()> {
-        let (key, kept) = (
-            self.random_partition()?,
-            self.rng.below(2) * self.rng.below(200),
-        );
+    fn delete_records(&mut self, key: PartitionKey) -> Option<()> {
+        let kept = self.rng.below(2) * self.rng.below(200);
         let id = self.machine_of(self.check.image.partition(key)?.leader?)?;
         let state = self.accepting(id)?.replicas.state(key)?;
         let before = Offset::new(state.high_watermark.get().saturating_sub(kept));

@@ -59,6 +59,7 @@ impl Simulation {
         &mut self,
         id: MachineId,
         kind: OperationKind,
+        key: Option<PartitionKey>,
     ) -> Option<Operation> {
         let image = self.metadata(id)?.image.clone();
         let any = self.random_broker()?;
@@ -82,7 +83,7 @@ impl Simulation {
             }
             OperationKind::Rebalance => Operation::Rebalance,
             OperationKind::ElectPreferredLeaders => Operation::ElectPreferredLeaders,
-            OperationKind::Move => Operation::Move(self.generate_move(&image, false)?),
+            OperationKind::Move => Operation::Move(self.generate_move(&image, key?, false)?),
             OperationKind::ElectUncleanLeader => {
                 let (partition, broker) = self.generate_unclean_election(&image)?;
                 Operation::ElectUncleanLeader { partition, broker }

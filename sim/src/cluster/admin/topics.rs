@@ -5,6 +5,7 @@ use headwater_core::metadata::{
     Command, CreateTopic, Durability, Image, ReplicaMove, TopicConfig, TopicDefaults, UpdateTopic,
 };
 use headwater_core::names::TopicName;
+use headwater_log::PartitionKey;
 
 use crate::cluster::clock::WALL_MS;
 use crate::cluster::simulation::{Phase, Simulation};
@@ -97,8 +98,8 @@ impl Simulation {
         })
     }
 
-    pub(super) fn generate_update_topic(&mut self, image: &Image) -> Option<Command> {
-        let topic = image.topic_by_id(TopicId(self.random_partition()?.topic))?;
+    pub(super) fn generate_update_topic(&mut self, image: &Image, id: TopicId) -> Option<Command> {
+        let topic = image.topic_by_id(id)?;
         let mut update = UpdateTopic {
             id: topic.id,
             expected_revision: topic.revision,
@@ -140,8 +141,12 @@ impl Simulation {
     }
 
     /// Generates the move of a partition, or the cancellation of its move.
-    pub(super) fn generate_move(&mut self, image: &Image, may_resize: bool) -> Option<ReplicaMove> {
-        let key = self.random_partition()?;
+    pub(super) fn generate_move(
+        &mut self,
+        image: &Image,
+        key: PartitionKey,
+        may_resize: bool,
+    ) -> Option<ReplicaMove> {
         let partition = image.partition(key)?;
         let count = if !partition.moving_to.is_empty() && self.rng.below(2) == 0 {
             0

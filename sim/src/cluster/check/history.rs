@@ -21,6 +21,8 @@ pub(in crate::cluster) struct History {
     sequences: BTreeMap<i64, i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
+    /// Producers that a leader may not know, because it has reset its log after a loss.
+    forgotten_producers: BTreeSet<i64>,
     /// Offsets whose acknowledgement has reached the producer.
     acknowledged: BTreeMap<BatchId, Offset>,
     /// The process that acknowledges in each leader epoch.
@@ -118,6 +120,9 @@ impl History {
             let (id, sequence) = (producer.id, producer.base_sequence);
             let may_resume = self.has_gap || self.resume_points.contains(&(id, sequence));
             let first = if may_resume { sequence } else { 0 };
+            if self.forgotten_producers.remove(&id) && may_resume {
+                self.sequences.remove(&id);
+            }
             let next = self.sequences.entry(id).or_insert(first);
             assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
             *next += header.record_count as i32;
@@ -161,6 +166,11 @@ impl History {
                 self.sequences.insert(producer.id, next);
             }
         }
+    }
+
+    /// Allows for a leader that has continued at the tier's end, which has no producer state.
+    pub(super) fn forget_producers(&mut self) {
+        self.forgotten_producers = self.sequences.keys().copied().collect();
     }
 
     /// Records that a Kafka producer has sent its oldest unacknowledged batch.

@@ -104,17 +104,18 @@ impl Simulation {
         }
         history.on_metadata(before, after);
         if let Some(before) = before {
-            let counts = &mut self.check.counts;
             if after.leader.is_some() && after.leader != before.leader {
-                counts.count("leader elections");
+                self.check.counts.count("leader elections");
+                self.trigger_action(key);
             }
+            let counts = &mut self.check.counts;
             if after.isr != before.isr {
                 counts.count("ISR changes");
             }
             if after.moving_to.is_empty() && !before.moving_to.is_empty() {
                 counts.count("moves that ended");
             }
-            self.trigger_fault(10, &after.replicas);
+            self.trigger_fault(self.scenario.partition_fault_per_mille, &after.replicas);
         }
         self.note(format_args!("{key:?} is {after:?}"));
         self.check_candidates(key, after);

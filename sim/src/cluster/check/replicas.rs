@@ -118,6 +118,9 @@ impl Simulation {
         );
         if may_lose {
             history.truncate(end, state.view.log_start());
+            if head.is_some_and(|it| it.end == state.view.local_start()) {
+                history.forget_producers();
+            }
         }
         if let Some(first) = missing {
             history.loss_epoch = epoch;

@@ -9,7 +9,7 @@ use super::Response;
 use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
 use crate::cluster::process::ProcessId;
-use crate::cluster::simulation::{Event, Simulation};
+use crate::cluster::simulation::{Event, Phase, Simulation};
 
 const FETCH_BYTES_MAX: usize = 16_000;
 
@@ -98,9 +98,14 @@ impl Simulation {
             is_direct: proxy.is_none(),
             forwarder: None,
         };
-        let broker = consumer.server();
+        let (key, broker) = (consumer.key, consumer.server());
         self.send_request(broker, self.now_ms, Message::Fetch(request));
-        let interval_ms = self.rng.within(100, 600);
+        // A consumer that has fallen far behind must catch up before the deadline.
+        let lags = self.consumers[index].position < self.check.committed_end(key);
+        let interval_ms = match self.phase {
+            Phase::Draining if lags => 100,
+            _ => self.rng.within(100, 600),
+        };
         self.schedule(interval_ms, Event::Consume(index));
     }
 

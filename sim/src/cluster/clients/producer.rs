@@ -144,6 +144,11 @@ impl Producer {
         !self.pending.is_empty()
     }
 
+    fn is_busy(&self, now_ms: u64) -> bool {
+        let (busy_ms, period_ms) = self.busy_and_period_ms;
+        (now_ms - self.created_ms) % period_ms < busy_ms
+    }
+
     fn create_batch(&mut self, now_ms: u64, record_count: u64) {
         let mut builder = BatchBuilder::new(Compression::None);
         if let Some(id) = self.id {
@@ -261,18 +266,22 @@ impl Simulation {
                 None => producer.pending.clear(),
             }
         }
-        let (busy_ms, period_ms) = producer.busy_and_period_ms;
         let is_busy = match self.phase {
-            Phase::Faults => (now_ms - producer.created_ms) % period_ms < busy_ms,
+            Phase::Faults => producer.is_busy(now_ms),
             Phase::Settling => true,
             Phase::Draining => false,
         };
         if is_busy && producer.pending.len() < producer.in_flight_max {
             producer.create_batch(now_ms, self.rng.within(1, producer.batch_records_max));
         }
-        let interval_ms = producer.interval_ms;
+        let (key, interval_ms) = (producer.key, producer.interval_ms);
+        let will_pause = is_busy && !producer.is_busy(now_ms + interval_ms);
         if now_ms >= producer.backoff_until_ms {
             self.send_batches(index);
+        }
+        if will_pause {
+            let replicas = self.check.image.partition(key).map(|it| it.isr.clone());
+            self.trigger_fault(200, &replicas.unwrap_or_default());
         }
         self.schedule(interval_ms, Event::Produce(index));
     }

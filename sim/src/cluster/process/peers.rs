@@ -77,8 +77,8 @@ impl Simulation {
         }
     }
 
-    /// Starts the discovery of a quorum member. Its `join` setting names the addresses that the
-    /// machines have now.
+    /// Starts a broker's discovery. Its `join` setting names the addresses that the machines have
+    /// now.
     pub(super) fn start_discovery(&mut self, id: MachineId) {
         let machines = self.machine_ids().into_iter();
         let configured: Vec<_> = machines
@@ -87,12 +87,13 @@ impl Simulation {
         let Some(process) = self.process(id) else {
             return;
         };
-        if let Some(metadata) = &process.metadata
-            && let Backend::Quorum(quorum) = metadata.driver.backend()
-        {
-            let (own_id, logged) = (metadata.own_id, quorum.logged_addresses(INTERNAL_LISTENER));
-            let discovery = Discovery::new(own_id, Some(&process.address), &configured, &logged);
-            process.discovery = Some(discovery);
+        if let Some(metadata) = &process.metadata {
+            let logged = match metadata.driver.backend() {
+                Backend::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
+                Backend::Local(_) => BTreeSet::new(),
+            };
+            let (own_id, address) = (metadata.own_id, Some(&*process.address));
+            process.discovery = Some(Discovery::new(own_id, address, &configured, &logged));
             self.query_identities(id);
         }
     }

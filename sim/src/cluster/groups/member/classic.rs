@@ -176,7 +176,8 @@ impl Member for ClassicMember {
         self.deadline_ms = None;
         match self.phase.clone() {
             Phase::Join if self.has_uncommitted && !self.positions.is_empty() => {
-                self.commit(context)
+                self.commit(context);
+                self.positions.clear();
             }
             Phase::Join => self.join(context),
             Phase::Sync(joined) => self.sync(context, &joined),
