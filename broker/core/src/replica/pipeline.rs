@@ -92,6 +92,15 @@ mod tests {
     }
 
     #[test]
+    fn a_pipeline_is_not_idle_while_a_batch_is_in_flight_or_awaits_its_retry() {
+        let mut pipeline = Pipeline::default();
+        pipeline.begin(5);
+        assert!(!pipeline.is_idle() && !pipeline.is_rejected());
+        pipeline.complete(5, 6, true);
+        assert!(!pipeline.is_idle() && pipeline.is_rejected());
+    }
+
+    #[test]
     fn a_batch_is_first_once_its_client_has_abandoned_the_predecessor() {
         let mut pipeline = Pipeline::default();
         let mut reject = |sequence| {

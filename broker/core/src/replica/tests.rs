@@ -2,10 +2,19 @@
 //! rejected.
 
 mod age;
+mod commit_mark;
 mod committed;
+mod deletion;
 mod duplicate;
+mod fetch;
 mod follower;
 mod in_sync;
+mod lag;
+mod leadership;
+mod produce;
+mod rejection;
+mod storage;
+mod support;
 mod tier;
 mod waiting;
 

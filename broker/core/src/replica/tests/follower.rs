@@ -27,7 +27,7 @@ pub(super) fn fetch_response(
     bytes_max: usize,
 ) -> Result<FetchedRecords, Diverged> {
     let replica = &leader.replica;
-    if let Some(diverged) = fetch.divergence(replica.log()) {
+    if let Some(diverged) = fetch.divergence_in(&replica.view()) {
         return Err(diverged);
     }
     let read = replica.view().read_copy(fetch.fetch_offset, bytes_max);

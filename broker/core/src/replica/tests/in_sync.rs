@@ -1,11 +1,9 @@
 //! ISR changes for followers that join, lag or return, and the expiry of the leader's lease.
 
 use super::follower::{FOLLOWER, SILENT_FOLLOWER, catch_up, empty_replica, fetch_response};
+use super::support::{at, fetch_at, leader_with};
 use super::*;
-
-fn at(offset: u64) -> Offset {
-    Offset::new(offset)
-}
+use crate::limits::{REPLICA_JOIN_MS_MAX, REPLICA_LAG_MS_MAX};
 
 #[test]
 fn a_caught_up_follower_is_proposed_once_and_again_on_each_tick() {
@@ -32,6 +30,45 @@ fn a_caught_up_follower_is_proposed_once_and_again_on_each_tick() {
     leader.lead_with(1, &[FOLLOWER], &[]);
     leader.run(Input::Tick);
     assert_eq!(leader.proposed, None);
+}
+
+/// A leader that has proposed to add [`FOLLOWER`], which has all three records.
+fn leader_with_proposal() -> Harness {
+    let mut leader = leader_with(&[], &[3]);
+    leader.lead_with(1, &[], &[FOLLOWER]);
+    leader.receive(fetch_at(1, 3));
+    leader
+}
+
+#[test]
+fn a_proposal_has_the_current_partition_epoch_and_is_not_repeated_on_a_fetch() {
+    let mut leader = leader_with_proposal();
+    assert_eq!(leader.proposed.take().unwrap().partition_epoch, 2);
+    leader.receive(fetch_at(1, 3));
+    assert_eq!(leader.proposed, None);
+}
+
+#[test]
+fn commits_wait_for_a_proposed_follower_even_if_it_lags() {
+    let mut leader = leader_with_proposal();
+    leader.write(1);
+    leader.tick_after(0);
+    leader.tick_after(REPLICA_JOIN_MS_MAX + 1);
+    assert_eq!(leader.replica.high_watermark(), at(3));
+}
+
+#[test]
+fn a_caught_up_member_of_an_idle_partition_stays_when_another_follower_joins() {
+    let mut leader = leader_with(&[], &[3]);
+    leader.lead_with(1, &[SILENT_FOLLOWER], &[FOLLOWER]);
+    let (follower, fetch) = (SILENT_FOLLOWER, fetch_at(1, 3));
+    leader.run(Input::FetchReceived { follower, fetch });
+    leader.now.monotonic_ms += REPLICA_LAG_MS_MAX + 1;
+    leader.receive(fetch);
+    assert_eq!(
+        leader.proposed.unwrap().in_sync,
+        [FOLLOWER, SILENT_FOLLOWER]
+    );
 }
 
 #[test]
@@ -157,4 +194,16 @@ fn a_follower_far_behind_resets_to_the_leaders_first_replicable_offset() {
     let from_18 = |harness: &Harness| harness.replica.view().read(at(18), Offset::MAX, 1 << 20);
     let (copy, original) = (from_18(&follower).unwrap(), from_18(&leader).unwrap());
     assert_eq!(copy.bytes, original.bytes);
+}
+
+#[test]
+fn a_leader_without_a_lease_or_with_failed_storage_proposes_no_isr() {
+    let (mut without_lease, mut failed) = (leader_with_proposal(), leader_with_proposal());
+    without_lease.lease_expired = true;
+    failed.run(Input::StopWrites);
+    for mut leader in [without_lease, failed] {
+        leader.proposed = None;
+        leader.run(Input::Tick);
+        assert_eq!(leader.proposed, None);
+    }
 }

@@ -69,6 +69,15 @@ fn acks_all_continues_during_an_election_but_weaker_acks_do_not() {
 }
 
 #[test]
+fn a_waiting_acks_leader_append_fails_when_the_lease_expires() {
+    let mut leader = without_lease(&[FOLLOWER]);
+    leader.lease_expired = false;
+    assert_eq!(leader.append_with(Acks::Leader), []);
+    leader.lease_expired = true;
+    assert_eq!(leader.sync(), [(1, Err(Rejection::OutcomeUnknown))]);
+}
+
+#[test]
 fn a_leader_that_is_alone_in_the_isr_needs_the_lease() {
     assert_eq!(
         without_lease(&[]).write(1),
@@ -80,7 +89,11 @@ fn a_leader_that_is_alone_in_the_isr_needs_the_lease() {
 fn a_leader_without_a_lease_or_responsive_followers_rejects_producers() {
     let (mut leader, mut follower) = (without_lease(&[FOLLOWER]), empty_replica());
     assert_eq!(leader.write(1), []);
-    leader.now.monotonic_ms += APPEND_WAIT_WITHOUT_LEASE_MS_MAX + 1;
+    assert_eq!(
+        responses(leader.tick_after(APPEND_WAIT_WITHOUT_LEASE_MS_MAX)),
+        []
+    );
+    leader.now.monotonic_ms += 1;
     let rejected = [
         (1, Err(Rejection::OutcomeUnknown)),
         (2, Err(Rejection::NotLeader)),
