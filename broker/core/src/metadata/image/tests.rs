@@ -6,20 +6,27 @@ mod disruption;
 mod elections;
 mod groups;
 mod kafka_values;
+mod leadership;
+mod limits;
+mod lost_writes;
+mod move_completion;
 mod moves;
 mod placement;
 mod producers;
 mod reassignments;
+mod recover;
+mod registrations;
 mod repair;
 mod restore;
 mod safety;
+mod suggestions;
 mod tier;
 
 use headwater_record::LeaderEpoch;
 
 use super::*;
 use crate::ids::{BrokerEpoch, ClusterId};
-use crate::limits::TOPIC_PARTITIONS_MAX;
+use crate::limits::{COUNTER_MAX, TOPIC_PARTITIONS_MAX};
 use crate::metadata::applied::BrokerRegistration;
 use crate::metadata::command::{ConfirmIncarnation, CreateTopic, DeleteTopic, UpdateTopic};
 use crate::metadata::testing::{
@@ -185,106 +192,6 @@ fn a_node_name_belongs_to_one_data_directory() {
 }
 
 #[test]
-fn repeating_a_registration_updates_only_the_addresses() {
-    let mut image = cluster(1);
-    create_topic(&mut image, "orders", 1, 1);
-    let addresses_with_port =
-        |port: u16| [("client".to_owned(), format!("broker-1.example.com:{port}"))].into();
-    let mut register = registration(1, &[1, 2]);
-    register.addresses = addresses_with_port(7650);
-    image.apply(&register.clone().into()).unwrap();
-    assert_eq!(
-        image.broker(BrokerId(1)).unwrap().addresses,
-        addresses_with_port(7650)
-    );
-
-    let mut expected = image.clone();
-    register.addresses = addresses_with_port(7750);
-    let applied = image.apply(&register.into()).unwrap();
-    let Applied::BrokerRegistered(registered) = applied else {
-        panic!("expected a broker registration");
-    };
-    assert_eq!(registered.led_partitions, []);
-    expected.revision = image.revision;
-    expected.brokers.get_mut(&BrokerId(1)).unwrap().addresses = addresses_with_port(7750);
-    expected.rebuild_derived();
-    assert_eq!(image, expected);
-}
-
-#[test]
-fn addresses_out_of_bounds_are_rejected_with_the_reason() {
-    let image = cluster(1);
-    let check = |listener: &str, address: &str, message: Option<&str>| {
-        let mut register = registration(1, &[1, 2]);
-        let (listener, address) = (listener.to_owned(), address.to_owned());
-        register.addresses = [(listener, address)].into();
-        let rejected = image.clone().apply(&register.into()).err();
-        let rejected = rejected.map(|rejected| rejected.to_string());
-        assert_eq!(rejected.as_deref(), message);
-    };
-    for good in ["localhost:1", "10.0.0.1:65535", "[::1]:7650"] {
-        check("client", good, None);
-    }
-    let longest = format!("{}:12345", "n".repeat(253));
-    check("client", &longest, None);
-    let message = "addresses is \"Client\"; name each listener by a DNS label, such as client";
-    check("Client", "localhost:1", Some(message));
-    let longer = format!("n{longest}");
-    for bad in [
-        "",
-        "localhost",
-        ":1",
-        "::1:1",
-        "a b:1",
-        "a:0",
-        "a:65536",
-        &longer,
-    ] {
-        let message = format!(
-            "addresses is {bad:?}; give host:port of at most 259 bytes, such as \
-             broker-0.example.com:7650"
-        );
-        check("client", bad, Some(&message));
-    }
-}
-
-#[test]
-fn a_registration_out_of_bounds_is_rejected() {
-    let image = cluster(1);
-    let check = |change: fn(&mut crate::metadata::RegisterBroker), reason: &str| {
-        let mut register = registration(1, &[1, 2]);
-        change(&mut register);
-        let error = image
-            .clone()
-            .apply(&Command::RegisterBroker(register))
-            .unwrap_err();
-        assert_eq!(error.reason().name(), reason, "{error}");
-    };
-    check(|register| register.incarnations.clear(), "INVALID_FIELD");
-    check(
-        |register| register.incarnations = vec![incarnation(3); 1_025],
-        "INVALID_FIELD",
-    );
-    check(|register| register.node_name.clear(), "INVALID_FIELD");
-    check(
-        |register| register.node_name = "n".repeat(254),
-        "INVALID_FIELD",
-    );
-    check(
-        |register| register.version = "v".repeat(65),
-        "INVALID_FIELD",
-    );
-    check(|register| register.feature_level_max = 0, "BROKER_TOO_OLD");
-    check(
-        |register| {
-            let address = |number| (format!("l{number}"), "localhost:1".to_owned());
-            register.addresses = (0..17).map(address).collect();
-        },
-        "INVALID_FIELD",
-    );
-}
-
-#[test]
 fn an_invalid_topic_is_rejected_with_the_reason() {
     let mut image = cluster(1);
     create_topic(&mut image, "shop/orders", 1, 1);
@@ -329,8 +236,8 @@ fn an_invalid_topic_is_rejected_with_the_reason() {
         "INVALID_FIELD",
         "replication_factor is \"16\"; give 1 to 15",
     );
-    let message = "replication_factor is 2, there are 1 brokers; lower it or add brokers";
-    check(factor(2), "NOT_ENOUGH_BROKERS", message);
+    let message = "replication_factor is 15, there are 1 brokers; lower it or add brokers";
+    check(factor(15), "NOT_ENOUGH_BROKERS", message);
     let mut config = create("x", 3, 1);
     config.config.segment_bytes = Some(1);
     check(
@@ -448,37 +355,20 @@ fn a_deleted_topic_is_tracked_until_every_broker_has_confirmed() {
 }
 
 #[test]
-fn an_unknown_name_yields_similar_names() {
-    let mut image = cluster(1);
-    for (number, topic) in (1..).zip(["orders", "order", "shop/orders", "payments", "zebra"]) {
-        create_topic(&mut image, topic, number, 1);
-    }
-    let nearest = |topic: &str| image.nearest_topics(&name(topic));
-    assert_eq!(nearest("ordres"), ["default/orders", "default/order"]);
-    assert_eq!(nearest("web/orders"), ["default/orders", "shop/orders"]);
-    assert_eq!(nearest("paymnts"), ["default/payments"]);
-    assert!(nearest("unheard-of").is_empty());
-}
-
-#[test]
 fn a_recreated_topic_starts_above_the_old_leader_epochs() {
-    let mut image = cluster(1);
-    create_topic(&mut image, "orders", 1, 2);
-    let epochs = |image: &Image| {
-        let topic = image.topics().next().unwrap();
-        let epochs = topic
-            .partitions
-            .iter()
-            .map(|partition| partition.leader_epoch.0);
-        (topic.id, epochs.collect::<Vec<_>>())
-    };
-    let (id, old) = epochs(&image);
-    let tiered = false;
-    let delete = Command::DeleteTopic(DeleteTopic { id, tiered });
-    image.apply(&delete).unwrap();
-    create_topic(&mut image, "orders", 2, 2);
-    let (_, new) = epochs(&image);
-    assert!(new[0] > old[0], "{new:?} {old:?}");
+    // The last case leaves headroom for later elections.
+    for (old, new) in [(0, 1), (7, 8), (COUNTER_MAX, COUNTER_MAX / 2 + 1)] {
+        let mut image = cluster(1);
+        create_topic(&mut image, "orders", 1, 2);
+        let (id, tiered) = (topic_id(1), false);
+        Arc::make_mut(image.topic_mut(id).unwrap()).partitions[1].leader_epoch = LeaderEpoch(old);
+        let delete = Command::DeleteTopic(DeleteTopic { id, tiered });
+        image.apply(&delete).unwrap();
+        create_topic(&mut image, "orders", 2, 2);
+        for partition in &image.topic(&name("orders")).unwrap().partitions {
+            assert_eq!(partition.leader_epoch, LeaderEpoch(new));
+        }
+    }
 }
 
 impl Image {

@@ -36,3 +36,30 @@ fn defaults_out_of_bounds_or_of_a_higher_level_are_rejected_with_the_reason() {
                    raise the level";
     check(&level_2(), |_| {}, "FEATURE_LEVEL_TOO_LOW", message);
 }
+
+#[test]
+fn a_setting_comes_from_the_topic_then_the_cluster_then_the_broker() {
+    let mut image = cluster(3);
+    let mut orders = create("orders", 1, 1);
+    orders.config.segment_ms = Some(60_000);
+    image.apply(&Command::CreateTopic(orders)).unwrap();
+    let broker_defaults = EffectiveConfig {
+        segment_bytes: 1 << 20,
+        min_in_sync_replicas: 1,
+        ..EffectiveConfig::default()
+    };
+    assert_eq!(image.default_config(&broker_defaults), broker_defaults);
+
+    let mut defaults = topic_defaults(3);
+    defaults.config.segment_ms = Some(120_000);
+    image.apply(&Command::SetTopicDefaults(defaults)).unwrap();
+    let expected = EffectiveConfig {
+        segment_ms: 60_000,
+        retention_ms: Retention::Bounded(86_400_000),
+        // The default for three replicas.
+        min_in_sync_replicas: 2,
+        ..broker_defaults.clone()
+    };
+    let topic = image.topic(&name("orders")).unwrap();
+    assert_eq!(image.effective_config(topic, &broker_defaults), expected);
+}

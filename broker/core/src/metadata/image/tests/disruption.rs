@@ -74,6 +74,11 @@ fn a_token_ends_only_by_return_expiry_or_fencing() {
     };
     apply_and_round_trip(&mut with_token, return_token(2));
     assert_may_not_stop(&with_token, 2, "broker 1 is about to stop");
+    let token = with_token.disruption_token().unwrap();
+    assert_eq!(
+        (token.broker, token.expire_time_ms),
+        (BrokerId(1), DISRUPTION_TOKEN_MS)
+    );
 
     apply_and_round_trip(&mut with_token.clone(), take_token(2, DISRUPTION_TOKEN_MS));
     let mut returned = with_token.clone();

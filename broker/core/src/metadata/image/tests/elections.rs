@@ -2,6 +2,7 @@
 
 use headwater_record::Offset;
 
+use super::safety::confirm_incarnation;
 use super::*;
 use crate::ids::Peer;
 use crate::metadata::command::LostWrites;
@@ -219,7 +220,12 @@ fn a_replica_that_may_have_lost_records_is_no_longer_eligible() {
 }
 
 /// Reports a broker's log end.
-fn report_log_end(image: &mut Image, broker: u32, leader_epoch: u32, offset: u64) -> Applied {
+pub(super) fn report_log_end(
+    image: &mut Image,
+    broker: u32,
+    leader_epoch: u32,
+    offset: u64,
+) -> Applied {
     let end = LogEnd {
         leader_epoch: Some(LeaderEpoch(leader_epoch)),
         offset: Offset::new(offset),
@@ -354,13 +360,7 @@ fn a_running_leader_clears_the_last_known_replicas() {
     restart(&mut image, 3, LostWrites::Any);
     let last_known_count = |image: &Image| image.partition(KEY).unwrap().last_known.len();
     assert_eq!(last_known_count(&image), 1);
-    let leader = peer(&image, 1);
-    let confirm = Command::ConfirmIncarnation(ConfirmIncarnation {
-        broker: leader.broker,
-        epoch: leader.epoch,
-        incarnation: incarnation(9),
-    });
-    image.apply(&confirm).unwrap();
+    confirm_incarnation(&mut image, 1, 9);
     assert_eq!(last_known_count(&image), 0);
 }
 

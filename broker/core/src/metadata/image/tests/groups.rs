@@ -2,9 +2,14 @@
 
 use headwater_record::Compression;
 
+use super::elections::unfence;
+use super::moves::set_admin_state;
+use super::reassignments::{apply, ids};
 use super::*;
 use crate::ids::PartitionIdx;
 use crate::metadata::command::CreateGroupsTopic;
+use crate::metadata::entities::AdminState;
+use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::testing::level_2;
 use crate::metadata::topic_config::{CleanupPolicy, Durability, EffectiveConfig};
 
@@ -26,6 +31,21 @@ fn cluster_with_groups_topic(brokers: u32) -> Image {
     image
 }
 
+/// Moves every partition of these topics to `replicas`, in one command.
+fn move_topics(image: &mut Image, topics: &[u128], replicas: &[u32]) {
+    let topics = topics
+        .iter()
+        .map(|id| image.topic_by_id(topic_id(*id)).unwrap());
+    let moves = topics
+        .flat_map(Topic::keyed_partitions)
+        .map(|(partition, _)| ReplicaMove {
+            partition,
+            replicas: ids(replicas),
+        })
+        .collect();
+    apply(image, &Command::MoveReplicas(MoveReplicas { moves }));
+}
+
 #[test]
 fn the_groups_topic_is_found_only_by_id() {
     let mut image = cluster_with_groups_topic(1);
@@ -40,6 +60,7 @@ fn the_groups_topic_is_found_only_by_id() {
         topics.iter().map(|topic| topic.name.to_string()).collect()
     };
     assert_eq!(names(image.topics().collect()), ["default/orders"]);
+    assert_eq!(image.topic_count(), 1);
     let all = ["default/orders", "headwater/__headwater_groups"];
     assert_eq!(names(image.all_topics().collect()), all);
     assert_eq!(image.topic(&topic.name), None);
@@ -89,6 +110,34 @@ fn the_groups_topic_grows_with_the_cluster_up_to_three_replicas() {
 }
 
 #[test]
+fn the_minimum_isr_of_the_groups_topic_falls_with_its_replication_factor() {
+    let mut image = cluster_with_groups_topic(3);
+    let factor_and_min_isr = |image: &Image| {
+        let topic = image.topic_by_id(topic_id(ID)).unwrap();
+        (topic.replication_factor, topic.min_in_sync())
+    };
+    move_topics(&mut image, &[ID], &[1, 2, 3]);
+    assert_eq!(factor_and_min_isr(&image), (3, 2));
+    set_admin_state(&mut image, 3, AdminState::Leaving);
+    move_topics(&mut image, &[ID], &[1, 2]);
+    assert_eq!(factor_and_min_isr(&image), (2, 1));
+}
+
+#[test]
+fn moves_of_user_topics_start_before_those_of_the_groups_topic() {
+    let mut image = cluster_with_groups_topic(3);
+    image.apply(&register(4, &[4])).unwrap();
+    unfence(&mut image, 4);
+    move_topics(&mut image, &[ID, 1], &[1, 2, 4]);
+    let queued: Vec<_> = image
+        .all_partitions()
+        .filter(|(_, partition)| !partition.replicas.contains(&BrokerId(4)))
+        .map(|(key, _)| key)
+        .collect();
+    assert_eq!(queued, [topic_id(ID).partition(PartitionIdx(15))]);
+}
+
+#[test]
 fn no_setting_of_the_groups_topic_follows_the_defaults() {
     let image = cluster_with_groups_topic(1);
     let defaults = |number: u64| EffectiveConfig {
@@ -114,6 +163,8 @@ fn no_setting_of_the_groups_topic_follows_the_defaults() {
     assert_eq!(effective, config.effective(&defaults(2)));
     assert_eq!(effective.durability, Durability::Fsync);
     assert_eq!(effective.segment_bytes, 16 << 20);
+    assert_eq!(effective.segment_ms, 604_800_000);
+    assert_eq!(effective.timestamp_ahead_ms_max, 3_600_000);
     assert_eq!(effective.retention_ms, Retention::Unbounded);
     assert_eq!(effective.retention_bytes, Retention::Unbounded);
     assert!(!effective.tiering);

@@ -17,6 +17,7 @@ fn kafka_values_and_long_names_need_their_feature_level() {
     let hinted = create_with_setting("t", 9, "compression.type", "lz4");
     let long = create(&"n".repeat(NAME_BYTES_MAX), 9, 1);
     assert!(!image.supports_topic_name(&long.name));
+    assert!(image.supports_topic_name(&name("t")));
     let with_factor = update(&image, "payments", |update| {
         update.replication_factor = Some(1);
         update.config = hinted.config.clone();
@@ -30,6 +31,20 @@ fn kafka_values_and_long_names_need_their_feature_level() {
     ] {
         assert_rejected(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
     }
+}
+
+#[test]
+fn a_long_name_is_accepted_only_in_the_default_namespace() {
+    let mut image = cluster(1);
+    let long = create(&"n".repeat(NAME_BYTES_MAX), 1, 1);
+    assert!(image.supports_topic_name(&long.name));
+    let qualified = Command::CreateTopic(CreateTopic {
+        default_namespace: "shop".to_owned(),
+        ..long.clone()
+    });
+    let error = image.apply(&qualified).unwrap_err();
+    assert_eq!(error.reason().name(), "INVALID_FIELD");
+    image.apply(&Command::CreateTopic(long)).unwrap();
 }
 
 #[test]
@@ -50,21 +65,23 @@ fn a_minimum_isr_from_a_kafka_client_follows_the_replication_factor() {
 fn long_values_are_bounded_over_all_topics() {
     let mut image = cluster(1);
     let list = "0:1,".repeat(8_000);
-    let create = |number: usize| {
+    let create = |number: usize, list: &str| {
         let key = "leader.replication.throttled.replicas";
         Command::CreateTopic(create_with_setting(
             &format!("t{number}"),
             number as u128,
             key,
-            &list,
+            list,
         ))
     };
     let count = KAFKA_LONG_VALUES_BYTES_MAX / list.len();
     for number in 0..count {
-        image.apply(&create(number)).unwrap();
+        image.apply(&create(number, &list)).unwrap();
     }
-    let error = image.apply(&create(count)).unwrap_err();
+    let error = image.apply(&create(count, &list)).unwrap_err();
     assert!(matches!(error, Rejected::LimitExceeded { .. }), "{error}");
+    let remainder = &list[..KAFKA_LONG_VALUES_BYTES_MAX % list.len()];
+    image.apply(&create(count, remainder)).unwrap();
     let grow = update(&image, "t0", |update| update.partition_count = Some(2));
     image.apply(&grow).unwrap();
 }

@@ -1,10 +1,11 @@
 //! Partition moves and broker decommissioning.
 
 use super::elections::{fence, isr_change, partition_state, propose_isr, restart, unfence};
+use super::reassignments::with_topic;
 use super::*;
 use crate::ids::{PartitionIdx, Peer};
 use crate::limits::REPLICAS_CATCHING_UP_MAX;
-use crate::metadata::command::LostWrites;
+use crate::metadata::command::{LostWrites, SAFETY_LEVEL};
 use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::testing::peer;
@@ -23,7 +24,7 @@ fn four_brokers() -> Image {
 }
 
 /// The partition's current and target replicas.
-fn replicas(image: &Image) -> (Vec<u32>, Vec<u32>) {
+pub(super) fn replicas(image: &Image) -> (Vec<u32>, Vec<u32>) {
     let partition = image.partition(FIRST_PARTITION).unwrap();
     let numbers = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect();
     (numbers(&partition.replicas), numbers(&partition.moving_to))
@@ -33,19 +34,19 @@ fn replica_counts(image: &Image) -> Vec<usize> {
     image.brokers().map(|broker| broker.replica_count).collect()
 }
 
-fn replica_move(index: u32, replicas: &[u32]) -> ReplicaMove {
+pub(super) fn replica_move(index: u32, replicas: &[u32]) -> ReplicaMove {
     ReplicaMove {
         partition: topic_id(1).partition(PartitionIdx(index)),
         replicas: replicas.iter().copied().map(BrokerId).collect(),
     }
 }
 
-fn move_command(moves: &[ReplicaMove]) -> Command {
+pub(super) fn move_command(moves: &[ReplicaMove]) -> Command {
     let moves = moves.to_vec();
     Command::MoveReplicas(MoveReplicas { moves })
 }
 
-fn move_to(image: &mut Image, replicas: &[u32]) -> Applied {
+pub(super) fn move_to(image: &mut Image, replicas: &[u32]) -> Applied {
     let applied = image
         .apply(&move_command(&[replica_move(0, replicas)]))
         .unwrap();
@@ -61,7 +62,7 @@ fn set_isr(image: &mut Image, leader: u32, members: &[u32]) {
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&*image));
 }
 
-fn set_admin_state(image: &mut Image, broker: u32, admin_state: AdminState) {
+pub(super) fn set_admin_state(image: &mut Image, broker: u32, admin_state: AdminState) {
     let broker = BrokerId(broker);
     let set = Command::SetAdminState {
         broker,
@@ -228,16 +229,25 @@ fn electing_the_current_leader_drops_eligible_replicas_before_recording_a_loss()
 }
 
 #[test]
-fn a_lower_replication_factor_keeps_the_live_target_replica() {
-    let mut image = cluster(4);
-    let mut topic = create("orders", 1, 1);
-    topic.replication_factor = Some(2);
-    image.apply(&Command::CreateTopic(topic)).unwrap();
-    move_to(&mut image, &[3, 4]);
-    fence(&mut image, 3);
-    let lower = update(&image, "orders", |it| it.replication_factor = Some(1));
-    image.apply(&lower).unwrap();
-    assert_eq!(replicas(&image).1, [4]);
+fn a_lower_replication_factor_keeps_the_live_target_replica_from_feature_level_7() {
+    for (level, kept) in [(SAFETY_LEVEL - 1, 3), (SAFETY_LEVEL, 4), (FEATURE_LEVEL, 4)] {
+        let mut image = with_topic(&[&[1, 2]]);
+        image.feature_level = level;
+        move_to(&mut image, &[3, 4]);
+        fence(&mut image, 3);
+        let lower = update(&image, "orders", |it| it.replication_factor = Some(1));
+        image.apply(&lower).unwrap();
+        assert_eq!(replicas(&image).1, [kept], "level {level}");
+    }
+}
+
+#[test]
+fn a_move_cannot_raise_the_replication_factor_of_a_user_topic() {
+    let image = with_topic(&[&[1, 2]]);
+    let grow = move_command(&[replica_move(0, &[1, 2, 3])]);
+    let message = "replicas is \"[1, 2, 3]\"; name 2 different brokers, one for each replica of \
+                   default/orders";
+    assert_rejected(&image, grow, "INVALID_FIELD", message);
 }
 
 #[test]

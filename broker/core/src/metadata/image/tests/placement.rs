@@ -1,7 +1,10 @@
 //! Replica placement.
 
+use super::moves::set_admin_state;
+use super::reassignments::{ids, with_topic};
 use super::*;
-use crate::metadata::command::LostWrites;
+use crate::metadata::command::{LostWrites, SAFETY_LEVEL};
+use crate::metadata::entities::AdminState;
 use crate::metadata::in_sync::{AlterIsr, IsrChange};
 use crate::metadata::testing::peer;
 
@@ -134,4 +137,41 @@ fn more_replicas_than_brokers_are_rejected() {
     });
     let message = "replication_factor is 4, there are 3 brokers; lower it or add brokers";
     assert_rejected(&image, change, "NOT_ENOUGH_BROKERS", message);
+}
+
+#[test]
+fn brokers_that_are_leaving_do_not_count_for_a_lower_replication_factor() {
+    let mut image = grown_cluster(1);
+    set_replication_factor(&mut image, 3);
+    for broker in [2, 3] {
+        set_admin_state(&mut image, broker, AdminState::Leaving);
+    }
+    let lower = update(&image, "orders", |it| it.replication_factor = Some(2));
+    let message = "replication_factor is 2, there are 1 brokers; lower it or add brokers";
+    assert_rejected(&image, lower, "NOT_ENOUGH_BROKERS", message);
+}
+
+#[test]
+fn shrinking_keeps_an_eligible_replica_over_an_out_of_sync_one() {
+    let mut image = with_topic(&[&[1, 2, 3]]);
+    set_isr(&mut image, 0, &[3]);
+    set_isr(&mut image, 0, &[]);
+    set_replication_factor(&mut image, 2);
+    assert_eq!(partitions(&image)[0].final_replicas(), ids(&[1, 3]));
+}
+
+#[test]
+fn followers_rotate_from_feature_level_7_if_there_are_more_brokers_than_replicas() {
+    let led_by_first_broker = |brokers: u32, feature_level| {
+        let mut image = cluster(brokers);
+        image.feature_level = feature_level;
+        create_topic(&mut image, "orders", 1, 6 * brokers);
+        let mut replicas = replicas(&image);
+        replicas.retain(|replicas| replicas[0] == 1);
+        replicas
+    };
+    let rotation = [[1, 2, 3], [1, 3, 4], [1, 4, 2]];
+    assert_eq!(led_by_first_broker(4, SAFETY_LEVEL), rotation.repeat(2));
+    assert_eq!(led_by_first_broker(4, SAFETY_LEVEL - 1), [[1, 2, 3]; 6]);
+    assert_eq!(led_by_first_broker(3, SAFETY_LEVEL), [[1, 2, 3]; 6]);
 }

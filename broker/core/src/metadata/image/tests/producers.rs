@@ -41,6 +41,8 @@ fn producer_ids_are_unique() {
         named_producer_result(1_002, 0, 1)
     );
     assert_eq!(image.apply(&allocate_producer_ids(1)), block(1_003..1_004));
+    let largest = allocate_producer_ids(PRODUCER_ID_BLOCK_MAX);
+    assert_eq!(image.apply(&largest), block(1_004..1_001_004));
     image.next_producer_id = ProducerId(i64::MAX - 5);
     assert_eq!(
         image

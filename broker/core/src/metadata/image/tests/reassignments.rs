@@ -10,7 +10,7 @@ use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::testing::peer;
 
-fn ids(numbers: &[u32]) -> Vec<BrokerId> {
+pub(super) fn ids(numbers: &[u32]) -> Vec<BrokerId> {
     numbers.iter().copied().map(BrokerId).collect()
 }
 
@@ -22,13 +22,13 @@ fn create_with_assignments(assignments: &[&[u32]]) -> Command {
 }
 
 /// Four live brokers and the topic `orders`.
-fn with_topic(assignments: &[&[u32]]) -> Image {
+pub(super) fn with_topic(assignments: &[&[u32]]) -> Image {
     let mut image = cluster(4);
     apply(&mut image, &create_with_assignments(assignments));
     image
 }
 
-fn apply(image: &mut Image, command: &Command) -> Applied {
+pub(super) fn apply(image: &mut Image, command: &Command) -> Applied {
     let applied = image.apply(command).unwrap();
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&*image));
     applied
@@ -42,18 +42,18 @@ fn moves(replicas: &[u32]) -> MoveReplicas {
     MoveReplicas { moves }
 }
 
-fn reassign(replicas: &[u32]) -> Command {
+pub(super) fn reassign(replicas: &[u32]) -> Command {
     Command::ReassignPartitions(moves(replicas))
 }
 
-fn elect(kind: ElectionKind) -> Command {
+pub(super) fn elect(kind: ElectionKind) -> Command {
     Command::ElectLeaders(ElectLeaders {
         kind,
         partitions: vec![KEY],
     })
 }
 
-fn set_followers(image: &mut Image, leader: u32, followers: &[u32]) {
+pub(super) fn set_followers(image: &mut Image, leader: u32, followers: &[u32]) {
     let followers: Vec<_> = followers.iter().map(|id| peer(image, *id)).collect();
     let change = isr_change(image, leader, &followers);
     assert_eq!(propose_isr(image, leader, change), Ok(()));
@@ -291,4 +291,32 @@ fn only_an_unclean_election_without_a_leader_records_a_loss() {
         "led by 1 under 3, in sync [1], eligible []"
     );
     assert_eq!(image.partition(KEY).unwrap().loss_epoch, LeaderEpoch(3));
+}
+
+#[test]
+fn a_reassignment_that_only_adds_replicas_is_listed_until_it_completes() {
+    let mut image = with_topic(&[&[1]]);
+    apply(&mut image, &reassign(&[1, 2]));
+    assert_eq!(
+        reassignment_progress(&image),
+        [ids(&[1, 2]), ids(&[2]), vec![]]
+    );
+    set_followers(&mut image, 1, &[2]);
+    assert_eq!(image.partition(KEY).unwrap().reassignment(), None);
+}
+
+#[test]
+fn the_default_minimum_isr_stays_two_down_to_three_replicas() {
+    let mut image = with_topic(&[&[1, 2, 3, 4]]);
+    set_followers(&mut image, 1, &[]);
+    for (target, expected) in [(&[1, 2, 3][..], (3, 2)), (&[1, 2], (2, 1))] {
+        let lower = update(&image, "orders", |it| {
+            it.replication_factor = Some(expected.0)
+        });
+        for command in [lower, reassign(target)] {
+            let mut image = image.clone();
+            apply(&mut image, &command);
+            assert_eq!(factor_and_min_isr(&image), expected, "{command:?}");
+        }
+    }
 }

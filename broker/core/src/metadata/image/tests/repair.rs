@@ -4,8 +4,9 @@
 use super::elections::{
     KEY, fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
 };
+use super::reassignments::with_topic;
 use super::*;
-use crate::metadata::command::LostWrites;
+use crate::metadata::command::{LostWrites, REPAIR_LEVEL};
 use crate::metadata::in_sync::IsrChangeRejected;
 use crate::metadata::repair::ReplicaHealth::{self, Damaged, Healthy, OpenFailed};
 use crate::metadata::repair::{RepairAction, ReportReplicas};
@@ -19,7 +20,7 @@ fn command(image: &Image, broker: u32, condition: ReplicaHealth) -> Command {
 }
 
 /// Reports the condition of `broker`'s replica, and returns whether that changed the image.
-fn report(image: &mut Image, broker: u32, condition: ReplicaHealth) -> bool {
+pub(super) fn report(image: &mut Image, broker: u32, condition: ReplicaHealth) -> bool {
     let applied = image.apply(&command(image, broker, condition));
     applied.unwrap() == Applied::ReplicasReported
 }
@@ -139,4 +140,39 @@ fn the_report_of_an_earlier_process_is_rejected() {
         image.apply(&late),
         Err(Rejected::BrokerEpochStale { .. })
     ));
+}
+
+#[test]
+fn one_of_two_replicas_goes_offline_if_the_other_is_in_sync() {
+    let mut image = with_topic(&[&[1, 2]]);
+    assert!(report(&mut image, 1, Damaged));
+    assert_eq!(next_repair(&image, 1, Damaged), Some(RepairAction::Discard));
+}
+
+#[test]
+fn a_damaged_leader_without_in_sync_followers_keeps_leading() {
+    let mut image = three_brokers();
+    set_isr(&mut image, 1, &[]).unwrap();
+    assert_eq!(next_repair(&image, 1, Damaged), None);
+}
+
+#[test]
+fn a_report_from_a_broker_without_a_replica_is_ignored() {
+    assert!(!report(&mut with_topic(&[&[1, 2, 3]]), 4, Damaged));
+}
+
+#[test]
+fn repair_waits_until_every_broker_supports_offline_replicas() {
+    let mut image = three_brokers();
+    for (level, expected) in [
+        (REPAIR_LEVEL - 1, None),
+        (REPAIR_LEVEL, Some(RepairAction::TakeOffline)),
+    ] {
+        image
+            .brokers
+            .get_mut(&BrokerId(3))
+            .unwrap()
+            .feature_level_max = level;
+        assert_eq!(next_repair(&image, 1, Damaged), expected);
+    }
 }

@@ -78,6 +78,7 @@ fn a_restored_cluster_keeps_only_the_topics() {
                 && partition.leader.is_none()
                 && partition.tier.is_none()
                 && partition.leader_epoch == LeaderEpoch(1)
+                && partition.epoch == 1
         }));
     }
     assert!(image.revision() > old.revision());
@@ -92,6 +93,15 @@ fn a_restored_cluster_keeps_only_the_topics() {
         Ok(named),
         "an id that no log has seen"
     );
+}
+
+#[test]
+fn a_topic_recreated_after_a_restore_starts_above_its_old_leader_epochs() {
+    let mut image = restored(0);
+    image.apply(&register(3, &[1])).unwrap();
+    create_topic(&mut image, "gone", 9, 1);
+    let partition = image.partition(topic_id(9).partition(PartitionIdx(0)));
+    assert_eq!(partition.unwrap().leader_epoch, LeaderEpoch(1));
 }
 
 #[test]
@@ -151,12 +161,13 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
 fn a_head_newer_than_the_snapshot_raises_the_leader_epoch() {
     let mut image = restored(0);
     let key = topic_id(1).partition(PartitionIdx(1));
-    for (epoch, expected) in [(0, 1), (5, 6)] {
+    for (epoch, expected) in [(0, 1), (5, 6), (COUNTER_MAX / 2, COUNTER_MAX / 2 + 1)] {
         assert!(image.set_tier_head(key, head(epoch, 10, 20)));
         let partition = image.partition(key).unwrap();
         assert_eq!(partition.tier, Some(head(epoch, 10, 20)));
         assert_eq!(partition.leader_epoch, LeaderEpoch(expected));
     }
+    assert!(image.set_tier_head(key, head(0, 20, 20)), "an empty tier");
     let before = image.clone();
     let absent = topic_id(1).partition(PartitionIdx(2));
     assert!(!image.set_tier_head(absent, head(0, 10, 20)));
@@ -189,9 +200,11 @@ fn a_restore_over_the_brokers_partition_limit_is_rejected() {
     }
     let partitions: usize = large.topics().map(|topic| topic.partitions.len()).sum();
     assert!(partitions > BROKER_PARTITIONS_MAX);
-    let image = Image::restored(large, new_cluster(), ProducerId(0));
+    let mut image = Image::restored(large, new_cluster(), ProducerId(0));
     let message = "partitions on one broker are limited to 100000; restore fewer topics";
     assert_rejected(&image, register(3, &[1]), "LIMIT_EXCEEDED", message);
+    image.remove_topic(topic_id(11));
+    image.apply(&register(3, &[1])).unwrap();
 }
 
 #[test]
@@ -218,4 +231,15 @@ fn a_single_topic_image_round_trips_and_imports_into_another_image() {
     assert_eq!(image.revision(), Revision(1_000));
     image.remove_topic(topic_id(9));
     assert_eq!(image.topic(&orders.name), None);
+}
+
+#[test]
+fn a_single_topic_image_keeps_the_feature_level_and_the_counters() {
+    let mut old = snapshot();
+    old.feature_level = KAFKA_LEVEL;
+    let single = old.with_single_topic(topic_id(1));
+    assert_eq!(single.feature_level(), KAFKA_LEVEL);
+    assert_eq!(single.next_broker_id(), BrokerId(3));
+    assert_eq!(single.next_producer_id(), ProducerId(1_002));
+    assert_eq!(single.first_leader_epoch, LeaderEpoch(1));
 }

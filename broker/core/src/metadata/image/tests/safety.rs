@@ -11,7 +11,7 @@ use crate::metadata::topic_config::Durability;
 use crate::replica::{Disposal, LogMatch};
 
 /// Broker 1 leads alone, broker 3 is eligible, and broker 2 is neither.
-fn below_minimum_isr() -> Image {
+pub(super) fn below_minimum_isr() -> Image {
     let mut image = three_brokers();
     fence(&mut image, 2);
     fence(&mut image, 3);
@@ -20,6 +20,15 @@ fn below_minimum_isr() -> Image {
         "led by 1 under 0, in sync [1], eligible [3]"
     );
     image
+}
+
+pub(super) fn confirm_incarnation(image: &mut Image, broker: u32, number: u128) {
+    let confirm = Command::ConfirmIncarnation(ConfirmIncarnation {
+        broker: BrokerId(broker),
+        epoch: peer(image, broker).epoch,
+        incarnation: incarnation(number),
+    });
+    image.apply(&confirm).unwrap();
 }
 
 #[test]
@@ -96,12 +105,7 @@ fn a_power_loss_soon_after_a_change_to_fsync_ends_eligibility() {
             image.apply(&change).unwrap();
         }
         for number in 0..confirmations {
-            let confirm = Command::ConfirmIncarnation(ConfirmIncarnation {
-                broker: BrokerId(3),
-                epoch: peer(&image, 3).epoch,
-                incarnation: incarnation(50 + number),
-            });
-            image.apply(&confirm).unwrap();
+            confirm_incarnation(&mut image, 3, 50 + number);
         }
         restart(&mut image, 3, LostWrites::Unsynced);
         let expected = format!("led by 1 under 0, in sync [1], eligible {eligible}");

@@ -76,6 +76,9 @@ fn a_head_replaces_the_one_that_it_names_as_its_parent() {
         "a tier head does not change the topic's revision"
     );
     assert_eq!(image.partition(partition(3)), None);
+    let trimmed = head_commit(Some(9), 0, head(10, 30, 35));
+    image.apply(&commit(vec![trimmed])).unwrap();
+    assert_eq!(tier_head(&image, 0), Some(trimmed.head));
 }
 
 #[test]
@@ -206,6 +209,7 @@ fn a_command_names_a_bounded_number_of_heads() {
     let at_limit = commit(vec![same; TIER_HEADS_PER_COMMAND_MAX]);
     let bytes = crate::metadata::wire::encode_command(&at_limit).len();
     assert!(bytes < crate::limits::COMMAND_BYTES_MAX, "{bytes}");
+    image.apply(&at_limit).unwrap();
     let over_limit = commit(vec![same; TIER_HEADS_PER_COMMAND_MAX + 1]);
     let message = "tier heads in one command are limited to 10000; send several commands";
     assert_rejected(&image, over_limit, "LIMIT_EXCEEDED", message);
@@ -237,7 +241,7 @@ fn a_deleted_topic_keeps_its_heads_until_broker_and_tier_confirm_in_either_order
     ] {
         let mut image = tiered_image();
         image.apply(&delete(true)).unwrap();
-        let deleted = image.deleted_topics().next().unwrap().1.clone();
+        let deleted = image.deleted_topic(topic_id(1)).unwrap();
         assert!(deleted.tiered);
         assert_eq!(deleted.heads, [(0, head(4, 10, 20))].into());
         let confirmed = |last| {
@@ -309,7 +313,10 @@ fn heads_of_deleted_topics_are_bounded() {
     image.apply(&command).unwrap();
     let message = "partitions of deleted topics that are in the tier are limited to 1000000; \
                    restore access to the object store, so that their objects can be deleted";
-    assert_rejected(&image, delete_next, "LIMIT_EXCEEDED", message);
+    assert_rejected(&image, delete_next.clone(), "LIMIT_EXCEEDED", message);
+    let deleted = Arc::make_mut(image.deleted_topics.get_mut(&topic_id(1)).unwrap());
+    deleted.heads.pop_last();
+    image.apply(&delete_next).unwrap();
 }
 
 #[test]
