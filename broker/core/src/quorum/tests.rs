@@ -6,10 +6,16 @@
 //! - the leader has all committed entries.
 
 mod cluster;
+mod elections;
 mod membership;
 mod outcomes;
+mod reconfiguration;
+mod recovery;
+mod replication;
 mod scenarios;
 mod script;
+mod sessions;
+mod snapshots;
 
 use std::collections::BTreeSet;
 

@@ -15,6 +15,9 @@ use crate::metadata::{
 
 const STEP_MS: u64 = 10;
 
+/// The incarnation of a broker that has restarted.
+pub(super) const RESTARTED: IncarnationId = IncarnationId(Uuid::from_u128(2));
+
 /// Fault rates, in parts per million.
 #[derive(Clone, Copy)]
 pub(super) struct Faults {
@@ -90,7 +93,17 @@ fn storage(broker: u32) -> StorageId {
 }
 
 pub(super) fn register(broker: u32, feature_level_max: u32) -> Command {
-    Command::RegisterBroker(RegisterBroker {
+    registration(broker, feature_level_max).into()
+}
+
+pub(super) fn registration_after_restart(broker: u32) -> RegisterBroker {
+    let mut registration = registration(broker, FEATURE_LEVEL);
+    registration.incarnations.push(RESTARTED);
+    registration
+}
+
+fn registration(broker: u32, feature_level_max: u32) -> RegisterBroker {
+    RegisterBroker {
         storage: storage(broker),
         incarnations: vec![IncarnationId(Uuid::from_u128(1))],
         node_name: format!("broker-{broker}"),
@@ -99,7 +112,7 @@ pub(super) fn register(broker: u32, feature_level_max: u32) -> Command {
         addresses: BTreeMap::new(),
         rack: String::new(),
         lost_writes: Default::default(),
-    })
+    }
 }
 
 /// Bootstraps a quorum from a standalone broker with metadata.
@@ -107,7 +120,7 @@ pub(super) fn bootstrapped(disk: &SimDisk, cluster: u128) -> Quorum {
     bootstrapped_at(disk, cluster, FEATURE_LEVEL)
 }
 
-fn bootstrapped_at(disk: &SimDisk, cluster: u128, level: u32) -> Quorum {
+pub(super) fn bootstrapped_at(disk: &SimDisk, cluster: u128, level: u32) -> Quorum {
     let shared = || Arc::new(disk.clone());
     let mut standalone = LocalBackend::create_with(shared(), Image::empty_at(level)).unwrap();
     let form = FormCluster {
@@ -246,11 +259,7 @@ impl Cluster {
 
     /// Registers a broker again, with support for every feature level.
     pub(super) fn upgrade(&mut self, broker: u32) {
-        let mut command = register(broker, FEATURE_LEVEL);
-        if let Command::RegisterBroker(register) = &mut command {
-            let restarted = IncarnationId(Uuid::from_u128(2));
-            register.incarnations.push(restarted);
-        }
+        let command = registration_after_restart(broker).into();
         self.propose(self.last_leader(), &command);
     }
 

@@ -39,7 +39,7 @@ fn settled_cluster() -> Cluster {
 }
 
 /// Gives the broker a topic that the others do not have, as a wrong replay would.
-fn diverge(quorum: &mut Quorum) {
+pub(super) fn diverge(quorum: &mut Quorum) {
     let command = Command::CreateTopic(create("stray", 77, 1));
     Arc::make_mut(&mut quorum.image).apply(&command).unwrap();
 }

@@ -17,13 +17,6 @@ fn is_rejection(body: &Body) -> bool {
     matches!(body, Body::AppendResponse { is_rejected, .. } if *is_rejected)
 }
 
-fn assert_does_not_campaign(script: &mut Script, broker: u32) {
-    script.in_flight.clear();
-    script.time_out(broker);
-    assert!(matches!(script.broker(broker).role, Role::Follower));
-    assert!(script.in_flight.is_empty());
-}
-
 /// etcd: `confchange_v1_remove_leader`. Unlike there, the removed leader hands over.
 #[test]
 fn a_removed_leader_does_not_count_itself_and_then_hands_over() {
@@ -44,7 +37,7 @@ fn a_removed_leader_does_not_count_itself_and_then_hands_over() {
     let leader = script.broker(2).leader.unwrap().0;
     assert!(leader != 1 && script.is_leader(leader));
     script.assert_converged(&[2, 3, 4]);
-    assert_does_not_campaign(&mut script, 1);
+    script.assert_does_not_campaign(1);
 }
 
 /// etcd: `confchange_v2_replace_leader`.
@@ -54,7 +47,7 @@ fn an_incoming_voter_takes_over_under_joint_consensus_and_finishes_the_change() 
     let mut script = Script::stable(4);
     script.decommission_leader();
     script.deliver_until(&all, |it| it.voters(1) == joint);
-    script.resign(1);
+    assert!(script.resign(1));
     script.deliver_until(&all, |it| it.is_leader(4));
     assert_eq!(script.voters(4), joint);
 
@@ -62,7 +55,7 @@ fn an_incoming_voter_takes_over_under_joint_consensus_and_finishes_the_change() 
     script.assert_converged(&all);
     assert_eq!(script.voters(1), (vec![2, 3, 4], vec![]));
     assert_eq!(script.term(4), 2);
-    assert_does_not_campaign(&mut script, 1);
+    script.assert_does_not_campaign(1);
 }
 
 /// etcd: `campaign_learner_must_vote`.
@@ -74,7 +67,7 @@ fn a_learner_that_missed_its_promotion_still_votes() {
     script.settle(&[1, 2]);
     assert_eq!(script.voters(2), (vec![1, 2, 3], vec![]));
     assert_eq!(script.voters(3), (vec![1], vec![]));
-    assert_does_not_campaign(&mut script, 3);
+    script.assert_does_not_campaign(3);
 
     assert!(script.campaign(&[2, 3]));
     script.settle(&[2, 3]);
@@ -175,8 +168,7 @@ fn a_follower_whose_appends_were_lost_and_compacted_gets_one_snapshot() {
         script.write(1);
     }
     script.deliver(&[1, 2]);
-    script.broker_mut(1).request_compaction();
-    script.advance(1, 0);
+    script.compact(1);
     assert!(script.broker(1).log.start() > script.last(3));
 
     // Each of these appends is rejected, and only the first rejection may start a snapshot.
@@ -254,7 +246,7 @@ fn a_removed_voter_leads_until_its_removal_commits_but_its_vote_does_not_count()
     assert!(script.campaign(&[1, 2]));
     script.settle(&[1, 2, 3]);
     assert!(script.is_leader(2));
-    assert_does_not_campaign(&mut script, 1);
+    script.assert_does_not_campaign(1);
 }
 
 #[test]

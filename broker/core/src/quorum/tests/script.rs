@@ -3,9 +3,9 @@
 
 use std::collections::VecDeque;
 
-use headwater_log::sim::SimDisk;
+use headwater_log::sim::{SimDisk, Survival};
 
-use super::cluster::{bootstrapped, register};
+use super::cluster::{RESTARTED, bootstrapped_at, register};
 use super::*;
 use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS};
 use crate::metadata::{AdminState, AllocateProducerIds, FEATURE_LEVEL};
@@ -23,6 +23,9 @@ pub(super) struct Envelope {
 pub(super) struct Script {
     /// Each broker and its clock.
     brokers: BTreeMap<u32, (Quorum, u64)>,
+    disks: BTreeMap<u32, SimDisk>,
+    /// The randomness of every step.
+    pub(super) random: u64,
     pub(super) in_flight: VecDeque<Envelope>,
     pub(super) delivered: Vec<Envelope>,
     /// The term of each committed entry.
@@ -32,23 +35,30 @@ pub(super) struct Script {
 impl Script {
     /// Broker 1 is the leader and the only voter. The others are registered and have empty logs.
     pub(super) fn new(broker_count: u32) -> Script {
+        Script::new_at(broker_count, FEATURE_LEVEL)
+    }
+
+    fn new_at(broker_count: u32, level: u32) -> Script {
+        let disks = BTreeMap::from_iter((1..=broker_count).map(|id| (id, SimDisk::new(0))));
         let start = |id: u32| {
-            let disk = SimDisk::new(0);
+            let disk = disks[&id].clone();
             let quorum = match id {
-                1 => bootstrapped(&disk, 1),
+                1 => bootstrapped_at(&disk, 1, level),
                 _ => Quorum::join(Arc::new(disk), BrokerId(id)).unwrap(),
             };
             (id, (quorum, 100_000))
         };
         let mut script = Script {
             brokers: (1..=broker_count).map(start).collect(),
+            disks,
+            random: RANDOM,
             in_flight: VecDeque::new(),
             delivered: Vec::new(),
             committed: BTreeMap::new(),
         };
         script.advance(1, 0);
         for id in 2..=broker_count {
-            script.propose(1, &register(id, FEATURE_LEVEL));
+            script.propose(1, &register(id, level));
         }
         script
     }
@@ -56,7 +66,12 @@ impl Script {
     /// Broker 1 leads term 1, and the brokers with the lowest ids vote. All are unfenced and up to
     /// date.
     pub(super) fn stable(broker_count: u32) -> Script {
-        let mut script = Script::new(broker_count);
+        Script::stable_at(broker_count, FEATURE_LEVEL)
+    }
+
+    /// Like [`Script::stable`], in a cluster that stays at this feature level.
+    pub(super) fn stable_at(broker_count: u32, level: u32) -> Script {
+        let mut script = Script::new_at(broker_count, level);
         let all: Vec<u32> = (1..=broker_count).collect();
         script.settle(&all[..if broker_count < 5 { 3 } else { 5 }]);
         for broker in script.broker(1).image.clone().brokers() {
@@ -73,6 +88,21 @@ impl Script {
 
     pub(super) fn broker_mut(&mut self, id: u32) -> &mut Quorum {
         &mut self.brokers.get_mut(&id).unwrap().0
+    }
+
+    pub(super) fn disk(&self, id: u32) -> &SimDisk {
+        &self.disks[&id]
+    }
+
+    fn context(&self, id: u32) -> Context {
+        Context {
+            now_ms: self.brokers[&id].1,
+            random: self.random,
+        }
+    }
+
+    pub(super) fn status(&self, id: u32) -> Status {
+        self.broker(id).status(&self.context(id))
     }
 
     pub(super) fn is_leader(&self, id: u32) -> bool {
@@ -95,12 +125,12 @@ impl Script {
     }
 
     fn step(&mut self, id: u32, inputs: Vec<Input>) {
-        let (quorum, now_ms) = self.brokers.get_mut(&id).unwrap();
-        let context = Context {
-            now_ms: *now_ms,
-            random: RANDOM,
-        };
-        for output in quorum.step(&context, inputs).unwrap() {
+        self.try_step(id, inputs).unwrap();
+    }
+
+    fn try_step(&mut self, id: u32, inputs: Vec<Input>) -> Result<(), MetadataError> {
+        let context = self.context(id);
+        for output in self.broker_mut(id).step(&context, inputs)? {
             match output {
                 Output::Send { to, message } => {
                     let (from, to) = (id, to.0);
@@ -113,6 +143,7 @@ impl Script {
                 _ => {}
             }
         }
+        Ok(())
     }
 
     pub(super) fn advance(&mut self, id: u32, ms: u64) {
@@ -126,19 +157,32 @@ impl Script {
     }
 
     pub(super) fn announce(&mut self, id: u32) {
-        let (quorum, now_ms) = self.brokers.get_mut(&id).unwrap();
-        let (now_ms, random) = (*now_ms, RANDOM);
-        quorum.announce_if_due(&Context { now_ms, random });
+        let context = self.context(id);
+        self.broker_mut(id).announce_if_due(&context);
         self.step(id, Vec::new());
     }
 
-    pub(super) fn resign(&mut self, id: u32) {
-        let (quorum, now_ms) = self.brokers.get_mut(&id).unwrap();
-        let (now_ms, random) = (*now_ms, RANDOM);
-        assert!(quorum.resign(&Context { now_ms, random }));
+    pub(super) fn resign(&mut self, id: u32) -> bool {
+        let context = self.context(id);
+        self.broker_mut(id).resign(&context)
     }
 
-    fn propose(&mut self, id: u32, command: &Command) {
+    pub(super) fn compact(&mut self, id: u32) {
+        self.broker_mut(id).request_compaction();
+        self.step(id, Vec::new());
+    }
+
+    /// Restarts a broker after power loss, and returns a description of each damaged file.
+    pub(super) fn restart(&mut self, id: u32) -> Vec<String> {
+        let disk = self.disk(id).crash(Survival::Nothing);
+        self.disks.insert(id, disk.clone());
+        let opened = Quorum::open_or_rejoin(Arc::new(disk), BrokerId(id), RESTARTED);
+        let (quorum, damage) = opened.unwrap();
+        *self.broker_mut(id) = quorum;
+        damage
+    }
+
+    pub(super) fn propose(&mut self, id: u32, command: &Command) {
         let command = EncodedCommand::encode(command, self.broker(id).image()).unwrap();
         let ticket = Ticket(0);
         self.step(id, vec![Input::Propose { ticket, command }]);
@@ -154,11 +198,15 @@ impl Script {
 
     /// Proposes at broker 1 to decommission it.
     pub(super) fn decommission_leader(&mut self) {
+        self.decommission(1, 1);
+    }
+
+    pub(super) fn decommission(&mut self, leader: u32, broker: u32) {
         let command = Command::SetAdminState {
-            broker: BrokerId(1),
+            broker: BrokerId(broker),
             admin_state: AdminState::Leaving,
         };
-        self.propose(1, &command);
+        self.propose(leader, &command);
     }
 
     pub(super) fn receive(&mut self, envelope: Envelope) {
@@ -166,6 +214,46 @@ impl Script {
         let Envelope { from, to, message } = envelope;
         let from = BrokerId(from);
         self.step(to, vec![Input::Message { from, message }]);
+    }
+
+    /// Delivers a message that the test has built. Returns the responses, which stay in flight.
+    pub(super) fn inject(&mut self, from: u32, to: u32, term: u64, body: Body) -> Vec<Body> {
+        self.try_inject(from, to, term, body).unwrap()
+    }
+
+    pub(super) fn try_inject(
+        &mut self,
+        from: u32,
+        to: u32,
+        term: u64,
+        body: Body,
+    ) -> Result<Vec<Body>, MetadataError> {
+        let input = Input::Message {
+            from: BrokerId(from),
+            message: Message {
+                term,
+                sent_ms: self.context(from).now_ms,
+                echo_ms: 0,
+                body,
+            },
+        };
+        let earlier_count = self.in_flight.len();
+        self.try_step(to, vec![input])?;
+        let sent = self.in_flight.iter().skip(earlier_count);
+        let responses = sent.filter(|it| it.to == from);
+        Ok(responses.map(|it| it.message.body.clone()).collect())
+    }
+
+    /// Requests a vote as in a transfer, so that a live leader does not prevent it. Returns whether
+    /// it is granted.
+    pub(super) fn request_vote(&mut self, candidate: u32, voter: u32, term: u64) -> bool {
+        let request = Body::RequestVote {
+            last_log: self.last(candidate),
+            is_pre_vote: false,
+            is_transfer: true,
+        };
+        let responses = self.inject(candidate, voter, term, request);
+        matches!(responses[..], [Body::Vote { is_granted, .. }] if is_granted)
     }
 
     /// Delivers messages among `reachable` in order until `is_done`, and drops the others.
@@ -182,12 +270,19 @@ impl Script {
         self.deliver_until(reachable, |it| it.in_flight.is_empty());
     }
 
+    /// Lets the first of `reachable` send heartbeats for `ms`.
+    pub(super) fn run(&mut self, reachable: &[u32], ms: u64) {
+        for _ in 0..ms / QUORUM_HEARTBEAT_MS {
+            self.advance(reachable[0], QUORUM_HEARTBEAT_MS);
+            self.deliver(reachable);
+        }
+    }
+
     /// Lets the first of `reachable` send heartbeats until they no longer change its log.
     pub(super) fn settle(&mut self, reachable: &[u32]) {
         let mut last = None;
         while last.replace(self.last(reachable[0])) != Some(self.last(reachable[0])) {
-            self.advance(reachable[0], QUORUM_HEARTBEAT_MS);
-            self.deliver(reachable);
+            self.run(reachable, QUORUM_HEARTBEAT_MS);
         }
     }
 
@@ -209,6 +304,13 @@ impl Script {
         }
         self.in_flight.clear();
         self.is_leader(candidate)
+    }
+
+    pub(super) fn assert_does_not_campaign(&mut self, id: u32) {
+        self.in_flight.clear();
+        self.time_out(id);
+        assert!(matches!(self.broker(id).role, Role::Follower));
+        assert!(self.in_flight.is_empty());
     }
 
     /// Asserts that these brokers have applied the whole log of the first.

@@ -1,0 +1,52 @@
+//! Echoes, leases and fencing.
+
+use super::script::Script;
+use super::*;
+use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS, QUORUM_SESSION_MS};
+use crate::metadata::OUTCOMES_LEVEL;
+use crate::metadata::testing::peer;
+
+#[test]
+fn an_echo_from_a_later_term_or_ahead_of_the_clock_confirms_nothing() {
+    let (now_ms, current_term) = (500, 1);
+    for (term, echo_ms, expected) in [(1, 400, Some(400)), (2, 400, None), (1, 600, None)] {
+        let message = Message {
+            term,
+            sent_ms: 1,
+            echo_ms,
+            body: Body::TimeoutNow,
+        };
+        let mut timestamps = PeerTimestamps::default();
+        timestamps.record_message(now_ms, current_term, &message);
+        assert_eq!(timestamps.confirmed_ms(), expected, "{message:?}");
+    }
+}
+
+#[test]
+fn an_expired_lease_is_not_renewed_while_an_uncommitted_entry_fences_the_broker() {
+    for level in [OUTCOMES_LEVEL - 1, OUTCOMES_LEVEL] {
+        for (fenced, is_renewed) in [(3, true), (4, false)] {
+            let mut script = Script::stable_at(4, level);
+            script.advance(4, QUORUM_SESSION_MS);
+            let fence = Command::FenceBroker(peer(script.broker(1).image(), fenced));
+            script.propose(1, &fence);
+            script.run(&[1, 4], 2 * QUORUM_HEARTBEAT_MS);
+            let lease = script.status(4).lease_renewed_at_ms;
+            assert_eq!(lease.is_some(), is_renewed, "level {level}, {fence:?}");
+        }
+    }
+}
+
+#[test]
+fn a_new_leader_fences_its_predecessor_an_election_timeout_before_other_silent_brokers() {
+    let mut script = Script::stable(4);
+    let are_fenced = |script: &Script| {
+        let image = script.broker(2).image();
+        [1, 4].map(|id| image.broker(BrokerId(id)).unwrap().fenced)
+    };
+    assert!(script.campaign(&[2, 3]));
+    script.run(&[2, 3], QUORUM_SESSION_MS - QUORUM_ELECTION_TIMEOUT_MS_MIN);
+    assert_eq!(are_fenced(&script), [true, false]);
+    script.run(&[2, 3], QUORUM_ELECTION_TIMEOUT_MS_MIN);
+    assert_eq!(are_fenced(&script), [true, true]);
+}
