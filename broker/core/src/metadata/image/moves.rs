@@ -14,7 +14,7 @@ use super::placement::too_many_partitions;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
 use crate::metadata::applied::Applied;
-use crate::metadata::command::{KAFKA_LEVEL, SAFETY_LEVEL};
+use crate::metadata::command::{KAFKA_LEVEL, OUTCOMES_LEVEL, SAFETY_LEVEL};
 use crate::metadata::entities::{Broker, Partition, Topic};
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::rejected::Rejected;
@@ -104,6 +104,9 @@ impl Image {
         if let Some(topic) = self.groups_topic.as_mut().map(Arc::make_mut) {
             topic.replication_factor = topic.final_replica_count() as u32;
             topic.default_min_in_sync_is_two &= topic.replication_factor > 2;
+            if self.feature_level >= OUTCOMES_LEVEL {
+                topic.apply_min_in_sync();
+            }
         }
     }
 

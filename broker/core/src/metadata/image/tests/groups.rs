@@ -2,12 +2,12 @@
 
 use headwater_record::Compression;
 
-use super::elections::unfence;
+use super::elections::{fence, unfence};
 use super::moves::set_admin_state;
 use super::reassignments::{apply, ids};
 use super::*;
 use crate::ids::PartitionIdx;
-use crate::metadata::command::CreateGroupsTopic;
+use crate::metadata::command::{CreateGroupsTopic, OUTCOMES_LEVEL};
 use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::testing::level_2;
@@ -232,4 +232,20 @@ fn a_cluster_without_brokers_or_of_a_lower_level_has_no_groups_topic() {
                    raise the level";
     let create = create_groups_topic(ID);
     assert_rejected(&level_2(), create, "FEATURE_LEVEL_TOO_LOW", message);
+}
+
+#[test]
+fn no_replica_stays_eligible_once_the_groups_topic_needs_only_one_in_sync() {
+    let mut image = cluster_with_groups_topic(3);
+    let level = OUTCOMES_LEVEL;
+    image.apply(&Command::RaiseFeatureLevel { level }).unwrap();
+    set_admin_state(&mut image, 3, AdminState::Leaving);
+    fence(&mut image, 3);
+    fence(&mut image, 2);
+    unfence(&mut image, 2);
+    move_topics(&mut image, &[ID], &[1, 2]);
+    assert_eq!(image.topic_by_id(topic_id(ID)).unwrap().min_in_sync(), 1);
+    fence(&mut image, 1);
+    let key = topic_id(ID).partition(PartitionIdx(0));
+    assert_eq!(image.partition(key).unwrap().leader, None);
 }
