@@ -86,6 +86,7 @@ impl Quorum {
         let is_pre_vote = kind == Campaign::PreVote;
         let is_transfer = kind == Campaign::Transfer;
         self.become_follower(None);
+        self.last_known_leader.take_if(|_| is_transfer);
         self.reset_election_timer(context);
         if self.rejoin.is_some() || self.image.is_diverged() {
             return;

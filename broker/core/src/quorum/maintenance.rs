@@ -197,9 +197,10 @@ impl Quorum {
             return false;
         };
         // Brokers only talk to the leader, so a new leader does not know when they were last alive
-        // and starts a full session for each. The previous leader's session starts earlier, because
-        // it had already been silent for an election timeout.
-        let since_ms = if self.last_known_leader == Some(broker.id) {
+        // and starts a full session for each. The previous term's leader had already been silent for
+        // an election timeout, unless it transferred its leadership, so its session starts earlier.
+        let previous_term = self.hard_state.term() - 1;
+        let since_ms = if self.last_known_leader == Some((broker.id, previous_term)) {
             leader_state
                 .elected_at_ms
                 .saturating_sub(QUORUM_ELECTION_TIMEOUT_MS_MIN)

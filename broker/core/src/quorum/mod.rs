@@ -153,8 +153,9 @@ pub struct Quorum {
     commit_index: u64,
     role: Role,
     leader: Option<BrokerId>,
-    /// The most recent known leader. Unlike `leader`, it is not cleared when an election starts.
-    last_known_leader: Option<BrokerId>,
+    /// The most recent known leader and its term. Unlike `leader`, it is not cleared when a timeout
+    /// starts an election.
+    last_known_leader: Option<(BrokerId, u64)>,
     /// Start of the election timer: the last message from the leader, or the last vote granted.
     election_timer_start_ms: u64,
     /// The current randomized election timeout.
@@ -401,7 +402,8 @@ impl Quorum {
     fn become_follower(&mut self, leader: Option<BrokerId>) {
         self.role = Role::Follower;
         self.leader = leader;
-        self.last_known_leader = leader.or(self.last_known_leader);
+        let term = self.hard_state.term();
+        self.last_known_leader = leader.map(|it| (it, term)).or(self.last_known_leader);
     }
 
     fn send(&mut self, context: &Context, to: BrokerId, term: u64, body: Body) {

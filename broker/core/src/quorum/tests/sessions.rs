@@ -50,3 +50,20 @@ fn a_new_leader_fences_its_predecessor_an_election_timeout_before_other_silent_b
     script.run(&[2, 3], QUORUM_ELECTION_TIMEOUT_MS_MIN);
     assert_eq!(are_fenced(&script), [true, true]);
 }
+
+#[test]
+fn after_a_transfer_the_old_leader_is_not_fenced_before_its_lease_expires() {
+    let mut script = Script::stable(3);
+    assert!(script.resign(1));
+    script.advance(1, 0);
+    let timeout_now = script.in_flight.pop_back().unwrap();
+    script.receive(timeout_now);
+    script.deliver(&[2, 3]);
+    assert!(script.is_leader(3));
+    let mut elapsed_ms = 0;
+    while !script.broker(3).image().broker(BrokerId(1)).unwrap().fenced {
+        script.run(&[3, 2], QUORUM_HEARTBEAT_MS);
+        elapsed_ms += QUORUM_HEARTBEAT_MS;
+    }
+    assert_eq!(elapsed_ms, QUORUM_SESSION_MS);
+}
