@@ -147,8 +147,8 @@ impl Leader {
         }
     }
 
-    /// Acknowledges the requests that have become durable, and requests a sync if others still
-    /// wait.
+    /// Acknowledges the requests that have become durable, and requests a sync for the records
+    /// that are not. Readers wait for those even if no producer does.
     pub(super) fn complete_requests(
         &mut self,
         local: &mut LocalLog,
@@ -163,11 +163,9 @@ impl Leader {
         self.deletions
             .complete(local.durable_log_start, followers, now_ms, outputs);
         let (stored_end, high_watermark) = (local.stored_end(), local.high_watermark);
-        let waiting = &mut self.waiting;
-        let has_waiting = waiting.complete_up_to(stored_end, high_watermark, outputs);
-        if has_waiting || !self.can_serve_reads(local) {
-            local.request_sync(outputs);
-        }
+        self.waiting
+            .complete_up_to(stored_end, high_watermark, outputs);
+        local.request_sync(outputs);
     }
 
     /// Handles a follower's fetch. The follower's progress counts only if its log is a prefix of

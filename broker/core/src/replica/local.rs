@@ -157,7 +157,8 @@ impl LocalLog {
         }
         self.log.synced(end);
         self.class.on_synced(self.log.end(), self.log.synced_end());
-        if end < self.log.end() {
+        // A truncation may have made the sync stale.
+        if self.log.synced_end() < self.log.end() {
             self.unsynced_since_ms
                 .get_or_insert(context.now.monotonic_ms);
         }
@@ -165,7 +166,7 @@ impl LocalLog {
         self.apply_pending_start(outputs);
     }
 
-    /// Requests a sync, because a request waits for the written records to be stored.
+    /// Requests a sync if the written records do not count as stored yet.
     pub(super) fn request_sync(&self, outputs: &mut Vec<Output>) {
         if !self.sync_running && !self.failed && self.stored_end() < self.log.end() {
             outputs.push(Output::NeedSync);

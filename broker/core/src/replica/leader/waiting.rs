@@ -84,13 +84,13 @@ impl WaitingAppends {
         }
     }
 
-    /// Completes the appends whose `acks` level is satisfied. Returns whether others still wait.
+    /// Completes the appends whose `acks` level is satisfied.
     pub(super) fn complete_up_to(
         &mut self,
         stored_end: Offset,
         high_watermark: Offset,
         outputs: &mut Vec<Output>,
-    ) -> bool {
+    ) {
         while let Some(waiting) = self
             .acks_leader
             .pop_front_if(|next| next.required_end <= stored_end)
@@ -103,7 +103,6 @@ impl WaitingAppends {
         {
             self.complete(waiting, outputs);
         }
-        !self.acks_leader.is_empty() || !self.acks_all.is_empty()
     }
 
     fn complete(&mut self, waiting: PendingAppend, outputs: &mut Vec<Output>) {

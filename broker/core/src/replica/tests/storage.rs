@@ -3,7 +3,7 @@
 use headwater_log::sim::{Fault, SimOp};
 
 use super::commit_mark::persisted_mark;
-use super::follower::{FOLLOWER, empty_replica, fetch_response};
+use super::follower::{FOLLOWER, catch_up, empty_replica, fetch_response};
 use super::support::{delete_before, fetch_at, follow_after_loss, leader_with, needs_sync};
 use super::*;
 use crate::limits::COMMIT_MARK_INTERVAL_MS;
@@ -24,12 +24,29 @@ fn follower_with_response() -> (Harness, FetchedRecords) {
 }
 
 #[test]
-fn an_acks_leader_append_requests_a_sync() {
-    let mut leader = leader_with(&[], &[1]);
-    let request = leader.request(batch_of(1, None));
-    let acks = Acks::Leader;
-    let outputs = leader.step([Input::Append(Append { acks, ..request })]);
-    assert!(needs_sync(&outputs));
+fn an_append_requests_a_sync_whatever_its_acks() {
+    for acks in [Acks::None, Acks::Leader, Acks::All] {
+        let mut leader = leader_with(&[], &[1]);
+        let request = leader.request(batch_of(1, None));
+        let outputs = leader.step([Input::Append(Append { acks, ..request })]);
+        assert!(needs_sync(&outputs), "{acks:?}");
+    }
+}
+
+#[test]
+fn the_background_sync_follows_a_sync_that_a_truncation_has_made_stale() {
+    let mut follower = Harness::open(Arc::new(SimDisk::new(8)), config(Durability::Replicated));
+    follower.lead(1, &[FOLLOWER]);
+    follower.write(2);
+    follower.write(3);
+    let job = follower.replica.take_sync_job().unwrap();
+    let mut leader = leader_with(&[], &[2]);
+    leader.lead(2, &[]);
+    let fetch = follower.follow(2);
+    catch_up(&mut leader, &mut follower, fetch);
+    job.run().unwrap();
+    follower.run(Input::Synced(job.end));
+    assert!(needs_sync(&follower.tick_after(60_000)));
 }
 
 #[test]
