@@ -131,6 +131,7 @@ impl Recovery<'_> {
                             offset,
                         )?;
                         self.remove_segments_from(at + 1)?;
+                        self.segments.truncate(at + 1);
                         self.sync()?;
                         return Ok(false);
                     }

@@ -1,7 +1,7 @@
 //! Failing and full disks.
 
 use crate::common::{Fixture, KEY, NOW, batch, batch_of_values, config, offsets};
-use headwater_log::sim::{Fault, SimOp, Survival};
+use headwater_log::sim::{Fault, SimDisk, SimOp, Survival};
 use headwater_log::{Log, LogError};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -103,6 +103,26 @@ fn a_failed_sync_is_an_error_of_its_job() {
         ));
         assert_eq!(log.synced_end(), Offset::ZERO);
     }
+}
+
+#[test]
+fn a_log_opens_after_a_failed_sync_has_lost_records_before_its_last_segment() {
+    let mut truncated_count = 0;
+    for seed in 0..20 {
+        let fixture = Fixture::on(SimDisk::new(seed));
+        let mut log = fixture.open(config());
+        while log.segment_count() < 3 {
+            fixture.append(&mut log, &batch(3, 0));
+        }
+        let fault = Fault::once(SimOp::Sync).on_path("00000000000000000000.log");
+        fixture.disk.inject(fault);
+        log.sync_job().unwrap().run().unwrap_err();
+        drop(log);
+        let (log, _) = Fixture::on(fixture.disk.snapshot()).reopen(config(), false);
+        assert_eq!(offsets(&log.view()), Vec::from_iter(0..log.end().get()));
+        truncated_count += usize::from(log.segment_count() == 1);
+    }
+    assert!(truncated_count > 0);
 }
 
 #[test]
