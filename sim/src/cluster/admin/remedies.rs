@@ -6,8 +6,7 @@ use std::sync::Arc;
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::limits::RECOVERY_LEADER_EPOCH_GAP;
 use headwater_core::metadata::{
-    AdminState, Broker, Command, Durability, EffectiveConfig, Image, Partition, Rejected, Topic,
-    TopicConfig, UpdateTopic,
+    AdminState, Broker, Command, Image, Partition, Rejected, Topic, TopicConfig, UpdateTopic,
 };
 use headwater_core::placement::{Operation, default_replacement};
 use headwater_core::quorum::{Survivor, Voters};
@@ -151,11 +150,9 @@ impl Simulation {
                 .count("topics deleted for lack of an intact replica");
             return self.submit_command(id, self.delete_topic_command(topic.id));
         }
-        // With durability `replicated`, the longest log wins once every candidate has reported.
-        let durability = image
-            .effective_config(topic, &EffectiveConfig::default())
-            .durability;
-        let is_automatic = durability == Durability::Replicated
+        // With durability `replicated`, the longest log wins once every candidate has reported. A
+        // later change to that durability starts no election.
+        let is_automatic = !self.check.history(key).has_synced_commits
             && !partition.last_known.is_empty()
             && !partition.last_known.keys().any(|it| lost.contains(it))
             && partition.isr.len() + partition.eligible.len() == 0;

@@ -42,6 +42,8 @@ pub(in crate::cluster) struct History {
     has_gap: bool,
     /// Whether the topic has ever had durability `replicated`.
     pub(super) has_unsynced_commits: bool,
+    /// Whether the topic has ever had durability `fsync`.
+    pub(in crate::cluster) has_synced_commits: bool,
     /// Whether an operator has ever accepted a loss.
     pub(in crate::cluster) is_loss_accepted: bool,
     /// Whether faults beyond the guarantees have left replicas that an operator must sort out. The
@@ -118,9 +120,11 @@ impl History {
         );
         if let Some(producer) = header.producer {
             let (id, sequence) = (producer.id, producer.base_sequence);
-            let may_resume = self.has_gap || self.resume_points.contains(&(id, sequence));
+            let may_resume = self.has_gap
+                || self.forgotten_producers.contains(&id)
+                || self.resume_points.contains(&(id, sequence));
             let first = if may_resume { sequence } else { 0 };
-            if self.forgotten_producers.remove(&id) && may_resume {
+            if self.forgotten_producers.contains(&id) {
                 self.sequences.remove(&id);
             }
             let next = self.sequences.entry(id).or_insert(first);
@@ -130,7 +134,10 @@ impl History {
         if !self.is_internal {
             let id = BatchId::of(&batch);
             let earlier = self.offsets.insert(id, offset);
-            assert_eq!(earlier, None, "{id:?} is duplicated at {offset}");
+            assert!(
+                earlier.is_none() || self.is_forgotten(&batch),
+                "{id:?} is duplicated at {offset}"
+            );
         }
         self.end = header.end_offset();
         self.batches.insert(offset, batch);
@@ -170,7 +177,12 @@ impl History {
 
     /// Allows for a leader that has continued at the tier's end, which has no producer state.
     pub(super) fn forget_producers(&mut self) {
-        self.forgotten_producers = self.sequences.keys().copied().collect();
+        self.forgotten_producers.extend(self.sequences.keys());
+    }
+
+    fn is_forgotten(&self, batch: &Batch) -> bool {
+        let producer = batch.header().producer;
+        producer.is_some_and(|it| self.forgotten_producers.contains(&it.id))
     }
 
     /// Records that a Kafka producer has sent its oldest unacknowledged batch.
@@ -202,7 +214,11 @@ impl History {
 
     /// Checks that a producer's acknowledged batches are in the order in which it sent them.
     pub(in crate::cluster) fn check_order(&mut self, id: BatchId, offset: Offset) {
-        if self.offsets.get(&id) != Some(&offset) {
+        let is_forgotten = self
+            .batches
+            .get(&offset)
+            .is_some_and(|it| self.is_forgotten(it));
+        if is_forgotten || self.offsets.get(&id) != Some(&offset) {
             return;
         }
         let is_same_producer = |(other, _): &(&BatchId, &Offset)| other.producer == id.producer;

@@ -31,6 +31,8 @@ struct PartitionProgress {
     state: (Offset, Vec<BrokerId>, u32),
     /// Time since which a producer has been waiting and `state` has not changed.
     stalled_since_ms: u64,
+    /// The in-sync and eligible replicas, each with the time since which it has been one.
+    complete_since_ms: BTreeMap<BrokerId, u64>,
 }
 
 impl Simulation {
@@ -155,6 +157,10 @@ impl Simulation {
         if !is_waiting || is_exempt || progress.state != state {
             (progress.state, progress.stalled_since_ms) = (state, self.now_ms);
         }
+        let before = std::mem::take(&mut progress.complete_since_ms);
+        let complete = partition.isr.iter().chain(&partition.eligible);
+        let since = |id: &BrokerId| (*id, before.get(id).copied().unwrap_or(self.now_ms));
+        progress.complete_since_ms = complete.map(since).collect();
         if self.now_ms - progress.stalled_since_ms < RECORDS_BOUND_MS {
             return;
         }
@@ -162,10 +168,12 @@ impl Simulation {
         let Some(brokers) = self.undisturbed_majority(RECORDS_BOUND_MS) else {
             return;
         };
-        let mut complete = partition.isr.iter().chain(&partition.eligible);
+        let may_lead = |(id, since_ms): (&BrokerId, &u64)| {
+            brokers.contains(id) && self.now_ms - since_ms >= RECORDS_BOUND_MS
+        };
         let replicas = partition.replicas.iter().filter(|it| brokers.contains(it));
-        let can_commit = complete.any(|it| brokers.contains(it))
-            && replicas.count() >= topic.min_in_sync() as usize;
+        let can_commit =
+            before.iter().any(may_lead) && replicas.count() >= topic.min_in_sync() as usize;
         assert!(
             !can_commit,
             "{key:?} commits nothing, although {brokers:?} are connected: {partition:?}"

@@ -91,9 +91,14 @@ impl Simulation {
             "{} exists, but its creation has failed",
             topic.id
         );
+        assert!(
+            after.eligible.is_empty() || after.isr.len() < topic.min_in_sync() as usize,
+            "{key:?} can commit without its eligible replicas: {after:?}"
+        );
         let config = image.effective_config(topic, &EffectiveConfig::default());
         let history = self.check.history(key);
         history.has_unsynced_commits |= config.durability == Durability::Replicated;
+        history.has_synced_commits |= config.durability == Durability::Fsync;
         history.is_internal = image.groups_topic() == Some(topic.id);
         if before == Some(after) {
             return;

@@ -212,9 +212,16 @@ impl Simulation {
             index,
             kind,
             key,
-            acks: *self
-                .rng
-                .choose(&[Acks::Leader, Acks::All, Acks::All, Acks::All]),
+            acks: *self.rng.choose(&[
+                Acks::None,
+                Acks::Leader,
+                Acks::Leader,
+                Acks::All,
+                Acks::All,
+                Acks::All,
+                Acks::All,
+                Acks::All,
+            ]),
             id: (!is_plain).then(|| self.next_id() as i64),
             next_sequence: if kind == Kind::Kafka {
                 RESUMED_SEQUENCE

@@ -97,6 +97,12 @@ impl TierCheck {
             "{head:?} is committed in {epoch:?}"
         );
         let (manifest, entries, objects) = read_head(bucket, self.cluster, key, head);
+        for object in objects.difference(&self.damaged) {
+            assert!(
+                bucket.get(object).is_some(),
+                "{head:?} references the missing {object}"
+            );
+        }
         let parent = before.tier;
         let extends = |old: Head| old.start <= head.start && old.end <= head.end;
         assert!(
@@ -163,7 +169,8 @@ fn read_head(
     entries.retain(|entry| entry.end > head.start);
     let mut end = head.start;
     for entry in &entries {
-        read(entry.object_key(key));
+        let is_new = objects.insert(entry.object_key(key));
+        assert!(is_new, "{head:?} references an object twice");
         assert_eq!(
             entry.start.max(head.start),
             end,

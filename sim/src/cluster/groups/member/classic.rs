@@ -112,7 +112,8 @@ impl ClassicMember {
                 let assignment = encode_assignment(number, share.copied().collect());
                 assignments.push((member.id.clone(), assignment));
             }
-            self.distributed = Some(partitions);
+            // An earlier attempt may have taken effect.
+            self.distributed.get_or_insert(partitions);
         }
         let sync = Box::new(SyncRequest {
             caller: self.caller(context).expect("it has joined"),
