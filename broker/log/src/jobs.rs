@@ -116,7 +116,8 @@ impl EpochJob {
     /// Writes and syncs, unless a later version has been written already.
     pub fn run(&self) -> Result<(), LogError> {
         match &self.file {
-            None => Ok(()),
+            // A killed process may have renamed the file into place without syncing the directory.
+            None => files::sync_dirs(&*self.disk, &[files::partition_dir(self.key)]),
             Some((version, bytes)) => {
                 self.shared
                     .write_epochs(&*self.disk, self.key, *version, bytes)?;

@@ -130,7 +130,7 @@ impl<'a> Recovery<'a> {
             MarkState::Valid { synced_end } => synced_end,
             MarkState::Lost => Offset::MAX,
         };
-        let mut durable = StartOffsets::default();
+        let (mut durable, mut needs_sync) = (StartOffsets::default(), false);
         let starts = match opener.read_start()? {
             StartFile::Valid(starts) => {
                 // The `start` file may have been renamed into place without a directory sync. Sync
@@ -144,7 +144,8 @@ impl<'a> Recovery<'a> {
                 }
                 // Records below the local start were deleted or moved to the tier. Their offsets
                 // must never be reused, so the log reaches at least that far even if the sync mark
-                // is lower.
+                // is lower. The file must be durable before the mark is raised.
+                needs_sync = mark < starts.local;
                 mark = mark.max(starts.local);
                 durable = starts;
                 starts
@@ -173,7 +174,7 @@ impl<'a> Recovery<'a> {
             damaged: Vec::new(),
             end: starts.local,
             first_unsynced_batch: None,
-            needs_sync: false,
+            needs_sync,
             segment_files,
         })
     }

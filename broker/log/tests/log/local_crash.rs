@@ -115,6 +115,59 @@ fn a_start_left_unsynced_by_a_killed_process_is_synced_before_anything_is_unlink
     }
 }
 
+/// Kills the process at every step of `interrupted`, lets the next one run `resumed`, and then cuts
+/// the power. The log must end where `resumed` has left it.
+fn check_kill_then_power_loss(
+    fixture: &Fixture,
+    interrupted: impl FnOnce(),
+    resumed: impl Fn(&Fixture, &mut Log),
+) {
+    fixture.disk.record_snapshots();
+    interrupted();
+    for (at, image) in fixture.disk.take_snapshots().into_iter().enumerate() {
+        let fixture = Fixture::on(image);
+        let (mut log, _) = fixture.reopen(config(), false);
+        resumed(&fixture, &mut log);
+        let shard = fixture.env.marks.shard_of(KEY);
+        fixture.env.marks.sync(shard).unwrap();
+        for survival in survivals() {
+            let crashed = Fixture::on(fixture.disk.crash(survival));
+            let (reopened, report) = crashed.reopen(config(), false);
+            let state = (reopened.end(), report.damaged);
+            assert_eq!(state, (log.end(), vec![]), "image {at}, {survival:?}");
+        }
+    }
+}
+
+#[test]
+fn an_epoch_left_unsynced_by_a_killed_process_is_synced_before_its_records() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(config());
+    fixture.append(&mut log, &batch_of_values(&[0]));
+    fixture.sync(&mut log);
+    let append = |fixture: &Fixture, log: &mut Log| {
+        fixture.start_epoch(log, 6);
+        fixture.append(log, &batch_of_values(&[1]));
+        fixture.sync(log);
+    };
+    check_kill_then_power_loss(&fixture, || fixture.start_epoch(&mut log, 6), append);
+}
+
+#[test]
+fn a_reset_left_unsynced_by_a_killed_process_is_synced_before_its_mark() {
+    let fixture = Fixture::new();
+    let (mut log, _) = fixture.reopen(config(), false);
+    let start = Offset::new(100);
+    // The next process finds no segment.
+    fixture
+        .env
+        .disk
+        .remove_file(&file(Offset::ZERO, "log"))
+        .unwrap();
+    let reset = || log.reset_to(start, start, &[]).unwrap();
+    check_kill_then_power_loss(&fixture, reset, |_, _| {});
+}
+
 #[test]
 fn leftovers_of_dropped_segments_are_not_damage() {
     let fixture = Fixture::new();
