@@ -23,13 +23,13 @@ pub struct ClusterView<'a> {
     pub is_unverified_leader: &'a dyn Fn(PartitionKey) -> bool,
 }
 
-/// Returns the findings about the quorum, the brokers and their replicas. A single-broker cluster
-/// can only have a stalled disk or, after a recovery or a restore, too few in-sync replicas.
+/// Returns the findings about the quorum, the brokers and their replicas.
 pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
     let image = view.image;
     let mut findings = Vec::from_iter(stalled_disk_finding(view));
     if image.brokers().count() < 2 {
         findings.extend(under_min_isr_finding(image));
+        findings.extend(replication_findings(image));
         return findings;
     }
     if !in_quorum(image, view.quorum, view.is_session_expired) {

@@ -90,6 +90,7 @@ impl Image {
             replica_count: existing.map_or(0, |broker| broker.replica_count),
         };
         let is_first = self.brokers.is_empty();
+        let was_fenced = existing.is_some_and(|broker| broker.fenced);
         self.brokers.insert(id, broker);
         if is_first {
             self.assign_restored_partitions(id);
@@ -106,6 +107,10 @@ impl Image {
             self.grow_groups_topic();
             Vec::new()
         } else {
+            // The last other broker was retired while this one was fenced.
+            if was_fenced && self.feature_level >= OUTCOMES_LEVEL {
+                self.set_fenced(id, false);
+            }
             self.raise_leader_epochs(id)
         };
         Ok(BrokerRegistration {

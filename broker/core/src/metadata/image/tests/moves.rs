@@ -5,7 +5,7 @@ use super::reassignments::with_topic;
 use super::*;
 use crate::ids::{PartitionIdx, Peer};
 use crate::limits::REPLICAS_CATCHING_UP_MAX;
-use crate::metadata::command::{LostWrites, SAFETY_LEVEL};
+use crate::metadata::command::{LostWrites, OUTCOMES_LEVEL, SAFETY_LEVEL};
 use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::testing::peer;
@@ -280,6 +280,23 @@ fn the_replacement_of_a_lost_disk_starts_empty_if_loss_is_accepted() {
         partition_state(&image),
         "led by 2 under 3, in sync [2], eligible []"
     );
+}
+
+#[test]
+fn the_last_broker_leads_again_after_the_other_was_retired_while_it_was_fenced() {
+    let mut image = cluster(2);
+    let level = OUTCOMES_LEVEL;
+    image.apply(&Command::RaiseFeatureLevel { level }).unwrap();
+    set_admin_state(&mut image, 2, AdminState::Leaving);
+    let mut topic = create("orders", 1, 1);
+    topic.replication_factor = Some(1);
+    image.apply(&Command::CreateTopic(topic)).unwrap();
+    fence(&mut image, 1);
+    let broker = BrokerId(2);
+    image.apply(&Command::RetireBroker { broker }).unwrap();
+    image.apply(&register(1, &[1, 9])).unwrap();
+    let partition = image.partition(FIRST_PARTITION).unwrap();
+    assert_eq!(partition.leader, Some(BrokerId(1)));
 }
 
 #[test]
