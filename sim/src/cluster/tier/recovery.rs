@@ -42,7 +42,9 @@ impl Simulation {
         for (key, partition) in self.check.image.clone().all_partitions() {
             self.has_uploaded(key, partition)?;
             if let Some(head) = partition.tier {
-                self.tier_world().has_collected_garbage(key, head)?;
+                let is_tiered = topic_config(&self.check.image, key).is_some_and(|it| it.tiering);
+                self.tier_world()
+                    .has_collected_garbage(key, head, is_tiered)?;
             }
         }
         Ok(())
@@ -152,7 +154,12 @@ impl Simulation {
 }
 
 impl TierWorld {
-    fn has_collected_garbage(&self, key: PartitionKey, head: Head) -> Result<(), String> {
+    fn has_collected_garbage(
+        &self,
+        key: PartitionKey,
+        head: Head,
+        is_tiered: bool,
+    ) -> Result<(), String> {
         let prefix = keys::partition_prefix(self.check.cluster, key);
         let stored: BTreeSet<&String> = self.bucket.objects(&prefix).map(|it| it.0).collect();
         let referenced = &self.check.partitions[&key].objects;
@@ -165,7 +172,12 @@ impl TierWorld {
         {
             return Ok(());
         }
-        let garbage = stored.into_iter().find(|it| !referenced.contains(*it));
+        // So do the later uploads, and without tiering no further head follows.
+        let later = format!("{prefix}{:020}", head.end.get());
+        let may_remain = |it: &str| !is_tiered && !is_manifest(it) && *it >= *later;
+        let garbage = stored
+            .into_iter()
+            .find(|it| !referenced.contains(*it) && !may_remain(it));
         garbage.map_or(Ok(()), |object| Err(format!("{object} is not collected")))
     }
 
