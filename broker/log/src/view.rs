@@ -204,6 +204,11 @@ impl LogView {
         view.read(from, view.end, bytes_max)
     }
 
+    /// Returns the ranges that are known to be unreadable.
+    pub fn damaged(&self) -> Vec<Range<Offset>> {
+        self.0.shared.damaged()
+    }
+
     /// Whether some records are known to be unreadable.
     pub fn is_damaged(&self) -> bool {
         !self.0.shared.damaged().is_empty()

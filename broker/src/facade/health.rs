@@ -2,6 +2,7 @@
 
 mod resolve;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_core::health::{self, ClusterView};
@@ -19,6 +20,7 @@ use crate::runtime::clock::format_timestamp;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason as Reason};
 use crate::runtime::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
+use crate::storage::partition::handle::PartitionHandle;
 use crate::tier::BrokerTier;
 
 /// Maximum number of tier holds (placed by clusters restored from this one) that each get a
@@ -36,6 +38,7 @@ impl Broker {
     pub fn all_findings(&self) -> Vec<Finding> {
         self.findings.resolve(|finding| self.is_resolved(finding));
         let mut findings = self.findings.list();
+        findings.extend(self.damage_findings(&findings));
         let data_dir = self.settings.data_dir.display().to_string();
         if let Some(reason) = self.storage.failure() {
             let message = format!("the data directory has failed: {reason}");
@@ -80,6 +83,24 @@ impl Broker {
         }
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         findings
+    }
+
+    /// Reports the damage that has no finding yet, because replication or a group coordinator has
+    /// met it.
+    fn damage_findings(&self, known: &[Finding]) -> Vec<Finding> {
+        let image = self.image();
+        let finding = |handle: Arc<PartitionHandle>| {
+            let range = handle.published()?.view.damaged().into_iter().next()?;
+            let topic = image
+                .topic_by_id(TopicId(handle.key.topic))?
+                .name
+                .to_string();
+            let new = Finding::damage(&topic, handle.key.index, &range);
+            let is_same = |it: &Finding| it.reason == new.reason && it.subject == new.subject;
+            (!known.iter().any(is_same)).then_some(new)
+        };
+        let handles = self.registry.handles().into_iter();
+        handles.filter_map(finding).collect()
     }
 
     fn cluster_findings(&self) -> Vec<Finding> {

@@ -40,7 +40,7 @@ pub(super) async fn wait_for_full_isr(brokers: &[Harness]) {
     }
 }
 
-fn topic(harness: &Harness) -> Topic {
+pub(super) fn topic(harness: &Harness) -> Topic {
     harness
         .broker
         .facade()

@@ -3,10 +3,11 @@
 use std::fs;
 
 use headwater_broker::runtime::findings::FindingReason;
+use headwater_record::Offset;
 use headwater_wait::Wait;
 
 use super::cluster::{broker_id, empty_dir, start_with};
-use super::repair::{damage, has_finding, partition, segment, wait_for_full_isr};
+use super::repair::{damage, has_finding, partition, segment, topic, wait_for_full_isr};
 use super::*;
 
 const SETTINGS: [(&str, &str); 3] = [
@@ -101,6 +102,19 @@ async fn a_single_broker_reports_the_damaged_range_as_a_reader_would() {
     assert_eq!(values, ["first"]);
     assert_eq!(error.unwrap().reason, "DATA_LOSS");
     assert_eq!(harness.broker.facade().all_findings(), findings);
+}
+
+#[tokio::test]
+async fn damage_that_only_replication_has_met_raises_a_finding() {
+    let mut harness = Harness::start_with(&[("storage.scrub", "false")]).await;
+    harness.create_with("t", 1, small_segments()).await.unwrap();
+    fill(&mut harness).await;
+    assert!(damage(&segment(&harness)));
+    assert!(!has_finding(&harness, FindingReason::DataLoss));
+    let state = harness.broker.facade().published_state(&topic(&harness), 0);
+    let copy = state.unwrap().view.read_copy(Offset::new(1), 1 << 20);
+    assert!(copy.is_err());
+    assert!(has_finding(&harness, FindingReason::DataLoss));
 }
 
 #[tokio::test]
