@@ -13,7 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 pub(super) use decode::DecodePermits;
 use futures::future::join_all;
-use headwater_core::metadata::ReplicaHealth;
+use headwater_core::metadata::{RepairAction, ReplicaHealth};
 use headwater_log::LogError;
 use headwater_record::Offset;
 use tokio::time::{Instant, timeout_at};
@@ -241,7 +241,7 @@ impl Broker {
             && self
                 .image()
                 .next_repair_step(key, broker_id, ReplicaHealth::Damaged)
-                .is_some()
+                .is_some_and(|step| step != RepairAction::Record)
     }
 
     /// Raises a finding for damage detected by a read.

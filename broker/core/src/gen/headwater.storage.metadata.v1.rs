@@ -833,6 +833,9 @@ pub struct Partition {
     /// The replicas before the current move. Level 8.
     #[prost(uint32, repeated, tag = "12")]
     pub original_replicas: ::prost::alloc::vec::Vec<u32>,
+    /// Damaged replicas that stay online, because too few others are in sync. Level 9.
+    #[prost(uint32, repeated, tag = "13")]
+    pub damaged: ::prost::alloc::vec::Vec<u32>,
 }
 /// A replica that had all committed records until its disk may have lost writes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

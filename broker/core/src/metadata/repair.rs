@@ -38,4 +38,7 @@ pub enum RepairAction {
     Discard,
     /// Report the replica's health to the quorum. The replica may then rejoin the ISR.
     BringOnline,
+    /// Report the replica's health to the quorum. It records whether the replica is damaged, and
+    /// changes nothing else.
+    Record,
 }

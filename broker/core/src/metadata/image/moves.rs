@@ -275,6 +275,7 @@ impl Partition {
         self.isr.retain(|id| !removed.contains(id));
         self.eligible.retain(|id| !removed.contains(id));
         self.offline.retain(|id| !removed.contains(id));
+        self.damaged.retain(|id| !removed.contains(id));
         self.last_known.retain(|id, _| !removed.contains(id));
         self.elect_preferred(live);
         self.elect(live, settings);

@@ -124,6 +124,7 @@ impl Image {
             isr,
             eligible: Vec::new(),
             offline: Vec::new(),
+            damaged: Vec::new(),
             last_known: BTreeMap::new(),
             loss_epoch: LeaderEpoch::default(),
             epoch: 0,

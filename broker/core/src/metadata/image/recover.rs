@@ -26,6 +26,7 @@ impl Image {
                 partition.moving_to.clear();
                 partition.moving_from.clear();
                 partition.offline.clear();
+                partition.damaged.clear();
                 partition.leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
                 partition.epoch += 1;
                 partition.elect_unclean(survivor);

@@ -10,7 +10,7 @@ use super::elections::ElectionSettings;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::REPLICA_REPORTS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
-use crate::metadata::command::REPAIR_LEVEL;
+use crate::metadata::command::{OUTCOMES_LEVEL, REPAIR_LEVEL};
 use crate::metadata::rejected::Rejected;
 use crate::metadata::repair::{RepairAction, ReplicaHealth, ReportReplicas};
 
@@ -23,7 +23,7 @@ impl Image {
     /// there is nothing to do yet.
     ///
     /// A damaged replica still holds most records and accepts new ones, so it stays in the ISR
-    /// until enough other replicas are in sync. Until then, it yields leadership whenever another
+    /// until enough other replicas are in sync, one of them without recorded damage. Until then, it yields leadership whenever another
     /// replica is catching up, because that replica may need to fetch the damaged range from the
     /// leader.
     pub fn next_repair_step(
@@ -34,8 +34,10 @@ impl Image {
     ) -> Option<RepairAction> {
         let partition = self.partition(key)?;
         let is_offline = partition.offline.contains(&broker);
+        let is_recorded = partition.damaged.contains(&broker);
         if condition == ReplicaHealth::Healthy {
-            return is_offline.then_some(RepairAction::BringOnline);
+            let clear = is_recorded.then_some(RepairAction::Record);
+            return is_offline.then_some(RepairAction::BringOnline).or(clear);
         }
         let is_too_old = |level| level < REPAIR_LEVEL;
         if !partition.replicas.contains(&broker)
@@ -54,8 +56,12 @@ impl Image {
             let has_successor = in_sync_peer_count + count_usable_peers(&partition.eligible) > 0;
             return (has_successor && !is_offline).then_some(RepairAction::TakeOffline);
         }
-        let has_enough_in_sync_peers =
-            in_sync_peer_count >= (partition.replicas.len() - 1).clamp(1, IN_SYNC_PEERS_TO_DISCARD);
+        let mut damaged_in_sync = partition.damaged.clone();
+        damaged_in_sync.retain(|id| partition.isr.contains(id));
+        let has_intact_peer = in_sync_peer_count > count_usable_peers(&damaged_in_sync);
+        let has_enough_in_sync_peers = has_intact_peer
+            && in_sync_peer_count
+                >= (partition.replicas.len() - 1).clamp(1, IN_SYNC_PEERS_TO_DISCARD);
         let is_healthy = |id| {
             self.broker(id)
                 .is_some_and(|registered| !registered.is_impaired())
@@ -68,9 +74,9 @@ impl Image {
             out_of_sync.any(|id| is_healthy(*id) && count_usable_peers(&[*id]) > 0);
         let can_yield = partition.leader == Some(broker) && in_sync_peer_count > 0;
         match (is_offline, has_enough_in_sync_peers) {
-            (false, false) => {
-                (can_yield && any_catching_up).then_some(RepairAction::YieldLeadership)
-            }
+            (false, false) if can_yield && any_catching_up => Some(RepairAction::YieldLeadership),
+            (false, false) => (!is_recorded && self.feature_level >= OUTCOMES_LEVEL)
+                .then_some(RepairAction::Record),
             (false, true) => Some(RepairAction::TakeOffline),
             (true, true) => Some(RepairAction::Discard),
             (true, false) => Some(RepairAction::BringOnline),
@@ -107,6 +113,7 @@ impl Image {
                     RepairAction::TakeOffline => {
                         partition.offline.push(broker);
                         partition.offline.sort();
+                        partition.damaged.retain(|id| *id != broker);
                         partition.isr.retain(|id| *id != broker);
                         partition.eligible.retain(|id| *id != broker);
                         partition.elect(&live, settings);
@@ -117,6 +124,13 @@ impl Image {
                         // to make the leader forget the progress that it recorded for the replica.
                         partition.leader_epoch.0 +=
                             planted::substitute(Bug::RepairKeepsEpoch, 1, 0);
+                    }
+                    RepairAction::Record => {
+                        partition.damaged.retain(|id| *id != broker);
+                        if condition == ReplicaHealth::Damaged {
+                            partition.damaged.push(broker);
+                            partition.damaged.sort();
+                        }
                     }
                     RepairAction::Discard => {}
                 });

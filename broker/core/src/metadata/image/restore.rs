@@ -78,6 +78,7 @@ impl Image {
             partition.isr.clear();
             partition.eligible.clear();
             partition.offline.clear();
+            partition.damaged.clear();
             partition.last_known.clear();
         }
         let before = self.clone();
@@ -141,6 +142,7 @@ fn clear_replicas(topic: &mut Topic) {
             isr,
             eligible,
             offline,
+            damaged,
             last_known,
             loss_epoch,
             epoch,
@@ -154,6 +156,7 @@ fn clear_replicas(topic: &mut Topic) {
         isr.clear();
         eligible.clear();
         offline.clear();
+        damaged.clear();
         last_known.clear();
         *loss_epoch = LeaderEpoch::default();
         *epoch += 1;

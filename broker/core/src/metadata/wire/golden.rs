@@ -269,6 +269,7 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
         isr: ids(&[2, 3]),
         eligible: ids(&[1]),
         offline: ids(&[2]),
+        damaged: Vec::new(),
         last_known: [(BrokerId(2), None), (BrokerId(1), Some(log_end()))].into(),
         loss_epoch: LeaderEpoch(32),
         epoch: 33,

@@ -70,6 +70,7 @@ impl From<&Partition> for pb::Partition {
             loss_epoch: partition.loss_epoch.0,
             eligible: numbers(&partition.eligible),
             offline: numbers(&partition.offline),
+            damaged: numbers(&partition.damaged),
             last_known: partition
                 .last_known
                 .iter()
@@ -150,6 +151,7 @@ impl pb::Partition {
             isr: ids(self.isr),
             eligible: ids(self.eligible),
             offline: ids(self.offline),
+            damaged: ids(self.damaged),
             last_known: self
                 .last_known
                 .into_iter()
@@ -166,6 +168,7 @@ impl pb::Partition {
             .iter()
             .chain(&partition.eligible)
             .chain(&partition.offline)
+            .chain(&partition.damaged)
             .chain(&partition.moving_from)
             .chain(&partition.leader)
             .chain(partition.last_known.keys())

@@ -6,7 +6,7 @@ use super::elections::{
 };
 use super::reassignments::with_topic;
 use super::*;
-use crate::metadata::command::{LostWrites, REPAIR_LEVEL};
+use crate::metadata::command::{LostWrites, OUTCOMES_LEVEL, REPAIR_LEVEL};
 use crate::metadata::in_sync::IsrChangeRejected;
 use crate::metadata::repair::ReplicaHealth::{self, Damaged, Healthy, OpenFailed};
 use crate::metadata::repair::{RepairAction, ReportReplicas};
@@ -62,8 +62,10 @@ fn a_damaged_leader_yields_and_returns_under_a_new_epoch() {
 fn a_damaged_replica_stays_in_sync_until_two_others_are() {
     let mut image = three_brokers();
     fence(&mut image, 3);
-    assert!(
-        !report(&mut image, 1, Damaged),
+    assert!(report(&mut image, 1, Damaged));
+    assert_eq!(
+        partition_state(&image),
+        "led by 1 under 0, in sync [1, 2], eligible []",
         "the ISR needs this replica to accept writes"
     );
     unfence(&mut image, 3);
@@ -103,7 +105,7 @@ fn a_damaged_replica_is_not_discarded_once_it_is_needed_again() {
 fn damaged_replicas_go_offline_one_at_a_time() {
     let mut image = three_brokers();
     assert!(report(&mut image, 1, Damaged));
-    assert!(!report(&mut image, 2, Damaged));
+    report(&mut image, 2, Damaged);
     assert_eq!(image.partition(KEY).unwrap().offline, [BrokerId(1)]);
 }
 
@@ -153,7 +155,7 @@ fn one_of_two_replicas_goes_offline_if_the_other_is_in_sync() {
 fn a_damaged_leader_without_in_sync_followers_keeps_leading() {
     let mut image = three_brokers();
     set_isr(&mut image, 1, &[]).unwrap();
-    assert_eq!(next_repair(&image, 1, Damaged), None);
+    assert_eq!(next_repair(&image, 1, Damaged), Some(RepairAction::Record));
 }
 
 #[test]
@@ -175,4 +177,23 @@ fn repair_waits_until_every_broker_supports_offline_replicas() {
             .feature_level_max = level;
         assert_eq!(next_repair(&image, 1, Damaged), expected);
     }
+}
+
+#[test]
+fn a_replica_is_not_discarded_while_its_only_peer_is_known_to_be_damaged() {
+    let mut image = with_topic(&[&[1, 2]]);
+    let level = OUTCOMES_LEVEL;
+    image.apply(&Command::RaiseFeatureLevel { level }).unwrap();
+    set_isr(&mut image, 1, &[]).unwrap();
+    assert!(report(&mut image, 1, Damaged));
+    assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&image));
+    set_isr(&mut image, 1, &[2]).unwrap();
+    assert!(report(&mut image, 2, Damaged));
+    assert_eq!([1, 2].map(|id| next_repair(&image, id, Damaged)), [None; 2]);
+
+    // Retention has deleted the damaged records of broker 1.
+    assert!(report(&mut image, 1, Healthy));
+    assert!(report(&mut image, 2, Damaged));
+    assert_eq!(next_repair(&image, 2, Damaged), Some(RepairAction::Discard));
+    assert_eq!(image.partition(KEY).unwrap().damaged, []);
 }

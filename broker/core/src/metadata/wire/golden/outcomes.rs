@@ -177,8 +177,8 @@ fn an_unknown_rejection_keeps_its_message() {
     assert_eq!(rejection.read(), Rejected::Internal { message });
 }
 
-/// Three images, between which every entity is added, changed and removed.
-fn history() -> [Image; 3] {
+/// Four images, between which every entity is added, changed and removed.
+fn history() -> [Image; 4] {
     let first = Image::decode(&image().encode()).unwrap();
     let mut last = first.clone();
     last.remove_topic(topic_id(1));
@@ -193,13 +193,17 @@ fn history() -> [Image; 3] {
     last.deleted_topics = Default::default();
     last.named_producers = Default::default();
     let last = Image::decode(&last.encode()).unwrap();
-    [Image::empty_at(9), first, last]
+    let mut damaged = last.clone();
+    let groups = Arc::make_mut(damaged.groups_topic.as_mut().unwrap());
+    groups.partitions[0].damaged = vec![BrokerId(3)];
+    let damaged = Image::decode(&damaged.encode()).unwrap();
+    [Image::empty_at(9), first, last, damaged]
 }
 
 #[test]
 fn deltas_keep_their_bytes() {
     let images = history();
-    let deltas = [0, 1].map(|at| pb::Delta::between(&images[at], &images[at + 1]));
+    let deltas = [0, 1, 2].map(|at| pb::Delta::between(&images[at], &images[at + 1]));
     let decode = |bytes: &[u8]| pb::Delta::decode(bytes).unwrap();
     check("metadata.Delta", &deltas, pb::Delta::encode_to_vec, decode);
     for (at, delta) in deltas.into_iter().enumerate() {
@@ -209,6 +213,6 @@ fn deltas_keep_their_bytes() {
 
 #[test]
 fn an_image_keeps_its_digest() {
-    let [_, image, _] = history();
+    let [_, image, ..] = history();
     assert_eq!(image.digest().to_string(), "f69af50a97be5978");
 }
