@@ -22,8 +22,8 @@ use crate::trace::Trace;
 
 /// Producers continue for this long after the last fault.
 const SETTLE_MS: u64 = 3_000;
-/// Deadline for the recovery, including the operator's remedies.
-const RECOVERY_MS: u64 = 150_000;
+/// Deadline for the recovery, including the operator's remedies and the consumers' backlog.
+const RECOVERY_MS: u64 = 300_000;
 const SUPERVISION_INTERVAL_MS: u64 = 500;
 
 pub(super) enum Event {

@@ -51,16 +51,13 @@ impl Simulation {
 
     /// Returns the registered brokers whose disk is lost.
     pub(super) fn lost_brokers(&self) -> Vec<BrokerId> {
-        let is_lost = |id: &BrokerId| {
-            self.machine_of(*id)
-                .is_some_and(|it| self.machine(it).is_removed)
-        };
-        self.check
-            .image
-            .brokers()
-            .map(|it| it.id)
-            .filter(is_lost)
-            .collect()
+        // A machine may be lost before it has learnt its broker id.
+        let machines = (0..self.machines.len()).map(MachineId);
+        let removed = machines.filter(|id| self.machine(*id).is_removed);
+        let names: Vec<String> = removed.map(|id| id.to_string()).collect();
+        let brokers = self.check.image.brokers();
+        let lost = brokers.filter(|it| names.contains(&it.node_name));
+        lost.map(|it| it.id).collect()
     }
 
     pub(in crate::cluster) fn apply_remedies(&mut self) {

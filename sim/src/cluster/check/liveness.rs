@@ -149,7 +149,12 @@ impl Simulation {
             .producers
             .iter()
             .any(|it| it.key == key && it.is_waiting() && it.proxy.is_none_or(is_usable));
-        let is_blocked = self.awaits_other_replica(key);
+        // A client finds the leader by trying random machines, and those without a broker give no hint.
+        let machines = self.machine_ids();
+        let joining = machines
+            .iter()
+            .filter(|id| self.machine(**id).broker.is_none());
+        let is_blocked = 2 * joining.count() > machines.len() || self.awaits_other_replica(key);
         let history = self.check.history(key);
         let is_exempt = history.is_abandoned || history.damaged_on.is_some() || is_blocked;
         let state = (history.end, partition.replicas.clone(), topic.min_in_sync());

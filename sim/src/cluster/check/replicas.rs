@@ -127,6 +127,9 @@ impl Simulation {
             self.note(format_args!("{key:?} loses {end}..{committed_end}"));
             self.check_loss(id, key, &first, is_recorded);
             self.rewind_consumers(key, end);
+        } else if may_lose && state.view.end() < committed_end {
+            // The history no longer has the lost batches, because of an earlier loss.
+            self.rewind_consumers(key, state.view.end());
         }
     }
 

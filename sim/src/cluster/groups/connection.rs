@@ -41,6 +41,19 @@ pub(in crate::cluster) struct Call {
     arrived_ms: u64,
 }
 
+impl Call {
+    /// Lets an operator's read return any offset that was once committed.
+    pub(super) fn allow_stale_read(&mut self) {
+        let is_read = matches!(
+            self.query,
+            Query::List | Query::Group(Request::Describe | Request::FetchOffsets { .. })
+        );
+        if is_read && self.sender.is_none() {
+            self.arrived = 0;
+        }
+    }
+}
+
 impl Simulation {
     pub(super) fn connect_member(&mut self, member: MemberRef) {
         let broker = Some(self.find_coordinator(member.group));

@@ -268,7 +268,12 @@ impl Simulation {
                     self.flush(broker);
                 }
                 DriverOutput::Response(ticket, result) => {
-                    if let Some(call) = coordinators.slot(partition).calls.remove(&ticket) {
+                    if let Some(mut call) = coordinators.slot(partition).calls.remove(&ticket) {
+                        // A deposed coordinator serves until it learns of that, or its lease ends.
+                        let current = group::coordinator_of(&self.check.image, partition);
+                        if current.and_then(|it| self.machine_of(it)) != Some(broker) {
+                            call.allow_stale_read();
+                        }
                         self.respond_to_group_call(call, result, available_since_ms);
                     }
                 }

@@ -14,6 +14,8 @@ mod store;
 use std::collections::BTreeMap;
 
 use headwater_core::metadata::{Retention, TopicConfig};
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
 use self::check::TierCheck;
 use self::faults::FaultRates;
@@ -129,6 +131,13 @@ impl Simulation {
             self.check.counts.count_tier_fault(fault);
         }
         true
+    }
+
+    /// Whether a record may be only in the tier, and the store is down.
+    pub(super) fn awaits_store(&self, key: PartitionKey, offset: Offset) -> bool {
+        let head = self.check.image.partition(key).and_then(|it| it.tier);
+        let is_down = |it: &TierWorld| it.runtime.rates(|it| self.now_ms < it.outage_until_ms);
+        head.is_some_and(|it| offset < it.end) && self.tier.as_ref().is_some_and(is_down)
     }
 
     fn inject_store_outage(&mut self) {

@@ -17,6 +17,10 @@ use super::runtime::SPEEDUP;
 use super::store::flip_bit;
 use crate::cluster::simulation::Simulation;
 
+/// A collection is aborted if it takes a grace period to read its pages. Simulated pages are tiny,
+/// and the drivers' clocks are fast.
+const COLLECTED_PAGES_MAX: usize = 100;
+
 impl Simulation {
     /// Checks that no running broker has given up the tier. The cluster has no copy, so none has a
     /// reason to.
@@ -163,6 +167,9 @@ impl TierWorld {
         let prefix = keys::partition_prefix(self.check.cluster, key);
         let stored: BTreeSet<&String> = self.bucket.objects(&prefix).map(|it| it.0).collect();
         let referenced = &self.check.partitions[&key].objects;
+        if referenced.iter().filter(|it| it.contains("/page/")).count() > COLLECTED_PAGES_MAX {
+            return Ok(());
+        }
         // The objects of a failed commit stay until the next head.
         let next = keys::manifest(self.check.cluster, key, head.number + 1);
         let is_manifest = |it: &str| it.contains("/manifest/");
