@@ -59,6 +59,11 @@ impl Checker {
         self.histories.entry(key).or_default()
     }
 
+    pub(super) fn was_deleted(&self, topic: TopicId) -> bool {
+        let has_existed = self.histories.keys().any(|key| key.topic == topic.0);
+        has_existed && self.image.topic_by_id(topic).is_none()
+    }
+
     pub(super) fn committed_end(&self, key: PartitionKey) -> Offset {
         self.histories.get(&key).map_or(Offset::ZERO, |it| it.end)
     }

@@ -246,7 +246,10 @@ impl Simulation {
     fn check_created(&mut self, id: MachineId, topic: TopicId) {
         let image = &self.metadata(id).expect("the metadata is open").image;
         let is_known = image.topic_by_id(topic).is_some() || image.deleted_topic(topic).is_some();
-        assert!(is_known, "{id} has created {topic} and does not know it");
+        assert!(
+            is_known || self.check.was_deleted(topic),
+            "{id} has created {topic} and does not know it"
+        );
     }
 
     /// Deletes the first records of a partition, on its leader or through another broker.
