@@ -833,7 +833,7 @@ pub struct Partition {
     /// The replicas before the current move. Level 8.
     #[prost(uint32, repeated, tag = "12")]
     pub original_replicas: ::prost::alloc::vec::Vec<u32>,
-    /// Damaged replicas that stay online, because too few others are in sync. Level 9.
+    /// Replicas that have reported damage. Level 9.
     #[prost(uint32, repeated, tag = "13")]
     pub damaged: ::prost::alloc::vec::Vec<u32>,
 }

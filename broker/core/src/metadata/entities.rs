@@ -211,7 +211,7 @@ pub struct Partition {
     /// Replicas whose logs are damaged or cannot be opened, sorted by id. They cannot join the ISR
     /// until their brokers bring them online.
     pub offline: Vec<BrokerId>,
-    /// Damaged replicas that stay online, because too few others are in sync. Sorted by id.
+    /// Replicas that have reported damage, whether or not they are offline. Sorted by id.
     pub damaged: Vec<BrokerId>,
     /// Replicas that had all committed records until their disks may have lost writes, with the log
     /// end that each has reported. The log end is reset to `None` whenever the replica's broker

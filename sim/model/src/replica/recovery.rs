@@ -94,14 +94,16 @@ pub(super) fn first_successor(
     successor
 }
 
-/// Whether all replicas are intact, in sync and fully committed, and no other broker has a log.
+/// Whether all replicas are in sync, fully committed and, unless all are damaged, intact. No other
+/// broker may have a log.
 fn is_healthy(state: &State) -> bool {
     let partition = state.partition();
     let leader_log = state.leader().and_then(|id| state.log(id));
     let end = leader_log.map(|log| log.end.offset);
+    let is_beyond_repair = partition.damaged.len() == partition.replicas.len();
     let is_settled = |id| {
         let high_watermark = state.log(id).map(|log| log.high_watermark);
-        state.broker(id).health == ReplicaHealth::Healthy
+        (state.broker(id).health == ReplicaHealth::Healthy || is_beyond_repair)
             && high_watermark == end.filter(|_| state.is_in_sync(id))
     };
     partition.moving_to.is_empty()

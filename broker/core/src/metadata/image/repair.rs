@@ -96,6 +96,7 @@ impl Image {
         self.is_fenced(report.broker)?;
         let broker = report.broker.broker;
         let (live, durability) = (self.live_brokers(), self.default_durability());
+        let records_damage = self.feature_level >= OUTCOMES_LEVEL;
         let mut applied = Applied::NoChange;
         for &(key, condition) in &report.conditions {
             let step = self.next_repair_step(key, broker, condition);
@@ -108,31 +109,32 @@ impl Image {
             let partition = topic.partitions.get_mut(key.index as usize);
             partition
                 .expect("the partition exists")
-                .change(|partition| match step {
-                    RepairAction::YieldLeadership => partition.elect_other_in_sync_replica(&live),
-                    RepairAction::TakeOffline => {
-                        partition.offline.push(broker);
-                        partition.offline.sort();
-                        partition.damaged.retain(|id| *id != broker);
-                        partition.isr.retain(|id| *id != broker);
-                        partition.eligible.retain(|id| *id != broker);
-                        partition.elect(&live, settings);
+                .change(|partition| {
+                    partition.damaged.retain(|id| *id != broker);
+                    if condition == ReplicaHealth::Damaged && records_damage {
+                        partition.damaged.push(broker);
+                        partition.damaged.sort();
                     }
-                    RepairAction::BringOnline => {
-                        partition.offline.retain(|id| *id != broker);
-                        // The replica may have been discarded and rebuilt, so bump the leader epoch
-                        // to make the leader forget the progress that it recorded for the replica.
-                        partition.leader_epoch.0 +=
-                            planted::substitute(Bug::RepairKeepsEpoch, 1, 0);
-                    }
-                    RepairAction::Record => {
-                        partition.damaged.retain(|id| *id != broker);
-                        if condition == ReplicaHealth::Damaged {
-                            partition.damaged.push(broker);
-                            partition.damaged.sort();
+                    match step {
+                        RepairAction::YieldLeadership => {
+                            partition.elect_other_in_sync_replica(&live)
                         }
+                        RepairAction::TakeOffline => {
+                            partition.offline.push(broker);
+                            partition.offline.sort();
+                            partition.isr.retain(|id| *id != broker);
+                            partition.eligible.retain(|id| *id != broker);
+                            partition.elect(&live, settings);
+                        }
+                        RepairAction::BringOnline => {
+                            partition.offline.retain(|id| *id != broker);
+                            // The replica may have been discarded and rebuilt, so bump the leader epoch
+                            // to make the leader forget the progress that it recorded for the replica.
+                            partition.leader_epoch.0 +=
+                                planted::substitute(Bug::RepairKeepsEpoch, 1, 0);
+                        }
+                        RepairAction::Record | RepairAction::Discard => {}
                     }
-                    RepairAction::Discard => {}
                 });
             applied = Applied::ReplicasReported;
         }

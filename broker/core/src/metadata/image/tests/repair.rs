@@ -195,5 +195,10 @@ fn a_replica_is_not_discarded_while_its_only_peer_is_known_to_be_damaged() {
     assert!(report(&mut image, 1, Healthy));
     assert!(report(&mut image, 2, Damaged));
     assert_eq!(next_repair(&image, 2, Damaged), Some(RepairAction::Discard));
-    assert_eq!(image.partition(KEY).unwrap().damaged, []);
+
+    // Broker 2 comes online again without a repair, and its damage stays known.
+    assert!(report(&mut image, 1, Damaged));
+    assert!(report(&mut image, 2, Damaged));
+    set_isr(&mut image, 1, &[2]).unwrap();
+    assert_eq!(next_repair(&image, 1, Damaged), None);
 }
