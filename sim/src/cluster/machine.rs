@@ -41,7 +41,8 @@ pub(super) struct Machine {
     pub(super) faults: MachineFaults,
     /// Log ends when the last process exited.
     log_ends: BTreeMap<PartitionKey, Offset>,
-    /// The highest log ends at a power loss. Unsynced records below them survived only by chance.
+    /// The highest log ends at a power loss or a disk error. Unsynced records below them survived
+    /// only by chance.
     pub(super) power_loss_ends: BTreeMap<PartitionKey, Offset>,
 }
 
@@ -143,8 +144,8 @@ impl Simulation {
         if let Some(serving) = process.as_ref().and_then(|it| it.serving.as_ref()) {
             machine.log_ends.extend(serving.replicas.current_log_ends());
         }
-        if exit == Exit::PowerLoss {
-            machine.boot_count += 1;
+        machine.boot_count += u64::from(exit == Exit::PowerLoss);
+        if exit == Exit::PowerLoss || machine.faults.has_disk_error {
             for (key, end) in &machine.log_ends {
                 let highest = machine.power_loss_ends.entry(*key).or_default();
                 *highest = (*highest).max(*end);

@@ -63,7 +63,9 @@ impl History {
     pub(super) fn on_metadata(&mut self, before: Option<&Partition>, after: &Partition) {
         self.loss_epoch = self.loss_epoch.max(after.loss_epoch);
         let was_in_sync = |leader| before.is_some_and(|it| it.isr.contains(&leader));
-        if after.leader.is_some_and(|leader| !was_in_sync(leader)) {
+        // The elected replica may have been fenced again within the same step.
+        let has_new_isr = !after.isr.iter().copied().any(was_in_sync);
+        if has_new_isr || after.leader.is_some_and(|leader| !was_in_sync(leader)) {
             self.non_isr_election_epoch = after.leader_epoch;
         }
     }

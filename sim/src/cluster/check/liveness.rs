@@ -88,7 +88,12 @@ impl Simulation {
         let mut configurations = known.chain([&self.check.voters]);
         let has_quorum = !brokers.is_empty()
             && configurations.all(|it| is_majority(&it.current) && is_majority(&it.outgoing));
-        (has_quorum && self.check.membership_changed_ms < since_ms).then_some(brokers)
+        let mut learnt = brokers
+            .iter()
+            .filter_map(|it| self.check.known_voters.get(it));
+        let is_stable =
+            self.check.membership_changed_ms < since_ms && learnt.all(|it| it.1 < since_ms);
+        (has_quorum && is_stable).then_some(brokers)
     }
 
     fn check_metadata_progress(&mut self) {

@@ -46,6 +46,15 @@ impl Simulation {
         image: &Arc<Image>,
     ) {
         let (check, term, index) = (&mut self.check, status.term, status.applied_index);
+        if check
+            .known_voters
+            .get(&broker)
+            .is_none_or(|it| it.0 != status.voters)
+        {
+            check
+                .known_voters
+                .insert(broker, (status.voters.clone(), self.now_ms));
+        }
         let mut earlier = check.committed_at.range(..fresh_as_of_ms.unwrap_or(0));
         let needed = earlier.next_back().map_or(0, |(_, index)| *index);
         assert!(index >= needed, "broker {broker} lacks entry {needed}");

@@ -17,6 +17,8 @@ use crate::cluster::machine::MachineId;
 #[derive(Default)]
 pub(super) struct ReplicaFacts {
     durable_start: Offset,
+    /// A first head starts at the first local segment, even if that start is not durable yet.
+    local_start: Offset,
     /// Records below were committed and synced.
     durable_end: Offset,
     /// The earliest wall time at which a log reached each end offset.
@@ -30,8 +32,11 @@ pub(super) struct ReplicaFacts {
 }
 
 impl ReplicaFacts {
-    pub(super) fn check_head(&self, head: Head) {
-        let (start, end) = (self.durable_start, self.durable_end);
+    pub(super) fn check_head(&self, head: Head, is_first: bool) {
+        let (mut start, end) = (self.durable_start, self.durable_end);
+        if is_first {
+            start = start.max(self.local_start);
+        }
         assert!(head.end <= end, "{head:?} exceeds the durable end {end}");
         assert!(
             head.start <= start,
@@ -86,6 +91,7 @@ impl TierCheck {
         let facts = &mut self.partitions.entry(key).or_default().replicas;
         let (log, high_watermark) = (replica.log(), replica.high_watermark());
         facts.durable_start = facts.durable_start.max(log.durable_log_start());
+        facts.local_start = facts.local_start.max(log.local_start());
         facts.durable_end = facts.durable_end.max(high_watermark.min(log.synced_end()));
         facts.wall_ms_max = facts.wall_ms_max.max(wall_ms);
         let (view, mut position, mut bytes) = (log.view(), high_watermark, 0);
