@@ -221,9 +221,10 @@ impl IsrTracker {
 }
 
 impl Follower {
-    /// Sets a new target if the follower has reached the previous one.
+    /// Sets a new target if the follower has reached the previous one. A reset to the tier's end
+    /// may have left that beyond the leader's log.
     fn update_target(&mut self, log_end: Offset, now_ms: u64) {
-        if self.stored_end >= self.target_end {
+        if self.stored_end >= self.target_end.min(log_end) {
             self.is_joining |= self.stored_end >= log_end
                 || !self.is_target_older_than(now_ms, REPLICA_JOIN_MS_MAX);
             (self.target_end, self.target_since_ms) = (log_end, now_ms);
@@ -272,6 +273,13 @@ mod tests {
             (leader_only.isr_size(), leader_only.min_stored_end(at(7))),
             (1, at(7))
         );
+    }
+
+    #[test]
+    fn a_follower_joins_after_the_leaders_log_has_become_shorter() {
+        let mut in_sync = tracker(&[], &[SECOND]);
+        assert!(in_sync.record_progress(SECOND, at(4), at(4), 60_000));
+        assert_eq!(in_sync.propose(at(4), 60_000), Some(vec![SECOND]));
     }
 
     #[test]
