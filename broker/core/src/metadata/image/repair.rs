@@ -23,9 +23,9 @@ impl Image {
     /// there is nothing to do yet.
     ///
     /// A damaged replica still holds most records and accepts new ones, so it stays in the ISR
-    /// until enough other replicas are in sync, one of them without recorded damage. Until then, it yields leadership whenever another
-    /// replica is catching up, because that replica may need to fetch the damaged range from the
-    /// leader.
+    /// until enough other replicas are in sync, one of them without recorded damage. Until then, it
+    /// yields leadership whenever another replica is catching up, because that replica may need to
+    /// fetch the damaged range from the leader.
     pub fn next_repair_step(
         &self,
         key: PartitionKey,
