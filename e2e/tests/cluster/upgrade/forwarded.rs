@@ -12,7 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use headwater_client::types::TopicConfig;
 use headwater_client::{Client, GroupEvent, Position, ProducerConfig, ProducerRecord};
-use headwater_e2e::{BrokerOptions, History, free_port, read_all};
+use headwater_e2e::{BrokerOptions, History, Program, free_port, read_all};
 use headwater_record::partition_for_key;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -33,6 +33,8 @@ const ROUND_PAUSE: Duration = Duration::from_millis(200);
 const DECODE_FAILURES: [&str; 2] = ["malformed", "cannot decode"];
 
 pub(super) async fn upgrade(released: PathBuf) {
+    // The first call builds the program, which must not happen while a broker is down.
+    Program::Broker.path();
     let kafka_ports = [(); BROKERS as usize].map(|()| free_port());
     let options = kafka_ports.map(|port| BrokerOptions {
         settings: vec![
