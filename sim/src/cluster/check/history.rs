@@ -122,11 +122,11 @@ impl History {
         );
         if let Some(producer) = header.producer {
             let (id, sequence) = (producer.id, producer.base_sequence);
-            let may_resume = self.has_gap
-                || self.forgotten_producers.contains(&id)
-                || self.resume_points.contains(&(id, sequence));
+            let is_forgotten = self.is_forgotten(&batch);
+            let may_resume =
+                self.has_gap || is_forgotten || self.resume_points.contains(&(id, sequence));
             let first = if may_resume { sequence } else { 0 };
-            if self.forgotten_producers.contains(&id) {
+            if is_forgotten {
                 self.sequences.remove(&id);
             }
             let next = self.sequences.entry(id).or_insert(first);

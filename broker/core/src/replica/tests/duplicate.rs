@@ -114,16 +114,8 @@ fn a_second_batch_does_not_overtake_a_first_rejected_by_the_producer_limit() {
     harness.step([lead()]);
     let mut send = |after_ms, id, base_sequence| {
         harness.now.wall_ms += after_ms;
-        let producer = ProducerIdentity {
-            id,
-            epoch: 0,
-            base_sequence,
-        };
-        let request = Append {
-            duplicate_match: DuplicateMatch::SameSequences,
-            ..harness.request(batch_of(1, Some(producer)))
-        };
-        harness.append(request).remove(0).1.map(drop)
+        let mut responses = harness.append_idempotent(id, base_sequence, PipelinePosition::Unknown);
+        responses.remove(0).1.map(drop)
     };
     // The state of producer 5 expires when producer 6 writes. The partition must then assume that
     // any lower id, such as 4, may have expired too.
@@ -135,19 +127,7 @@ fn a_second_batch_does_not_overtake_a_first_rejected_by_the_producer_limit() {
 #[test]
 fn an_unknown_kafka_producer_resumes_only_with_its_oldest_batch() {
     let mut harness = Harness::new(Durability::Replicated);
-    let producer = ProducerIdentity {
-        id: 9,
-        epoch: 0,
-        base_sequence: 3,
-    };
-    let mut send = |pipeline| {
-        let request = Append {
-            duplicate_match: DuplicateMatch::SameSequences,
-            pipeline,
-            ..harness.request(batch_of(1, Some(producer)))
-        };
-        harness.append(request).remove(0).1
-    };
+    let mut send = |pipeline| harness.append_idempotent(9, 3, pipeline).remove(0).1;
     assert_eq!(
         send(PipelinePosition::Behind),
         Err(Rejection::UnknownProducer)

@@ -7,17 +7,7 @@ use crate::limits::PRODUCER_BATCHES_UNACKED_MAX;
 impl Harness {
     /// Appends one record as an idempotent Kafka producer with no earlier batch in flight.
     fn produce(&mut self, id: i64, base_sequence: i32) -> Responses {
-        let producer = ProducerIdentity {
-            id,
-            epoch: 0,
-            base_sequence,
-        };
-        let request = Append {
-            duplicate_match: DuplicateMatch::SameSequences,
-            pipeline: PipelinePosition::First,
-            ..self.request(batch_of(1, Some(producer)))
-        };
-        self.append(request)
+        self.append_idempotent(id, base_sequence, PipelinePosition::First)
     }
 }
 

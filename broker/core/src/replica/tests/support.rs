@@ -75,6 +75,26 @@ impl Harness {
         self.append(Append { acks, ..request })
     }
 
+    /// Appends one record as an idempotent Kafka producer.
+    pub(super) fn append_idempotent(
+        &mut self,
+        id: i64,
+        base_sequence: i32,
+        pipeline: PipelinePosition,
+    ) -> Responses {
+        let producer = ProducerIdentity {
+            id,
+            epoch: 0,
+            base_sequence,
+        };
+        let request = Append {
+            duplicate_match: DuplicateMatch::SameSequences,
+            pipeline,
+            ..self.request(batch_of(1, Some(producer)))
+        };
+        self.append(request)
+    }
+
     pub(super) fn tick_after(&mut self, elapsed_ms: u64) -> Vec<Output> {
         self.now.monotonic_ms += elapsed_ms;
         self.step([Input::Tick])
