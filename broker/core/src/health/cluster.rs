@@ -270,21 +270,48 @@ fn format_brokers(ids: &BTreeSet<BrokerId>) -> String {
 mod tests {
     use super::*;
     use crate::health::HealthReport;
-    use crate::metadata::testing::cluster;
+    use crate::metadata::testing::{cluster, create, peer};
+    use crate::metadata::{AdminState, Command};
+
+    fn findings(image: &Image, is_disk_stalled: bool) -> Vec<Finding> {
+        cluster_findings(&ClusterView {
+            own_id: BrokerId(1),
+            image,
+            quorum: &Status::default(),
+            is_session_expired: false,
+            is_disk_stalled,
+            is_unverified_leader: &|_| false,
+        })
+    }
 
     #[test]
     fn a_single_broker_with_a_stalled_disk_is_unhealthy() {
         let image = cluster(1);
         for is_disk_stalled in [false, true] {
-            let report = HealthReport::from_iter(cluster_findings(&ClusterView {
-                own_id: BrokerId(1),
-                image: &image,
-                quorum: &Status::default(),
-                is_session_expired: false,
-                is_disk_stalled,
-                is_unverified_leader: &|_| false,
-            }));
+            let report = HealthReport::from_iter(findings(&image, is_disk_stalled));
             assert_eq!(report.is_healthy(), !is_disk_stalled);
         }
+    }
+
+    #[test]
+    fn a_single_broker_reports_a_partition_without_a_leader() {
+        let mut image = cluster(2);
+        let (broker, admin_state) = (BrokerId(2), AdminState::Leaving);
+        let mut topic = create("orders", 1, 1);
+        topic.replication_factor = Some(1);
+        for command in [
+            Command::SetAdminState {
+                broker,
+                admin_state,
+            },
+            Command::CreateTopic(topic),
+            Command::FenceBroker(peer(&image, 1)),
+            Command::RetireBroker { broker },
+        ] {
+            image.apply(&command).unwrap();
+        }
+        assert_eq!(image.brokers().count(), 1);
+        let found = findings(&image, false);
+        assert!(found.iter().any(|it| it.reason == Reason::NoLeader));
     }
 }
