@@ -4,6 +4,7 @@
 use crate::config::PartitionKey;
 use crate::files::{self, LOG, PRODUCERS, START};
 use crate::limits::JOURNAL_RUN_BYTES_MAX;
+use crate::producers::Producers;
 use crate::shared::Shared;
 use crate::start::StartOffsets;
 use crate::{Disk, DiskFile, LogError};
@@ -134,8 +135,9 @@ pub struct StartJob {
     pub log_start: Offset,
     /// At or above `log_start`.
     pub local_start: Offset,
-    /// Base offset of the first retained segment.
-    pub(crate) first_retained_base: Offset,
+    /// If the job lets segments be deleted: the base offset of the first retained one, and the
+    /// producer state at the log end.
+    pub(crate) producers: Option<(Offset, Producers)>,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) shared: Arc<Shared>,
     /// Ancestors of the partition's directory to sync, innermost first.
@@ -151,7 +153,11 @@ impl StartJob {
             if starts == durable {
                 return Ok(durable);
             }
-            self.sync_producers()?;
+            if let Some((base, producers)) = &self.producers
+                && durable.local < *base
+            {
+                self.persist_producers(*base, producers)?;
+            }
             let path = files::named_path(self.key, START);
             files::replace(&*self.disk, &path, &starts.encode(), true)?;
             files::sync_dirs(&*self.disk, &self.dirs)?;
@@ -159,16 +165,25 @@ impl StartJob {
         })
     }
 
-    /// Syncs the producer snapshot at the first retained segment: it cannot be rebuilt once the
-    /// earlier batches are deleted. Its directory is synced with the `start` file.
-    fn sync_producers(&self) -> Result<(), LogError> {
-        let path = files::offset_path(self.key, self.first_retained_base, PRODUCERS);
-        match self.disk.open(&path, false) {
-            // The snapshot could not be written, or an older release removed it as superseded.
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            opened => opened
-                .and_then(|file| file.sync())
-                .map_err(LogError::io("sync", &path)),
+    /// Makes the producer snapshot at `base` durable, because it cannot be rebuilt once the earlier
+    /// batches are deleted. Its directory is synced with the `start` file.
+    fn persist_producers(&self, base: Offset, at_end: &Producers) -> Result<(), LogError> {
+        let disk = &*self.disk;
+        let path = files::offset_path(self.key, base, PRODUCERS);
+        let stored = files::read_small(disk, &path)?;
+        if stored.is_some_and(|bytes| Producers::decode(&bytes).is_some()) {
+            let synced = disk.open(&path, false).and_then(|file| file.sync());
+            return synced.map_err(LogError::io("sync", &path));
+        }
+        // The snapshot was superseded, or a power loss has torn it.
+        let bytes = at_end.clone().truncated_to(base).encode();
+        match files::replace(disk, &path, &bytes, true) {
+            // Deleting segments is how a full disk recovers.
+            Err(error) if error.is_full() => {
+                tracing::warn!(%error, "cannot write the producer snapshot at the log start");
+                Ok(())
+            }
+            written => written,
         }
     }
 }

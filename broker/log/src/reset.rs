@@ -66,7 +66,9 @@ impl Log {
         files::replace(&*self.env.disk, &snapshot, &self.producers.encode(), true)?;
         // Commit point. Once the new local start is durable, recovery resumes the log there and
         // ignores the old records.
-        self.start_job().run()?;
+        let mut job = self.start_job();
+        job.producers = None;
+        job.run()?;
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
         if self.active().base_offset() < local_start {

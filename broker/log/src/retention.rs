@@ -96,11 +96,13 @@ impl Log {
 
     /// Returns a job that persists the current log start and local start.
     pub(crate) fn start_job(&self) -> StartJob {
+        let base = self.first_retained_base();
+        let deletes_segments = self.shared.durable_starts().local < base;
         StartJob {
             key: self.key,
             log_start: self.log_start,
             local_start: self.local_start,
-            first_retained_base: self.first_retained_base(),
+            producers: deletes_segments.then(|| (base, self.producers.clone())),
             disk: Arc::clone(&self.env.disk),
             shared: Arc::clone(&self.shared),
             dirs: self.unsynced_parent_dirs(),

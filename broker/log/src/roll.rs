@@ -68,16 +68,17 @@ impl Log {
         Ok(())
     }
 
-    /// Writes a producer snapshot at the log end and removes the oldest snapshots. The one at the
-    /// first retained segment is always kept, because it is the only record of producers whose
-    /// batches were deleted. A failure is only logged: the state can be rebuilt from the log, just
-    /// more slowly.
+    /// Writes a producer snapshot at the log end and removes the oldest snapshots. Those from the
+    /// oldest segment to the first retained one are kept: the log may start there after a crash,
+    /// and they are the only record of producers whose batches were deleted. A failure is only
+    /// logged: the state can be rebuilt from the log, just more slowly.
     pub(crate) fn write_producer_snapshot(&self) {
         let disk = &*self.env.disk;
         let path = files::offset_path(self.key, self.end, PRODUCERS);
-        let first_retained_base = self.first_retained_base();
-        let is_surplus =
-            |at, newer_count| newer_count >= PRODUCER_SNAPSHOTS_MAX && at != first_retained_base;
+        let possible_starts = self.segments[0].base_offset()..=self.first_retained_base();
+        let is_surplus = |at, newer_count| {
+            newer_count >= PRODUCER_SNAPSHOTS_MAX && !possible_starts.contains(&at)
+        };
         let written = files::replace(disk, &path, &self.producers.encode(), false)
             .and_then(|()| self.remove_producer_snapshots(is_surplus));
         if let Err(error) = written {

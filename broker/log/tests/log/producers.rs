@@ -2,7 +2,7 @@
 
 use crate::common::{Fixture, NOW, batch, batch_of, config};
 use headwater_log::limits::{PRODUCERS_MAX, PRODUCERS_RETAINED_MIN};
-use headwater_log::sim::Survival;
+use headwater_log::sim::{SimDisk, Survival};
 use headwater_log::{Log, LogConfig, Now, ProducerCheck, producers_after};
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity};
 use std::path::PathBuf;
@@ -214,6 +214,63 @@ fn producers_whose_batches_were_deleted_are_known_after_a_power_loss() {
     fixture.sync(&mut log);
     assert!(log.segment_count() > 4);
     assert_eq!(after(Survival::Nothing), sent.len());
+}
+
+/// Returns a synced log of many segments, whose first batch is the only one of its producer.
+fn log_after_idle_producer(fixture: &Fixture) -> (Log, Batch) {
+    let mut log = fixture.open(config());
+    let early = producer_batch(1, 0, 0, 3);
+    append(&mut log, &early, NOW);
+    for sequence in 0..600 {
+        append(&mut log, &producer_batch(2, 0, sequence, 1), NOW);
+    }
+    fixture.sync(&mut log);
+    (log, early)
+}
+
+fn assert_known_after_power_loss(disk: &SimDisk, batch: &Batch) {
+    for survival in (0..10).map(Survival::Seeded).chain([Survival::Nothing]) {
+        let (log, _) = Fixture::on(disk.crash(survival)).reopen(config(), false);
+        let check = log.check_producer(batch, NOW);
+        assert!(
+            matches!(check, ProducerCheck::Duplicate(_)),
+            "{survival:?}: {check:?}"
+        );
+    }
+}
+
+#[test]
+fn a_missing_or_torn_snapshot_is_written_before_earlier_batches_are_deleted() {
+    let first = Fixture::new();
+    let (_, early) = log_after_idle_producer(&first);
+    for survival in (0..5).map(Survival::Seeded).chain([Survival::Nothing]) {
+        for is_superseded in [false, true] {
+            let fixture = Fixture::on(first.disk.crash(survival));
+            let (mut log, _) = fixture.reopen(config(), false);
+            let sealed = log.sealed(log.end());
+            let kept = if is_superseded { 1 } else { sealed.len() - 1 };
+            let job = log.advance_start(sealed[kept].base_offset).unwrap();
+            job.run().unwrap();
+            while log.reclaim(1).unwrap() {}
+            assert_known_after_power_loss(&fixture.disk, &early);
+        }
+    }
+}
+
+#[test]
+fn the_snapshot_at_the_durable_start_is_kept_until_the_next_start_is_durable() {
+    let fixture = Fixture::new();
+    let (mut log, early) = log_after_idle_producer(&fixture);
+    let sealed = log.sealed(log.end());
+    let job = log.advance_start(sealed[1].base_offset).unwrap();
+    job.run().unwrap();
+    while log.reclaim(1).unwrap() {}
+    let _pending = log.advance_start(sealed[2].base_offset).unwrap();
+    for sequence in 600..900 {
+        append(&mut log, &producer_batch(2, 0, sequence, 1), NOW);
+    }
+    fixture.sync(&mut log);
+    assert_known_after_power_loss(&fixture.disk, &early);
 }
 
 #[test]
