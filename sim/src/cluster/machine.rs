@@ -72,6 +72,13 @@ pub(super) enum Exit {
 }
 
 impl Machine {
+    /// Remembers how far a power loss can reach, before the logs are closed.
+    pub(super) fn record_log_ends(&mut self) {
+        if let Some(serving) = self.process.as_ref().and_then(|it| it.serving.as_ref()) {
+            self.log_ends.extend(serving.replicas.current_log_ends());
+        }
+    }
+
     /// Whether disk operations may fail because of an injected fault.
     pub(super) fn may_disk_fail(&self) -> bool {
         self.faults.has_disk_error || self.faults.disk_full_until_ms.is_some()
@@ -140,10 +147,8 @@ impl Simulation {
             Exit::Process => machine.disk.snapshot(),
             Exit::PowerLoss => machine.disk.crash(survival),
         };
+        machine.record_log_ends();
         let process = machine.process.take();
-        if let Some(serving) = process.as_ref().and_then(|it| it.serving.as_ref()) {
-            machine.log_ends.extend(serving.replicas.current_log_ends());
-        }
         machine.boot_count += u64::from(exit == Exit::PowerLoss);
         if exit == Exit::PowerLoss || machine.faults.has_disk_error {
             for (key, end) in &machine.log_ends {

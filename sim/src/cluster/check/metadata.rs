@@ -33,7 +33,7 @@ impl Simulation {
             let before = std::mem::replace(&mut self.check.image, image.clone());
             self.observe_tier_metadata(&before);
             for (key, after) in image.all_partitions() {
-                self.observe_partition(key, before.partition(key), after);
+                self.observe_partition(key, &before, after);
             }
         }
     }
@@ -84,12 +84,8 @@ impl Simulation {
         }
     }
 
-    fn observe_partition(
-        &mut self,
-        key: PartitionKey,
-        before: Option<&Partition>,
-        after: &Partition,
-    ) {
+    fn observe_partition(&mut self, key: PartitionKey, previous: &Image, after: &Partition) {
+        let before = previous.partition(key);
         let image = self.check.image.clone();
         let topic = image
             .topic_by_id(TopicId(key.topic))
@@ -113,7 +109,9 @@ impl Simulation {
             return;
         }
         if before.is_some_and(|it| it.loss_epoch < after.loss_epoch) {
-            let fenced = image.brokers().filter(|it| it.fenced);
+            // A broker may have been unfenced after the election, within the same step.
+            let brokers = previous.brokers().chain(image.brokers());
+            let fenced = brokers.filter(|it| it.fenced);
             history.fenced_at_loss = fenced.map(|it| it.id).collect();
         }
         history.on_metadata(before, after);

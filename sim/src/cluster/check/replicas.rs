@@ -22,7 +22,10 @@ impl Simulation {
             return;
         }
         if let Some(epoch) = state.leading_epoch {
-            // After an unclean election, a leader may first reset its log to the tier's end.
+            if epoch > self.check.history(key).started_epoch {
+                self.note_unrecorded_loss(id, key, &state);
+            }
+            // After a loss, a leader may first reset its log to the tier's end.
             let head = self.check.image.partition(key).and_then(|it| it.tier);
             let is_behind_tier = head.is_some_and(|head| state.high_watermark < head.end);
             if is_behind_tier && self.check.history(key).may_lose() {
@@ -94,7 +97,6 @@ impl Simulation {
         if epoch <= self.check.history(key).started_epoch {
             return;
         }
-        self.note_unrecorded_loss(id, key, state);
         let head = self.check.image.partition(key).and_then(|it| it.tier);
         let history = self.check.history(key);
         let (may_lose, is_recorded) = (
@@ -117,19 +119,20 @@ impl Simulation {
             "{id} leads {key:?} without the committed records {end}..{committed_end}"
         );
         if may_lose {
+            // After an earlier loss, the history may start beyond the end of this log.
+            let end = end.min(state.view.end());
             history.truncate(end, state.view.log_start());
             if head.is_some_and(|it| it.end == state.view.local_start()) {
                 history.forget_producers();
             }
+            if end < committed_end {
+                self.rewind_consumers(key, end);
+            }
         }
         if let Some(first) = missing {
-            history.loss_epoch = epoch;
+            self.check.history(key).loss_epoch = epoch;
             self.note(format_args!("{key:?} loses {end}..{committed_end}"));
             self.check_loss(id, key, &first, is_recorded);
-            self.rewind_consumers(key, end);
-        } else if may_lose && state.view.end() < committed_end {
-            // The history no longer has the lost batches, because of an earlier loss.
-            self.rewind_consumers(key, state.view.end());
         }
     }
 

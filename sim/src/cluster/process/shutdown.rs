@@ -88,6 +88,7 @@ impl Simulation {
     }
 
     fn close_logs(&mut self, id: MachineId) {
+        self.machine_mut(id).record_log_ends();
         let closed = self.with_disk(id, |process| -> anyhow::Result<()> {
             let serving = process.serving.as_mut().expect("the logs are open");
             for threads in &mut serving.replicas.shards {
