@@ -121,7 +121,10 @@ impl Quorum {
             follower.match_index = follower.match_index.max(match_index);
             follower.next_index = follower.next_index.max(match_index + 1);
             follower.snapshot_sent_ms = None;
-        } else if follower.snapshot_sent_ms.is_none() {
+        } else if follower.snapshot_sent_ms.is_none() || match_index >= self.log.start().index {
+            // A follower that has reached the log's start needs no snapshot. If it was sent one,
+            // its response was lost.
+            follower.snapshot_sent_ms = None;
             // `match_index` may drop below a previously acknowledged index, because the follower's
             // disk may have been restored from an old copy.
             follower.match_index = follower.match_index.min(match_index);

@@ -182,6 +182,21 @@ fn a_follower_whose_appends_were_lost_and_compacted_gets_one_snapshot() {
     assert_eq!(count(&script, 3, is_snapshot), 1);
 }
 
+#[test]
+fn replication_resumes_at_once_if_the_response_to_a_snapshot_is_lost() {
+    let mut script = Script::stable(3);
+    script.write(1);
+    script.deliver(&[1, 2]);
+    script.compact(1);
+    script.write(1);
+    let snapshot = script.broker(1).log.start();
+    script.deliver_until(&[1, 3], |it| it.last(3) == snapshot);
+    script.in_flight.clear();
+
+    script.run(&[1, 3], 3 * QUORUM_HEARTBEAT_MS);
+    script.assert_converged(&[1, 3]);
+}
+
 /// Returns the cluster of figure 3.7 (c), and the entry of term 1 that the leader of term 3 has
 /// copied to a majority. Broker 5 has an entry of term 2 at that index.
 fn majority_with_an_entry_of_an_earlier_term() -> (Script, Position) {
