@@ -59,6 +59,8 @@ pub struct Observation {
     pub now_ms: u64,
     /// Whether the broker's session with the quorum has expired.
     pub session_expired: bool,
+    /// See [`Session::confirmed_ms`](crate::node::Session::confirmed_ms).
+    pub session_confirmed_ms: u64,
     /// The disk guard rejects new records.
     pub disk_full: bool,
     /// Age of the pending disk probe, or 0 if there is none.
@@ -87,6 +89,8 @@ pub struct Monitor {
     passing_since_ms: Option<u64>,
     /// Time since which the broker has been unfenced with a valid session.
     connected_since_ms: Option<u64>,
+    /// Time since which the broker has been unfenced without a valid session.
+    sessionless_since_ms: Option<u64>,
     /// The impairment in the metadata, and the time it was first seen.
     last_impairment: (Option<Impairment>, u64),
     /// Minimum time in the recovering state. It doubles each time a fault occurs soon after the
@@ -104,6 +108,7 @@ impl Monitor {
             consecutive_probe_failures: 0,
             passing_since_ms: None,
             connected_since_ms: None,
+            sessionless_since_ms: None,
             last_impairment: (None, 0),
             recovery_backoff_ms: 0,
         }
@@ -155,9 +160,10 @@ impl Monitor {
         let is_lagging = followers.iter().any(|it| it.lag_ms >= PROBE_LAG_MS);
         let is_unreachable = is_lagging && self.consecutive_probe_failures >= PROBE_FAILURES_MIN;
         let is_stalled = connected_ms >= STALL_MS && are_most_stalled(&followers);
+        let is_too_slow = self.is_too_slow_for_session(local.fenced, observation);
         let fault = if observation.disk_full {
             Some(Impairment::DiskFull)
-        } else if observation.is_disk_stalled() {
+        } else if observation.is_disk_stalled() || is_too_slow {
             Some(Impairment::DiskStalled)
         } else {
             (is_connected && (is_unreachable || is_stalled)).then_some(Impairment::Replication)
@@ -185,7 +191,7 @@ impl Monitor {
             current => current,
         };
         let broker = self.registration;
-        if observation.session_expired {
+        if observation.session_expired && !is_too_slow {
             None
         } else if impairment != local.impairment {
             Some(Command::SetImpairment { broker, impairment })
@@ -194,6 +200,16 @@ impl Monitor {
                 may_reclaim && probes_passed_long_enough && connected_ms >= RECLAIM_DELAY_MS;
             is_due.then_some(Command::ReclaimLeadership(broker))
         }
+    }
+
+    /// Whether the quorum keeps confirming this broker's messages, but too late to renew its session.
+    /// Slow syncs of the metadata log have that effect. The broker then has no lease, but responds
+    /// often enough not to be fenced.
+    fn is_too_slow_for_session(&mut self, is_fenced: bool, observation: &Observation) -> bool {
+        let is_sessionless = observation.session_expired && !is_fenced;
+        let since_ms = &mut self.sessionless_since_ms;
+        held_for_ms(since_ms, is_sessionless, observation.now_ms) >= STALL_MS
+            && since_ms.is_some_and(|ms| ms < observation.session_confirmed_ms)
     }
 
     fn record_impairment(&mut self, impairment: Option<Impairment>, now_ms: u64) {

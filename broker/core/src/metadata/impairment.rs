@@ -8,7 +8,7 @@ use std::fmt;
 pub enum Impairment {
     /// The disk is nearly full, so the broker rejects new records.
     DiskFull,
-    /// A write or an fsync hangs.
+    /// A write or an fsync hangs, or is too slow for the broker to renew its session.
     DiskStalled,
     /// The broker's records do not reach its followers.
     Replication,

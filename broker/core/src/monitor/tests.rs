@@ -119,6 +119,33 @@ fn a_stalled_disk_transfers_leadership() {
 }
 
 #[test]
+fn a_broker_that_is_too_slow_to_renew_its_session_transfers_leadership() {
+    let mut harness = Harness::new();
+    harness.run(10);
+    harness.observation.session_expired = true;
+    let leaders = [(); 6].map(|()| {
+        harness.observation.session_confirmed_ms = harness.observation.now_ms - 3_000;
+        harness.run(1).0
+    });
+    assert_eq!(leaders, [1, 1, 1, 1, 1, 2]);
+    harness.observation.session_expired = false;
+    harness.run(10);
+    harness.set_isr(&[1, 3]);
+    assert_eq!(harness.run(20), (1, 3));
+}
+
+#[test]
+fn a_broker_without_contact_to_the_quorum_reports_no_impairment() {
+    let mut harness = Harness::new();
+    harness.run(10);
+    harness.observation.session_expired = true;
+    for confirmed_ms in [8_000, 0] {
+        harness.observation.session_confirmed_ms = confirmed_ms;
+        assert_eq!(harness.run(60), (1, 3));
+    }
+}
+
+#[test]
 fn partitions_led_by_a_fenced_broker_are_spread_over_all_other_brokers() {
     let mut image = cluster(5);
     image

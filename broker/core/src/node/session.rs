@@ -43,9 +43,15 @@ impl Session {
         self.confirmed_ms.store(sent_ms, Ordering::Release);
     }
 
+    /// Returns the send time of the last message that the quorum has confirmed, or 0 without a
+    /// leader.
+    pub fn confirmed_ms(&self) -> u64 {
+        self.confirmed_ms.load(Ordering::Acquire)
+    }
+
     /// Whether the quorum may have fenced this broker.
     pub fn is_expired(&self, now_ms: u64) -> bool {
-        lease::is_expired(self.confirmed_ms.load(Ordering::Acquire), now_ms)
+        lease::is_expired(self.confirmed_ms(), now_ms)
     }
 
     /// Whether this broker may act as the leader of its partitions and groups.

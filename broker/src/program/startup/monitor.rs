@@ -74,6 +74,7 @@ pub(super) async fn run(parts: MonitorParts) {
         observation.disk_probe_age_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
         storage.set_stalled(observation.is_disk_stalled());
         observation.now_ms = clock.now().monotonic_ms;
+        observation.session_confirmed_ms = session.confirmed_ms();
         observation.session_expired = session.is_expired(observation.now_ms);
         observation.disk_full = storage.is_full();
         if let Some(command) = monitor.step(&metadata.image(), &observation) {

@@ -181,6 +181,7 @@ impl Simulation {
         let mut observation = Observation {
             now_ms,
             session_expired: process.session.is_expired(now_ms),
+            session_confirmed_ms: process.session.confirmed_ms(),
             disk_full: serving.storage.is_full(),
             disk_probe_age_ms,
             probes,
