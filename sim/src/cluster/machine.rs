@@ -163,6 +163,9 @@ impl Simulation {
         if let Some(process) = process {
             self.note(format_args!("{} exits: {exit:?}", process.id));
             self.close_streams_of(process.id);
+            if let Some(serving) = &process.serving {
+                self.break_group_connections(&serving.coordinators);
+            }
             self.on_tier_process_exit(process.id);
             let downtime_ms = match self.phase {
                 Phase::Faults => self.rng.within(100, self.scenario.fault_duration_ms.1),

@@ -18,7 +18,7 @@ pub(super) struct Connection {
     pub(super) number: u64,
     broker: Option<MachineId>,
     /// The member does not notice that its messages are lost.
-    is_broken: bool,
+    pub(super) is_broken: bool,
     /// Arrival time of the last request, which keeps the requests in order.
     last_arrival_ms: u64,
 }

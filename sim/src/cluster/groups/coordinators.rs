@@ -143,6 +143,16 @@ impl Simulation {
         }
     }
 
+    /// Breaks the connections whose requests are lost with a broker's process. A member would
+    /// otherwise wait for a response while the next process responds to its heartbeats.
+    pub(in crate::cluster) fn break_group_connections(&mut self, coordinators: &Coordinators) {
+        let calls = coordinators.slots.iter().flat_map(|it| it.calls.values());
+        for (member, number) in calls.filter_map(|it| it.sender) {
+            let connection = &mut self.groups.consumer_mut(member).connection;
+            connection.is_broken |= connection.number == number;
+        }
+    }
+
     fn coordinators(&mut self, id: MachineId) -> Option<&mut Coordinators> {
         Some(&mut self.serving(id)?.coordinators)
     }
