@@ -69,6 +69,7 @@ pub(super) struct Simulation {
     pub(super) trace: Trace,
     pub(super) scenario: Scenario,
     pub(super) phase: Phase,
+    pub(super) triggered_action_count: u64,
     pub(super) network: Network,
     pub(super) streams: Streams,
     /// Indexed by [`MachineId`].
@@ -95,6 +96,7 @@ impl Simulation {
             keeps_trace,
             trace: Trace::new(keeps_trace),
             phase: Phase::Faults,
+            triggered_action_count: 0,
             network: Network::default(),
             streams: Streams::default(),
             machines: Vec::new(),

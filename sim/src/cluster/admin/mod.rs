@@ -22,6 +22,8 @@ use super::process::Caller;
 use super::simulation::{Event, Phase, Simulation};
 
 const MACHINES_MAX: usize = 7;
+/// Ends a chain reaction: an action can move many leaderships, each of which triggers another.
+const TRIGGERED_ACTIONS_MAX: u64 = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
@@ -80,7 +82,10 @@ impl Simulation {
 
     /// Reacts to a partition's new leader, as an operator reacts to a failover.
     pub(super) fn trigger_action(&mut self, key: PartitionKey) {
-        if self.rng.per_mille(self.scenario.triggered_action_per_mille) {
+        if self.rng.per_mille(self.scenario.triggered_action_per_mille)
+            && self.triggered_action_count < TRIGGERED_ACTIONS_MAX
+        {
+            self.triggered_action_count += 1;
             let delay_ms = self.rng.below(3_000);
             self.schedule(delay_ms, Event::AdministerPartition(key));
         }
