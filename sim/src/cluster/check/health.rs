@@ -52,7 +52,8 @@ impl Simulation {
     fn check_read_progress(&mut self, index: usize) {
         let consumer = &self.consumers[index];
         let (key, position) = (consumer.key, consumer.position);
-        let is_reachable = self.is_usable(consumer.server()) && !self.awaits_store(key, position);
+        let is_reachable =
+            self.is_usable(consumer.server(), key) && !self.awaits_store(key, position);
         let exists = self.check.image.partition(key).is_some();
         let history = self.check.history(key);
         let is_intact = !history.is_abandoned && history.damaged_on.is_none();

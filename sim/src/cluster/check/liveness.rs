@@ -54,11 +54,25 @@ impl Simulation {
         }
     }
 
-    /// Whether clients can use a broker. Another broker's fault may have cut it off.
-    pub(super) fn is_usable(&self, id: MachineId) -> bool {
+    /// Whether clients can use a broker for a partition. Another broker's fault may have cut it off.
+    pub(super) fn is_usable(&self, id: MachineId, key: PartitionKey) -> bool {
         let machine = self.machine(id);
         let broker = machine.broker.and_then(|it| self.check.image.broker(it));
-        machine.faults.disturbed_until_ms < self.now_ms && broker.is_some_and(|it| !it.fenced)
+        machine.faults.disturbed_until_ms < self.now_ms
+            && broker.is_some_and(|it| !it.fenced)
+            && !self.is_cut_from_leader(id, key)
+    }
+
+    /// Whether a broker cannot forward to a leader that the quorum still reaches. Nothing replaces
+    /// such a leader, and the broker's health report has only a warning.
+    fn is_cut_from_leader(&self, id: MachineId, key: PartitionKey) -> bool {
+        let leader = self.check.image.partition(key).and_then(|it| it.leader);
+        let leader = leader.and_then(|it| self.machine_of(it));
+        leader.is_some_and(|leader| {
+            let process = self.machine(leader).process.as_ref();
+            (self.is_cut(id, leader) || self.is_cut(leader, id))
+                && process.is_some_and(|it| it.session.has_lease(it.clock.now().monotonic_ms))
+        })
     }
 
     /// Returns the brokers that no fault has affected for `duration_ms`, if they are a majority of
@@ -122,13 +136,17 @@ impl Simulation {
     }
 
     /// Checks that a connected majority fences the brokers that have no session, since they cannot
-    /// lead.
+    /// lead. One that still responds must report an impairment instead.
     fn check_fencing(&mut self) {
         let before = std::mem::take(&mut self.check.progress.sessionless_since_ms);
         let image = self.check.image.clone();
         for broker in image.brokers().filter(|it| !it.fenced) {
             let process = self.machine_of(broker.id).and_then(|id| self.process(id));
-            if process.is_some_and(|it| !it.session.is_expired(it.clock.now().monotonic_ms)) {
+            let session = process.map(|it| (&it.session, it.clock.now().monotonic_ms));
+            if session.is_some_and(|(session, now_ms)| {
+                let responds = now_ms.saturating_sub(session.confirmed_ms()) < METADATA_BOUND_MS;
+                !session.is_expired(now_ms) || (responds && broker.impairment.is_some())
+            }) {
                 continue;
             }
             let since_ms = before.get(&broker.id).copied().unwrap_or(self.now_ms);
@@ -149,7 +167,7 @@ impl Simulation {
             .topic_by_id(TopicId(key.topic))
             .expect("the topic exists");
         let partition = &topic.partitions[key.index as usize];
-        let is_usable = |proxy| self.is_usable(proxy);
+        let is_usable = |proxy| self.is_usable(proxy, key);
         let is_waiting = self
             .producers
             .iter()
