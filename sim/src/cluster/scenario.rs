@@ -3,9 +3,13 @@
 
 use clap::ValueEnum as _;
 
-use super::admin::Action;
+use super::admin::{Action, CommandKind};
 use super::faults::Fault;
 use crate::rng::Rng;
+
+/// Each multiple of this number is a seed with [`Scenario::with_churn`]. It is even, so these seeds
+/// have a tier.
+const CHURN_SEED_INTERVAL: u64 = 8;
 
 #[derive(Debug)]
 pub(super) struct Scenario {
@@ -15,6 +19,10 @@ pub(super) struct Scenario {
     pub(super) replication_factor_max: u64,
     /// Chance per mille that a producer alternates between busy and idle phases.
     pub(super) idle_per_mille: u64,
+    pub(super) idle_ms_max: u64,
+    pub(super) batch_records_max: u64,
+    /// Divides the topics' segment sizes, in place of the divisor that the tier has drawn.
+    pub(super) segment_bytes_divisor: Option<u64>,
     /// Length of the phase with faults and administration.
     pub(super) duration_ms: u64,
     pub(super) faults: Vec<Fault>,
@@ -57,7 +65,43 @@ pub(super) struct MessageFaults {
 }
 
 impl Scenario {
-    pub(super) fn generate(rng: &mut Rng) -> Scenario {
+    pub(super) fn for_seed(seed: u64, rng: &mut Rng) -> Scenario {
+        let scenario = Scenario::generate(rng);
+        if seed.is_multiple_of(CHURN_SEED_INTERVAL) {
+            scenario.with_churn(&mut Rng::new(seed.reverse_bits()))
+        } else {
+            scenario
+        }
+    }
+
+    /// Concentrates the run on one topic with tiny segments, whose leaders and replicas change
+    /// several times while a broker is away. With the usual parameters, an uncommitted tail rarely
+    /// spans segments, and a returning replica rarely meets a leader that joined after it left.
+    fn with_churn(self, rng: &mut Rng) -> Scenario {
+        let commands = [
+            CommandKind::MoveReplicas,
+            CommandKind::ReassignPartitions,
+            CommandKind::ElectLeaders,
+        ];
+        Scenario {
+            broker_count: 4,
+            topic_count: 1,
+            replication_factor_max: 3,
+            idle_per_mille: 1_000,
+            idle_ms_max: 15_000,
+            batch_records_max: 1,
+            segment_bytes_divisor: Some(512),
+            faults: vec![Fault::Isolation],
+            fault_interval_ms_max: Some(*rng.choose(&[10_000, 15_000])),
+            fault_duration_ms: (5_000, 20_000),
+            has_triggered_faults: false,
+            actions: commands.map(Action::Command).to_vec(),
+            action_interval_ms_max: 1_000,
+            ..self
+        }
+    }
+
+    fn generate(rng: &mut Rng) -> Scenario {
         let fault_share = *rng.choose(&[100, 200, 400, 700]);
         let mut faults = Fault::value_variants().to_vec();
         faults.retain(|fault| fault.is_injected() && rng.per_mille(fault_share));
@@ -79,6 +123,9 @@ impl Scenario {
             topic_count: rng.within(1, 3),
             replication_factor_max: *rng.choose(&[2, 2, 3, 3, 3, 5]),
             idle_per_mille: *rng.choose(&[0, 300, 1_000]),
+            idle_ms_max: 60_000,
+            batch_records_max: 8,
+            segment_bytes_divisor: None,
             duration_ms: rng.within(50_000, 90_000),
             faults,
             fault_interval_ms_max: (!has_long_faults)

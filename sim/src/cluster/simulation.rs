@@ -89,7 +89,7 @@ impl Simulation {
         Simulation {
             now_ms: 0,
             shared_now_ms: Rc::default(),
-            scenario: Scenario::generate(&mut rng),
+            scenario: Scenario::for_seed(seed, &mut rng),
             rng,
             queue: BTreeMap::new(),
             event_count: 0,

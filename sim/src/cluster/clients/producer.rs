@@ -200,12 +200,13 @@ impl Simulation {
         let busy_ms = self.rng.within(1_000, 6_000);
         let is_bursty = self.rng.per_mille(self.scenario.idle_per_mille);
         let idle_ms = if is_bursty {
-            self.rng.within(5_000, 60_000)
+            self.rng.within(5_000, self.scenario.idle_ms_max)
         } else {
             0
         };
         let proxy = self.choose_proxy();
         let has_stream = proxy.is_some() && kind != Kind::Kafka;
+        let records_max = self.scenario.batch_records_max;
         let producer = Producer {
             proxy,
             stream: has_stream.then(ProduceStream::default),
@@ -234,7 +235,7 @@ impl Simulation {
             } else {
                 self.rng.within(1, 5) as usize
             },
-            batch_records_max: *self.rng.choose(&[1, 8, 8]),
+            batch_records_max: *self.rng.choose(&[1, records_max, records_max]),
             interval_ms: self.rng.within(40, 250),
             busy_and_period_ms: (busy_ms, busy_ms + idle_ms),
             created_ms: self.now_ms,

@@ -249,12 +249,13 @@ impl Simulation {
             guard: GUARD_LIMITS,
         };
         let tier = self.tier.as_ref().map(|it| &it.settings);
+        let divisor = tier.map_or(16, |it| it.segment_bytes_divisor);
         let config = ReconcilerConfig {
             defaults: EffectiveConfig::default(),
             background_sync_ms: 2_000,
             tier_shares_disk: tier.map(|it| it.shares_disk),
             index_interval_bytes: 512,
-            segment_bytes_divisor: tier.map_or(16, |it| it.segment_bytes_divisor),
+            segment_bytes_divisor: self.scenario.segment_bytes_divisor.unwrap_or(divisor),
         };
         let replication = Replication::new(self.scenario.move_bytes_per_second);
         let opened = self.try_start(id, |process| {
