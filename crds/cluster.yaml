@@ -71,6 +71,8 @@ spec:
                 x-kubernetes-validations:
                 - message: 'spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself'
                   rule: '!self.exists(k, k in [''data_dir'', ''form'', ''node_name'', ''default_namespace'', ''shutdown_grace'', ''shutdown_delay''] || k.startsWith(''listen.'') || k.startsWith(''internal.''))'
+                - message: 'spec.config cannot set tls.*: the brokers'' pods mount no certificates'
+                  rule: '!self.exists(k, k.startsWith(''tls.''))'
                 - message: 'spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node'
                   rule: '!self.exists(k, k in [''join'', ''rack''])'
                 - message: 'spec.config cannot set tier.url or tier.credentials_dir: they are derived from spec.tier'

@@ -52,6 +52,7 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Findings, MissingTopics};
 use crate::runtime::memory::Memory;
 use crate::runtime::metrics::Metrics;
+use crate::runtime::tls::Tls;
 use crate::storage::data_dir::Storage;
 pub use crate::storage::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
 use crate::storage::partition::registry::Registry;
@@ -82,6 +83,7 @@ pub(crate) struct BrokerParts {
     pub(crate) metrics: Metrics,
     /// Health findings that were raised during startup and still apply.
     pub(crate) findings: Findings,
+    pub(crate) tls: Option<Arc<Tls>>,
     /// Object storage for sealed segments.
     pub(crate) tier: Option<Arc<BrokerTier>>,
     /// This broker's partitions.
@@ -110,6 +112,7 @@ pub struct Broker {
     storage: Arc<Storage>,
     metrics: Metrics,
     findings: Findings,
+    tls: Option<Arc<Tls>>,
     tier: Option<Arc<BrokerTier>>,
     registry: Arc<Registry>,
     groups: Arc<Groups>,
@@ -149,6 +152,7 @@ impl Broker {
             storage: parts.storage,
             metrics: parts.metrics,
             findings: parts.findings,
+            tls: parts.tls,
             tier: parts.tier,
             registry: parts.registry,
             groups: parts.groups,
@@ -242,7 +246,9 @@ impl Broker {
             .topic(&name)
             .ok_or_else(|| BrokerError::TopicNotFound {
                 topic: name.to_string(),
-                similar_topics: image.nearest_topics(&name),
+                similar_topics: image.nearest_topics(&name, |it| {
+                    self.may_describe(principal, Resource::Topic(it))
+                }),
             })
     }
 }

@@ -194,10 +194,7 @@ impl Brokers {
         {
             return Some((transport.clone(), is_reached.clone()));
         }
-        let config = ClientConfig {
-            endpoint: address.to_owned(),
-            ..self.inner.config.clone()
-        };
+        let config = self.inner.config.for_broker(address);
         let transport = Transport::lazy(&config, self.inner.window_bytes).ok()?;
         let (reached, is_reached) = watch::channel(false);
         let known = self.inner.cluster.subscribe();

@@ -1,6 +1,7 @@
 //! Client configuration: endpoints, timeouts and backoff.
 
 use std::net::Ipv6Addr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use http::uri::Authority;
@@ -10,6 +11,9 @@ use crate::error::Error;
 /// The environment variable that holds the endpoint: `host:port` or a URL, or a comma-separated
 /// list of them.
 pub const ENDPOINT_ENV: &str = "HEADWATER_ENDPOINT";
+
+/// The environment variable that holds the path of [`ClientConfig::ca_file`].
+pub const CA_FILE_ENV: &str = "HEADWATER_CA_FILE";
 
 /// The endpoint used if [`ENDPOINT_ENV`] is not set.
 pub const ENDPOINT_DEFAULT: &str = "localhost:7650";
@@ -23,11 +27,15 @@ const PORT_DEFAULT: u16 = 7650;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClientConfig {
-    /// The bootstrap address, as `host:port` or `http://host:port`. The port defaults to 7650.
+    /// The bootstrap address, as `host:port`, `http://host:port` or, for TLS, `https://host:port`.
+    /// The port defaults to 7650.
     ///
     /// In a comma-separated list, the first broker that responds is used to discover the others.
     /// Default: `HEADWATER_ENDPOINT`, or else `localhost:7650`.
     pub endpoint: String,
+    /// A PEM file with the CAs to trust, in place of the operating system's. Setting it turns TLS
+    /// on. It is read for each new connection. Default: none.
+    pub ca_file: Option<PathBuf>,
     /// An identifier sent with every request, for the broker's logs. Default: `headwater-rust`.
     pub client_id: String,
     /// Maximum time to establish a connection. Default: 10 s.
@@ -51,6 +59,7 @@ impl ClientConfig {
     pub fn new(endpoint: impl Into<String>) -> ClientConfig {
         ClientConfig {
             endpoint: endpoint.into(),
+            ca_file: None,
             client_id: "headwater-rust".to_owned(),
             connect_timeout: Duration::from_secs(10),
             request_timeout: Duration::from_secs(30),
@@ -61,12 +70,21 @@ impl ClientConfig {
     }
 
     /// Creates a configuration with default settings and the endpoint from `HEADWATER_ENDPOINT`, or
-    /// [`ENDPOINT_DEFAULT`] if that is unset or empty.
+    /// [`ENDPOINT_DEFAULT`] if that is unset or empty. `HEADWATER_CA_FILE` sets the CA file.
     pub fn from_env() -> ClientConfig {
-        match std::env::var(ENDPOINT_ENV) {
+        let mut config = match std::env::var(ENDPOINT_ENV) {
             Ok(endpoint) if !endpoint.is_empty() => ClientConfig::new(endpoint),
             _ => ClientConfig::new(ENDPOINT_DEFAULT),
-        }
+        };
+        let ca_file = std::env::var_os(CA_FILE_ENV).filter(|it| !it.is_empty());
+        config.ca_file = ca_file.map(PathBuf::from);
+        config
+    }
+
+    /// Turns TLS on, and trusts only the CAs in this PEM file.
+    pub fn ca_file(mut self, path: impl Into<PathBuf>) -> ClientConfig {
+        self.ca_file = Some(path.into());
+        self
     }
 
     /// Sets the client id that is sent with every request.
@@ -117,7 +135,37 @@ impl ClientConfig {
     ///
     /// Returns [`Error::InvalidConfig`] if any address is invalid.
     pub fn addresses(&self) -> Result<Vec<String>, Error> {
+        if self.uses_tls() && self.has_scheme("http") {
+            return Err(Error::invalid_config(format!(
+                "the endpoint {} has the scheme http, but a CA file or another address asks for \
+                 TLS; write https",
+                self.endpoint
+            )));
+        }
         self.endpoint.split(',').map(parse_address).collect()
+    }
+
+    /// Whether connections use TLS: a CA file is set, or an address has the scheme `https`. That
+    /// applies to all brokers, and never falls back to plain text.
+    pub fn uses_tls(&self) -> bool {
+        self.ca_file.is_some() || self.has_scheme("https")
+    }
+
+    fn has_scheme(&self, scheme: &str) -> bool {
+        let mut urls = self
+            .endpoint
+            .split(',')
+            .filter_map(|it| it.split_once("://"));
+        urls.any(|(other, _)| other.trim().eq_ignore_ascii_case(scheme))
+    }
+
+    /// Returns the same settings for a broker at `host:port`.
+    pub(crate) fn for_broker(&self, address: &str) -> ClientConfig {
+        let scheme = if self.uses_tls() { "https://" } else { "" };
+        ClientConfig {
+            endpoint: format!("{scheme}{address}"),
+            ..self.clone()
+        }
     }
 }
 
@@ -126,10 +174,12 @@ fn parse_address(endpoint: &str) -> Result<String, Error> {
     let endpoint = endpoint.trim();
     let address = match endpoint.split_once("://") {
         None => endpoint,
-        Some((scheme, address)) if scheme.eq_ignore_ascii_case("http") => address,
+        Some((scheme, address)) if ["http", "https"].contains(&&*scheme.to_ascii_lowercase()) => {
+            address
+        }
         Some((scheme, _)) => {
             return Err(Error::invalid_config(format!(
-                "the endpoint {endpoint} has the scheme {scheme}; only http is supported"
+                "the endpoint {endpoint} has the scheme {scheme}; only http and https are supported"
             )));
         }
     };
@@ -190,7 +240,8 @@ mod tests {
             (":7650", "host:port"),
             ("me@localhost:7650", "host:port"),
             ("localhost:7650/path", "host:port"),
-            ("https://localhost:7650", "only http is supported"),
+            ("grpc://localhost:7650", "only http and https are supported"),
+            ("https://a,http://b", "write https"),
             ("localhost:7650,", "empty"),
             ("localhost:7650,localhost:0", "localhost:0 is not"),
         ];
@@ -199,6 +250,20 @@ mod tests {
             assert!(error.to_string().contains(part), "{endpoint}: {error}");
         }
     }
+
+    #[test]
+    fn tls_applies_to_discovered_brokers() {
+        let with_ca = ClientConfig::new("a").ca_file("ca.crt");
+        for config in [ClientConfig::new("a, HTTPS://b"), with_ca] {
+            let discovered = config.for_broker("c:1");
+            assert!(config.uses_tls() && discovered.uses_tls());
+            assert_eq!(discovered.address().expect("it is valid"), "c:1");
+        }
+        assert!(!ClientConfig::new("http://a").for_broker("c:1").uses_tls());
+        let contradiction = ClientConfig::new("http://a").ca_file("ca.crt");
+        assert!(contradiction.addresses().is_err());
+    }
+
     #[test]
     fn addresses_are_comma_separated() {
         let config = ClientConfig::new("a, http://b:9000/,::1");

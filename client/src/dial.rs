@@ -3,12 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_tls::{Connector, Stream};
 use http::Uri;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tower::{BoxError, Service as _};
+
+use crate::config::ClientConfig;
 
 /// Time to wait for the server's HTTP/2 preface when there are several addresses to choose from. A
 /// successful TCP connect is not enough, because a frozen or starting broker also accepts
@@ -93,52 +96,85 @@ impl AddressList {
         state.current = Some(address);
     }
 
-    /// Connects to the first address whose server sends its HTTP/2 preface. If none does, falls
-    /// back to the first address that accepted the TCP connection. `timeout` covers all attempts
-    /// together.
+    /// Connects to the first address that responds. The connect timeout covers all attempts together.
     pub(crate) async fn dial(
         self: Arc<AddressList>,
-        timeout: Duration,
-    ) -> Result<TokioIo<TcpStream>, BoxError> {
+        config: Arc<ClientConfig>,
+    ) -> Result<TokioIo<Box<dyn Stream>>, BoxError> {
         let addresses = self.in_order();
-        let mut connector = HttpConnector::new();
-        connector.set_nodelay(true);
-        let timeout_per_address = timeout / addresses.len() as u32;
-        connector.set_connect_timeout(Some(timeout_per_address));
+        let timeout = config.connect_timeout / addresses.len() as u32;
         self.state.lock().current = None;
-        let mut failure = BoxError::from("there is no address");
-        let (is_only_address, mut silent_connection) = (addresses.len() == 1, None);
-        for address in addresses {
-            let connected = match format!("http://{address}").parse::<Uri>() {
-                Ok(uri) => connector.call(uri).await.map_err(BoxError::from),
-                Err(error) => Err(error.into()),
-            };
-            match connected {
-                Ok(connected)
-                    if is_only_address
-                        || sends_preface(&connected, timeout_per_address.min(PREFACE_TIMEOUT))
-                            .await =>
-                {
-                    self.set_current(address);
-                    return Ok(connected);
-                }
-                Ok(connected) => {
-                    silent_connection = silent_connection.or(Some((address, connected)))
-                }
-                Err(error) => failure = error,
-            }
-        }
-        let (address, connected) = silent_connection.ok_or(failure)?;
+        let (address, stream) = if config.uses_tls() {
+            let load = move || Connector::new(config.ca_file.as_deref());
+            let connector = tokio::task::spawn_blocking(load).await??;
+            dial_tls(addresses, timeout, &connector).await?
+        } else {
+            dial_plain(addresses, timeout).await?
+        };
         self.set_current(address);
-        Ok(connected)
+        Ok(TokioIo::new(stream))
     }
+}
+
+/// An address, and the connection to it.
+type Dialed = (String, Box<dyn Stream>);
+
+async fn connect_tcp(address: &str, timeout: Duration) -> Result<TcpStream, BoxError> {
+    let mut connector = HttpConnector::new();
+    connector.set_nodelay(true);
+    connector.set_connect_timeout(Some(timeout));
+    let uri: Uri = format!("http://{address}").parse()?;
+    Ok(connector.call(uri).await?.into_inner())
+}
+
+/// Connects to the first address whose server sends its HTTP/2 preface. If none does, falls back to
+/// the first address that accepted the TCP connection.
+async fn dial_plain(addresses: Vec<String>, timeout: Duration) -> Result<Dialed, BoxError> {
+    let mut failure = BoxError::from("there is no address");
+    let (is_only_address, mut silent) = (addresses.len() == 1, None);
+    for address in addresses {
+        match connect_tcp(&address, timeout).await {
+            Ok(tcp)
+                if is_only_address || sends_preface(&tcp, timeout.min(PREFACE_TIMEOUT)).await =>
+            {
+                return Ok((address, Box::new(tcp)));
+            }
+            Ok(tcp) => silent = silent.or(Some((address, tcp))),
+            Err(error) => failure = error,
+        }
+    }
+    let (address, tcp) = silent.ok_or(failure)?;
+    Ok((address, Box::new(tcp)))
+}
+
+/// Connects to the first address that completes a handshake. A failed handshake says more than
+/// another broker's being down, so its error is preferred.
+async fn dial_tls(
+    addresses: Vec<String>,
+    timeout: Duration,
+    connector: &Connector,
+) -> Result<Dialed, BoxError> {
+    let (mut failure, mut tls_failure) = (BoxError::from("there is no address"), None);
+    for address in addresses {
+        let handshake = async {
+            let tcp = connect_tcp(&address, timeout).await?;
+            Ok(connector.connect(&address, tcp).await)
+        };
+        match tokio::time::timeout(timeout, handshake).await {
+            Ok(Ok(Ok(stream))) => return Ok((address, stream)),
+            Ok(Ok(Err(error))) => tls_failure = tls_failure.or(Some(error)),
+            Ok(Err(error)) => failure = error,
+            Err(_) => failure = format!("no TLS connection within {timeout:?}").into(),
+        }
+    }
+    Err(tls_failure.map_or(failure, BoxError::from))
 }
 
 /// Whether the server sends any data within `timeout`. HTTP/2 requires a server to send a SETTINGS
 /// frame first, so a responsive one always does.
-async fn sends_preface(connected: &TokioIo<TcpStream>, timeout: Duration) -> bool {
+async fn sends_preface(tcp: &TcpStream, timeout: Duration) -> bool {
     let mut byte = [0];
-    let peek = connected.inner().peek(&mut byte);
+    let peek = tcp.peek(&mut byte);
     matches!(tokio::time::timeout(timeout, peek).await, Ok(Ok(1)))
 }
 

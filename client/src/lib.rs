@@ -136,7 +136,7 @@ mod wire;
 
 pub use admin::{Admin, ResetTo};
 pub use client::Client;
-pub use config::{ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV};
+pub use config::{CA_FILE_ENV, ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV};
 pub use consumer::{
     Consumer, ConsumerBatch, ConsumerBuilder, OnOutOfRange, PartitionProgress, RawBatches,
 };

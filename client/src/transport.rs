@@ -14,7 +14,6 @@ use http::Uri;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use prost::Message;
-use tokio::net::TcpStream;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
@@ -216,9 +215,14 @@ fn endpoint(
             crate::status::root_cause(&error)
         ))
     };
+    // The connector adds TLS. Only the origin, which requests carry, has the scheme `https`.
+    let scheme = if config.uses_tls() { "https" } else { "http" };
+    let origin =
+        Endpoint::from_shared(format!("{scheme}://{}", addresses.first())).map_err(invalid)?;
     Ok(
         Endpoint::from_shared(format!("http://{}", addresses.first()))
             .map_err(invalid)?
+            .origin(origin.uri().clone())
             .user_agent(concat!("headwater-rust/", env!("CARGO_PKG_VERSION")))
             .map_err(invalid)?
             .initial_stream_window_size(stream_window_bytes)
@@ -236,11 +240,15 @@ fn endpoint(
 fn connector(
     addresses: &Arc<AddressList>,
     config: &ClientConfig,
-) -> impl tower::Service<Uri, Response = TokioIo<TcpStream>, Error = BoxError, Future: Send>
-+ Send
+) -> impl tower::Service<
+    Uri,
+    Response = TokioIo<Box<dyn headwater_tls::Stream>>,
+    Error = BoxError,
+    Future: Send,
+> + Send
 + 'static {
-    let (addresses, timeout) = (Arc::clone(addresses), config.connect_timeout);
-    tower::service_fn(move |_| Arc::clone(&addresses).dial(timeout))
+    let (addresses, config) = (Arc::clone(addresses), Arc::new(config.clone()));
+    tower::service_fn(move |_| Arc::clone(&addresses).dial(Arc::clone(&config)))
 }
 
 /// Adds the client's id and version to every call.

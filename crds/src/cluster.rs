@@ -129,6 +129,7 @@ pub struct ClusterSpec {
     #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX))]
     #[x_kube(
         validation = Rule::new("!self.exists(k, k in ['data_dir', 'form', 'node_name', 'default_namespace', 'shutdown_grace', 'shutdown_delay'] || k.startsWith('listen.') || k.startsWith('internal.'))").message("spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself"),
+        validation = Rule::new("!self.exists(k, k.startsWith('tls.'))").message("spec.config cannot set tls.*: the brokers' pods mount no certificates"),
         validation = Rule::new("!self.exists(k, k in ['join', 'rack'])").message("spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node"),
         validation = Rule::new("!self.exists(k, k in ['tier.url', 'tier.credentials_dir'])").message("spec.config cannot set tier.url or tier.credentials_dir: they are derived from \
              spec.tier"),

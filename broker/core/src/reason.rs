@@ -252,6 +252,8 @@ reasons! {
         "the metadata change hit a bug and was not applied", "report it, with the log of the quorum's leader";
     SecretWrong "SECRET_WRONG" Unauthenticated No,
         "internal listener: the call does not carry the cluster's secret", "";
+    TlsRequired "TLS_REQUIRED" Unauthenticated No,
+        "internal listener: the call is in plain text, and `internal.tls` is `require`", "";
     RoleUnknown "ROLE_UNKNOWN" Unauthenticated No,
         "internal listener: `headwater-role` is missing or unknown", "";
     NotServing "NOT_SERVING" Unavailable Soon,

@@ -159,6 +159,39 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
                internal listener.",
     },
     Key {
+        name: "internal.accepted_secrets_file",
+        default: "none",
+        form: None,
+        help: "File with further accepted secrets, one per line, for a rotation. It may be absent.",
+    },
+    Key {
+        name: "internal.tls",
+        default: "accept",
+        form: Some(Form::Choice(&["accept", "prefer", "require"])),
+        help: "TLS between brokers. accept: connect in plain text. prefer: connect with TLS. \
+               require: also reject plain text.",
+    },
+    Key {
+        name: "tls.cert_file",
+        default: "none",
+        form: None,
+        help: "PEM file with the broker's certificate, then its intermediates. All listeners then \
+               accept TLS beside plain text. The TLS files are reloaded when they change.",
+    },
+    Key {
+        name: "tls.key_file",
+        default: "none",
+        form: None,
+        help: "PEM file with the unencrypted private key of tls.cert_file.",
+    },
+    Key {
+        name: "tls.ca_file",
+        default: "none",
+        form: None,
+        help: "PEM file with the CAs of all brokers' certificates, for internal.tls. none: the \
+               operating system's.",
+    },
+    Key {
         name: "storage.shards",
         default: "auto",
         form: Some(Form::Count(1, SHARDS_MAX as u64)),

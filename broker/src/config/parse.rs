@@ -19,9 +19,10 @@ use super::settings::{
 use super::value;
 use crate::runtime::limits::{
     CLIENT_PORT, JOURNAL_BLOCK_BYTES_MAX, KAFKA_PORT, TIER_BACKLOG_TOLERATED,
-    TIER_FAILING_TOLERATED,
+    TIER_FAILING_TOLERATED, TLS_RELOAD_INTERVAL,
 };
 use crate::runtime::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
+use crate::runtime::tls::{InternalTls, TlsSettings};
 
 /// Properties of the host, from which `auto` values are derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +63,7 @@ impl Settings {
         let topics = topics(&reader)?;
         let limits = limits(&reader)?;
         let tier = tier(&reader)?;
+        let tls = tls(&reader)?;
         let limit = match reader.number_or_auto("memory.limit_bytes")? {
             Some(bytes) => MemoryLimit {
                 bytes,
@@ -72,6 +74,7 @@ impl Settings {
         let needs = MemoryNeeds {
             partitions_max: limits.partitions_max as u64,
             connections_max: limits.connections_max as u64,
+            has_tls: tls.is_some(),
             message_bytes_max: topics.config.message_bytes_max.into(),
             fetch_bytes_max: limits.fetch_bytes_max as u64,
             tier_cache_bytes: tier.as_ref().map_or(0, |tier| tier.cache_bytes),
@@ -108,6 +111,9 @@ impl Settings {
                 })?,
             },
             internal_secret_file: reader.text("internal.secret_file", optional_path)?,
+            internal_accepted_secrets_file: reader
+                .text("internal.accepted_secrets_file", optional_path)?,
+            tls,
             storage: storage(&reader, machine)?,
             disk_guard,
             topics,
@@ -159,6 +165,33 @@ fn kafka(reader: &Reader<'_>) -> Result<KafkaListen, ConfigError> {
         "auto" => Ok(KafkaListen::Off),
         _ => value::socket_address(text).map(KafkaListen::At),
     })
+}
+
+fn tls(reader: &Reader<'_>) -> Result<Option<TlsSettings>, ConfigError> {
+    let internal = match reader.number("internal.tls")? {
+        1_i64 => InternalTls::Accept,
+        2 => InternalTls::Prefer,
+        _ => InternalTls::Require,
+    };
+    let path = |key| reader.text(key, optional_path);
+    let ca_file = path("tls.ca_file")?;
+    let (key, needed) = match (path("tls.cert_file")?, path("tls.key_file")?) {
+        (Some(cert_file), Some(key_file)) => {
+            return Ok(Some(TlsSettings {
+                cert_file,
+                key_file,
+                ca_file,
+                internal,
+                reload_interval: TLS_RELOAD_INTERVAL,
+            }));
+        }
+        (Some(_), None) => ("tls.cert_file", "tls.key_file"),
+        (None, Some(_)) => ("tls.key_file", "tls.cert_file"),
+        (None, None) if ca_file.is_some() => ("tls.ca_file", "tls.cert_file"),
+        (None, None) if internal != InternalTls::Accept => ("internal.tls", "tls.cert_file"),
+        (None, None) => return Ok(None),
+    };
+    Err(reader.conflict(key, format!("needs {needed}")))
 }
 
 fn storage(reader: &Reader<'_>, machine: &Machine) -> Result<Storage, ConfigError> {

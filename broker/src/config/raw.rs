@@ -11,7 +11,8 @@ use super::origin::Origin;
 
 /// `HEADWATER_*` variables that are not settings: they belong to the CLI or name the configuration
 /// file.
-const OTHER_VARIABLES: [&str; 7] = [
+const OTHER_VARIABLES: [&str; 8] = [
+    "HEADWATER_CA_FILE",
     "HEADWATER_CONFIG",
     "HEADWATER_CONTEXTS",
     "HEADWATER_ENDPOINT",

@@ -10,6 +10,7 @@ use headwater_log::GuardLimits;
 
 use crate::runtime::limits::{DISK_GUARD_DIVISOR, LOW_WATER_BYTES_MAX, MIB, RESERVE_BYTES_MAX};
 use crate::runtime::memory::MemorySplit;
+use crate::runtime::tls::TlsSettings;
 pub use crate::tier::settings::Tier;
 
 /// The settings of one broker.
@@ -34,6 +35,10 @@ pub struct Settings {
     pub listen: Listen,
     /// File with the cluster secret. Without it, the internal listener is disabled.
     pub internal_secret_file: Option<PathBuf>,
+    /// File with secrets that are accepted but never presented.
+    pub internal_accepted_secrets_file: Option<PathBuf>,
+    /// `None` if the broker has no certificate.
+    pub tls: Option<TlsSettings>,
     pub storage: Storage,
     pub disk_guard: DiskGuard,
     pub topics: TopicDefaults,

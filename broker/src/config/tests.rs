@@ -339,6 +339,17 @@ fn an_invalid_value_reports_the_expected_format() {
 
 #[test]
 fn conflicting_values_are_rejected() {
+    for (section, key, value, needed) in [
+        ("tls", "cert_file", "a", "key_file"),
+        ("tls", "key_file", "a", "cert_file"),
+        ("tls", "ca_file", "a", "cert_file"),
+        ("internal", "tls", "require", "cert_file"),
+    ] {
+        check_rejected(
+            &format!("{section}:\n  {key}: {value}\n"),
+            &format!("{section}.{key} (broker.yaml:2) needs tls.{needed}"),
+        );
+    }
     check_rejected(
         "topics:\n  message_bytes_max: 4MiB\n  segment_bytes: 2MiB\n",
         "topics.message_bytes_max (broker.yaml:2) must fit into topics.segment_bytes, which is 2MiB",
@@ -442,6 +453,11 @@ fn every_key_changes_the_settings() {
         ("listen.kafka_advertised", "other:6"),
         ("listen.kafka_brokers", "one"),
         ("internal.secret_file", "/other"),
+        ("internal.accepted_secrets_file", "/other"),
+        ("internal.tls", "require"),
+        ("tls.cert_file", "/other"),
+        ("tls.key_file", "/other"),
+        ("tls.ca_file", "/other"),
         ("topics.durability", "replicated"),
         ("topics.compression", "lz4"),
         ("log.format", "json"),
@@ -464,8 +480,9 @@ fn every_key_changes_the_settings() {
         ("tier.upload_concurrency", "7"),
     ];
     for key in KEYS.iter() {
-        // Tier settings have no effect without `tier.url`.
+        // Tier settings have no effect without `tier.url`, and TLS settings need a certificate.
         let base: &[(&str, &str)] = match key.name.strip_prefix("tier.") {
+            None if key.name.contains("tls") => &[("tls.cert_file", "a"), ("tls.key_file", "b")],
             Some("url") | None => &[],
             Some(_) => &[("tier.url", "fs:")],
         };
@@ -485,7 +502,8 @@ fn every_key_changes_the_settings() {
         let settings = load(&layers("", &[], &flags)).unwrap();
         assert_ne!(settings, default, "{}", key.name);
         let variable = key.variable();
-        let same = load(&layers("", &[(&variable, text)], base)).unwrap();
+        let others: Vec<_> = base.iter().copied().filter(|it| it.0 != key.name).collect();
+        let same = load(&layers("", &[(&variable, text)], &others)).unwrap();
         assert_eq!(same, settings, "{variable}");
     }
 }

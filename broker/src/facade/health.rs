@@ -67,6 +67,9 @@ impl Broker {
             (Some(tier), Some(status)) => findings.extend(self.tier_findings(tier, &status)),
             _ => findings.extend(self.missing_tier_finding()),
         }
+        if let Some(tls) = &self.tls {
+            findings.extend(tls.findings(self.clock.now().wall_ms));
+        }
         findings.extend(self.cluster_findings());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.compaction_findings());

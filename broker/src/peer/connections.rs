@@ -17,6 +17,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
+use super::dial::Dialer;
 use crate::runtime::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, PEER_CONNECT_TIMEOUT,
     PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
@@ -24,6 +25,7 @@ use crate::runtime::limits::{
 };
 use crate::runtime::net::INTERNAL_LISTENER;
 use crate::runtime::secret::Secret;
+use crate::runtime::tls::Tls;
 
 /// Returns the newest metadata image.
 pub type ImageSource = Arc<dyn Fn() -> Arc<Image> + Send + Sync>;
@@ -41,6 +43,7 @@ pub type PeerChannel = InterceptedService<Channel, AuthInterceptor>;
 /// Connections to the cluster's other brokers.
 pub struct Peers {
     secret: Arc<Secret>,
+    dialer: Dialer,
     /// The sum of the receive windows for fetch responses from all leaders.
     follower_windows_bytes: u64,
     channels: Mutex<HashMap<(String, TrafficClass), Channel>>,
@@ -50,9 +53,14 @@ pub struct Peers {
 
 impl Peers {
     /// Creates an empty connection pool.
-    pub(crate) fn new(secret: Arc<Secret>, follower_windows_bytes: u64) -> Peers {
+    pub(crate) fn new(
+        secret: Arc<Secret>,
+        tls: Option<Arc<Tls>>,
+        follower_windows_bytes: u64,
+    ) -> Peers {
         Peers {
             secret,
+            dialer: Dialer::new(tls),
             follower_windows_bytes,
             cluster_id: Arc::default(),
             channels: Mutex::default(),
@@ -137,7 +145,7 @@ impl Peers {
         if let Some(channel) = channels.get(&key) {
             return Some(channel.clone());
         }
-        let channel = open_channel(address, window_bytes)?;
+        let channel = self.dialer.channel(&endpoint(address, window_bytes)?);
         channels.insert(key, channel.clone());
         Some(channel)
     }
@@ -145,8 +153,8 @@ impl Peers {
     /// Opens a dedicated connection, so that a stalled probe blocks no other traffic.
     pub(crate) fn connect_dedicated(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
         let address = image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?;
-        let channel = open_channel(address, HTTP2_STREAM_WINDOW_BYTES)?;
-        Some(self.authenticate(channel, Some(broker)))
+        let endpoint = endpoint(address, HTTP2_STREAM_WINDOW_BYTES)?;
+        Some(self.authenticate(self.dialer.channel(&endpoint), Some(broker)))
     }
 
     fn authenticate(&self, channel: Channel, recipient: Option<BrokerId>) -> PeerChannel {
@@ -159,17 +167,16 @@ impl Peers {
     }
 }
 
-fn open_channel(address: &str, window_bytes: u32) -> Option<Channel> {
+fn endpoint(address: &str, window_bytes: u32) -> Option<Endpoint> {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
-    let channel = endpoint
+    let endpoint = endpoint
         .connect_timeout(PEER_CONNECT_TIMEOUT)
         .tcp_nodelay(true)
         .http2_keep_alive_interval(PEER_KEEPALIVE_INTERVAL)
         .keep_alive_timeout(PEER_KEEPALIVE_TIMEOUT)
         .initial_stream_window_size(window_bytes)
-        .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
-        .connect_lazy();
-    Some(channel)
+        .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES);
+    Some(endpoint)
 }
 
 /// Returns the HTTP/2 receive window for one leader: an equal share of `total_bytes`.

@@ -6,6 +6,7 @@
 
 mod connections;
 pub mod contact;
+mod dial;
 pub(crate) mod fan_out;
 pub(crate) mod finding_service;
 pub mod forward;

@@ -1,14 +1,12 @@
 //! `QuorumService`: requests between brokers about the metadata.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Command, EncodedCommand, WireError};
 use headwater_core::reason::Reason;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::quorum_service_server::QuorumService;
-use parking_lot::Mutex;
 use tokio::sync::watch;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -16,7 +14,7 @@ use super::origin::Origin;
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
 use crate::peer::rpc::status::{status, status_with_reason};
-use crate::runtime::limits::FOREIGN_WARNING_INTERVAL;
+use crate::runtime::log_limit::LogLimit;
 
 /// The server for `QuorumService`. It rejects requests until this broker has metadata.
 pub(crate) struct QuorumServer {
@@ -24,8 +22,8 @@ pub(crate) struct QuorumServer {
     pub(crate) peers: Arc<Peers>,
     /// Becomes `true` when the broker stops.
     pub(crate) stopped_serving: watch::Receiver<bool>,
-    /// Time of the last warning about a broker of another cluster.
-    pub(crate) warned_at: Mutex<Option<Instant>>,
+    /// Limits the warnings about brokers of another cluster.
+    pub(crate) warnings: LogLimit,
 }
 
 impl QuorumServer {
@@ -71,9 +69,7 @@ impl QuorumServer {
     }
 
     fn warn_foreign_cluster(&self, cluster: ClusterId, address: &str) {
-        let mut warned_at = self.warned_at.lock();
-        if warned_at.is_none_or(|at| at.elapsed() >= FOREIGN_WARNING_INTERVAL) {
-            *warned_at = Some(Instant::now());
+        if self.warnings.is_due() {
             tracing::warn!(%cluster, address, "rejected a broker of another cluster");
         }
     }

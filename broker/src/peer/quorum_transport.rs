@@ -14,13 +14,14 @@ use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::quorum_service_client::QuorumServiceClient;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::Status;
+use tonic::{Code, Status};
 
 use crate::metadata::{Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
 use crate::runtime::limits::{
     QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_RECONNECT_BACKOFF,
 };
+use crate::runtime::log_limit::LogLimit;
 
 /// Returns a callback that spawns the quorum's transport task. `address` is this broker's internal
 /// listener, as `host:port`.
@@ -74,6 +75,7 @@ impl Transport {
 
     /// Streams messages to one broker, reopening the stream whenever it ends.
     async fn deliver(self: Arc<Self>, to: BrokerId, mut messages: mpsc::Receiver<Message>) {
+        let warnings = LogLimit::default();
         while let Some(first) = messages.recv().await {
             if let Some(mut client) = self.client(to) {
                 let (sender, requests) = mpsc::channel(1);
@@ -95,6 +97,10 @@ impl Transport {
                 };
                 tokio::select! {
                     ended = delivery => if let Err(error) = ended {
+                        if error.code() == Code::Unauthenticated && warnings.is_due() {
+                            let response = error.message();
+                            tracing::warn!(%to, response, "a broker rejects this one's calls");
+                        }
                         tracing::debug!(%to, %error, "cannot reach a broker of the quorum");
                     },
                     () = send_messages => {}

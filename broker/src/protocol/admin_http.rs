@@ -25,7 +25,7 @@ use tokio::time::timeout;
 
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::limits::HTTP_CONNECTIONS_MAX;
-use crate::runtime::net::{Connection, ConnectionLimit, Incoming};
+use crate::runtime::net::{Admission, Connection, ConnectionLimit, Incoming, TlsOffer};
 
 /// Grace period for in-flight scrapes at shutdown.
 const STOP_GRACE: Duration = Duration::from_secs(1);
@@ -41,6 +41,7 @@ pub struct HttpState {
 /// Serves until `stop` completes, then gives in-flight requests one more second.
 pub(crate) async fn serve(
     listener: TcpListener,
+    tls: Option<TlsOffer>,
     state: HttpState,
     connection_timeout: Duration,
     stop: impl Future<Output = ()>,
@@ -57,7 +58,7 @@ pub(crate) async fn serve(
         Default::default(),
         Default::default(),
     );
-    let mut incoming = Incoming::new(listener, connection_limit);
+    let mut incoming = Incoming::new(listener, connection_limit, tls, Admission::Immediate);
     let mut connections = JoinSet::new();
     let mut oldest_first = VecDeque::new();
     tokio::pin!(stop);

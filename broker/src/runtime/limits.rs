@@ -67,6 +67,14 @@ pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
 pub const HTTP_CONNECTIONS_MAX: usize = 128;
 /// Lifetime of a connection to the HTTP port: three times the default scrape timeout of Prometheus.
 pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
+/// Time in which a TLS handshake must complete, and in which a gRPC connection must start HTTP/2 and,
+/// on the internal port, present the secret.
+pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time that the gRPC port waits for a TLS handshake to start. An SDK with several addresses sends
+/// nothing until the server has, and waits a second for that.
+pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
+/// Interval between reads of the TLS files.
+pub const TLS_RELOAD_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum size of a `BrokerService` request on the internal listener. A configuration file takes a
 /// few thousand bytes.
 pub const INTERNAL_REQUEST_BYTES_MAX: usize = 1 << 20;
@@ -369,9 +377,8 @@ pub const QUORUM_PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time for another broker to report its cluster and id, which it has in memory. Includes [`PEER_CONNECT_TIMEOUT`].
 pub const PEER_IDENTIFY_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Minimum time between warnings about brokers of another cluster, which reconnect every
-/// [`QUORUM_RECONNECT_BACKOFF`].
-pub const FOREIGN_WARNING_INTERVAL: Duration = Duration::from_secs(30);
+/// Minimum time between repetitions of a log line in a retry loop.
+pub const REPEATED_LOG_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Backoff before reconnecting to an unreachable broker.
 pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);

@@ -10,6 +10,7 @@ mod process;
 mod scrub;
 #[cfg(test)]
 mod tests;
+mod tls;
 
 use std::time::Duration;
 
@@ -27,6 +28,7 @@ use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 use process::ProcessCollector;
 pub use scrub::ScrubMetrics;
+pub use tls::TlsMetrics;
 
 /// The stable error reason, as in responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -59,6 +61,7 @@ pub struct Metrics {
     sync_partitions: Histogram,
     recovery: RecoveryMetrics,
     pub scrub: ScrubMetrics,
+    pub tls: TlsMetrics,
     /// Local segments deleted by retention, delete-records or after upload.
     pub segments_deleted: Counter,
     /// Bytes of the deleted segments.
@@ -174,6 +177,7 @@ impl Metrics {
             ),
             recovery: RecoveryMetrics::register(registrar),
             scrub: ScrubMetrics::register(registrar),
+            tls: TlsMetrics::register(registrar),
             segments_deleted: registrar
                 .add("segments_deleted", "Segments deleted from the local disk"),
             deleted_bytes: registrar.add_bytes(

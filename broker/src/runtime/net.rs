@@ -2,10 +2,14 @@
 //! stalled clients that hold memory that others need.
 
 mod accept;
+mod admission;
 mod connection;
 mod listeners;
+mod transport;
 
 pub(crate) use accept::{ConnectionLimit, Incoming};
+pub(crate) use admission::{Admission, ConnectionStatus, OpenConnections};
 pub use connection::CloseHandle;
 pub(crate) use connection::Connection;
 pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};
+pub(crate) use transport::TlsOffer;

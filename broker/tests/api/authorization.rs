@@ -83,6 +83,18 @@ async fn call_raw(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> St
 }
 
 #[tokio::test]
+async fn a_hint_names_only_visible_topics() {
+    let mut harness = start_denying(&[]).await;
+    let hint = async |harness: &mut Harness| {
+        let request = message!(GetTopicRequest { name: "shop/t" });
+        let status = harness.topics.get_topic(request).await.unwrap_err();
+        format!("{status:?}").contains("default/t")
+    };
+    assert!(hint(&mut harness).await);
+    assert!(!hint(&mut start_denying(&["topic default/"]).await).await);
+}
+
+#[tokio::test]
 async fn every_grpc_method_is_authorized() {
     let harness = start_denying(&[""]).await;
     let topic = || {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use headwater_broker::RunningBroker;
 use headwater_broker::config::Settings;
 use headwater_core::ids::{ClusterId, IncarnationId, StorageId};
+use headwater_core::limits::INTERNAL_CONNECTIONS_MAX;
 use headwater_core::metadata::Identity;
 use headwater_log::OsDisk;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
@@ -221,6 +222,47 @@ async fn a_configuration_check_reports_the_same_errors_as_a_start() {
         "{range}"
     );
     starting.broker.abort();
+}
+
+#[tokio::test]
+async fn silent_connections_do_not_lock_out_a_caller_with_the_secret() {
+    let starting = start();
+    starting.describe().await;
+    let mut silent = Vec::new();
+    for _ in 0..INTERNAL_CONNECTIONS_MAX + 10 {
+        let connection = tokio::net::TcpStream::connect(("127.0.0.1", starting.port));
+        silent.push(connection.await.unwrap());
+    }
+    assert_eq!(starting.describe().await.state(), BrokerState::Unformed);
+    starting.broker.abort();
+}
+
+#[tokio::test]
+async fn a_replaced_secret_is_rejected_and_its_streams_end() {
+    let starting = start();
+    let storage = starting.describe().await.storage_id;
+    starting.form(CLUSTER, &storage).await.unwrap();
+    let channel = starting.authenticated(SECRET, "operator").await;
+    let running = starting.broker.await.unwrap().unwrap();
+    let mut clusters = ClusterServiceClient::new(channel);
+    let request = || WatchMetadataRequest { topics: Vec::new() };
+    let mut metadata = clusters
+        .watch_metadata(request())
+        .await
+        .unwrap()
+        .into_inner();
+
+    std::fs::write(starting.dir.path().join("secret"), "7".repeat(64)).unwrap();
+    let ended = async { while let Ok(Some(_)) = metadata.message().await {} };
+    let ended = tokio::time::timeout(Duration::from_secs(30), ended);
+    ended.await.expect("the stream ends");
+    Wait::seconds(30)
+        .until("the old secret is rejected", async || {
+            let status = clusters.watch_metadata(request()).await.unwrap_err();
+            status.code() == Code::Unauthenticated
+        })
+        .await;
+    running.stop().await.unwrap();
 }
 
 /// Forwards bytes to `to` until `silent` is set, then keeps both connections open without traffic,

@@ -36,6 +36,7 @@ mod restore;
 mod s3_server;
 mod scrub;
 mod tier;
+mod tls;
 mod topics;
 
 use std::path::Path;

@@ -24,7 +24,7 @@ impl Harness {
     }
 
     /// Waits until a single scrape contains all these samples.
-    async fn await_samples(&self, samples: &[&str]) {
+    pub(super) async fn await_samples(&self, samples: &[&str]) {
         Wait::seconds(60)
             .until("all samples are reported", async || {
                 let text = self.scrape().await;

@@ -65,6 +65,9 @@ pub(crate) enum Command {
     /// Restore a cluster from its tier into a new data directory
     #[cfg(feature = "embedded")]
     Restore(commands::restore::Args),
+    /// Generate TLS certificates
+    #[command(subcommand)]
+    Tls(commands::tls::Command),
     /// Diagnose the connection to a cluster, step by step
     Doctor(commands::doctor::Args),
     /// Measure throughput and latency
@@ -162,7 +165,7 @@ fn for_kubernetes(arg: Arg) -> Option<Arg> {
         }
         // Hidden because the Kubernetes commands reject these flags. They select the Kubernetes
         // cluster with `--kube-context`.
-        "endpoint" | "context" => Some(arg.hide(true)),
+        "endpoint" | "context" | "ca_file" => Some(arg.hide(true)),
         _ => None,
     }
 }

@@ -7,6 +7,7 @@ use headwater_settings::{expand_home, yaml};
 use serde::{Deserialize, Serialize};
 
 use crate::failure::{Exit, Failure, Outcome};
+use crate::files::{Access, write_atomically};
 use crate::location::{Context, Location};
 
 /// Environment variable that names the file.
@@ -60,15 +61,13 @@ impl Contexts {
             .map_err(|error| file_error("parse", path, error).fix("correct the file, or remove it"))
     }
 
-    /// Writes the file atomically.
+    /// Writes the file atomically, readable only by its owner.
     pub(crate) fn save(&self, path: &Path) -> Outcome {
         let text = serde_yaml::to_string(self).map_err(|error| file_error("write", path, error))?;
         if let Some(dir) = path.parent() {
             std::fs::create_dir_all(dir).map_err(|error| file_error("write", path, error))?;
         }
-        let temp_path = path.with_extension("yaml.new");
-        std::fs::write(&temp_path, text)
-            .and_then(|()| std::fs::rename(&temp_path, path))
+        write_atomically(path, &text, Access::Owner)
             .map_err(|error| file_error("write", path, error))
     }
 
@@ -120,6 +119,8 @@ pub(crate) struct Selection {
     pub(crate) endpoint: Option<String>,
     /// `--namespace`.
     pub(crate) namespace: Option<String>,
+    /// `--ca-file`.
+    pub(crate) ca_file: Option<PathBuf>,
 }
 
 impl Selection {
@@ -130,6 +131,7 @@ impl Selection {
             context: var("HEADWATER_CONTEXT"),
             endpoint: var(headwater_client::ENDPOINT_ENV),
             namespace: var("HEADWATER_NAMESPACE"),
+            ca_file: var(headwater_client::CA_FILE_ENV).map(PathBuf::from),
         }
     }
 }
@@ -143,6 +145,7 @@ pub(crate) struct Target {
     pub(crate) origin: String,
     /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
+    pub(crate) ca_file: Option<PathBuf>,
 }
 
 impl Target {
@@ -154,6 +157,7 @@ impl Target {
         contexts: &Contexts,
     ) -> Outcome<Target> {
         let mut namespace = flags.namespace.clone().or_else(|| env.namespace.clone());
+        let ca_file = flags.ca_file.clone().or_else(|| env.ca_file.clone());
         let layers = [
             (
                 flags.endpoint.as_ref(),
@@ -173,6 +177,7 @@ impl Target {
                     location: Location::Endpoint(endpoint.clone()),
                     origin: origin.to_owned(),
                     namespace,
+                    ca_file,
                 });
             }
             if let Some(name) = context {
@@ -182,6 +187,7 @@ impl Target {
                     location: context.location.clone(),
                     origin: format!("context {name}"),
                     namespace,
+                    ca_file: ca_file.or_else(|| context.ca_file.clone()),
                 });
             }
         }
@@ -189,6 +195,7 @@ impl Target {
             location: Location::Endpoint(ENDPOINT_DEFAULT.to_owned()),
             origin: "the default".to_owned(),
             namespace,
+            ca_file,
         })
     }
 
@@ -210,6 +217,7 @@ mod tests {
             name: name.to_owned(),
             location: Location::Endpoint(format!("{name}:7650")),
             namespace: namespace.map(str::to_owned),
+            ca_file: None,
         };
         Contexts {
             current: Some("home".to_owned()),
@@ -226,6 +234,7 @@ mod tests {
             context: context.map(str::to_owned),
             endpoint: endpoint.map(str::to_owned),
             namespace: namespace.map(str::to_owned),
+            ca_file: None,
         }
     }
 
@@ -281,6 +290,8 @@ mod tests {
         contexts.put(crate::location::tests::demo(), true);
         contexts.save(&path).unwrap();
         assert_eq!(Contexts::load(&path).unwrap(), contexts);
+        let mode = std::os::unix::fs::MetadataExt::mode(&path.metadata().unwrap());
+        assert_eq!(mode & 0o077, 0);
         std::fs::write(&path, "curent: home\n").unwrap();
         let failure = Contexts::load(&path).unwrap_err();
         assert!(failure.why.unwrap().contains("curent"));

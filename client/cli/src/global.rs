@@ -1,5 +1,6 @@
 //! Global flags.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::ui::ColorChoice;
@@ -12,6 +13,9 @@ pub(crate) struct Global {
     /// Broker addresses, comma-separated [env: HEADWATER_ENDPOINT] [default: localhost:7650]
     #[arg(long, global = true, value_name = "HOST:PORT")]
     pub(crate) endpoint: Option<String>,
+    /// Use TLS and trust the CAs in this PEM file [env: HEADWATER_CA_FILE]
+    #[arg(long, global = true, value_name = "FILE")]
+    pub(crate) ca_file: Option<PathBuf>,
     /// Context to use, see `headwater context` [env: HEADWATER_CONTEXT]
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) context: Option<String>,

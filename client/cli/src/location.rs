@@ -13,6 +13,8 @@ pub(crate) struct Context {
     pub(crate) location: Location,
     /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
+    /// An absolute path.
+    pub(crate) ca_file: Option<PathBuf>,
 }
 
 /// The location of a cluster.
@@ -71,6 +73,8 @@ pub(crate) struct StoredContext {
     kubernetes: Option<KubernetesCluster>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    ca_file: Option<PathBuf>,
 }
 
 impl TryFrom<StoredContext> for Context {
@@ -82,6 +86,7 @@ impl TryFrom<StoredContext> for Context {
             endpoint,
             kubernetes,
             namespace,
+            ca_file,
         } = stored;
         let location = match (endpoint, kubernetes) {
             (Some(endpoint), None) => Location::Endpoint(endpoint),
@@ -96,6 +101,7 @@ impl TryFrom<StoredContext> for Context {
             name,
             location,
             namespace,
+            ca_file,
         })
     }
 }
@@ -111,6 +117,7 @@ impl From<Context> for StoredContext {
             endpoint,
             kubernetes,
             namespace: context.namespace,
+            ca_file: context.ca_file,
         }
     }
 }
@@ -130,6 +137,7 @@ pub(crate) mod tests {
                 kubeconfig: None,
             }),
             namespace: Some("shop".to_owned()),
+            ca_file: None,
         }
     }
 

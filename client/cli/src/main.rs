@@ -12,6 +12,7 @@ mod commands;
 mod contexts;
 mod coverage;
 mod failure;
+mod files;
 mod global;
 #[cfg(feature = "kubernetes")]
 mod kubernetes;
@@ -108,6 +109,7 @@ async fn run(command: Command, session: &Session) -> Outcome {
         Command::Tier(command) => interruptible(commands::tier::run(command, session)).await,
         #[cfg(feature = "embedded")]
         Command::Restore(args) => interruptible(commands::restore::run(args, session)).await,
+        Command::Tls(command) => commands::tls::run(command, session),
         Command::Doctor(args) => interruptible(commands::doctor::run(args, session)).await,
         Command::Perf(command) => commands::perf::run(command, session).await,
         Command::Context(command) => interruptible(commands::context::run(command, session)).await,

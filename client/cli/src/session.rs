@@ -41,6 +41,7 @@ impl Session {
                 context: global.context,
                 endpoint: global.endpoint,
                 namespace: global.namespace,
+                ca_file: global.ca_file,
             },
             tunnel: Tunnel::default(),
         }
@@ -77,6 +78,12 @@ impl Session {
         self.flags.endpoint.as_deref()
     }
 
+    /// Returns the value of `--ca-file`, ignoring the environment and the context.
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn ca_file_flag(&self) -> Option<&std::path::Path> {
+        self.flags.ca_file.as_deref()
+    }
+
     /// Returns the value of `--context`, ignoring the environment. Used by commands that reject the
     /// flag.
     #[cfg(feature = "kubernetes")]
@@ -101,6 +108,13 @@ impl Session {
             .request_timeout(self.timeout)
     }
 
+    /// Like `client_config`, with the target's CA file.
+    pub(crate) fn target_config(&self, target: &Target, endpoint: &str) -> ClientConfig {
+        let mut config = self.client_config(endpoint);
+        config.ca_file.clone_from(&target.ca_file);
+        config
+    }
+
     /// Maximum time for a record to be stored.
     pub(crate) fn delivery_timeout(&self) -> Duration {
         self.timeout.min(DELIVERY_TIMEOUT_MAX)
@@ -110,21 +124,24 @@ impl Session {
     pub(crate) async fn connect(&self, action: &str) -> Outcome<(Client, Target)> {
         let target = self.target()?;
         let endpoint = self.endpoint(&target.location).await?;
-        let client = Client::connect(self.client_config(&endpoint))
-            .await
-            .map_err(|error| {
-                let mut failure = Failure::from_client(action, &error);
-                if let Some(why) = &mut failure.why {
-                    why.push_str(&format!(" (the address is from {})", target.origin));
-                }
-                match error {
-                    Error::Connect { .. } => failure.fix(
-                        "start a broker with `headwater quickstart`, or name another address with \
+        let config = self.target_config(&target, &endpoint);
+        let uses_tls = config.uses_tls();
+        let client = Client::connect(config).await.map_err(|error| {
+            let mut failure = Failure::from_client(action, &error);
+            if let Some(why) = &mut failure.why {
+                why.push_str(&format!(" (the address is from {})", target.origin));
+            }
+            match error {
+                Error::Connect { .. } if uses_tls => failure.fix(
+                    "check --endpoint and --ca-file; `headwater doctor` names the step that fails",
+                ),
+                Error::Connect { .. } => failure.fix(
+                    "start a broker with `headwater quickstart`, or name another address with \
                      --endpoint HOST:PORT; `headwater doctor` diagnoses the connection",
-                    ),
-                    _ => failure,
-                }
-            })?;
+                ),
+                _ => failure,
+            }
+        })?;
         if self.verbose > 0 {
             self.ui.note(format!(
                 "connected to {} ({})",

@@ -9,7 +9,6 @@ use tokio::time::{sleep, timeout};
 
 use super::Admin;
 use crate::brokers::Brokers;
-use crate::config::ClientConfig;
 use crate::error::Error;
 use crate::limits;
 use crate::types::GetClusterResponse;
@@ -63,7 +62,9 @@ impl Admin {
         if better.transport().is_same_connection(self.transport()) {
             return false;
         }
-        let address = &better.brokers.config().endpoint;
+        let Ok(address) = &better.brokers.config().address() else {
+            return false;
+        };
         tracing::warn!(
             address,
             "the broker has lost the quorum; switching to another one"
@@ -98,10 +99,7 @@ impl Admin {
     }
 
     async fn probe(&self, address: &str) -> Result<Reporter, Error> {
-        let config = ClientConfig {
-            endpoint: address.to_owned(),
-            ..self.brokers.config().clone()
-        };
+        let config = self.brokers.config().for_broker(address);
         let admin = Admin::new(Brokers::lazy(&config)?);
         let cluster = admin.cluster().await?;
         Ok((admin, cluster))

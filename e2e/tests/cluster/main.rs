@@ -26,6 +26,7 @@ mod rejections;
 mod replicas;
 mod reports;
 mod tier_owners;
+mod tls;
 mod topic_defaults;
 mod unclean;
 mod upgrade;

@@ -26,7 +26,7 @@ pub enum FrameError {
     /// The client started a TLS handshake.
     #[error(
         "the client speaks TLS, but this port is plaintext Kafka: set \
-         security.protocol=PLAINTEXT in the client"
+         tls.cert_file in the broker, or security.protocol=PLAINTEXT in the client"
     )]
     Tls,
     /// The client speaks HTTP/2, as gRPC does.

@@ -51,6 +51,20 @@ const TABLE: &[Rule] = &[
         external: Only(&[]),
     },
     Rule {
+        krate: "headwater-tls",
+        internal: &[],
+        external: Only(&[
+            "rcgen",
+            "rustls",
+            "rustls-native-certs",
+            "thiserror",
+            "time",
+            "tokio",
+            "tokio-rustls",
+            "x509-parser",
+        ]),
+    },
+    Rule {
         krate: "headwater-proto",
         internal: &["headwater-settings"],
         external: Only(&[
@@ -127,6 +141,7 @@ const TABLE: &[Rule] = &[
             "headwater-record",
             "headwater-settings",
             "headwater-tier",
+            "headwater-tls",
         ],
         // opendal is allowed, because the broker opens the object stores with their credentials and
         // layers.
@@ -134,7 +149,7 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-client",
-        internal: &["headwater-proto", "headwater-record"],
+        internal: &["headwater-proto", "headwater-record", "headwater-tls"],
         external: AnyBut(KUBERNETES),
     },
     Rule {
@@ -147,6 +162,7 @@ const TABLE: &[Rule] = &[
             "headwater-crds",
             "headwater-operator",
             "headwater-settings",
+            "headwater-tls",
         ],
         external: AnyBut(WIRE),
     },

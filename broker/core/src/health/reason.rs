@@ -150,6 +150,12 @@ findings! {
     ClockSuspect "CLOCK_SUSPECT" Warning,
         "The wall clock may be wrong. Time-based retention is paused for an hour.",
         "check the machine's clock";
+    TlsCertificateExpiring "TLS_CERTIFICATE_EXPIRING" Warning,
+        "The broker's certificate expires within 30 days and a quarter of its lifetime. It is critical within 7 days and a tenth, and while the certificate is not valid.",
+        "replace tls.cert_file and tls.key_file; no restart is needed";
+    TlsReloadFailed "TLS_RELOAD_FAILED" Warning,
+        "The TLS files are unusable. The broker keeps their earlier contents until it stops.",
+        "correct the named file before the broker restarts";
     TierNotConfigured "TIER_NOT_CONFIGURED" Critical,
         "Records are in a tier, but `tier.url` is not set. They cannot be read, and retention \
          is paused.",

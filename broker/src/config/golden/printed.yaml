@@ -16,6 +16,12 @@ listen:
   kafka_brokers: auto  # default
 internal:
   secret_file: none  # default
+  accepted_secrets_file: none  # default
+  tls: accept  # default
+tls:
+  cert_file: none  # default
+  key_file: none  # default
+  ca_file: none  # default
 storage:
   shards: 4  # variable HEADWATER_STORAGE_SHARDS
   open_files_max: 1024  # default

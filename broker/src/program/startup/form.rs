@@ -22,6 +22,8 @@ use crate::peer::{Peers, quorum_transport};
 use crate::runtime::clock::{Clock, wall_ms};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason, Findings};
+use crate::runtime::limits::QUORUM_RECONNECT_BACKOFF;
+use crate::runtime::log_limit::LogLimit;
 use crate::runtime::net::{INTERNAL_LISTENER, Listeners};
 
 /// This broker's addresses and its connections to other brokers.
@@ -93,13 +95,18 @@ impl Metadata {
             Metadata::Local(local_backend) => return Ok(local_backend.propose(command)?),
             Metadata::Quorum(metadata, _, retired) => (metadata, retired),
         };
+        let waiting = LogLimit::default();
         loop {
             match Handle::current().block_on(metadata.propose(command.clone())) {
                 Err(error @ (BrokerError::NoQuorum | BrokerError::CommandOutcomeUnknown)) => {
                     if let Some(retired) = retired.get() {
                         return Err(retired.clone().into());
                     }
-                    tracing::info!(reason = %error, "waiting for the other brokers");
+                    if waiting.is_due() {
+                        tracing::info!(reason = %error, "waiting for the other brokers");
+                    }
+                    // The proposal fails at once if the leader rejects this broker's calls.
+                    std::thread::sleep(QUORUM_RECONNECT_BACKOFF);
                 }
                 // The cluster has removed this broker. It still receives this response: a removed
                 // voter starts an election after a restart, which is how the leader finds it and

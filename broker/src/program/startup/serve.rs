@@ -24,8 +24,10 @@ use crate::protocol::{grpc, kafka};
 use crate::runtime::auth::Authorizer;
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
+use crate::runtime::limits::ADMISSION_TIMEOUT;
 use crate::runtime::memory::Memory;
-use crate::runtime::net::{ConnectionLimit, Incoming};
+use crate::runtime::net::{Admission, ConnectionLimit, Incoming};
+use crate::runtime::tls::Listener;
 use crate::tier::{self, BrokerTier, HostParts};
 
 /// The startup stage in which every log is open.
@@ -67,6 +69,7 @@ impl LogsOpen {
             storage: data.storage.clone(),
             metrics: base.metrics.clone(),
             findings: data.findings.clone(),
+            tls: base.tls.clone(),
             tier: self.tier.clone(),
             registry: data.registry.clone(),
             groups: groups.clone(),
@@ -248,8 +251,10 @@ impl LogsOpen {
             metrics.connections.clone(),
             metrics.connections_rejected.clone(),
         );
+        let offer = |listener| base.tls.as_ref().map(|it| it.offer(listener));
         if let Some(listener) = base.kafka_listener {
-            let incoming = Incoming::new(listener, connection_limit.clone());
+            let (limit, tls) = (connection_limit.clone(), offer(Listener::Kafka));
+            let incoming = Incoming::new(listener, limit, tls, Admission::Immediate);
             let served = kafka::serve(broker.clone(), settings.clone(), incoming);
             process.servers.push(tokio::spawn(served));
         }
@@ -257,7 +262,12 @@ impl LogsOpen {
             broker.clone(),
             settings.clone(),
             metrics.clone(),
-            Incoming::new(base.client_listener, connection_limit),
+            Incoming::new(
+                base.client_listener,
+                connection_limit,
+                offer(Listener::Client),
+                Admission::Http2Preface(ADMISSION_TIMEOUT),
+            ),
             process.stopping(),
         )));
         let identity = Arc::new(Mutex::new(data.identity));

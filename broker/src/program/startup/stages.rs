@@ -29,8 +29,9 @@ use crate::protocol::grpc::internal::ServingHandles;
 use crate::runtime::lifecycle::{BootstrapRequest, BrokerStatus, LifecycleHandle, Phase};
 use crate::runtime::limits::{DIRECTORY_POLL_INTERVAL, DIRECTORY_WAIT, HTTP_CONNECTION_TIMEOUT};
 use crate::runtime::metrics::Metrics;
-use crate::runtime::net::Listeners;
+use crate::runtime::net::{INTERNAL_LISTENER, Listeners};
 use crate::runtime::secret::Secret;
+use crate::runtime::tls::{Listener, Tls};
 use crate::tier::BrokerTier;
 use crate::tier::store::StoreMetrics;
 
@@ -46,6 +47,7 @@ pub(super) struct StartupContext {
     pub(super) advertised_addresses: Listeners,
     /// Connections to other brokers; `None` without an internal listener.
     pub(super) peers: Option<Arc<Peers>>,
+    pub(super) tls: Option<Arc<Tls>>,
     pub(super) metrics: Metrics,
     store_metrics: StoreMetrics,
 }
@@ -73,7 +75,10 @@ impl ListenersBound {
             None => None,
             Some(path) => Some((
                 listen("internal", settings.listen.internal)?,
-                Arc::new(Secret::read(path)?),
+                Arc::new(Secret::read(
+                    path,
+                    settings.internal_accepted_secrets_file.as_deref(),
+                )?),
             )),
         };
         let mut registry = MetricsRegistry::default();
@@ -88,25 +93,37 @@ impl ListenersBound {
             kafka: kafka.as_ref().map(|(_, address)| *address),
             internal: internal.as_ref().map(|((_, address), _)| *address),
         });
+        let advertised_addresses = listeners(&settings, &process.addresses);
+        let tls = settings.tls.clone().map(|tls| {
+            let address = advertised_addresses.get(INTERNAL_LISTENER).cloned();
+            Tls::load(tls, address, metrics.tls.clone()).map(Arc::new)
+        });
+        let tls = tls.transpose()?;
+        if let Some(tls) = &tls {
+            process.spawn_until_stop(tls.clone().watch());
+        }
         let state = HttpState {
             registry: Arc::new(registry),
             readiness: process.readiness.subscribe(),
         };
         let http_server = admin_http::serve(
             http_listener,
+            tls.as_ref().map(|it| it.offer(Listener::Http)),
             state,
             HTTP_CONNECTION_TIMEOUT,
             process.stopping(),
         );
         process.tasks.push(tokio::spawn(http_server));
         let base = StartupContext {
-            advertised_addresses: listeners(&settings, &process.addresses),
+            advertised_addresses,
             peers: internal.as_ref().map(|(_, secret)| {
                 Arc::new(Peers::new(
                     secret.clone(),
+                    tls.clone(),
                     settings.memory.follower_windows_bytes(),
                 ))
             }),
+            tls,
             process,
             settings: Arc::new(settings),
             client_listener: listener,
@@ -164,6 +181,7 @@ impl ListenersBound {
                 lifecycle,
                 grpc::internal::InternalDeps {
                     peers,
+                    tls: base.tls.as_ref().map(|it| it.offer(Listener::Internal)),
                     metadata: metadata_receiver,
                     serving: serving_receiver,
                     stopped_serving: base.process.stopped_serving.subscribe(),

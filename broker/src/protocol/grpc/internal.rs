@@ -30,6 +30,7 @@ use uuid::Uuid;
 
 use super::Service;
 use super::status::status_with_reason;
+use super::transport::ConnectionInfo;
 use super::zero_copy_routes::ZeroCopyRoutes;
 use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use crate::facade::Broker;
@@ -47,15 +48,17 @@ use crate::runtime::auth::Principal;
 use crate::runtime::findings::Findings;
 use crate::runtime::lifecycle::{BootstrapRequest, BrokerStatus, LifecycleHandle, Phase};
 use crate::runtime::limits::{
-    HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_REQUEST_BYTES_MAX, INTERNAL_STREAM_WINDOW_BYTES,
-    KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
+    ADMISSION_TIMEOUT, HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_REQUEST_BYTES_MAX,
+    INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
 };
-use crate::runtime::net::{ConnectionLimit, Incoming};
+use crate::runtime::net::{Admission, ConnectionLimit, Incoming, OpenConnections, TlsOffer};
 use crate::runtime::secret::Secret;
+use crate::runtime::tls::InternalTls;
 
 /// The dependencies of the internal services. Each becomes available during startup.
 pub(crate) struct InternalDeps {
     pub(crate) peers: Arc<Peers>,
+    pub(crate) tls: Option<TlsOffer>,
     /// Needed by the quorum service.
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     /// Needed by the public services.
@@ -83,6 +86,7 @@ pub(crate) async fn serve(
 ) {
     let InternalDeps {
         peers,
+        tls,
         metadata,
         serving,
         stopped_serving,
@@ -94,7 +98,13 @@ pub(crate) async fn serve(
     );
     let growing = grow_connection_limit(limiter.clone(), metadata.clone());
     let _growing = AbortOnDropHandle::new(tokio::spawn(growing));
-    let incoming = Incoming::new(listener, limiter);
+    let open = OpenConnections::default();
+    let admission = Admission::Authentication(ADMISSION_TIMEOUT, open.clone());
+    let incoming = Incoming::new(listener, limiter, tls, admission);
+    // A stream is authenticated only when it opens. Brokers reconnect at once.
+    let revoking = secret.clone().watch(move || open.close_all());
+    let _revoking = AbortOnDropHandle::new(tokio::spawn(revoking));
+    let tls_mode = settings.tls.as_ref().map(|it| it.internal);
     let quorum_stopped = stopped_serving.clone();
     let services: OnceLock<Routes> = OnceLock::new();
     let services = Arc::new(services);
@@ -128,7 +138,7 @@ pub(crate) async fn serve(
         metadata,
         peers,
         stopped_serving: quorum_stopped,
-        warned_at: Default::default(),
+        warnings: Default::default(),
     };
     let quorum =
         QuorumServiceServer::new(quorum).max_decoding_message_size(QUORUM_REQUEST_BYTES_MAX);
@@ -137,7 +147,14 @@ pub(crate) async fn serve(
         .add_service(peer);
     let routes = routes.into_axum_router().fallback_service(public);
     let authenticate = InterceptorLayer::new(move |mut request: Request<()>| {
+        let connection = ConnectionInfo::of(&request).status;
+        if tls_mode == Some(InternalTls::Require) && !connection.is_encrypted() {
+            let message =
+                "this broker has internal.tls require; set the caller's to prefer or require";
+            return Err(status_with_reason(Reason::TlsRequired, message));
+        }
         let principal = authenticate(&secret, request.metadata())?;
+        connection.admit();
         let origin = Origin::parse(request.metadata())?;
         request.extensions_mut().insert(principal);
         request.extensions_mut().insert(origin);
@@ -213,7 +230,7 @@ fn authenticate(
 ) -> Result<Principal, Status> {
     let text = |name| metadata.get(name).and_then(|value| value.to_str().ok());
     let token = text("authorization").and_then(|value| value.strip_prefix("Bearer "));
-    if !token.is_some_and(|token| secret.matches(token)) {
+    if !token.is_some_and(|token| secret.accepts(token)) {
         let message =
             "the internal listener needs the cluster's secret, as `authorization: Bearer`";
         return Err(status_with_reason(Reason::SecretWrong, message));

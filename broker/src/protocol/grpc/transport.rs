@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
@@ -16,7 +17,7 @@ use super::status;
 use crate::runtime::limits::DEADLINE_MARGIN;
 use crate::runtime::memory::HeldMemory;
 use crate::runtime::metrics::Metrics;
-use crate::runtime::net::{CloseHandle, Connection};
+use crate::runtime::net::{CloseHandle, Connection, ConnectionStatus};
 
 /// The unary methods, for which the time until the response starts is measured.
 const TIMED_METHODS: [&str; 24] = [
@@ -69,6 +70,7 @@ pub(crate) struct ConnectionInfo {
     pub(super) address: Option<SocketAddr>,
     /// Closes the connection.
     pub(super) close_handle: CloseHandle,
+    pub(super) status: Arc<ConnectionStatus>,
 }
 
 impl ConnectionInfo {
@@ -86,7 +88,8 @@ impl Connected for Connection {
 
     fn connect_info(&self) -> ConnectionInfo {
         ConnectionInfo {
-            address: self.peer_address(),
+            address: Some(self.peer_address),
+            status: self.status.clone(),
             close_handle: self.close_handle.clone(),
         }
     }

@@ -14,8 +14,10 @@ use headwater_kafka::messages::ProduceRequest;
 use headwater_kafka::{
     CodecError, FrameError, HEAD_BYTES, Request, RequestError, RequestHeader, frame_bytes,
 };
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::tcp::{ReadHalf, WriteHalf};
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, ReadHalf,
+    WriteHalf,
+};
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
 
@@ -31,6 +33,9 @@ use crate::runtime::limits::{
     KAFKA_UNRESERVED_BYTES, REQUEST_BYTES_MAX,
 };
 use crate::runtime::net::{Connection, KAFKA_LISTENER};
+
+/// Its small buffer lets [`wait_for_close`] read ahead. Larger reads bypass it.
+type Reader = BufReader<ReadHalf<Connection>>;
 
 /// An error that makes the broker close a connection.
 #[derive(Debug, thiserror::Error)]
@@ -70,15 +75,8 @@ impl AsRef<[u8]> for LargeFrame {
 }
 
 /// Serves one client until it disconnects or violates the protocol.
-pub(super) async fn serve(
-    broker: Arc<Broker>,
-    settings: Arc<Settings>,
-    mut connection: Connection,
-) {
-    let Ok(local_address) = connection.local_address() else {
-        return;
-    };
-    let client = connection.peer_address();
+pub(super) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, connection: Connection) {
+    let (local_address, client) = (connection.local_address, connection.peer_address);
     let close_handle = connection.close_handle.clone();
     let image = broker.image();
     let registration = image.broker(broker.id());
@@ -90,14 +88,15 @@ pub(super) async fn serve(
         advertised_address: Address::for_client(listen, local_address),
         is_proxy,
         principal: Principal::anonymous().with_direct(!is_proxy),
-        client_address: client,
+        client_address: Some(client),
         close_handle: close_handle.clone(),
         pipelines: Arc::default(),
         records_fetched: Notify::new(),
         broker,
         settings,
     };
-    let (read, write) = connection.split();
+    let (read, write) = tokio::io::split(connection);
+    let read = BufReader::with_capacity(HEAD_BYTES, read);
     let (responses, pending_responses) = mpsc::channel(KAFKA_RESPONSES_WAITING_MAX);
     let exchange = async {
         tokio::try_join!(
@@ -113,8 +112,7 @@ pub(super) async fn serve(
     match ended {
         Ok(_) | Err(ConnectionError::Connection(_)) => {}
         Err(error) => {
-            let client = client.map(tracing::field::display);
-            tracing::warn!(client, %error, "closed a Kafka client's connection");
+            tracing::warn!(%client, %error, "closed a Kafka client's connection");
         }
     }
 }
@@ -143,7 +141,7 @@ async fn idle_while_isolated(caller: &Caller) {
 /// Reads requests until the client disconnects or the broker starts shutting down.
 async fn receive(
     caller: &Caller,
-    mut read: ReadHalf<'_>,
+    mut read: Reader,
     responses: mpsc::Sender<(RequestHeader, PendingReply)>,
 ) -> Result<(), ConnectionError> {
     let mut draining = caller.broker.draining();
@@ -199,10 +197,7 @@ fn copy_strings(header: &mut RequestHeader, request: &mut ProduceRequest) {
 }
 
 /// Reads the next request. Returns `None` if the client has disconnected or has been idle too long.
-async fn next_frame(
-    caller: &Caller,
-    read: &mut ReadHalf<'_>,
-) -> Result<Option<Frame>, ConnectionError> {
+async fn next_frame(caller: &Caller, read: &mut Reader) -> Result<Option<Frame>, ConnectionError> {
     let mut head = [0; HEAD_BYTES];
     match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
         Err(_) => return Ok(None),
@@ -266,15 +261,15 @@ async fn fill(
 
 /// Resolves when the client closes the connection. That cannot be detected while unread data is
 /// pending.
-async fn wait_for_close(read: &mut ReadHalf<'_>) {
-    if let Ok(1..) = read.peek(&mut [0]).await {
+async fn wait_for_close(read: &mut Reader) {
+    if let Ok([_, ..]) = read.fill_buf().await {
         std::future::pending().await
     }
 }
 
 /// Sends responses in request order.
 async fn send(
-    mut write: WriteHalf<'_>,
+    mut write: WriteHalf<Connection>,
     mut pending_responses: mpsc::Receiver<(RequestHeader, PendingReply)>,
 ) -> Result<(), ConnectionError> {
     while let Some((header, pending)) = pending_responses.recv().await {
@@ -282,7 +277,11 @@ async fn send(
             Reply::Respond(response) => {
                 let HeldResponse { response, memory } = *response;
                 let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
-                timeout(KAFKA_IDLE_MAX, write.write_all_buf(&mut parts))
+                let written = async {
+                    write.write_all_buf(&mut parts).await?;
+                    write.flush().await
+                };
+                timeout(KAFKA_IDLE_MAX, written)
                     .await
                     .map_err(|_| ConnectionError::ResponseTimeout(KAFKA_IDLE_MAX))??;
                 drop(memory);

@@ -77,17 +77,19 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::StaleGeneration | Reason::StaleAssignment | Reason::NotAssigned => {
             Code::IllegalGeneration
         }
-        Reason::Denied | Reason::SecretWrong | Reason::RoleUnknown => match error {
-            BrokerError::Denied {
-                kind: ResourceKind::Topic,
-                ..
-            } => Code::TopicAuthorizationFailed,
-            BrokerError::Denied {
-                kind: ResourceKind::Group,
-                ..
-            } => Code::GroupAuthorizationFailed,
-            _ => Code::ClusterAuthorizationFailed,
-        },
+        Reason::Denied | Reason::SecretWrong | Reason::RoleUnknown | Reason::TlsRequired => {
+            match error {
+                BrokerError::Denied {
+                    kind: ResourceKind::Topic,
+                    ..
+                } => Code::TopicAuthorizationFailed,
+                BrokerError::Denied {
+                    kind: ResourceKind::Group,
+                    ..
+                } => Code::GroupAuthorizationFailed,
+                _ => Code::ClusterAuthorizationFailed,
+            }
+        }
         Reason::OffsetMismatch
         | Reason::TierNotConfigured
         | Reason::ClusterNotFormed

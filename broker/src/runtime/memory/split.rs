@@ -17,6 +17,8 @@ pub const PARTITION_BYTES: u64 = 8 * KIB;
 
 /// Memory of one idle connection: HTTP/2 state, its task, and socket buffers charged to the cgroup.
 pub const CONNECTION_BYTES: u64 = 32 * KIB;
+/// Further memory of an idle connection with TLS: keys and record buffers, measured at 8 KiB.
+const TLS_CONNECTION_BYTES: u64 = 12 * KIB;
 
 /// Memory of one upload: two parts in flight and one being filled.
 pub const UPLOAD_BYTES: u64 = 16 * MIB;
@@ -82,6 +84,8 @@ pub struct MemoryNeeds {
     pub partitions_max: u64,
     /// Maximum number of concurrent client connections.
     pub connections_max: u64,
+    /// Whether connections may use TLS.
+    pub has_tls: bool,
     /// The largest batch that new topics accept by default.
     pub message_bytes_max: u64,
     /// Maximum size of a fetch response.
@@ -100,7 +104,7 @@ pub struct MemorySplit {
     pub baseline_bytes: u64,
     /// Partition state: the partition limit times [`PARTITION_BYTES`].
     pub partitions_bytes: u64,
-    /// Idle connections: the connection limit times [`CONNECTION_BYTES`].
+    /// Idle connections: the connection limit times [`CONNECTION_BYTES`], and more with TLS.
     pub connections_bytes: u64,
     /// The tier cache, plus [`UPLOAD_BYTES`] for each concurrent upload.
     pub tier_bytes: u64,
@@ -163,7 +167,8 @@ impl MemorySplit {
         needs: &MemoryNeeds,
     ) -> Result<MemorySplit, MemoryLimitTooSmall> {
         let partitions_bytes = needs.partitions_max * PARTITION_BYTES;
-        let connections_bytes = needs.connections_max * CONNECTION_BYTES;
+        let connections_bytes = needs.connections_max
+            * (CONNECTION_BYTES + u64::from(needs.has_tls) * TLS_CONNECTION_BYTES);
         let produce_bytes_min = IN_FLIGHT_BYTES_MIN.max(4 * needs.message_bytes_max);
         let fetch_bytes_min = IN_FLIGHT_BYTES_MIN.max(2 * needs.fetch_bytes_max);
         let in_flight_bytes = produce_bytes_min + fetch_bytes_min;

@@ -145,6 +145,7 @@ fn this_machine_has_a_limit() {
 }
 
 const DEFAULTS: MemoryNeeds = MemoryNeeds {
+    has_tls: false,
     partitions_max: 10_000,
     connections_max: 2_000,
     message_bytes_max: MIB,

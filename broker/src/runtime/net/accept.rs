@@ -8,11 +8,14 @@ use std::time::Duration;
 
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
-use tokio::net::TcpListener;
-use tokio::sync::Semaphore;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Sleep, sleep};
+use tokio_util::sync::PollSemaphore;
 
-use super::connection::{CloseHandle, Connection, ConnectionSlot};
+use super::admission::Admission;
+use super::connection::{Connection, ConnectionSlot};
+use super::transport::TlsOffer;
 
 /// Backoff after a failed accept. The missing resource, usually file descriptors, is unlikely to be
 /// back immediately.
@@ -49,15 +52,65 @@ impl ConnectionLimit {
 pub(crate) struct Incoming {
     listener: TcpListener,
     limit: ConnectionLimit,
+    tls: Option<TlsOffer>,
+    admission: Admission,
     backoff: Option<Pin<Box<Sleep>>>,
+    /// A connection that waits for the slot of an evicted one.
+    waiting: Option<(TcpStream, PollSemaphore)>,
 }
 
 impl Incoming {
-    pub(crate) fn new(listener: TcpListener, limit: ConnectionLimit) -> Incoming {
+    pub(crate) fn new(
+        listener: TcpListener,
+        limit: ConnectionLimit,
+        tls: Option<TlsOffer>,
+        admission: Admission,
+    ) -> Incoming {
         Incoming {
             listener,
             limit,
+            tls,
+            admission,
             backoff: None,
+            waiting: None,
+        }
+    }
+
+    fn poll_accept(&mut self, context: &mut Context<'_>) -> Poll<TcpStream> {
+        loop {
+            if let Some(backoff) = &mut self.backoff {
+                ready!(backoff.as_mut().poll(context));
+                self.backoff = None;
+            }
+            match ready!(self.listener.poll_accept(context)) {
+                Ok((stream, _)) => return Poll::Ready(stream),
+                Err(error) if is_client_error(&error) => {}
+                Err(error) => {
+                    tracing::error!(%error, "cannot accept connections; retrying in a second");
+                    self.backoff = Some(Box::pin(sleep(ACCEPT_BACKOFF)));
+                }
+            }
+        }
+    }
+
+    fn poll_slot(&mut self, context: &mut Context<'_>) -> Poll<(TcpStream, OwnedSemaphorePermit)> {
+        loop {
+            if let Some((_, permits)) = &mut self.waiting {
+                let permit = ready!(permits.poll_acquire(context));
+                if let Some(((stream, _), permit)) = self.waiting.take().zip(permit) {
+                    return Poll::Ready((stream, permit));
+                }
+            }
+            let stream = ready!(self.poll_accept(context));
+            if let Ok(permit) = self.limit.permits.clone().try_acquire_owned() {
+                return Poll::Ready((stream, permit));
+            }
+            match &self.admission {
+                Admission::Authentication(_, open) if open.evict() => {
+                    self.waiting = Some((stream, PollSemaphore::new(self.limit.permits.clone())));
+                }
+                _ => _ = self.limit.rejected_connections.inc(),
+            }
         }
     }
 }
@@ -67,29 +120,12 @@ impl futures::Stream for Incoming {
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         loop {
-            if let Some(backoff) = &mut self.backoff {
-                ready!(backoff.as_mut().poll(context));
-                self.backoff = None;
+            let (stream, permit) = ready!(self.poll_slot(context));
+            let slot = ConnectionSlot::new(&self.limit.open_connections, permit);
+            if let Ok(connection) = Connection::new(stream, slot, self.tls.clone(), &self.admission)
+            {
+                return Poll::Ready(Some(Ok(connection)));
             }
-            let stream = match ready!(self.listener.poll_accept(context)) {
-                Ok((stream, _)) => stream,
-                Err(error) if is_client_error(&error) => continue,
-                Err(error) => {
-                    tracing::error!(%error, "cannot accept connections; retrying in a second");
-                    self.backoff = Some(Box::pin(sleep(ACCEPT_BACKOFF)));
-                    continue;
-                }
-            };
-            let Ok(permit) = self.limit.permits.clone().try_acquire_owned() else {
-                self.limit.rejected_connections.inc();
-                continue;
-            };
-            drop(stream.set_nodelay(true));
-            return Poll::Ready(Some(Ok(Connection {
-                stream,
-                close_handle: CloseHandle::default(),
-                _slot: ConnectionSlot::new(&self.limit.open_connections, permit),
-            })));
         }
     }
 }
@@ -108,9 +144,62 @@ mod tests {
     use std::net::{Shutdown, TcpStream};
     use std::os::fd::OwnedFd;
 
-    use futures::StreamExt as _;
+    use futures::{FutureExt as _, StreamExt as _};
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
     use super::*;
+    use crate::runtime::net::OpenConnections;
+
+    async fn listen(connections_max: usize, admission: Admission) -> Incoming {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let limit = ConnectionLimit::new(connections_max, Gauge::default(), Counter::default());
+        Incoming::new(listener, limit, None, admission)
+    }
+
+    async fn connect(incoming: &mut Incoming) -> (tokio::net::TcpStream, Connection) {
+        let client = tokio::net::TcpStream::connect(incoming.listener.local_addr().unwrap());
+        let client = client.await.unwrap();
+        (client, incoming.next().await.unwrap().unwrap())
+    }
+
+    async fn read_error(mut connection: Connection) -> io::ErrorKind {
+        let read = connection.read_to_end(&mut Vec::new()).await;
+        read.unwrap_err().kind()
+    }
+
+    #[tokio::test]
+    async fn a_connection_is_closed_unless_it_is_admitted_in_time() {
+        let timeout = Duration::from_millis(50);
+        let by_secret = Admission::Authentication(timeout, OpenConnections::default());
+        for (admission, bytes) in [(Admission::Http2Preface(timeout), 23), (by_secret, 100)] {
+            let mut incoming = listen(2, admission).await;
+            let (mut client, mut admitted) = connect(&mut incoming).await;
+            client.write_all(&[0; 24]).await.unwrap();
+            if let Admission::Authentication(..) = incoming.admission {
+                admitted.status.admit();
+            }
+            admitted.read_exact(&mut [0; 24]).await.unwrap();
+            let (mut slow_client, slow) = connect(&mut incoming).await;
+            slow_client.write_all(&vec![0; bytes]).await.unwrap();
+            assert_eq!(read_error(slow).await, io::ErrorKind::TimedOut);
+            assert!(admitted.read_u8().now_or_never().is_none());
+        }
+    }
+
+    #[tokio::test]
+    async fn at_the_limit_the_oldest_unauthenticated_connection_is_evicted() {
+        let admission = Admission::Authentication(Duration::MAX, OpenConnections::default());
+        let mut incoming = listen(3, admission).await;
+        let (_first, admitted) = connect(&mut incoming).await;
+        admitted.status.admit();
+        let (_second, oldest) = connect(&mut incoming).await;
+        let (_third, newer) = connect(&mut incoming).await;
+        let (error, (_fourth, newest)) = tokio::join!(read_error(oldest), connect(&mut incoming));
+        assert_eq!(error, io::ErrorKind::ConnectionAborted);
+        for connection in [admitted, newer, newest] {
+            assert!(!connection.close_handle.is_closed());
+        }
+    }
 
     #[tokio::test]
     async fn a_listener_backs_off_after_a_failed_accept() {
@@ -123,6 +212,8 @@ mod tests {
         let mut incoming = Incoming::new(
             listener,
             ConnectionLimit::new(1, Gauge::default(), Counter::default()),
+            None,
+            Admission::Immediate,
         );
         let first = futures::future::poll_fn(|context| {
             let polled = incoming.poll_next_unpin(context);

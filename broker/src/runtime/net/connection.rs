@@ -5,14 +5,21 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
+use futures::FutureExt as _;
 use futures::task::AtomicWaker;
+use headwater_tls::Stream;
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::{Sleep, sleep};
+
+use super::admission::{Admission, ConnectionStatus};
+use super::transport::{TlsOffer, Transport};
+
+const HTTP2_PREFACE_BYTES: usize = 24;
 
 /// A handle that closes a connection.
 #[derive(Clone, Default)]
@@ -31,6 +38,10 @@ impl CloseHandle {
         self.0.waker.wake();
     }
 
+    pub(super) fn is_closed(&self) -> bool {
+        self.0.is_closed.load(Ordering::Acquire)
+    }
+
     /// Waits until the connection must close.
     pub(crate) async fn wait(&self) {
         std::future::poll_fn(|context| self.poll_closed(context)).await;
@@ -39,7 +50,7 @@ impl CloseHandle {
     /// Ready once the connection must close; until then, registers the task's waker.
     fn poll_closed(&self, context: &Context<'_>) -> Poll<()> {
         self.0.waker.register(context.waker());
-        if self.0.is_closed.load(Ordering::Acquire) {
+        if self.is_closed() {
             Poll::Ready(())
         } else {
             Poll::Pending
@@ -49,9 +60,17 @@ impl CloseHandle {
 
 /// A client connection, counted for as long as it is open.
 pub(crate) struct Connection {
-    pub(super) stream: TcpStream,
+    transport: Transport,
+    pub(crate) peer_address: SocketAddr,
+    /// The address that the client connected to.
+    pub(crate) local_address: SocketAddr,
     pub(crate) close_handle: CloseHandle,
-    pub(super) _slot: ConnectionSlot,
+    pub(crate) status: Arc<ConnectionStatus>,
+    /// `None` once the connection is admitted.
+    admission_deadline: Option<Pin<Box<Sleep>>>,
+    /// The bytes that remain to be read, if that is the condition for admission.
+    preface_bytes: Option<usize>,
+    _slot: ConnectionSlot,
 }
 
 /// Holds one slot of the connection limit.
@@ -77,32 +96,75 @@ impl Drop for ConnectionSlot {
 }
 
 impl Connection {
-    /// Returns the client's address.
-    pub(crate) fn peer_address(&self) -> Option<SocketAddr> {
-        self.stream.peer_addr().ok()
+    /// Fails if the client has already disconnected.
+    pub(super) fn new(
+        tcp: TcpStream,
+        slot: ConnectionSlot,
+        tls: Option<TlsOffer>,
+        admission: &Admission,
+    ) -> io::Result<Connection> {
+        tcp.set_nodelay(true)?;
+        let (peer_address, local_address) = (tcp.peer_addr()?, tcp.local_addr()?);
+        let (close_handle, status) = (CloseHandle::default(), Arc::<ConnectionStatus>::default());
+        let (timeout, preface_bytes) = match admission {
+            Admission::Immediate => (None, None),
+            Admission::Http2Preface(timeout) => (Some(*timeout), Some(HTTP2_PREFACE_BYTES)),
+            Admission::Authentication(timeout, open) => {
+                open.add(close_handle.clone(), status.clone());
+                (Some(*timeout), None)
+            }
+        };
+        Ok(Connection {
+            transport: Transport::new(tcp, tls),
+            peer_address,
+            local_address,
+            close_handle,
+            status,
+            admission_deadline: timeout.map(|it| Box::pin(sleep(it))),
+            preface_bytes,
+            _slot: slot,
+        })
     }
 
-    /// Returns the local address that the client connected to.
-    pub(crate) fn local_address(&self) -> io::Result<SocketAddr> {
-        self.stream.local_addr()
-    }
-
-    /// Splits the stream, for a protocol that watches the close handle itself.
-    pub(crate) fn split(&mut self) -> (ReadHalf<'_>, WriteHalf<'_>) {
-        self.stream.split()
-    }
-
-    /// Turns a pending operation into an error once the connection was closed through its handle.
-    fn unless_closed<T>(
-        &self,
-        context: &Context<'_>,
-        polled: Poll<io::Result<T>>,
+    /// Polls an operation. Instead of waiting, it fails if the connection was closed through its
+    /// handle, or was not admitted in time.
+    fn poll_io<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        operation: impl FnOnce(Pin<&mut dyn Stream>, &mut Context<'_>) -> Poll<io::Result<T>>,
     ) -> Poll<io::Result<T>> {
-        if polled.is_ready() {
-            return polled;
+        if let Poll::Ready(stream) = self.transport.poll_stream(context)?
+            && let Poll::Ready(result) = operation(Pin::new(stream), context)
+        {
+            return Poll::Ready(result);
+        }
+        self.admission_deadline
+            .take_if(|_| self.status.is_admitted());
+        if let Some(deadline) = &mut self.admission_deadline
+            && deadline.poll_unpin(context).is_ready()
+        {
+            return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
         }
         let aborted = |()| Err(io::ErrorKind::ConnectionAborted.into());
         self.close_handle.poll_closed(context).map(aborted)
+    }
+
+    fn on_read(&mut self, bytes: usize) {
+        if matches!(self.transport, Transport::Encrypted(_)) {
+            self.status.set_encrypted();
+        }
+        if let Some(remaining) = self.preface_bytes {
+            self.preface_bytes = Some(remaining.saturating_sub(bytes)).filter(|it| *it > 0);
+            if self.preface_bytes.is_none() {
+                self.status.admit();
+            }
+        }
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.close_handle.close();
     }
 }
 
@@ -112,8 +174,10 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
-        self.unless_closed(context, polled)
+        let filled = buffer.filled().len();
+        ready!(self.poll_io(context, |stream, context| stream.poll_read(context, buffer)))?;
+        self.on_read(buffer.filled().len() - filled);
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -123,8 +187,7 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let polled = Pin::new(&mut self.stream).poll_write(context, bytes);
-        self.unless_closed(context, polled)
+        self.poll_io(context, |stream, context| stream.poll_write(context, bytes))
     }
 
     fn poll_write_vectored(
@@ -132,19 +195,20 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let polled = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
-        self.unless_closed(context, polled)
+        self.poll_io(context, |stream, context| {
+            stream.poll_write_vectored(context, slices)
+        })
     }
 
     fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
+        true
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(context)
+        self.poll_io(context, |stream, context| stream.poll_flush(context))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(context)
+        self.poll_io(context, |stream, context| stream.poll_shutdown(context))
     }
 }

@@ -1,12 +1,15 @@
 //! `headwater doctor`: checks each step needed to store a record from this machine, from DNS lookup
 //! to produce and fetch.
 
+mod tls;
+
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use headwater_client::types::{Finding, Severity, TopicConfig};
-use headwater_client::{Client, Error, Position, ProducerConfig, ProducerRecord};
+use headwater_client::{Client, ClientConfig, Error, Position, ProducerConfig, ProducerRecord};
 use serde::Serialize;
+use tokio::net::TcpStream;
 
 use crate::commands::operation::format_brokers;
 use crate::failure::{Failure, Outcome};
@@ -130,15 +133,19 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
         }
     };
 
+    let config = session.target_config(&target, &endpoint);
     let started = Instant::now();
-    let resolved = resolve(session, &endpoint).await;
+    let resolved = resolve(&config).await;
     let addresses = report.record_step("dns", started, resolved)?;
 
     let started = Instant::now();
-    report.record_step("tcp", started, dial(&addresses, session.timeout).await)?;
+    let server = report.record_step("tcp", started, dial(&addresses, session.timeout).await)?;
+    if config.uses_tls() {
+        tls::check(&config, server, report).await?;
+    }
 
     let started = Instant::now();
-    let cluster = check_metadata(session, &endpoint).await;
+    let cluster = check_metadata(config).await;
     let client = report.record_step("metadata", started, cluster)?;
 
     let started = Instant::now();
@@ -177,9 +184,8 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
     report.record_step("clean up", started, deleted)
 }
 
-async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>, String)> {
-    let host = session
-        .client_config(endpoint)
+async fn resolve(config: &ClientConfig) -> Outcome<(Vec<SocketAddr>, String)> {
+    let host = config
         .address()
         .map_err(|error| Failure::from_client("find the broker", &error))?;
     let fix = if host.contains(".svc") {
@@ -206,12 +212,12 @@ async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>,
     Ok((addresses, list))
 }
 
-async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<((), String)> {
+async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<(SocketAddr, String)> {
     let mut errors = Vec::new();
     for address in addresses {
-        let dialled = tokio::time::timeout(timeout, tokio::net::TcpStream::connect(address)).await;
+        let dialled = tokio::time::timeout(timeout, TcpStream::connect(address)).await;
         match dialled {
-            Ok(Ok(_)) => return Ok(((), format!("{address} accepts connections"))),
+            Ok(Ok(_)) => return Ok((*address, format!("{address} accepts connections"))),
             Ok(Err(error)) => errors.push(format!("{address}: {error}")),
             Err(_) => errors.push(format!("{address}: no response within {timeout:?}")),
         }
@@ -222,12 +228,10 @@ async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<((), Strin
     ))
 }
 
-async fn check_metadata(session: &Session, endpoint: &str) -> Outcome<(Client, String)> {
+async fn check_metadata(config: ClientConfig) -> Outcome<(Client, String)> {
     let fix = "the server is not a Headwater broker: check the port (clients use 7650)";
     let failed = |error: Error| Failure::from_client("ask the cluster", &error).fix(fix);
-    let client = Client::connect(session.client_config(endpoint))
-        .await
-        .map_err(failed)?;
+    let client = Client::connect(config).await.map_err(failed)?;
     let cluster = client.admin().cluster().await.map_err(failed)?;
     let detail = format!(
         "cluster {}, broker {}, version {}",

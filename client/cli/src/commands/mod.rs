@@ -25,6 +25,7 @@ mod recover;
 #[cfg(feature = "embedded")]
 pub(crate) mod restore;
 pub(crate) mod tier;
+pub(crate) mod tls;
 pub(crate) mod topic;
 
 #[cfg(not(feature = "kubernetes"))]

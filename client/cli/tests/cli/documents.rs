@@ -50,6 +50,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/grpc.md", "grpcurl ", "needs grpcurl; e2e/tests/grpcurl.rs runs it"),
     ("docs/guides/spring-boot.md", "", "needs a JDK; e2e/tests/spring_boot runs the example"),
     ("docs/operations/cluster.md#On three machines", "", "needs three hosts; e2e/tests/cluster uses loopback"),
+    ("docs/operations/security.md", "headwater tls ", "e2e/tests/cluster/tls.rs runs it"),
     ("docs/operations/quorum-recovery.md", "", "needs a lost quorum; e2e/tests/cluster/recovery.rs recovers one"),
     ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/installation.rs installs into a directory"),
     ("docs/operations/tiering.md#Disaster recovery", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),

@@ -28,7 +28,11 @@ use crate::names::TopicName;
 impl Image {
     /// Suggests topic names, closest first: the same name in other namespaces, and similar names in
     /// the same namespace. Compares a bounded number of topics.
-    pub fn nearest_topics(&self, name: &TopicName) -> Vec<String> {
+    pub fn nearest_topics(
+        &self,
+        name: &TopicName,
+        is_visible: impl Fn(&TopicName) -> bool,
+    ) -> Vec<String> {
         // Allow at most a third of the letters to differ, or every name would match.
         let distance_max = (name.name().len() / 3).clamp(1, 4);
         let after = self
@@ -49,8 +53,10 @@ impl Image {
                 }
                 let namespace_distance = usize::from(other.namespace() != name.namespace());
                 let distance = strsim::osa_distance(other.name(), name.name());
-                (distance <= distance_max && distance * namespace_distance == 0)
-                    .then_some((distance + namespace_distance, other))
+                (distance <= distance_max
+                    && distance * namespace_distance == 0
+                    && is_visible(other))
+                .then_some((distance + namespace_distance, other))
             })
             .collect();
         matches.sort();

@@ -217,7 +217,8 @@ impl Node {
         let secret = dir.path().join("secret");
         std::fs::write(&secret, "7".repeat(64)).unwrap();
         let peers = Arc::new(Peers::new(
-            Arc::new(Secret::read(&secret).unwrap()),
+            Arc::new(Secret::read(&secret, None).unwrap()),
+            None,
             2 << 20,
         ));
         let image = Arc::new(ArcSwap::from_pointee(image.clone()));

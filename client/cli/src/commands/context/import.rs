@@ -48,6 +48,7 @@ pub(super) async fn resolve(args: Args, session: &Session) -> Outcome<(Context, 
     let cluster = resource.name_any();
     let kubeconfig = kubeconfig_to_store(args.kube.kubeconfig, std::env::var_os("KUBECONFIG"));
     let context = Context {
+        ca_file: None,
         name: args.name.unwrap_or_else(|| cluster.clone()),
         location: Location::Kubernetes(KubernetesCluster {
             cluster,

@@ -3,6 +3,9 @@
 #[cfg(feature = "kubernetes")]
 mod import;
 
+use std::path::{Path, PathBuf};
+
+use headwater_tls::Connector;
 use serde::Serialize;
 
 use crate::contexts::{Contexts, Target};
@@ -53,13 +56,17 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 return Err(Failure::usage("a context needs an address")
                     .fix(format!("headwater context add {name} --endpoint HOST:PORT")));
             };
-            session.client_config(endpoint).address().map_err(|error| {
+            let mut config = session.client_config(endpoint);
+            let ca_file = session.target()?.ca_file;
+            config.ca_file = ca_file.as_deref().map(check_ca_file).transpose()?;
+            config.address().map_err(|error| {
                 Failure::from_client(&format!("add context {name}"), &error).exit(Exit::Usage)
             })?;
             let context = Context {
                 name: name.clone(),
                 location: Location::Endpoint(endpoint.to_owned()),
                 namespace: session.namespace_flag().map(str::to_owned),
+                ca_file: config.ca_file,
             };
             contexts.put(context, !no_use);
             contexts.save(&path)?;
@@ -74,6 +81,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 name,
                 location,
                 namespace,
+                ..
             } = &context;
             let suffix = if activate { ", now in use" } else { "" };
             let namespace = namespace.as_deref().unwrap_or_default();
@@ -105,6 +113,13 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::Show(args) => return print(args.output, &TargetView::from(session.target()?)),
     }
     Ok(())
+}
+
+/// Returns a path that works from every directory.
+fn check_ca_file(path: &Path) -> Outcome<PathBuf> {
+    let failed = |why: String| Failure::usage("the CA file is unusable").why(why);
+    Connector::new(Some(path)).map_err(|error| failed(error.to_string()))?;
+    std::path::absolute(path).map_err(|error| failed(error.to_string()))
 }
 
 impl Printable for Contexts {
@@ -140,6 +155,8 @@ struct TargetView {
     endpoint: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     kubernetes: Option<KubernetesCluster>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ca_file: Option<PathBuf>,
     origin: String,
     namespace: Option<String>,
 }
@@ -153,6 +170,7 @@ impl From<Target> for TargetView {
         TargetView {
             endpoint,
             kubernetes,
+            ca_file: target.ca_file,
             origin: target.origin,
             namespace: target.namespace,
         }
@@ -194,6 +212,11 @@ impl Printable for TargetView {
             }
         };
         let namespace = self.namespace.clone();
+        rows.extend(
+            self.ca_file
+                .iter()
+                .map(|it| ("CA file", it.display().to_string())),
+        );
         rows.push(("from", self.origin.clone()));
         rows.push((
             "namespace",

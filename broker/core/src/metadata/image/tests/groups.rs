@@ -64,7 +64,7 @@ fn the_groups_topic_is_found_only_by_id() {
     let all = ["default/orders", "headwater/__headwater_groups"];
     assert_eq!(names(image.all_topics().collect()), all);
     assert_eq!(image.topic(&topic.name), None);
-    assert!(image.nearest_topics(&topic.name).is_empty());
+    assert!(image.nearest_topics(&topic.name, |_| true).is_empty());
 
     let another = create_groups_topic(ID + 1);
     assert_eq!(image.apply(&another), Ok(Applied::NoChange));

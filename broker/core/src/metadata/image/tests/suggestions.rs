@@ -9,7 +9,7 @@ fn an_unknown_name_yields_similar_names() {
     for (number, topic) in (1..).zip(["orders", "order", "shop/orders", "payments", "zebra"]) {
         create_topic(&mut image, topic, number, 1);
     }
-    let nearest = |topic: &str| image.nearest_topics(&name(topic));
+    let nearest = |topic: &str| image.nearest_topics(&name(topic), |_| true);
     assert_eq!(nearest("ordres"), ["default/orders", "default/order"]);
     assert_eq!(nearest("web/orders"), ["default/orders", "shop/orders"]);
     assert_eq!(nearest("paymnts"), ["default/payments"]);
@@ -31,7 +31,10 @@ fn only_a_bounded_number_of_neighbouring_names_are_compared() {
     for number in 1..NEAREST_NAMES_COMPARED_MAX / 2 {
         add_topics(&mut image, ["b", "y"], &format!("t{number}"));
     }
-    assert_eq!(image.nearest_topics(&unknown), ["a/orders", "z/orders"]);
+    assert_eq!(
+        image.nearest_topics(&unknown, |_| true),
+        ["a/orders", "z/orders"]
+    );
     add_topics(&mut image, ["b", "y"], "last");
-    assert!(image.nearest_topics(&unknown).is_empty());
+    assert!(image.nearest_topics(&unknown, |_| true).is_empty());
 }

@@ -1,0 +1,84 @@
+//! A connection's byte stream. Its first byte decides between TLS and plain text, and the handshake
+//! runs in the task that reads or writes, so that it cannot delay the listener.
+
+use std::io;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use headwater_tls::Stream;
+use prometheus_client::metrics::counter::Counter;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_rustls::TlsAcceptor;
+
+use crate::runtime::limits::ADMISSION_TIMEOUT;
+
+/// The content type of a TLS handshake record. No HTTP request and no Kafka request of an allowed
+/// size starts with it.
+const HANDSHAKE_BYTE: u8 = 0x16;
+
+/// TLS as a listener offers it, beside plain text.
+#[derive(Clone)]
+pub(crate) struct TlsOffer {
+    pub(crate) acceptor: TlsAcceptor,
+    /// Time after which a silent client counts as a plain-text client that waits for the server.
+    pub(crate) silence_max: Option<Duration>,
+    pub(crate) failed_handshakes: Counter,
+}
+
+pub(super) enum Transport {
+    Negotiating(BoxFuture<'static, io::Result<Transport>>),
+    Plain(TcpStream),
+    Encrypted(Box<dyn Stream>),
+    Failed,
+}
+
+impl Transport {
+    pub(super) fn new(tcp: TcpStream, offer: Option<TlsOffer>) -> Transport {
+        match offer {
+            Some(offer) => Transport::Negotiating(negotiate(tcp, offer).boxed()),
+            None => Transport::Plain(tcp),
+        }
+    }
+
+    /// Completes the negotiation, and returns the stream.
+    pub(super) fn poll_stream(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Poll<io::Result<&mut dyn Stream>> {
+        if let Transport::Negotiating(negotiation) = self {
+            let negotiated = ready!(negotiation.poll_unpin(context));
+            *self = Transport::Failed;
+            *self = negotiated?;
+        }
+        Poll::Ready(match self {
+            Transport::Plain(stream) => Ok(stream),
+            Transport::Encrypted(stream) => Ok(stream.as_mut()),
+            Transport::Negotiating(_) | Transport::Failed => {
+                Err(io::ErrorKind::NotConnected.into())
+            }
+        })
+    }
+}
+
+async fn negotiate(tcp: TcpStream, offer: TlsOffer) -> io::Result<Transport> {
+    let mut first = [0];
+    let peek = tcp.peek(&mut first);
+    match offer.silence_max {
+        Some(limit) => timeout(limit, peek).await.unwrap_or(Ok(0))?,
+        None => peek.await?,
+    };
+    if first != [HANDSHAKE_BYTE] {
+        return Ok(Transport::Plain(tcp));
+    }
+    let client = tcp.peer_addr()?;
+    let handshake = timeout(ADMISSION_TIMEOUT, offer.acceptor.accept(tcp)).await;
+    let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));
+    let stream = handshake.inspect_err(|error| {
+        offer.failed_handshakes.inc();
+        tracing::debug!(%client, %error, "a TLS handshake failed");
+    })?;
+    Ok(Transport::Encrypted(Box::new(stream)))
+}

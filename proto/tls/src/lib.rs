@@ -1,0 +1,25 @@
+//! TLS for brokers and clients: PEM files, certificate checks, and errors that name a remedy.
+
+#[cfg(feature = "server")]
+mod certificate;
+mod connector;
+mod error;
+#[cfg(feature = "server")]
+mod generate;
+mod pem;
+#[cfg(test)]
+mod tests;
+
+#[cfg(feature = "server")]
+pub use certificate::{ServerCertificate, acceptor};
+pub use connector::{Connector, Stream};
+pub use error::TlsError;
+#[cfg(feature = "server")]
+pub use generate::{Authority, CertificateAndKey};
+
+/// The ALPN id of HTTP/2, which gRPC clients insist on.
+pub const ALPN_HTTP2: &[u8] = b"h2";
+
+fn provider() -> std::sync::Arc<rustls::crypto::CryptoProvider> {
+    rustls::crypto::ring::default_provider().into()
+}

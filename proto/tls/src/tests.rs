@@ -1,0 +1,185 @@
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use tempfile::TempDir;
+use tokio::io::AsyncWriteExt as _;
+use tokio::net::{TcpListener, TcpStream};
+
+use super::*;
+
+const DAY: Duration = Duration::from_secs(86_400);
+
+struct Files {
+    dir: TempDir,
+    ca: CertificateAndKey,
+    server: CertificateAndKey,
+}
+
+impl Files {
+    /// A CA, and a certificate that is valid for a day from `issued`.
+    fn issued_at(issued: SystemTime) -> Files {
+        let (authority, ca) = Authority::generate(SystemTime::now() - 100 * DAY).unwrap();
+        let hosts = ["*.example.com", "127.0.0.1", "::1"].map(str::to_owned);
+        Files {
+            dir: tempfile::tempdir().unwrap(),
+            server: authority.issue(&hosts, issued, DAY).unwrap(),
+            ca,
+        }
+    }
+
+    fn new() -> Files {
+        Files::issued_at(SystemTime::now())
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) -> PathBuf {
+        let path = self.dir.path().join(name);
+        std::fs::write(&path, content).unwrap();
+        path
+    }
+
+    fn read(
+        &self,
+        certificate: impl AsRef<[u8]>,
+        key: impl AsRef<[u8]>,
+    ) -> Result<ServerCertificate, TlsError> {
+        ServerCertificate::read(&self.write("crt", certificate), &self.write("key", key))
+    }
+
+    fn certificate(&self) -> ServerCertificate {
+        let read = self.read(&self.server.certificate, &self.server.key);
+        read.unwrap()
+    }
+
+    fn connector(&self) -> Connector {
+        Connector::new(Some(&self.write("ca", &self.ca.certificate))).unwrap()
+    }
+}
+
+fn assert_fails<T>(result: Result<T, TlsError>, part: &str) {
+    let error = result.err().expect(part).to_string();
+    assert!(error.contains(part), "{error}");
+}
+
+/// Connects to a local server, as if it had `address`. Without a certificate, it sends plain text.
+async fn handshake(
+    connector: &Connector,
+    certificate: Option<ServerCertificate>,
+    address: &str,
+) -> Result<(), TlsError> {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let client = TcpStream::connect(listener.local_addr().unwrap()).await;
+    let (mut server, _) = listener.accept().await.unwrap();
+    let serve = async {
+        match certificate {
+            Some(it) => {
+                let acceptor = acceptor(move || it.clone(), &[ALPN_HTTP2]);
+                drop(acceptor.accept(&mut server).await);
+            }
+            None => server
+                .write_all(&[0, 0, 0, 4, 0, 0, 0, 0, 0])
+                .await
+                .unwrap(),
+        }
+    };
+    let (connected, ()) = tokio::join!(connector.connect(address, client.unwrap()), serve);
+    connected.map(drop)
+}
+
+#[tokio::test]
+async fn a_generated_certificate_is_valid_for_its_hosts_only() {
+    let files = Files::new();
+    let (connector, certificate) = (files.connector(), files.certificate());
+    for address in ["a.example.com:1", "127.0.0.1:1", "[::1]:1"] {
+        let result = handshake(&connector, Some(certificate.clone()), address).await;
+        assert_eq!(result, Ok(()), "{address}");
+        assert_eq!(connector.verify(&certificate, address), Ok(()));
+    }
+    for address in ["example.com:1", "a.b.example.com:1", "127.0.0.2:1"] {
+        let result = handshake(&connector, Some(certificate.clone()), address).await;
+        assert!(matches!(result, Err(TlsError::HostName(_))), "{result:?}");
+        assert_fails(connector.verify(&certificate, address), "*.example.com");
+    }
+}
+
+#[tokio::test]
+async fn a_failed_handshake_names_its_cause() {
+    let (address, now) = ("127.0.0.1:1", SystemTime::now());
+    let (own, other) = (Files::new(), Files::new());
+    let result = handshake(&own.connector(), Some(other.certificate()), address).await;
+    assert_fails(result, "not signed by a trusted CA");
+    let result = handshake(&own.connector(), None, address).await;
+    assert_fails(result, "does not speak TLS");
+    for (issued, part) in [(now - 2 * DAY, "has expired"), (now + DAY, "not valid yet")] {
+        let files = Files::issued_at(issued);
+        let result = handshake(&files.connector(), Some(files.certificate()), address).await;
+        assert_fails(result, part);
+    }
+}
+
+#[test]
+fn every_certificate_of_a_bundle_is_trusted_however_it_was_saved() {
+    let (first, second) = (Files::new(), Files::new());
+    let edits: [fn(&str) -> String; 4] = [
+        |text| format!("\u{feff}{text}"),
+        |text| text.replace('\n', "\r\n"),
+        |text| format!("subject=CN = a\n  {}", text.replace('\n', " \n  ")),
+        |text| format!("\n{}\n", text.trim_end()),
+    ];
+    for edit in edits {
+        let bundle = edit(&first.ca.certificate) + &edit(&second.ca.certificate);
+        let connector = Connector::new(Some(&first.write("ca", bundle))).unwrap();
+        for files in [&first, &second] {
+            let combined = edit(&files.server.key) + &edit(&files.server.certificate);
+            let certificate = files.read(&combined, &combined).unwrap();
+            assert_eq!(connector.verify(&certificate, "127.0.0.1:1"), Ok(()));
+        }
+    }
+}
+
+#[test]
+fn an_unusable_file_is_named_with_its_problem() {
+    let files = Files::new();
+    let (certificate, key) = (&files.server.certificate, &files.server.key);
+    let utf16 = format!("\u{feff}{certificate}");
+    let utf16: Vec<u8> = utf16.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let der = files.certificate().key.cert[0].clone();
+    assert_fails(files.read("", key), "crt: is empty");
+    assert_fails(files.read(utf16, key), "crt: is UTF-16");
+    assert_fails(files.read(der, key), "crt: is DER");
+    assert_fails(files.read(key, certificate), "crt: has no BEGIN CERT");
+    assert_fails(files.read(&certificate[..200], key), "crt: has a truncated");
+    assert_fails(files.read(certificate, &key[..99]), "key: has no intact");
+    assert_fails(
+        files.read(certificate, &files.ca.key),
+        "key: is not the key",
+    );
+    let encrypted = key.replace("PRIVATE", "ENCRYPTED PRIVATE");
+    assert_fails(files.read(certificate, encrypted), "key: is encrypted");
+    let ca = files.read(&files.ca.certificate, &files.ca.key);
+    assert_fails(ca, "crt: starts with a CA certificate");
+    let missing = files.dir.path().join("missing");
+    assert_fails(Connector::new(Some(&missing)), "missing: No such file");
+}
+
+#[test]
+fn a_stored_authority_issues_certificates_within_its_lifetime() {
+    let files = Files::new();
+    let (now, hosts) = (SystemTime::now(), ["localhost".to_owned()]);
+    let read = |certificate: &str, key: &str| {
+        Authority::read(&files.write("a", certificate), &files.write("b", key))
+    };
+    let authority = read(&files.ca.certificate, &files.ca.key).unwrap();
+    let renewed = authority.issue(&hosts, now, DAY).unwrap();
+    let renewed = files.read(renewed.certificate, renewed.key).unwrap();
+    assert_eq!(files.connector().verify(&renewed, "localhost:1"), Ok(()));
+    assert!(!renewed.has_same_chain(&files.certificate()));
+    for lifetime in [3_600 * DAY, 99_999_999 * DAY, Duration::MAX] {
+        assert_fails(authority.issue(&hosts, now, lifetime), "outlive its CA");
+    }
+    assert_fails(authority.issue(&hosts, now, Duration::ZERO), "at least");
+    let with_port = ["localhost:7650".to_owned()];
+    assert_fails(authority.issue(&with_port, now, DAY), "leave out");
+    let server = &files.server;
+    assert_fails(read(&files.ca.certificate, &server.key), "is not the key");
+    assert_fails(read(&server.certificate, &server.key), "a CA certificate");
+}
