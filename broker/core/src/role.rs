@@ -82,6 +82,7 @@ impl Role {
         let unclean = partition.tier.map(|head| UncleanElection {
             loss_epoch: partition.loss_epoch,
             tier_epoch: head.leader_epoch,
+            record_epoch: head.record_epoch,
         });
         Role::Lead {
             epoch,

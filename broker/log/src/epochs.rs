@@ -15,7 +15,7 @@ pub struct Epochs {
 }
 
 impl Epochs {
-    pub(crate) fn last(&self) -> Option<LeaderEpoch> {
+    pub fn last(&self) -> Option<LeaderEpoch> {
         self.entries.last().map(|&(epoch, _)| epoch)
     }
 

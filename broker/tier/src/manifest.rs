@@ -173,6 +173,7 @@ impl Manifest {
             leader_epoch: self.leader_epoch,
             start: self.start,
             end: self.end,
+            record_epoch: self.epochs.last().filter(|_| self.start < self.end),
         }
     }
 

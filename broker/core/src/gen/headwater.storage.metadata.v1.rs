@@ -63,6 +63,9 @@ pub struct TierHead {
     /// Exclusive end offset.
     #[prost(uint64, tag = "4")]
     pub end: u64,
+    /// The leader epoch of the last record. Absent if the tier is empty, or if the head was committed below feature level 9.
+    #[prost(uint32, optional, tag = "5")]
+    pub record_epoch: ::core::option::Option<u32>,
 }
 /// The end of a replica's log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

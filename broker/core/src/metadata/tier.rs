@@ -19,6 +19,9 @@ pub struct TierHead {
     pub start: Offset,
     /// Offset after the last one in the tier. `start <= end`.
     pub end: Offset,
+    /// The leader epoch of the last record. `None` if the tier is empty, or if the head was committed
+    /// below feature level 9.
+    pub record_epoch: Option<LeaderEpoch>,
 }
 
 /// See [`super::Command::CommitTierHeads`].

@@ -83,6 +83,7 @@ impl From<&TierHead> for pb::TierHead {
             leader_epoch: head.leader_epoch.0,
             start: head.start.get(),
             end: head.end.get(),
+            record_epoch: head.record_epoch.map(|it| it.0),
         }
     }
 }
@@ -95,6 +96,7 @@ impl pb::TierHead {
             leader_epoch: LeaderEpoch(self.leader_epoch),
             start: Offset::new(self.start),
             end: Offset::new(self.end),
+            record_epoch: self.record_epoch.map(LeaderEpoch),
         }
     }
 }

@@ -329,6 +329,7 @@ mod tests {
                 leader_epoch: LeaderEpoch(0),
                 start: Offset::ZERO,
                 end: Offset::new(5),
+                record_epoch: None,
             },
         };
         let commit = CommitTierHeads {

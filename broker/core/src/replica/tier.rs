@@ -48,6 +48,8 @@ pub struct UncleanElection {
     pub loss_epoch: LeaderEpoch,
     /// The leader epoch of the tier's head.
     pub tier_epoch: LeaderEpoch,
+    /// The leader epoch of the tier's last record, if the head has it.
+    pub record_epoch: Option<LeaderEpoch>,
 }
 
 impl LocalLog {
@@ -107,16 +109,23 @@ impl LocalLog {
         self.log.end() < self.tier_range.end || self.conflicts_with_tier
     }
 
-    /// Checks, after an unclean election, whether this log's uncommitted tail conflicts with the
-    /// tier.
+    /// Checks, after an unclean election, whether this log conflicts with the tier.
     ///
     /// A former leader that this replica never fetched from may have committed and uploaded
     /// different records at the same offsets. The tier's records are committed, so they take
-    /// precedence over the local ones.
+    /// precedence over the local ones. Even those below the commit mark may differ, if an earlier
+    /// loss has discarded them.
     pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
+        let tier_end = self.tier_range.end;
+        let holds_last_record = |epoch| {
+            let end = self.log.epoch_end(epoch);
+            end.is_some_and(|(found, end)| found == epoch && tier_end <= end)
+        };
+        let differs = self.log.local_start() < tier_end
+            && !election.record_epoch.is_none_or(holds_last_record);
         let committed = self.committed.before_loss(election.loss_epoch);
         self.conflicts_with_tier = self.log.last_epoch() < Some(election.tier_epoch)
-            && committed.is_some_and(|committed| committed < self.tier_range.end);
+            && committed.is_some_and(|committed| committed < tier_end || differs);
     }
 
     /// Resets the log to the end of the tier. Blocking.

@@ -57,6 +57,7 @@ fn head(number: u64, start: u64, end: u64) -> Head {
         leader_epoch: LeaderEpoch(1),
         start: at(start),
         end: at(end),
+        record_epoch: None,
     }
 }
 

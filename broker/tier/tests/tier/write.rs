@@ -68,6 +68,7 @@ fn taken_manifest_number_is_skipped_and_the_parent_is_kept() {
     let manifest = block_on(fixture.tier.manifest(KEY, 3)).unwrap();
     assert_eq!(manifest.parent, Some(1));
     assert_eq!(manifest.head(), second);
+    assert_eq!(second.record_epoch, Some(second.leader_epoch));
 }
 
 #[test]

@@ -310,6 +310,7 @@ impl Executor {
             leader_epoch,
             start: Offset::ZERO,
             end,
+            record_epoch: None,
         };
         let (broker, heads) = (
             BrokerId(id),

@@ -154,11 +154,12 @@ fn read_head(
     };
     let manifest = Manifest::decode(read(keys::manifest(cluster, key, head.number)));
     let manifest = manifest.unwrap_or_else(|error| panic!("the manifest of {head:?} {error}"));
-    assert_eq!(
-        (manifest.key, manifest.head()),
-        (key, head),
-        "the head's manifest"
-    );
+    let mut expected = manifest.head();
+    // Heads lack it below feature level 9.
+    expected
+        .record_epoch
+        .take_if(|_| head.record_epoch.is_none());
+    assert_eq!((manifest.key, expected), (key, head), "the head's manifest");
     let mut entries = Vec::new();
     for page in &manifest.pages {
         let page = decode_page(read(page.object_key(key)), page);

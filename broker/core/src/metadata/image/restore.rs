@@ -112,6 +112,7 @@ impl Image {
     /// it starts, or if the head's epoch is too high.
     #[must_use]
     pub fn set_tier_head(&mut self, key: PartitionKey, head: TierHead) -> bool {
+        let head = self.storable_head(head);
         let Some(partition) = self.partition_mut(key) else {
             return false;
         };

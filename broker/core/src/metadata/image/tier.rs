@@ -9,6 +9,7 @@ use super::Image;
 use crate::ids::{BrokerId, ClusterId, TopicId};
 use crate::limits::TIER_HEADS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
+use crate::metadata::command::OUTCOMES_LEVEL;
 use crate::metadata::rejected::Rejected;
 use crate::metadata::tier::{
     CommitTierHeads, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
@@ -80,9 +81,17 @@ impl Image {
     }
 
     fn store_tier_head(&mut self, key: PartitionKey, head: TierHead) {
+        let head = self.storable_head(head);
         self.partition_mut(key)
             .expect("the head was validated")
             .tier = Some(head);
+    }
+
+    /// Leaves out what older brokers would drop, so that the images stay equal.
+    pub(super) fn storable_head(&self, mut head: TierHead) -> TierHead {
+        head.record_epoch
+            .take_if(|_| self.feature_level < OUTCOMES_LEVEL);
+        head
     }
 
     pub(super) fn confirm_tier_deleted(&mut self, id: TopicId) -> Applied {

@@ -276,6 +276,7 @@ fn heads_that_are_all_rejected_are_not_recorded() {
             leader_epoch: LeaderEpoch(0),
             start: Offset::ZERO,
             end: Offset::ZERO,
+            record_epoch: None,
         },
     };
     let commit = |heads| {

@@ -57,6 +57,7 @@ fn tier_head() -> TierHead {
         leader_epoch: LeaderEpoch(22),
         start: Offset::new(23),
         end: Offset::new(24),
+        record_epoch: None,
     }
 }
 

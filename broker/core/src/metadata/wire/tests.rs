@@ -94,6 +94,7 @@ fn head_commit() -> impl Strategy<Value = TierHeadCommit> {
         leader_epoch: LeaderEpoch(leader_epoch),
         start: Offset::new(start),
         end: Offset::new(end),
+        record_epoch: leader_epoch.checked_sub(1).map(LeaderEpoch),
     });
     let parent = proptest::option::of(1..6_u64);
     (0..5_u128, 0..3_u32, parent, head).prop_map(|(topic, index, parent, head)| TierHeadCommit {
@@ -440,6 +441,7 @@ fn the_persisted_bytes_of_a_command_are_frozen() {
                 leader_epoch: LeaderEpoch(6),
                 start: Offset::new(7),
                 end: Offset::new(8),
+                record_epoch: None,
             },
         }],
     }));
@@ -492,6 +494,7 @@ fn an_image_of_level_2_round_trips() {
         leader_epoch: LeaderEpoch(leader_epoch),
         start: Offset::new(1),
         end: Offset::new(9),
+        record_epoch: None,
     };
     let topic = image.topic_by_id(topic_id(3)).unwrap();
     assert_eq!(topic.config.tiering, Some(true));

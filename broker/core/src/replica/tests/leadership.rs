@@ -40,6 +40,7 @@ fn elect_after_loss(replica: &mut Harness) {
         unclean: Some(UncleanElection {
             loss_epoch: LeaderEpoch(5),
             tier_epoch: LeaderEpoch(2),
+            record_epoch: None,
         }),
     };
     replica.step([tier_head(0, 3), lead]);

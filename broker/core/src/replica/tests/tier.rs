@@ -393,6 +393,7 @@ fn a_leader_that_lost_tiered_records_continues_after_them() {
 fn after_unclean_election(
     committed: u64,
     tier_epoch: u32,
+    record_epoch: Option<u32>,
     follows_first: bool,
 ) -> (Offset, Offset) {
     let Harness { disk, replica, .. } = replica_with_segments(tiered_config(), 4);
@@ -415,6 +416,7 @@ fn after_unclean_election(
         unclean: Some(crate::replica::UncleanElection {
             loss_epoch,
             tier_epoch,
+            record_epoch: record_epoch.map(LeaderEpoch),
         }),
         epoch: LeaderEpoch(6),
         partition_epoch: 1,
@@ -431,12 +433,22 @@ fn after_unclean_election(
 #[test]
 fn an_unclean_leader_discards_only_a_tail_that_a_later_leader_may_have_replaced_in_the_tier() {
     for follows_first in [false, true] {
-        let replaced = after_unclean_election(1, 2, follows_first);
+        let replaced = after_unclean_election(1, 2, None, follows_first);
         assert_eq!(replaced, (segment_start(2), segment_start(2)));
         for (committed, tier_epoch) in [(2, 2), (1, 1)] {
-            let (_, end) = after_unclean_election(committed, tier_epoch, follows_first);
+            let (_, end) = after_unclean_election(committed, tier_epoch, None, follows_first);
             assert!(end >= segment_start(4), "{committed} {tier_epoch}");
         }
+    }
+}
+
+#[test]
+fn an_unclean_leader_discards_committed_records_that_an_earlier_loss_has_replaced_in_the_tier() {
+    for follows_first in [false, true] {
+        let replaced = after_unclean_election(4, 3, Some(2), follows_first);
+        assert_eq!(replaced, (segment_start(2), segment_start(2)));
+        let (_, end) = after_unclean_election(4, 3, Some(1), follows_first);
+        assert!(end >= segment_start(4));
     }
 }
 

@@ -52,6 +52,7 @@ fn head(leader_epoch: u32, start: u64, end: u64) -> TierHead {
         leader_epoch: LeaderEpoch(leader_epoch),
         start: Offset::new(start),
         end: Offset::new(end),
+        record_epoch: None,
     }
 }
 

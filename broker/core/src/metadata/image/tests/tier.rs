@@ -23,6 +23,7 @@ fn head(number: u64, start: u64, end: u64) -> TierHead {
         leader_epoch: LeaderEpoch(0),
         start: Offset::new(start),
         end: Offset::new(end),
+        record_epoch: None,
     }
 }
 
@@ -435,4 +436,18 @@ fn no_command_is_encoded_that_a_broker_cannot_read() {
     let upgraded = registration(1, &[1, 2]);
     image.apply(&Command::RegisterBroker(upgraded)).unwrap();
     EncodedCommand::encode(&raise, &image).unwrap();
+}
+
+#[test]
+fn a_head_keeps_the_epoch_of_its_last_record_from_level_9() {
+    for (level, expected) in [(8, None), (9, Some(LeaderEpoch(0)))] {
+        let mut image = tiered_image();
+        image.feature_level = level;
+        let mut next = head(5, 10, 30);
+        next.record_epoch = Some(LeaderEpoch(0));
+        image
+            .apply(&commit(vec![head_commit(Some(4), 0, next)]))
+            .unwrap();
+        assert_eq!(tier_head(&image, 0).unwrap().record_epoch, expected);
+    }
 }

@@ -178,7 +178,7 @@ fn an_unknown_rejection_keeps_its_message() {
 }
 
 /// Four images, between which every entity is added, changed and removed.
-fn history() -> [Image; 4] {
+fn history() -> [Image; 5] {
     let first = Image::decode(&image().encode()).unwrap();
     let mut last = first.clone();
     last.remove_topic(topic_id(1));
@@ -197,13 +197,17 @@ fn history() -> [Image; 4] {
     let groups = Arc::make_mut(damaged.groups_topic.as_mut().unwrap());
     groups.partitions[0].damaged = vec![BrokerId(3)];
     let damaged = Image::decode(&damaged.encode()).unwrap();
-    [Image::empty_at(9), first, last, damaged]
+    let mut tiered = damaged.clone();
+    let partition = &mut Arc::make_mut(tiered.groups_topic.as_mut().unwrap()).partitions[0];
+    partition.tier.as_mut().unwrap().record_epoch = Some(headwater_record::LeaderEpoch(20));
+    let tiered = Image::decode(&tiered.encode()).unwrap();
+    [Image::empty_at(9), first, last, damaged, tiered]
 }
 
 #[test]
 fn deltas_keep_their_bytes() {
     let images = history();
-    let deltas = [0, 1, 2].map(|at| pb::Delta::between(&images[at], &images[at + 1]));
+    let deltas = [0, 1, 2, 3].map(|at| pb::Delta::between(&images[at], &images[at + 1]));
     let decode = |bytes: &[u8]| pb::Delta::decode(bytes).unwrap();
     check("metadata.Delta", &deltas, pb::Delta::encode_to_vec, decode);
     for (at, delta) in deltas.into_iter().enumerate() {
