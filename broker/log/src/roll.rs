@@ -75,7 +75,8 @@ impl Log {
     pub(crate) fn write_producer_snapshot(&self) {
         let disk = &*self.env.disk;
         let path = files::offset_path(self.key, self.end, PRODUCERS);
-        let possible_starts = self.segments[0].base_offset()..=self.first_retained_base();
+        let oldest = self.segments.first().unwrap_or_else(|| self.active());
+        let possible_starts = oldest.base_offset()..=self.first_retained_base();
         let is_surplus = |at, newer_count| {
             newer_count >= PRODUCER_SNAPSHOTS_MAX && !possible_starts.contains(&at)
         };
