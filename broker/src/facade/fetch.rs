@@ -67,6 +67,15 @@ impl PartitionRead {
         }
     }
 
+    /// Fails the read if its records were read in another leader epoch than the reader knows. The
+    /// epoch can change while a fetch waits, and the reader must then validate its position.
+    fn check_epoch(&mut self) {
+        let requested = self.entry.as_ref().and_then(|(it, _)| it.leader_epoch);
+        if let Some(Err(error)) = self.fetched.bounds.map(|it| it.check_epoch(requested)) {
+            self.fetched.result = Err(error);
+        }
+    }
+
     fn watch(&self, waiter: &Arc<Waiter>, index: usize) {
         if let Some((entry, _)) = &self.entry {
             entry.partition.handle.publisher.watch(waiter, index);
@@ -157,6 +166,7 @@ impl Broker {
             };
             self.read_cold(&mut reads, &mut traffic, bytes_max, &mut memory)
                 .await;
+            reads.iter_mut().for_each(PartitionRead::check_epoch);
             let failed = reads.iter().any(|read| read.fetched.result.is_err());
             let is_expired = Instant::now() >= deadline || *draining.borrow();
             let mut progress = FetchProgress::new(bytes_min, bytes_max);

@@ -104,6 +104,54 @@ async fn a_long_poll_ends_with_the_first_record_and_not_before() {
     assert_eq!(response.partitions[1].records.len(), 1);
 }
 
+/// librdkafka mistakes records of a later epoch for a truncation, and then skips records.
+#[tokio::test]
+async fn a_long_poll_fails_when_its_leader_epoch_ends() {
+    let mut harness = Harness::start().await;
+    harness.create("t", 1).await;
+    let entry = v1::FetchPartition {
+        topic: "t".to_owned(),
+        position: Some(earliest()),
+        leader_epoch: Some(
+            harness
+                .fetch("t", 0, earliest())
+                .await
+                .unwrap()
+                .leader_epoch,
+        ),
+        ..v1::FetchPartition::default()
+    };
+    let request = v1::FetchRequest {
+        partitions: vec![entry],
+        max_wait_ms: 20_000,
+        min_bytes: 1,
+        ..v1::FetchRequest::default()
+    };
+    let mut consumer = harness.consumer.clone();
+    let polled = tokio::spawn(async move { consumer.fetch(request).await });
+    // A fetch that starts after the election fails too, so a slow machine cannot fail the test.
+    tokio::time::sleep(Duration::from_millis(200)).await;
+    let election = v1::ElectLeaderRequest {
+        topic: "t".to_owned(),
+        broker_id: super::cluster::broker_id(&harness).0 as i32,
+        accept_loss: true,
+        ..v1::ElectLeaderRequest::default()
+    };
+    let mut cluster =
+        v1::cluster_service_client::ClusterServiceClient::new(harness.channel.clone());
+    cluster.elect_leader(election).await.unwrap();
+    harness.produce("t", 0, &["a"]).await;
+    let fetched = polled
+        .await
+        .unwrap()
+        .unwrap()
+        .into_inner()
+        .partitions
+        .remove(0);
+    assert_eq!(fetched.records, []);
+    assert_eq!(fetched.error.unwrap().reason, "FENCED_LEADER_EPOCH");
+}
+
 #[tokio::test]
 async fn a_long_poll_without_records_ends_before_the_callers_deadline() {
     let mut harness = Harness::start().await;

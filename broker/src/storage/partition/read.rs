@@ -66,6 +66,17 @@ impl Bounds {
             leader_epoch: published.serving_epoch.unwrap_or_default(),
         }
     }
+
+    /// Returns an error if the reader knows another leader epoch.
+    pub fn check_epoch(&self, requested: Option<LeaderEpoch>) -> Result<(), BrokerError> {
+        let actual = self.leader_epoch;
+        match requested {
+            Some(requested) if requested != actual => {
+                Err(BrokerError::WrongEpoch { requested, actual })
+            }
+            _ => Ok(()),
+        }
+    }
 }
 
 impl PartitionRef {
@@ -110,13 +121,7 @@ impl PartitionRef {
 
     /// Returns an error if the reader's leader epoch is not the current one.
     pub fn check_epoch(&self, requested: Option<LeaderEpoch>) -> Result<(), BrokerError> {
-        let actual = self.bounds()?.leader_epoch;
-        match requested {
-            Some(requested) if requested != actual => {
-                Err(BrokerError::WrongEpoch { requested, actual })
-            }
-            _ => Ok(()),
-        }
+        self.bounds()?.check_epoch(requested)
     }
 
     /// Returns the largest epoch at or below `requested` and its end offset, for a reader that

@@ -57,28 +57,13 @@ def _report_delivery(record_id: str, error: KafkaError | None, message: Message)
 def _consume(addresses: str, topics: list[str]) -> None:
     consumer = Consumer(CONSUMER | {"bootstrap.servers": addresses, "group.id": "unused"})
     metadata = consumer.list_topics(timeout=60).topics
-    positions = {(topic, each): 0 for topic in topics for each in metadata[topic].partitions}
-    while True:
-        consumer.assign([TopicPartition(*key, offset) for key, offset in positions.items()])
-        _read_until_truncation(consumer, positions)
-
-
-def _read_until_truncation(consumer: Consumer, positions: dict[tuple[str, int], int]) -> None:
-    """Returns when librdkafka reports a truncated log.
-
-    That can be wrong: it compares an epoch's end with a position that may have advanced into the
-    next epoch since its request. The checker finds real truncations in the history.
-    """
+    partitions = [(topic, each) for topic in topics for each in metadata[topic].partitions]
+    consumer.assign([TopicPartition(*partition, 0) for partition in partitions])
     while True:
         for message in consumer.consume(1000, 0.3):
             if not (error := message.error()):
-                key = (str(message.topic()), message.partition() or 0)
                 value = (message.value() or b"").decode(errors="replace")
-                _emit(f"read {key[0]} {key[1]} {message.offset()} {value}")
-                positions[key] = (message.offset() or 0) + 1
-            elif "log truncation detected at" in error.str():
-                _emit("error LOG_TRUNCATION")
-                return
+                _emit(f"read {message.topic()} {message.partition()} {message.offset()} {value}")
             elif error.code() in (KafkaError._AUTO_OFFSET_RESET, KafkaError._LOG_TRUNCATION):
                 raise KafkaException(error)
             else:
