@@ -14,7 +14,7 @@ use crate::pb::quorum::raft_message::Body as Kind;
 pub struct Message {
     /// The sender's term, or the term it is campaigning for.
     pub(super) term: u64,
-    /// Send time, by the sender's clock.
+    /// Send time, by the sender's clock, from a random origin.
     pub(super) sent_ms: u64,
     /// [`Message::sent_ms`] of the last message that the sender got from the receiver, or 0 if
     /// none.

@@ -161,6 +161,9 @@ pub struct Quorum {
     /// The current randomized election timeout.
     election_timeout_ms: u64,
     peer_timestamps: BTreeMap<BrokerId, PeerTimestamps>,
+    /// Added to the send times in messages. The clock restarts with the process, so an echo of an
+    /// earlier process could otherwise pass for a recent one.
+    send_time_offset_ms: u64,
     /// The leader's echo in the latest append that brought this broker up to the leader's commit
     /// index. An echo is the local send time of one of this broker's own messages, so the broker
     /// knew the commit index at or after this time.
@@ -236,6 +239,7 @@ impl Quorum {
             election_timer_start_ms: 0,
             election_timeout_ms: 0,
             peer_timestamps: BTreeMap::new(),
+            send_time_offset_ms: 0,
             commit_known_ms: None,
             caught_up_ms: None,
             divergence: None,
@@ -308,6 +312,7 @@ impl Quorum {
         inputs: impl IntoIterator<Item = Input>,
     ) -> Result<Vec<Output>, MetadataError> {
         if self.election_timeout_ms == 0 {
+            self.send_time_offset_ms = context.random / 2;
             self.reset_election_timer(context);
         }
         for input in inputs {
@@ -336,7 +341,7 @@ impl Quorum {
         &mut self,
         context: &Context,
         from: BrokerId,
-        message: Message,
+        mut message: Message,
     ) -> Result<(), MetadataError> {
         // Ignore messages from retired brokers, because brokers dropped by a quorum recovery could
         // elect a leader among themselves. Append responses are still accepted: they are all that a
@@ -346,6 +351,7 @@ impl Quorum {
         if self.image.is_retired(from) && !self.log.voters().contains(from) && !is_acknowledgement {
             return Ok(());
         }
+        message.echo_ms = message.echo_ms.saturating_sub(self.send_time_offset_ms);
         self.peer_timestamps
             .entry(from)
             .or_default()
@@ -410,7 +416,7 @@ impl Quorum {
         let contact = self.peer_timestamps.entry(to).or_default();
         let message = Message {
             term,
-            sent_ms: context.now_ms,
+            sent_ms: context.now_ms.saturating_add(self.send_time_offset_ms),
             echo_ms: match self.rejoin {
                 Some(_) => 0,
                 None => contact.echo_for(&body),

@@ -78,6 +78,7 @@ impl Quorum {
             election_timeout_ms: _,
             peer_timestamps: _,
             // Used only for sessions and leases.
+            send_time_offset_ms: _,
             last_known_leader: _,
             commit_known_ms: _,
             caught_up_ms: _,

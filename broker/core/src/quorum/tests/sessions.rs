@@ -23,6 +23,22 @@ fn an_echo_from_a_later_term_or_ahead_of_the_clock_confirms_nothing() {
 }
 
 #[test]
+fn an_echo_of_an_earlier_process_confirms_nothing() {
+    let mut script = Script::stable_at(3, OUTCOMES_LEVEL);
+    script.run(&[1, 2, 3], 2 * QUORUM_HEARTBEAT_MS);
+    assert!(script.status(2).confirmed_ms.is_some());
+    let mut delivered = script.delivered.iter().rev();
+    let heartbeat = delivered
+        .find(|it| (it.from, it.to) == (1, 2))
+        .unwrap()
+        .clone();
+    script.restart(2);
+    script.random = u64::MAX / 3;
+    script.receive(heartbeat);
+    assert_eq!(script.status(2).confirmed_ms, None);
+}
+
+#[test]
 fn an_expired_lease_is_not_renewed_while_an_uncommitted_entry_fences_the_broker() {
     for level in [OUTCOMES_LEVEL - 1, OUTCOMES_LEVEL] {
         for (fenced, is_renewed) in [(3, true), (4, false)] {
