@@ -32,9 +32,11 @@ impl Log {
 
     /// Returns the offset from which another replica starts copying this log: the base offset of
     /// the segment that contains the local start. The local start itself may be in the middle of a
-    /// batch, and batches are copied whole.
+    /// batch, and batches are copied whole. If a read has found damage among the deleted records of
+    /// that segment, copying starts after the damage.
     pub fn copy_start(&self) -> Offset {
         self.first_retained_base()
+            .max(self.shared.deleted_damage_end())
     }
 
     /// Returns the log start that survives a crash. Records below it never reappear.

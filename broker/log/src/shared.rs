@@ -6,7 +6,7 @@ use crate::start::StartOffsets;
 use crate::{Disk, LogError};
 use headwater_record::Offset;
 use std::ops::Range;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// State shared between a log, its jobs and its views.
@@ -22,6 +22,8 @@ pub(crate) struct Shared {
     /// Serializes writes of the `start` file, so that `durable_starts` is never held during I/O.
     start_file_lock: Mutex<()>,
     damaged: Mutex<Vec<Range<Offset>>>,
+    /// The end of the last known damage among deleted records.
+    deleted_damage_end: AtomicU64,
 }
 
 impl Shared {
@@ -99,6 +101,16 @@ impl Shared {
             damaged.push(range);
             damaged.sort_by_key(|range| range.start);
         }
+    }
+
+    /// Records damage that ends at or below the local start.
+    pub(crate) fn add_deleted_damage(&self, end: Offset) {
+        self.deleted_damage_end
+            .fetch_max(end.get(), Ordering::AcqRel);
+    }
+
+    pub(crate) fn deleted_damage_end(&self) -> Offset {
+        Offset::new(self.deleted_damage_end.load(Ordering::Acquire))
     }
 
     /// Clips the damaged ranges to `local_start..end`.

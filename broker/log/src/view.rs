@@ -159,6 +159,7 @@ impl LogView {
             .find(|segment| view.local_start < segment.end_offset())
             .or(view.segments.last())
             .map_or(view.local_start, |segment| segment.base_offset())
+            .max(view.shared.deleted_damage_end().min(view.end))
     }
 
     /// Returns an upper bound on the append time of the records below `end`, in milliseconds since
@@ -362,6 +363,9 @@ impl Snapshot {
     /// left out, because those records are deleted or in the tier.
     fn report_damage(&self, range: Range<Offset>) -> LogError {
         let local_start = self.local_start.max(self.shared.durable_starts().local);
+        if range.end <= local_start && !self.is_stale() {
+            self.shared.add_deleted_damage(range.end);
+        }
         let range = range.start.max(local_start)..range.end;
         if range.start < range.end && !self.is_stale() {
             self.shared.add_damage(range.clone());

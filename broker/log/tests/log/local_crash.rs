@@ -189,6 +189,21 @@ fn leftovers_of_dropped_segments_are_not_damage() {
 }
 
 #[test]
+fn copying_starts_after_damage_among_deleted_records() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture);
+    let base = segment_bases(&log)[2];
+    log.advance_start(base.plus(5)).unwrap().run().unwrap();
+    fixture.disk.corrupt(&file(base, "log"), 70, 2);
+    let view = log.view();
+    assert_eq!(view.copy_start(), base);
+    assert!(view.read_copy(base, 1 << 20).is_err());
+    assert_eq!([view.copy_start(), log.copy_start()], [base.plus(3); 2]);
+    assert!(view.read_copy(base.plus(3), 1 << 20).is_ok());
+    assert_eq!(log.damaged(), []);
+}
+
+#[test]
 fn only_corruption_above_the_local_start_is_damage() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
