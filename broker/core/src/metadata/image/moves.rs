@@ -30,7 +30,7 @@ impl Image {
                 continue;
             };
             if item.replicas.is_empty() {
-                partition.cancel_move();
+                partition.cancel_move(level);
             } else {
                 partition.set_move_target(item.replicas.clone(), level);
             }
@@ -284,8 +284,9 @@ impl Partition {
 
     /// Cancels a reassignment by replacing its target with a subset of the current replicas, of the
     /// same size as the old target. Replicas that have all committed records are preferred, and
-    /// among equals the original replicas.
-    pub(super) fn cancel_move(&mut self) {
+    /// among equals the original replicas. A move that raises the replication factor keeps as many
+    /// of its new replicas as that needs, or the partition could stay below its minimum ISR.
+    pub(super) fn cancel_move(&mut self, feature_level: u32) {
         let target_count = self.moving_to.len();
         if target_count == 0 {
             return;
@@ -294,8 +295,13 @@ impl Partition {
         let mut kept = self.replicas.clone();
         kept.sort_by_key(|id| !is_complete(id));
         kept.truncate(target_count);
+        let missing_count = target_count - kept.len();
+        let added: Vec<BrokerId> = self.new_replicas().take(missing_count).collect();
         self.moving_to.clone_from(&self.replicas);
         self.moving_to.retain(|id| kept.contains(id));
+        if feature_level >= OUTCOMES_LEVEL {
+            self.moving_to.extend(added);
+        }
     }
 }
 

@@ -23,7 +23,7 @@ impl Image {
         let partition = self.partition(item.partition);
         let (topic, partition) = topic.zip(partition).ok_or(Rejected::TopicNotFound { id })?;
         let target = if item.replicas.is_empty() {
-            partition.replicas_after_cancellation()
+            partition.replicas_after_cancellation(self.feature_level)
         } else {
             item.replicas.clone()
         };
@@ -130,12 +130,12 @@ impl Partition {
         (!adding.is_empty() || !removing.is_empty()).then_some(Reassignment { adding, removing })
     }
 
-    fn replicas_after_cancellation(&self) -> Vec<BrokerId> {
+    fn replicas_after_cancellation(&self, feature_level: u32) -> Vec<BrokerId> {
         if !self.moving_from.is_empty() {
             return self.moving_from.clone();
         }
         let mut cancelled = self.clone();
-        cancelled.cancel_move();
+        cancelled.cancel_move(feature_level);
         cancelled.final_replicas().to_vec()
     }
 }

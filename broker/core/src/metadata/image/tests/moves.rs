@@ -136,6 +136,18 @@ fn a_move_can_be_cancelled_or_redirected() {
 }
 
 #[test]
+fn cancelling_a_queued_move_keeps_the_raised_replication_factor() {
+    let mut partition = four_brokers().partition(FIRST_PARTITION).unwrap().clone();
+    (partition.replicas, partition.isr) = (vec![BrokerId(1)], vec![BrokerId(1)]);
+    for (level, expected) in [(OUTCOMES_LEVEL - 1, &[1][..]), (OUTCOMES_LEVEL, &[1, 2, 3])] {
+        partition.moving_to = [2, 3, 4].map(BrokerId).into();
+        partition.cancel_move(level);
+        let target: Vec<u32> = partition.moving_to.iter().map(|id| id.0).collect();
+        assert_eq!(target, expected);
+    }
+}
+
+#[test]
 fn concurrent_catch_ups_per_broker_are_limited() {
     let mut image = cluster(4);
     let partitions = 2 * REPLICAS_CATCHING_UP_MAX as u32;
