@@ -38,7 +38,10 @@ impl Reconciler {
             let Some(partition) = self.image.partition(key) else {
                 continue;
             };
-            if let LogMatch::LeaderMissingRecords { from, committed } = published.log_match {
+            // A leader that is behind the tier lacks nothing once it has reset its log.
+            if let LogMatch::LeaderMissingRecords { from, committed } = published.log_match
+                && partition.tier.is_none_or(|head| head.end < committed)
+            {
                 conflicts.push(Conflict {
                     key,
                     from,
