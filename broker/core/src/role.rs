@@ -33,6 +33,8 @@ pub enum Role {
         leader: Option<BrokerId>,
         /// See [`Input::Follow`].
         is_leaving: bool,
+        /// See [`Input::Follow`].
+        is_electable: bool,
     },
 }
 
@@ -47,6 +49,8 @@ impl Role {
                 loss_epoch: partition.loss_epoch,
                 leader,
                 is_leaving: !partition.replicas.contains(&broker_id),
+                is_electable: partition.isr.contains(&broker_id)
+                    || partition.eligible.contains(&broker_id),
             };
         }
         let peer = |broker| Peer {
@@ -97,6 +101,22 @@ impl Role {
         }
     }
 
+    /// Whether a replica with this role need not learn of `next`. Being electable matters only
+    /// when a leader becomes a follower.
+    pub fn is_equivalent(&self, next: &Role) -> bool {
+        let mut next = next.clone();
+        if let (
+            Role::Follow { is_electable, .. },
+            Role::Follow {
+                is_electable: next, ..
+            },
+        ) = (self, &mut next)
+        {
+            *next = *is_electable;
+        }
+        *self == next
+    }
+
     /// Returns the leader epoch.
     pub fn epoch(&self) -> LeaderEpoch {
         match self {
@@ -143,11 +163,13 @@ impl From<Role> for Input {
                 epoch,
                 loss_epoch,
                 is_leaving,
+                is_electable,
                 ..
             } => Input::Follow {
                 epoch,
                 loss_epoch,
                 is_leaving,
+                is_electable,
             },
         }
     }

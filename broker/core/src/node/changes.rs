@@ -171,8 +171,8 @@ impl Changes {
             (true, true) => {}
         }
         if (images.have_peers_changed || before != after)
-            && Role::from_metadata(images.before, before, images.own_id)
-                != Role::from_metadata(images.after, after, images.own_id)
+            && !Role::from_metadata(images.before, before, images.own_id)
+                .is_equivalent(&Role::from_metadata(images.after, after, images.own_id))
         {
             self.changed_roles.push(key);
         }

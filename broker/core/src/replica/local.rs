@@ -21,8 +21,10 @@ pub(super) struct LocalLog {
     pub(super) committed: CommitTracker,
     /// Whether another replica has confirmed, since this log was opened, that this log holds all
     /// committed records. That replica must be the leader, or a follower that has all committed
-    /// records itself.
+    /// records itself. Also set once this log cannot lead without such a confirmation.
     pub(super) is_verified: bool,
+    /// The last epoch that a later one has replaced, because it had no records.
+    pub(super) replaced_epoch: Option<LeaderEpoch>,
     /// The durable log start.
     pub(super) durable_log_start: Offset,
     /// Number of pending jobs for the epochs file.
@@ -53,6 +55,7 @@ impl LocalLog {
             high_watermark: log.local_start(),
             committed: CommitTracker::from_log(&log),
             is_verified: false,
+            replaced_epoch: None,
             durable_log_start: log.log_start(),
             pending_start: log.log_start(),
             log,
@@ -117,7 +120,12 @@ impl LocalLog {
     /// Requests a write of the epochs file, which must precede an epoch's first append.
     pub(super) fn start_epoch(&mut self, epoch: LeaderEpoch, outputs: &mut Vec<Output>) {
         self.pending_epoch_job_count += 1;
+        let previous = self.log.last_epoch();
         outputs.push(Output::StartEpoch(self.log.begin_epoch(epoch)));
+        let kept = previous.and_then(|it| self.log.epoch_end(it));
+        if kept.map(|(epoch, _)| epoch) != previous {
+            self.replaced_epoch = previous;
+        }
     }
 
     /// Handles a finished job for the epochs file. Returns whether waiting appends may resume,

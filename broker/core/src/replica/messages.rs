@@ -112,6 +112,8 @@ pub enum Input {
         /// This broker is no longer a replica of the partition. It keeps its log until the leader
         /// has confirmed that it has those records.
         is_leaving: bool,
+        /// This replica is in sync or eligible.
+        is_electable: bool,
     },
     /// A follower has sent a fetch to this leader.
     FetchReceived {

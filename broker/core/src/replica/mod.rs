@@ -68,6 +68,8 @@ struct PublishedState {
     leader_epoch: Option<LeaderEpoch>,
     log_match: LogMatch,
     is_verified: bool,
+    /// Followers that end with this epoch diverge. They must be told even if no append follows.
+    replaced_epoch: Option<LeaderEpoch>,
 }
 
 /// One partition on this broker. The module documentation lists the invariants.
@@ -179,9 +181,15 @@ impl Replica {
                     epoch,
                     loss_epoch,
                     is_leaving,
+                    is_electable,
                 },
-                _,
-            ) => self.become_follower((epoch, loss_epoch), is_leaving, outputs),
+                role,
+            ) => {
+                // A former leader that is not electable leads again only after its successor has
+                // checked its log. It must not resign again then, or the two would take turns.
+                local.is_verified |= matches!(role, Role::Leader(_)) && !is_electable;
+                self.become_follower((epoch, loss_epoch), is_leaving, outputs);
+            }
             (Input::Configure(config), _) => local.configure(config, outputs),
             (Input::Synced(end), _) => local.on_synced(context, end, outputs),
             (
@@ -454,6 +462,7 @@ impl PublishedState {
             leader_epoch: role.leader_epoch(local),
             log_match: role.log_match(),
             is_verified: local.is_verified,
+            replaced_epoch: local.replaced_epoch,
         }
     }
 }

@@ -113,19 +113,21 @@ impl LocalLog {
     ///
     /// A former leader that this replica never fetched from may have committed and uploaded
     /// different records at the same offsets. The tier's records are committed, so they take
-    /// precedence over the local ones. Even those below the commit mark may differ, if an earlier
-    /// loss has discarded them.
+    /// precedence over the local ones. The epoch of the tier's last record decides. The commit mark
+    /// is only a fallback: it may lag, and an earlier loss may have discarded records below it.
     pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
         let tier_end = self.tier_range.end;
         let holds_last_record = |epoch| {
             let end = self.log.epoch_end(epoch);
             end.is_some_and(|(found, end)| found == epoch && tier_end <= end)
         };
-        let differs = self.log.local_start() < tier_end
-            && !election.record_epoch.is_none_or(holds_last_record);
+        let may_differ = |committed| match election.record_epoch {
+            Some(epoch) => self.log.local_start() < tier_end && !holds_last_record(epoch),
+            None => committed < tier_end,
+        };
         let committed = self.committed.before_loss(election.loss_epoch);
-        self.conflicts_with_tier = self.log.last_epoch() < Some(election.tier_epoch)
-            && committed.is_some_and(|committed| committed < tier_end || differs);
+        self.conflicts_with_tier =
+            self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
     }
 
     /// Resets the log to the end of the tier. Blocking.

@@ -310,7 +310,7 @@ impl Executor {
             leader_epoch,
             start: Offset::ZERO,
             end,
-            record_epoch: None,
+            record_epoch: log.sealed_epoch,
         };
         let (broker, heads) = (
             BrokerId(id),

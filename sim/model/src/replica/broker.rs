@@ -222,7 +222,7 @@ impl Broker {
         if previous.tier != self.view.tier {
             self.step(self.tier_input().into_iter().collect());
         }
-        if previous.role != self.view.role {
+        if !previous.role.is_equivalent(&self.view.role) {
             self.fetch = None;
             let mut inputs = vec![self.view.role.clone().into()];
             let fetches = self.last_fetches.iter();

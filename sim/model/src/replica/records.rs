@@ -5,7 +5,7 @@ use std::ops::{Index, IndexMut};
 
 use bytes::Bytes;
 use headwater_log::LogView;
-use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record, batches};
+use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record, batches};
 
 /// The wall clock of every broker, and the timestamp of every record.
 pub(super) const WALL_MS: i64 = 1_700_000_000_000;
@@ -69,6 +69,12 @@ impl Records {
             *slot = slot.filter(|record| keep(Offset::new(offset), *record));
         }
     }
+}
+
+/// Returns the leader epoch of the record before `end`.
+pub(super) fn epoch_before(view: &LogView, end: Offset) -> Option<LeaderEpoch> {
+    let batch = read_batch(view, Offset::new(end.get().checked_sub(1)?))?;
+    Some(batch.header().leader_epoch)
 }
 
 /// Returns the batch at `offset`, or `None` at the log end.

@@ -13,7 +13,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::broker::Broker;
 use super::interned::{Interned, Interner};
 use super::metadata::{KEY, View};
-use super::records::Records;
+use super::records::{self, Records};
 
 /// Two brokers with equal snapshots are treated as the same state.
 #[derive(Debug)]
@@ -40,6 +40,8 @@ pub(super) struct LogSnapshot {
     pub(super) log_match: LogMatch,
     /// The leader epoch and the end of the segments that a leader may upload.
     pub(super) uploadable: Option<(LeaderEpoch, Offset)>,
+    /// The leader epoch of the last record of those segments.
+    pub(super) sealed_epoch: Option<LeaderEpoch>,
 }
 
 impl Snapshot {
@@ -86,6 +88,7 @@ impl LogSnapshot {
             end: LogEnd::of(log),
             log_match: replica.log_match(),
             uploadable: tier_view.leader_epoch.zip(sealed_end),
+            sealed_epoch: sealed_end.and_then(|end| records::epoch_before(&tier_view.view, end)),
         }
     }
 }

@@ -91,7 +91,7 @@ impl<H: ShardHost> Shard<H> {
         let Some(slot) = self.slots.get_mut(&key) else {
             return;
         };
-        if slot.role == role {
+        if slot.role.is_equivalent(&role) {
             return;
         }
         let before = std::mem::replace(&mut slot.role, role.clone());

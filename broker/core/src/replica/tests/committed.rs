@@ -7,6 +7,7 @@ const FOLLOW_AFTER_LOSS: Input = Input::Follow {
     epoch: LeaderEpoch(2),
     loss_epoch: LeaderEpoch(2),
     is_leaving: false,
+    is_electable: true,
 };
 
 /// A replica that has committed five records under epoch 1, after a restart.
@@ -112,6 +113,43 @@ fn an_unverified_leader_resigns_for_a_complete_follower_with_a_longer_log() {
 }
 
 #[test]
+fn a_leader_that_has_resigned_does_not_resign_again_after_it_has_rejoined_the_isr() {
+    for is_electable in [false, true] {
+        let mut replica = restarted_replica();
+        replica.lead(2, &[FOLLOWER]);
+        replica.run(Input::Follow {
+            epoch: LeaderEpoch(3),
+            loss_epoch: LeaderEpoch(0),
+            is_leaving: false,
+            is_electable,
+        });
+        replica.lead(4, &[FOLLOWER]);
+        assert_eq!(replica.replica.unverified_leader().is_some(), is_electable);
+    }
+}
+
+#[test]
+fn replacing_an_epoch_without_records_is_published() {
+    let mut disk = restarted_replica().disk;
+    for (epoch, is_published) in [(2, false), (3, true)] {
+        let mut replica = Harness::open(disk, config(Durability::Fsync));
+        replica.lead(epoch, &[]);
+        let request = replica.request(batch_of(1, None));
+        let mut outputs = replica.step([Input::Append(request)]);
+        assert_eq!(
+            outputs.iter().any(|it| matches!(it, Output::Publish)),
+            is_published
+        );
+        outputs.retain(|it| matches!(it, Output::StartEpoch(_)));
+        let Some(Output::StartEpoch(job)) = outputs.pop() else {
+            panic!("the epoch has not started");
+        };
+        job.run().unwrap();
+        disk = replica.disk;
+    }
+}
+
+#[test]
 fn an_empty_log_is_served_only_after_a_complete_follower_has_confirmed_it() {
     let mut leader = empty_replica();
     leader.lead(2, &[FOLLOWER]);
@@ -151,6 +189,7 @@ fn a_removed_replica_is_confirmed_only_by_a_leader_that_holds_its_records() {
         epoch: LeaderEpoch(epoch),
         loss_epoch: LeaderEpoch(0),
         is_leaving: true,
+        is_electable: true,
     };
     let (mut empty, mut complete, mut removed) =
         (empty_replica(), restarted_replica(), restarted_replica());

@@ -30,6 +30,7 @@ fn follow(is_leaving: bool) -> Input {
         epoch: LeaderEpoch(1),
         loss_epoch: LeaderEpoch(0),
         is_leaving,
+        is_electable: true,
     }
 }
 

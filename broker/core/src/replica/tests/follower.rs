@@ -107,6 +107,7 @@ impl Harness {
         let epoch = LeaderEpoch(epoch);
         self.run(Input::Follow {
             is_leaving: false,
+            is_electable: true,
             epoch,
             loss_epoch: LeaderEpoch::default(),
         })
@@ -380,6 +381,7 @@ fn a_deposed_leader_fails_all_pending_appends() {
     let responses = harness
         .run(Input::Follow {
             is_leaving: false,
+            is_electable: true,
             epoch,
             loss_epoch: LeaderEpoch::default(),
         })

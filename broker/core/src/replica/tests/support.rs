@@ -25,6 +25,7 @@ pub(super) fn follow_after_loss(epoch: u32, loss_epoch: u32) -> Input {
         epoch: LeaderEpoch(epoch),
         loss_epoch: LeaderEpoch(loss_epoch),
         is_leaving: false,
+        is_electable: true,
     }
 }
 

@@ -308,6 +308,7 @@ fn a_replica_that_does_not_lead_moves_no_log_start() {
     let epoch = LeaderEpoch(2);
     harness.step([Input::Follow {
         is_leaving: false,
+        is_electable: true,
         epoch,
         loss_epoch: LeaderEpoch::default(),
     }]);
@@ -409,6 +410,7 @@ fn after_unclean_election(
             epoch: loss_epoch,
             loss_epoch,
             is_leaving: false,
+            is_electable: true,
         }]);
     }
     harness.step([Input::Lead {
@@ -448,6 +450,14 @@ fn an_unclean_leader_discards_committed_records_that_an_earlier_loss_has_replace
         let replaced = after_unclean_election(4, 3, Some(2), follows_first);
         assert_eq!(replaced, (segment_start(2), segment_start(2)));
         let (_, end) = after_unclean_election(4, 3, Some(1), follows_first);
+        assert!(end >= segment_start(4));
+    }
+}
+
+#[test]
+fn an_unclean_leader_keeps_a_log_that_continues_the_tier_although_its_commit_mark_lags() {
+    for follows_first in [false, true] {
+        let (_, end) = after_unclean_election(1, 3, Some(1), follows_first);
         assert!(end >= segment_start(4));
     }
 }

@@ -30,6 +30,7 @@ impl Fixture {
     fn follow(&self, epoch: u32) {
         let follow = Role::Follow {
             is_leaving: false,
+            is_electable: true,
             loss_epoch: LeaderEpoch::default(),
             epoch: LeaderEpoch(epoch),
             leader: Some(OTHER.broker),
