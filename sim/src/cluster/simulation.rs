@@ -131,6 +131,7 @@ impl Simulation {
         while let Err(missing) = self.has_recovered() {
             let is_in_time = self.now_ms < self.scenario.duration_ms + RECOVERY_MS;
             assert!(is_in_time, "the cluster does not recover: {missing}");
+            self.note(format_args!("not recovered: {missing}"));
             self.apply_remedies();
             self.run_until(self.now_ms + 1_000);
         }

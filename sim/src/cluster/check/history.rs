@@ -194,6 +194,10 @@ impl History {
         self.resume_points.extend(start);
     }
 
+    fn is_in_gap(&self, offset: Offset) -> bool {
+        self.has_gap && self.batches.range(..=offset).next().is_none()
+    }
+
     /// Checks a leader's acknowledgement of a batch.
     pub(in crate::cluster) fn check_acknowledgement(
         &mut self,
@@ -203,8 +207,7 @@ impl History {
     ) {
         let first = *self.acknowledgers.entry(epoch).or_insert(process);
         assert_eq!(first, process, "two processes lead in epoch {}", epoch.0);
-        let is_in_gap = self.has_gap && self.batches.range(..=offset).next().is_none();
-        if request.acks == Acks::All && self.covers(epoch) && !is_in_gap {
+        if request.acks == Acks::All && self.covers(epoch) && !self.is_in_gap(offset) {
             let (id, committed) = (request.id, self.offsets.get(&request.id));
             assert_eq!(
                 committed,
@@ -248,7 +251,10 @@ impl History {
         let offsets = batch.header().base_offset..batch.header().end_offset();
         let known = self.batches.get(&offsets.start);
         let is_committed = known.is_some_and(|known| known.bytes() == batch.bytes());
-        assert!(is_committed, "a consumer reads the uncommitted {offsets:?}");
+        assert!(
+            is_committed || self.is_in_gap(offsets.start),
+            "a consumer reads the uncommitted {offsets:?}"
+        );
         assert!(
             offsets.contains(&position),
             "a consumer at {position} gets {offsets:?}"

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::Command;
+use headwater_core::metadata::{AdminState, Command};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
@@ -28,7 +28,7 @@ pub(super) struct Progress {
 #[derive(Default)]
 struct PartitionProgress {
     /// The committed end, the replicas and the minimum ISR.
-    state: (Offset, Vec<BrokerId>, u32),
+    state: (Offset, Vec<(BrokerId, Option<AdminState>)>, u32),
     /// Time since which a producer has been waiting and `state` has not changed.
     stalled_since_ms: u64,
     /// The in-sync and eligible replicas, each with the time since which it has been one.
@@ -180,7 +180,10 @@ impl Simulation {
         let is_blocked = 2 * joining.count() > machines.len() || self.awaits_other_replica(key);
         let history = self.check.history(key);
         let is_exempt = history.is_abandoned || history.damaged_on.is_some() || is_blocked;
-        let state = (history.end, partition.replicas.clone(), topic.min_in_sync());
+        // An operator who keeps draining its brokers can keep the leadership moving.
+        let replica = |id: &BrokerId| (*id, image.broker(*id).map(|it| it.admin_state));
+        let replicas = partition.replicas.iter().map(replica).collect();
+        let state = (history.end, replicas, topic.min_in_sync());
         let progress = self.check.progress.partitions.entry(key).or_default();
         if !is_waiting || is_exempt || progress.state != state {
             (progress.state, progress.stalled_since_ms) = (state, self.now_ms);

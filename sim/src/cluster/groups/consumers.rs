@@ -7,7 +7,7 @@ use headwater_record::Offset;
 use super::connection::Connection;
 use super::member::{self, Action, Context, Member, MemberConfig, Reply};
 use super::{GroupEvent, MemberRef};
-use crate::cluster::simulation::Simulation;
+use crate::cluster::simulation::{Phase, Simulation};
 
 /// A machine that runs one member of a group at a time.
 pub(super) struct Consumer {
@@ -95,6 +95,9 @@ impl Simulation {
             process.poll(context);
             positions.extend(process.positions().clone());
         });
+        let lags = positions
+            .iter()
+            .any(|(partition, from)| *from < self.check.committed_end(*partition));
         for (partition, from) in positions {
             if let Some(next) = self
                 .fetch_for_group(partition, from)
@@ -103,7 +106,11 @@ impl Simulation {
                 self.send_to_member(member, Delivery::Records(partition, from, next));
             }
         }
-        let delay_ms = self.rng.within(100, 700);
+        // A member that has fallen far behind must catch up before the deadline.
+        let delay_ms = match self.phase {
+            Phase::Draining if lags => 100,
+            _ => self.rng.within(100, 700),
+        };
         self.after_group_event(delay_ms, GroupEvent::Poll(member));
     }
 

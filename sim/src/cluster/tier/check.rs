@@ -111,7 +111,7 @@ impl TierCheck {
             manifest.parent
         );
         let partition = self.partitions.entry(key).or_default();
-        partition.replicas.check_head(head, parent.is_none());
+        partition.replicas.check_head(head, parent);
         let verified_end = parent.map_or(head.start, |parent| parent.end.max(head.start));
         for batch in history.between(verified_end, head.end) {
             let (offset, epoch) = (batch.header().base_offset, batch.header().leader_epoch);

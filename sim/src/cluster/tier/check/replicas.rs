@@ -32,11 +32,9 @@ pub(super) struct ReplicaFacts {
 }
 
 impl ReplicaFacts {
-    pub(super) fn check_head(&self, head: Head, is_first: bool) {
-        let (mut start, end) = (self.durable_start, self.durable_end);
-        if is_first {
-            start = start.max(self.local_start);
-        }
+    pub(super) fn check_head(&self, head: Head, parent: Option<Head>) {
+        let inherited_start = parent.map_or(self.local_start, |it| it.start);
+        let (start, end) = (self.durable_start.max(inherited_start), self.durable_end);
         assert!(head.end <= end, "{head:?} exceeds the durable end {end}");
         assert!(
             head.start <= start,
