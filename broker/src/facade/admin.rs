@@ -15,6 +15,7 @@ use uuid::Uuid;
 use super::{Broker, Route};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
+use crate::runtime::findings::FindingReason;
 use crate::runtime::limits::CONFLICT_RETRY_TIMEOUT;
 use crate::storage::partition::published::PublishedState;
 
@@ -386,8 +387,16 @@ impl Broker {
                     return self.forwarding().delete_records(&remote, before).await;
                 }
             };
+        let is_damaged = || Some(partition.handle.published()?.view.is_damaged());
+        let was_damaged = is_damaged();
         match partition.handle.delete_records(before).await {
-            Ok(Outcome::StartMoved(start)) => Ok(start),
+            Ok(Outcome::StartMoved(start)) => {
+                if (was_damaged, is_damaged()) == (Some(true), Some(false)) {
+                    let subject = format!("{}/{}", partition.topic, partition.partition);
+                    self.findings.remove(FindingReason::DataLoss, &subject);
+                }
+                Ok(start)
+            }
             Ok(Outcome::Appended { .. }) => unreachable!("delete-records appends nothing"),
             Err(rejection) => Err(BrokerError::Rejected {
                 topic: partition.topic.to_string(),

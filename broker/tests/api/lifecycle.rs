@@ -257,6 +257,17 @@ async fn damage_found_by_a_reader_raises_a_finding_and_the_rest_is_served() {
         1
     );
     assert_eq!(harness.produce("t", 0, &["d"]).await, 3);
+    for (before_offset, expected) in [(1, &["DATA_LOSS"][..]), (2, &[])] {
+        let request = v1::DeleteRecordsRequest {
+            topic: "t".to_owned(),
+            partitions: vec![v1::DeleteRecordsPartition {
+                partition: 0,
+                before_offset,
+            }],
+        };
+        harness.topics.delete_records(request).await.unwrap();
+        assert_eq!(findings(&mut harness).await, expected);
+    }
 }
 
 #[tokio::test]
