@@ -136,7 +136,10 @@ fn drained_finding(image: &Image, broker: &BrokerRecord) -> Option<Finding> {
                     "start a broker with an empty data directory, then run `headwater broker replace {id} --wait`"
                 ),
                 (true, false) => "wait until its replicas are rebuilt on other brokers".to_owned(),
-                (false, _) => "none; stop it once it has left".to_owned(),
+                (false, true) => format!(
+                    "run `headwater broker decommission {id}` again, because not all of its replicas are moving"
+                ),
+                (false, false) => "none; stop it once it has left".to_owned(),
             };
             let message =
                 format!("broker {id} is leaving the cluster; it still holds {replicas} replicas");
@@ -291,6 +294,18 @@ mod tests {
             let report = HealthReport::from_iter(findings(&image, is_disk_stalled));
             assert_eq!(report.is_healthy(), !is_disk_stalled);
         }
+    }
+
+    #[test]
+    fn a_leaving_broker_whose_replicas_do_not_move_needs_another_decommission() {
+        let mut image = cluster(2);
+        let mut topic = create("orders", 1, 2);
+        topic.replication_factor = Some(1);
+        image.apply(&Command::CreateTopic(topic)).unwrap();
+        let mut broker = image.broker(BrokerId(2)).unwrap().clone();
+        broker.admin_state = AdminState::Leaving;
+        let remedy = drained_finding(&image, &broker).unwrap().remedy;
+        assert!(remedy.contains("broker decommission 2"), "{remedy}");
     }
 
     #[test]
