@@ -121,8 +121,13 @@ impl LocalLog {
             let end = self.log.epoch_end(epoch);
             end.is_some_and(|(found, end)| found == epoch && tier_end <= end)
         };
+        let continues_with_earlier = |epoch| {
+            let end = self.log.epoch_end(epoch);
+            end.is_some_and(|(found, end)| found < epoch && tier_end < end)
+        };
         let may_differ = |committed| match election.record_epoch {
-            Some(epoch) => self.log.local_start() < tier_end && !holds_last_record(epoch),
+            Some(epoch) if self.log.local_start() < tier_end => !holds_last_record(epoch),
+            Some(epoch) => self.log.local_start() == tier_end && continues_with_earlier(epoch),
             None => committed < tier_end,
         };
         let committed = self.committed.before_loss(election.loss_epoch);

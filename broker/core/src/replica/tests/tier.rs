@@ -463,6 +463,30 @@ fn an_unclean_leader_keeps_a_log_that_continues_the_tier_although_its_commit_mar
 }
 
 #[test]
+fn an_unclean_leader_discards_records_that_follow_the_tier_with_an_earlier_epoch() {
+    for (record_epoch, is_kept) in [(1, true), (2, false)] {
+        let mut harness = replica_with_segments(tiered_config(), 4);
+        harness.run(tier_head_with_eager_deletion(2));
+        assert_eq!(harness.replica.log().local_start(), segment_start(2));
+        harness.run(super::support::follow_after_loss(5, 5));
+        harness.step([Input::Lead {
+            successors: Some(Vec::new()),
+            unclean: Some(crate::replica::UncleanElection {
+                loss_epoch: LeaderEpoch(5),
+                tier_epoch: LeaderEpoch(3),
+                record_epoch: Some(LeaderEpoch(record_epoch)),
+            }),
+            epoch: LeaderEpoch(6),
+            partition_epoch: 1,
+            in_sync: Vec::new(),
+            followers: Vec::new(),
+        }]);
+        harness.replica.truncate().unwrap();
+        assert_eq!(harness.replica.log().end() > segment_start(2), is_kept);
+    }
+}
+
+#[test]
 fn a_failed_replica_drops_nothing() {
     let mut harness = replica_with_segments(tiered_config(), 2);
     harness.step([Input::StopWrites]);
