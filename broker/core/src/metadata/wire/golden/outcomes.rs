@@ -177,7 +177,7 @@ fn an_unknown_rejection_keeps_its_message() {
     assert_eq!(rejection.read(), Rejected::Internal { message });
 }
 
-/// Four images, between which every entity is added, changed and removed.
+/// Five images, between which every entity is added, changed and removed.
 fn history() -> [Image; 5] {
     let first = Image::decode(&image().encode()).unwrap();
     let mut last = first.clone();
