@@ -31,6 +31,9 @@ spec:
     - jsonPath: .status.findings[*].reason
       name: Finding
       type: string
+    - jsonPath: .status.login
+      name: Login
+      type: string
     - jsonPath: .status.version
       name: Version
       type: string
@@ -71,8 +74,8 @@ spec:
                 x-kubernetes-validations:
                 - message: 'spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself'
                   rule: '!self.exists(k, k in [''data_dir'', ''form'', ''node_name'', ''default_namespace'', ''shutdown_grace'', ''shutdown_delay''] || k.startsWith(''listen.'') || k.startsWith(''internal.''))'
-                - message: 'spec.config cannot set tls.*: the brokers'' pods mount no certificates'
-                  rule: '!self.exists(k, k.startsWith(''tls.''))'
+                - message: 'spec.config cannot set tls.* or security.login: they are derived from spec.security'
+                  rule: '!self.exists(k, k.startsWith(''tls.'') || k == ''security.login'')'
                 - message: 'spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node'
                   rule: '!self.exists(k, k in [''join'', ''rack''])'
                 - message: 'spec.config cannot set tier.url or tier.credentials_dir: they are derived from spec.tier'
@@ -89,6 +92,43 @@ spec:
                 - Retain
                 - Delete
                 type: string
+              external:
+                description: An address for clients outside Kubernetes. Adding it restarts the brokers.
+                nullable: true
+                properties:
+                  address:
+                    description: |-
+                      The `host:port` that clients connect to. It is also the port of the Service, and for a
+                      `NodePort` the port on the nodes. Changing it restarts the brokers.
+                    maxLength: 260
+                    pattern: ^([-A-Za-z0-9.]+|\[[0-9A-Fa-f:]+\]):[1-9][0-9]{0,4}$
+                    type: string
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations for the Service, such as those that configure a cloud load balancer.
+                    type: object
+                  tlsSecret:
+                    description: |-
+                      Secret with a `tls.crt` and `tls.key` for this address, such as those of a public CA. Defaults
+                      to the brokers' certificate.
+                    maxLength: 253
+                    minLength: 1
+                    nullable: true
+                    type: string
+                  type:
+                    description: |-
+                      Type of the Service `<cluster>-external`. Use `ClusterIP` behind a gateway that passes TLS
+                      through.
+                    enum:
+                    - ClusterIP
+                    - NodePort
+                    - LoadBalancer
+                    type: string
+                required:
+                - address
+                - type
+                type: object
               image:
                 description: |-
                   Overrides the broker image, which defaults to the operator's image. Changing it restarts the
@@ -822,6 +862,192 @@ spec:
                     maxProperties: 16
                     type: object
                 type: object
+              security:
+                description: |-
+                  Turns on TLS, logins and permissions; `{}` is enough. Without it, any client that can reach the
+                  Service can read and delete everything. Adding it restarts the brokers three times. It cannot
+                  be removed.
+                nullable: true
+                properties:
+                  allow:
+                    description: Permissions beyond those that Users and Topics may declare.
+                    items:
+                      description: |-
+                        Gives a principal a role. Without topics and groups, the role applies to all of `namespace`, or
+                        else to the whole cluster.
+                      properties:
+                        groups:
+                          description: Group names, or prefixes that end in `*`.
+                          items:
+                            maxLength: 256
+                            pattern: ^([^*]+|[^*]*\*)$
+                            type: string
+                          maxItems: 64
+                          type: array
+                        namespace:
+                          description: Namespace of the topics and groups. If unset, they have the names that Kafka clients see.
+                          maxLength: 63
+                          minLength: 1
+                          nullable: true
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        principal:
+                          description: |-
+                            Such as `shop/billing` for a User, `sa:shop/billing`, `oidc:corp/<sub>`, `group:corp/platform`,
+                            `cert:<name>`, or `*` for every login.
+                          maxLength: 300
+                          minLength: 1
+                          type: string
+                        role:
+                          description: The role.
+                          enum:
+                          - view
+                          - produce
+                          - consume
+                          - admin
+                          type: string
+                        topics:
+                          description: Topic names, or prefixes that end in `*`.
+                          items:
+                            maxLength: 256
+                            pattern: ^([^*]+|[^*]*\*)$
+                            type: string
+                          maxItems: 64
+                          type: array
+                      required:
+                      - principal
+                      - role
+                      type: object
+                    maxItems: 64
+                    type: array
+                  issuers:
+                    description: OpenID Connect providers whose tokens log in. ServiceAccount tokens need no entry.
+                    items:
+                      description: An OpenID Connect provider.
+                      properties:
+                        audience:
+                          description: A required value of the `aud` claim.
+                          maxLength: 512
+                          minLength: 1
+                          type: string
+                        ca:
+                          description: PEM certificates of the provider's CA, if it is a private one.
+                          maxLength: 16384
+                          minLength: 1
+                          nullable: true
+                          type: string
+                        groupsClaim:
+                          description: The claim that lists a token's groups, such as `groups` or `realm_access.roles`.
+                          maxLength: 512
+                          minLength: 1
+                          nullable: true
+                          type: string
+                        name:
+                          description: 'Part of its principals: `oidc:<name>/<sub>` and `group:<name>/<group>`.'
+                          maxLength: 63
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        url:
+                          description: The exact `iss` claim of its tokens. The brokers discover its keys there.
+                          maxLength: 512
+                          pattern: ^https://
+                          type: string
+                      required:
+                      - audience
+                      - name
+                      - url
+                      type: object
+                    maxItems: 15
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  login:
+                    description: Whether clients must log in.
+                    enum:
+                    - Optional
+                    - Required
+                    nullable: true
+                    type: string
+                  quotas:
+                    description: Quotas of principals and namespaces.
+                    items:
+                      description: The quota of a principal, or the one that all Users of a namespace share.
+                      properties:
+                        connections:
+                          description: Open connections.
+                          format: int64
+                          minimum: 1.0
+                          nullable: true
+                          type: integer
+                        consumeBytesPerSecond:
+                          description: Consumed bytes per second, such as `10Mi`.
+                          maxLength: 24
+                          nullable: true
+                          pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$
+                          x-kubernetes-int-or-string: true
+                        namespace:
+                          description: A namespace.
+                          maxLength: 63
+                          minLength: 1
+                          nullable: true
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        partitions:
+                          description: Partitions of all topics in the namespace.
+                          format: int64
+                          minimum: 1.0
+                          nullable: true
+                          type: integer
+                        principal:
+                          description: A principal, or `*` for each one that has no quota of its own.
+                          maxLength: 300
+                          minLength: 1
+                          nullable: true
+                          type: string
+                        produceBytesPerSecond:
+                          description: Produced bytes per second, such as `10Mi`.
+                          maxLength: 24
+                          nullable: true
+                          pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$
+                          x-kubernetes-int-or-string: true
+                        requestsPerSecond:
+                          description: Requests per second.
+                          format: int64
+                          minimum: 1.0
+                          nullable: true
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either principal or namespace
+                        rule: has(self.principal) != has(self.__namespace__)
+                      - message: partitions needs namespace
+                        rule: '!has(self.partitions) || has(self.__namespace__)'
+                    maxItems: 256
+                    type: array
+                  tls:
+                    description: |-
+                      Certificates. By default the operator runs a CA of its own. Changing the names of the Secrets
+                      restarts the brokers; changing their contents does not.
+                    nullable: true
+                    properties:
+                      clientCASecret:
+                        description: Secret whose `ca.crt` holds the CAs of client certificates. Turns on logins by certificate.
+                        maxLength: 253
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      secret:
+                        description: |-
+                          Secret with the brokers' `tls.crt`, `tls.key` and `ca.crt`. The certificate must be valid for
+                          `<cluster>.<namespace>.svc` and `*.<cluster>-brokers.<namespace>.svc`.
+                        maxLength: 253
+                        minLength: 1
+                        nullable: true
+                        type: string
+                    type: object
+                type: object
               service:
                 description: Settings of the Service that clients connect to.
                 nullable: true
@@ -1142,9 +1368,9 @@ spec:
                 type: object
               topicNamespaces:
                 description: |-
-                  Namespaces whose Topic resources may refer to this cluster, or `*` for all. Defaults to the
+                  Namespaces whose Topics and Users may refer to this cluster, or `*` for all. Defaults to the
                   Cluster's namespace. If a namespace is removed from the list, its topics are kept but its
-                  Topic resources are no longer reconciled.
+                  Topic resources are no longer reconciled, and its Users can no longer log in.
                 items:
                   type: string
                 maxItems: 256
@@ -1231,6 +1457,16 @@ spec:
                 x-kubernetes-list-map-keys:
                 - pod
                 x-kubernetes-list-type: map
+              ca:
+                description: PEM certificates of the CAs that clients must trust.
+                nullable: true
+                type: string
+              caFingerprint:
+                description: |-
+                  Fingerprint of the operator's CA that signs the brokers' certificate. To replace that CA, set
+                  the annotation `headwater.dev/replace-ca` to this value.
+                nullable: true
+                type: string
               clusterId:
                 description: The cluster's UUID.
                 nullable: true
@@ -1316,6 +1552,19 @@ spec:
                 description: The last valid spec, as JSON. It remains in effect while a newer spec is rejected.
                 nullable: true
                 type: string
+              login:
+                description: Whether clients must log in.
+                enum:
+                - Optional
+                - Required
+                nullable: true
+                type: string
+              nextCaFingerprint:
+                description: |-
+                  Fingerprint of the CA that will replace it. Once all clients trust `status.ca`, set the
+                  annotation `headwater.dev/activate-ca` to this value.
+                nullable: true
+                type: string
               observedGeneration:
                 description: The generation of the spec that this status reflects.
                 format: int64
@@ -1363,6 +1612,12 @@ spec:
         x-kubernetes-validations:
         - message: 'metadata.name must be a DNS label of at most 44 characters that begins with a letter: Services and pods are named after it'
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 44
+        - message: spec.security cannot be removed; to serve clients without a login, set spec.security.login to Optional
+          rule: '!has(oldSelf.spec.security) || has(self.spec.security)'
+        - message: 'requiring logins at once would disconnect every client; add spec.security with login: Optional first, and move the applications over'
+          rule: has(oldSelf.spec.security) || !has(self.spec.security) || (has(self.spec.security.login) && self.spec.security.login == 'Optional')
+        - message: spec.external needs spec.security
+          rule: '!has(self.spec.external) || has(self.spec.security)'
     served: true
     storage: true
     subresources:

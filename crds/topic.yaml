@@ -57,6 +57,32 @@ spec:
           spec:
             description: The desired state of a topic.
             properties:
+              allow:
+                description: |-
+                  Gives principals a role on this topic, such as Users of other namespaces. Has no effect unless
+                  the Cluster has `spec.security`.
+                items:
+                  description: Gives a principal, usually of another namespace, a role on one topic.
+                  properties:
+                    principal:
+                      description: Such as `bank/audit` for a User, or `sa:bank/audit` for one with a ServiceAccount.
+                      maxLength: 300
+                      minLength: 1
+                      type: string
+                    role:
+                      description: The role.
+                      enum:
+                      - view
+                      - produce
+                      - consume
+                      - admin
+                      type: string
+                  required:
+                  - principal
+                  - role
+                  type: object
+                maxItems: 64
+                type: array
               clusterRef:
                 description: The Cluster that hosts the topic. Cannot be changed once the topic exists.
                 properties:

@@ -1,10 +1,11 @@
 //! The broker's protocol-independent operations, called by all listeners.
 //!
-//! Every operation is authorised: it either checks its principal with the authoriser, or takes a
+//! Every operation is authorised: it either checks its principal against the rules, or takes a
 //! [`Route`], which only an authorised call returns. An operation reserves memory from the broker's
 //! budget before it buffers any data. Offsets, ordering and durability are decided one layer below,
 //! in `headwater-core`.
 
+mod access;
 mod admin;
 mod cluster;
 mod fetch;
@@ -12,13 +13,17 @@ mod forwarded;
 mod full_disk;
 mod group;
 mod health;
+mod issuers;
+mod login;
 mod metrics;
 mod operate;
 mod positions;
 mod produce;
+mod quota;
 mod reassign;
 mod replicas;
 mod route;
+mod security;
 mod tier;
 mod validate;
 mod verify;
@@ -32,10 +37,11 @@ pub use group::{
     ClassicJoin, GroupView, Lag, OffsetReset, PartitionView, RemoteRead, ResetTo, StartPositions,
 };
 use headwater_core::ids::{BrokerId, ClusterId};
-use headwater_core::metadata::{Image, Topic};
+use headwater_core::metadata::Image;
 use headwater_core::names::TopicName;
 use headwater_core::node::Session;
 use headwater_log::Now;
+pub(crate) use login::Credential;
 pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
@@ -46,7 +52,7 @@ use crate::group::Groups;
 use crate::metadata::MetadataHandle;
 use crate::peer::contact::QuorumConnectivity;
 use crate::peer::forward::Forwarding;
-use crate::runtime::auth::{Action, Authorizer, Principal, Resource};
+use crate::runtime::auth::{AnonymousClients, Audit, UsageTable};
 use crate::runtime::clock::Clock;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Findings, MissingTopics};
@@ -92,7 +98,7 @@ pub(crate) struct BrokerParts {
     /// Forwards requests to other brokers. `None` if this broker has no internal listener.
     pub(crate) forwarding: Option<Arc<Forwarding>>,
     pub(crate) clock: Clock,
-    pub(crate) authorizer: Box<dyn Authorizer>,
+    pub(crate) audit: Audit,
     /// Memory budgets for requests and responses.
     pub(crate) memory: Memory,
     /// Becomes `true` when the broker starts shutting down.
@@ -118,7 +124,7 @@ pub struct Broker {
     groups: Arc<Groups>,
     forwarding: Option<Arc<Forwarding>>,
     clock: Clock,
-    authorizer: Box<dyn Authorizer>,
+    audit: Audit,
     memory: Memory,
     draining: watch::Receiver<bool>,
     quorum_contact: watch::Sender<QuorumConnectivity>,
@@ -137,6 +143,10 @@ struct SharedState {
     feature_level_lock: Arc<Mutex<()>>,
     tail_cache: TailCache,
     missing_topics: MissingTopics,
+    password_permits: login::PasswordPermits,
+    issuer_fetches: issuers::IssuerFetches,
+    usage: UsageTable,
+    anonymous_clients: AnonymousClients,
     next_stream_id: AtomicU64,
     next_partition: AtomicU64,
 }
@@ -158,7 +168,7 @@ impl Broker {
             groups: parts.groups,
             forwarding: parts.forwarding,
             clock: parts.clock,
-            authorizer: parts.authorizer,
+            audit: parts.audit,
             memory: parts.memory,
             draining: parts.draining,
             quorum_contact: parts.quorum_contact,
@@ -201,55 +211,6 @@ impl Broker {
     fn forwarding(&self) -> &Arc<Forwarding> {
         let forwarding = self.forwarding.as_ref();
         forwarding.expect("remote routes exist only if forwarding is set up")
-    }
-
-    /// Returns an error unless `principal` may perform `action` on `resource`.
-    pub fn authorize(
-        &self,
-        principal: &Principal,
-        action: Action,
-        resource: Resource<'_>,
-    ) -> Result<(), BrokerError> {
-        if self.authorizer.allows(principal, action, resource) {
-            return Ok(());
-        }
-        Err(BrokerError::Denied {
-            principal: principal.to_string(),
-            action: action.verb(),
-            kind: resource.into(),
-            resource: resource.to_string(),
-        })
-    }
-
-    /// Like [`Broker::authorize`], without building an error.
-    pub fn allows(&self, principal: &Principal, action: Action, resource: Resource<'_>) -> bool {
-        self.authorizer.allows(principal, action, resource)
-    }
-
-    /// Whether `resource` is visible to `principal`. Listings omit resources that are not.
-    pub fn may_describe(&self, principal: &Principal, resource: Resource<'_>) -> bool {
-        self.authorizer
-            .allows(principal, Action::Describe, resource)
-    }
-
-    /// Looks up a topic and authorises `action` on it.
-    pub fn topic<'a>(
-        &self,
-        image: &'a Image,
-        principal: &Principal,
-        action: Action,
-        name: &str,
-    ) -> Result<&'a Topic, BrokerError> {
-        let name = self.topic_name("topic", name)?;
-        self.authorize(principal, action, Resource::Topic(&name))?;
-        image
-            .topic(&name)
-            .ok_or_else(|| BrokerError::TopicNotFound {
-                topic: name.to_string(),
-                similar_topics: image.nearest_topics(&name, |it| {
-                    self.may_describe(principal, Resource::Topic(it))
-                }),
-            })
     }
 }
 

@@ -20,7 +20,7 @@ pub mod tier;
 
 use std::future::Future;
 
-pub use program::startup::{RunningBroker, start, start_with_authorizer};
+pub use program::startup::{RunningBroker, start};
 
 use crate::config::Settings;
 

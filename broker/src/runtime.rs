@@ -4,6 +4,8 @@ pub mod auth;
 pub mod clock;
 pub mod error;
 pub mod findings;
+#[cfg(feature = "clouds")]
+pub(crate) mod http;
 pub mod lifecycle;
 pub mod limits;
 pub(crate) mod log_limit;

@@ -4,6 +4,7 @@ mod groups;
 mod operations;
 mod partitions;
 mod reporter;
+mod security;
 
 use futures::future::select_all;
 use futures::{Stream, StreamExt};

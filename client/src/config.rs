@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use http::uri::Authority;
 
+use crate::credentials::Credentials;
 use crate::error::Error;
 
 /// The environment variable that holds the endpoint: `host:port` or a URL, or a comma-separated
@@ -14,6 +15,15 @@ pub const ENDPOINT_ENV: &str = "HEADWATER_ENDPOINT";
 
 /// The environment variable that holds the path of [`ClientConfig::ca_file`].
 pub const CA_FILE_ENV: &str = "HEADWATER_CA_FILE";
+
+/// The environment variable that holds the name of a user with a password.
+pub const USER_ENV: &str = "HEADWATER_USER";
+
+/// The environment variable that holds the path of a file with the user's password.
+pub const PASSWORD_FILE_ENV: &str = "HEADWATER_PASSWORD_FILE";
+
+/// The environment variable that holds the path of a file with a token.
+pub const TOKEN_FILE_ENV: &str = "HEADWATER_TOKEN_FILE";
 
 /// The endpoint used if [`ENDPOINT_ENV`] is not set.
 pub const ENDPOINT_DEFAULT: &str = "localhost:7650";
@@ -36,6 +46,17 @@ pub struct ClientConfig {
     /// A PEM file with the CAs to trust, in place of the operating system's. Setting it turns TLS
     /// on. It is read for each new connection. Default: none.
     pub ca_file: Option<PathBuf>,
+    /// PEM files with a client certificate and its key. Setting them turns TLS on. They are read for
+    /// each new connection. Default: none.
+    pub client_certificate: Option<(PathBuf, PathBuf)>,
+    /// A password or a token. Default: none.
+    pub credentials: Option<Credentials>,
+    /// Sends credentials in plain text to other machines, because a mesh encrypts the traffic.
+    /// Default: false.
+    pub tls_terminated_elsewhere: bool,
+    /// Calls the one broker whose internal listener is the endpoint, with the cluster's secret as
+    /// the token. That manages users and topics, but produces nothing. Default: false.
+    pub internal_listener: bool,
     /// An identifier sent with every request, for the broker's logs. Default: `headwater-rust`.
     pub client_id: String,
     /// Maximum time to establish a connection. Default: 10 s.
@@ -60,6 +81,10 @@ impl ClientConfig {
         ClientConfig {
             endpoint: endpoint.into(),
             ca_file: None,
+            client_certificate: None,
+            credentials: None,
+            tls_terminated_elsewhere: false,
+            internal_listener: false,
             client_id: "headwater-rust".to_owned(),
             connect_timeout: Duration::from_secs(10),
             request_timeout: Duration::from_secs(30),
@@ -71,19 +96,44 @@ impl ClientConfig {
 
     /// Creates a configuration with default settings and the endpoint from `HEADWATER_ENDPOINT`, or
     /// [`ENDPOINT_DEFAULT`] if that is unset or empty. `HEADWATER_CA_FILE` sets the CA file.
+    /// `HEADWATER_USER` with `HEADWATER_PASSWORD_FILE`, or else `HEADWATER_TOKEN_FILE`, set the credentials.
     pub fn from_env() -> ClientConfig {
         let mut config = match std::env::var(ENDPOINT_ENV) {
             Ok(endpoint) if !endpoint.is_empty() => ClientConfig::new(endpoint),
             _ => ClientConfig::new(ENDPOINT_DEFAULT),
         };
-        let ca_file = std::env::var_os(CA_FILE_ENV).filter(|it| !it.is_empty());
-        config.ca_file = ca_file.map(PathBuf::from);
+        let variable = |name| std::env::var_os(name).filter(|it| !it.is_empty());
+        config.ca_file = variable(CA_FILE_ENV).map(PathBuf::from);
+        config.credentials = match (variable(USER_ENV), variable(PASSWORD_FILE_ENV)) {
+            (None, None) => variable(TOKEN_FILE_ENV).map(Credentials::token_file),
+            // With only one of the two, the login fails instead of being anonymous.
+            (user, file) => Some(Credentials::password_file(
+                user.unwrap_or_default().to_string_lossy(),
+                file.unwrap_or_else(|| format!("${PASSWORD_FILE_ENV}").into()),
+            )),
+        };
         config
     }
 
     /// Turns TLS on, and trusts only the CAs in this PEM file.
     pub fn ca_file(mut self, path: impl Into<PathBuf>) -> ClientConfig {
         self.ca_file = Some(path.into());
+        self
+    }
+
+    /// Turns TLS on, and logs in with the certificate and the key in these PEM files.
+    pub fn client_certificate(
+        mut self,
+        cert_file: impl Into<PathBuf>,
+        key_file: impl Into<PathBuf>,
+    ) -> ClientConfig {
+        self.client_certificate = Some((cert_file.into(), key_file.into()));
+        self
+    }
+
+    /// Logs in with a password or a token.
+    pub fn credentials(mut self, credentials: Credentials) -> ClientConfig {
+        self.credentials = Some(credentials);
         self
     }
 
@@ -145,10 +195,10 @@ impl ClientConfig {
         self.endpoint.split(',').map(parse_address).collect()
     }
 
-    /// Whether connections use TLS: a CA file is set, or an address has the scheme `https`. That
+    /// Whether connections use TLS: a CA file or a certificate is set, or an address has the scheme `https`. That
     /// applies to all brokers, and never falls back to plain text.
     pub fn uses_tls(&self) -> bool {
-        self.ca_file.is_some() || self.has_scheme("https")
+        self.ca_file.is_some() || self.client_certificate.is_some() || self.has_scheme("https")
     }
 
     fn has_scheme(&self, scheme: &str) -> bool {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_tls::{Connector, Stream};
+use headwater_tls::{Connector, Pem, Stream, TlsError};
 use http::Uri;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
@@ -105,11 +105,16 @@ impl AddressList {
         let timeout = config.connect_timeout / addresses.len() as u32;
         self.state.lock().current = None;
         let (address, stream) = if config.uses_tls() {
-            let load = move || Connector::new(config.ca_file.as_deref());
+            let load = move || connector(&config);
             let connector = tokio::task::spawn_blocking(load).await??;
             dial_tls(addresses, timeout, &connector).await?
         } else {
-            dial_plain(addresses, timeout).await?
+            dial_plain(
+                addresses,
+                timeout,
+                config.credentials.is_some() && !config.tls_terminated_elsewhere,
+            )
+            .await?
         };
         self.set_current(address);
         Ok(TokioIo::new(stream))
@@ -118,6 +123,16 @@ impl AddressList {
 
 /// An address, and the connection to it.
 type Dialed = (String, Box<dyn Stream>);
+
+/// Blocking.
+fn connector(config: &ClientConfig) -> Result<Connector, TlsError> {
+    let ca = config.ca_file.as_deref().map(Pem::read).transpose()?;
+    let client = match &config.client_certificate {
+        Some((certificate, key)) => Some((Pem::read(certificate)?, Pem::read(key)?)),
+        None => None,
+    };
+    Connector::from_pem(ca.as_ref(), client.as_ref())
+}
 
 async fn connect_tcp(address: &str, timeout: Duration) -> Result<TcpStream, BoxError> {
     let mut connector = HttpConnector::new();
@@ -129,11 +144,24 @@ async fn connect_tcp(address: &str, timeout: Duration) -> Result<TcpStream, BoxE
 
 /// Connects to the first address whose server sends its HTTP/2 preface. If none does, falls back to
 /// the first address that accepted the TCP connection.
-async fn dial_plain(addresses: Vec<String>, timeout: Duration) -> Result<Dialed, BoxError> {
+async fn dial_plain(
+    addresses: Vec<String>,
+    timeout: Duration,
+    only_loopback: bool,
+) -> Result<Dialed, BoxError> {
     let mut failure = BoxError::from("there is no address");
     let (is_only_address, mut silent) = (addresses.len() == 1, None);
     for address in addresses {
         match connect_tcp(&address, timeout).await {
+            Ok(tcp)
+                if only_loopback
+                    && !tcp
+                        .peer_addr()
+                        .is_ok_and(|it| it.ip().to_canonical().is_loopback()) =>
+            {
+                failure =
+                    "credentials are sent only over TLS; name a CA file, or write https://".into();
+            }
             Ok(tcp)
                 if is_only_address || sends_preface(&tcp, timeout.min(PREFACE_TIMEOUT)).await =>
             {

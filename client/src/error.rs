@@ -32,7 +32,7 @@ pub enum Error {
     #[error("{0}")]
     Broker(Box<BrokerError>),
     /// No connection could be established.
-    #[error("cannot connect to {endpoint}: {cause}; is a broker running there?")]
+    #[error("cannot connect to {endpoint}: {cause}{}", connect_hint(cause))]
     Connect {
         /// The address that was dialed.
         endpoint: String,
@@ -241,6 +241,15 @@ pub struct BrokerError {
     pub retriable: bool,
     /// The delay that the broker requests before a retry.
     pub retry_after: Option<Duration>,
+}
+
+/// The errors of TLS name their own remedy.
+fn connect_hint(cause: &str) -> &'static str {
+    if cause.contains("; ") {
+        ""
+    } else {
+        "; is a broker running there?"
+    }
 }
 
 /// Describes the location of damaged records, for the error message.

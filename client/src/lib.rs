@@ -123,6 +123,7 @@ mod client;
 mod clock;
 mod config;
 mod consumer;
+mod credentials;
 mod dial;
 mod error;
 mod group;
@@ -136,10 +137,14 @@ mod wire;
 
 pub use admin::{Admin, ResetTo};
 pub use client::Client;
-pub use config::{CA_FILE_ENV, ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV};
+pub use config::{
+    CA_FILE_ENV, ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV, PASSWORD_FILE_ENV, TOKEN_FILE_ENV,
+    USER_ENV,
+};
 pub use consumer::{
     Consumer, ConsumerBatch, ConsumerBuilder, OnOutOfRange, PartitionProgress, RawBatches,
 };
+pub use credentials::Credentials;
 pub use error::{BrokerError, Code, Error};
 pub use group::{GroupBuilder, GroupConsumer, GroupEvent, GroupPartition};
 pub use headwater_record::{Batch, BatchBuilder, Compression, Header, Record, RecordError};
@@ -153,8 +158,15 @@ pub mod types {
     pub use headwater_proto::v1::Assignor as GroupAssignor;
     /// The compression setting of a topic, as used in [`TopicConfig`].
     pub use headwater_proto::v1::Compression as CompressionSetting;
+    /// One change for [`Admin::change_security`](crate::Admin::change_security).
+    pub use headwater_proto::v1::security_change::Change as SecurityChangeKind;
     /// An event in the stream returned by [`Admin::verify_tier`](crate::Admin::verify_tier).
     pub use headwater_proto::v1::verify_tier_response::Event as TierEvent;
+    pub use headwater_proto::v1::{
+        Action, AnonymousClient, CheckPermissionResponse, GetIdentityResponse, GetSecurityResponse,
+        Issuer, IssuerKind, Principal, Quota, QuotaKind, ResourceKind, Role, Rule, ScramMechanism,
+        ScramVerifier, SecurityChange, SetPassword,
+    };
     pub use headwater_proto::v1::{
         Broker, BrokerDuty, BrokerState, CleanupPolicy, DeletedRecords, Durability,
         Error as EntryError, Finding, GetClusterResponse, GetHealthResponse, GetQuorumResponse,

@@ -8,6 +8,7 @@ use headwater_proto::framing::{self, Receiving};
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::producer_service_client::ProducerServiceClient;
+use headwater_proto::v1::security_service_client::SecurityServiceClient;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use http::Uri;
@@ -22,6 +23,7 @@ use tonic::{Request, Status};
 use tower::BoxError;
 
 use crate::config::ClientConfig;
+use crate::credentials::Credentials;
 use crate::dial::AddressList;
 use crate::error::Error;
 use crate::limits;
@@ -76,7 +78,15 @@ impl Transport {
                 Error::invalid_config("the client id may only hold visible ASCII characters")
             })?,
             is_direct: true,
+            credentials: config.credentials.clone(),
+            is_internal: config.internal_listener,
         };
+        // Report an unusable file now, as a configuration error.
+        metadata
+            .credentials
+            .as_ref()
+            .map(Credentials::header)
+            .transpose()?;
         Ok(Transport {
             channel: Arc::new(Mutex::new(channel)),
             endpoint: Arc::new(endpoint),
@@ -198,6 +208,11 @@ impl Transport {
         GroupServiceClient::new(self.service()).max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 
+    pub(crate) fn security_service(&self) -> SecurityServiceClient<ClientChannel> {
+        SecurityServiceClient::new(self.service())
+            .max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
+    }
+
     pub(crate) fn tier_service(&self) -> TierServiceClient<ClientChannel> {
         TierServiceClient::new(self.service()).max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
@@ -251,13 +266,15 @@ fn connector(
     tower::service_fn(move |_| Arc::clone(&addresses).dial(Arc::clone(&config)))
 }
 
-/// Adds the client's id and version to every call.
+/// Adds the client's id, version and credentials to every call.
 #[derive(Clone, Debug)]
 pub(crate) struct ClientMetadata {
     client_id: MetadataValue<Ascii>,
     /// If true, a broker that does not lead the partition rejects the request with an error that
     /// names the leader, instead of forwarding it.
     is_direct: bool,
+    credentials: Option<Credentials>,
+    is_internal: bool,
 }
 
 impl Interceptor for ClientMetadata {
@@ -266,6 +283,16 @@ impl Interceptor for ClientMetadata {
         metadata.insert("headwater-client-id", self.client_id.clone());
         let version = MetadataValue::from_static(env!("CARGO_PKG_VERSION"));
         metadata.insert("headwater-client-version", version);
+        if let Some(credentials) = &self.credentials {
+            let header = credentials.header();
+            metadata.insert(
+                "authorization",
+                header.map_err(|it| Status::unauthenticated(it.to_string()))?,
+            );
+        }
+        if self.is_internal {
+            metadata.insert("headwater-role", MetadataValue::from_static("operator"));
+        }
         if self.is_direct {
             metadata.insert("headwater-direct", MetadataValue::from_static("1"));
         }

@@ -18,6 +18,7 @@ use crate::limits::{
     BROKERS_MAX, CLIENTS_FROM_MAX, CONFIG_KEYS_MAX, PARTITIONS_MAX, TOPIC_NAMESPACES_MAX,
 };
 use crate::quantity::{ConfigText, Quantity};
+use crate::security::{ExternalSpec, Login, SecuritySpec};
 use crate::settings::{
     AMOUNT_MAX, Compression, DeletionPolicy, Durability, LocalRetention, Retention, SIZE,
 };
@@ -41,11 +42,15 @@ use crate::tier::TierSpec;
     ),
     doc = "A Headwater cluster: brokers that serve topics on the Service of the same name, by gRPC on port 7650 and to Kafka clients on port 9092. Deleting the resource stops the brokers and keeps their volumes unless spec.deletionPolicy is Delete.",
     validation = Rule::new("self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 44").message("metadata.name must be a DNS label of at most 44 characters that begins with a letter: Services and pods are named after it"),
+    validation = Rule::new("!has(oldSelf.spec.security) || has(self.spec.security)").message("spec.security cannot be removed; to serve clients without a login, set spec.security.login to Optional"),
+    validation = Rule::new("has(oldSelf.spec.security) || !has(self.spec.security) || (has(self.spec.security.login) && self.spec.security.login == 'Optional')").message("requiring logins at once would disconnect every client; add spec.security with login: Optional first, and move the applications over"),
+    validation = Rule::new("!has(self.spec.external) || has(self.spec.security)").message("spec.external needs spec.security"),
     printcolumn(name = "Brokers", type_ = "integer", json_path = ".spec.replicas"),
     printcolumn(name = "Up", type_ = "integer", json_path = ".status.readyReplicas"),
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].status"),
     printcolumn(name = "Reason", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].reason"),
     printcolumn(name = "Finding", type_ = "string", json_path = ".status.findings[*].reason"),
+    printcolumn(name = "Login", type_ = "string", json_path = ".status.login"),
     printcolumn(name = "Version", type_ = "string", json_path = ".status.version"),
     printcolumn(name = "Storage", type_ = "string", json_path = ".status.brokers[*].capacity"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
@@ -111,14 +116,24 @@ pub struct ClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceSpec>,
 
+    /// Turns on TLS, logins and permissions; `{}` is enough. Without it, any client that can reach the
+    /// Service can read and delete everything. Adding it restarts the brokers three times. It cannot
+    /// be removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub security: Option<SecuritySpec>,
+
+    /// An address for clients outside Kubernetes. Adding it restarts the brokers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external: Option<ExternalSpec>,
+
     /// Default settings for topics that do not specify their own. Changing them restarts the
     /// brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topic_defaults: Option<TopicDefaults>,
 
-    /// Namespaces whose Topic resources may refer to this cluster, or `*` for all. Defaults to the
+    /// Namespaces whose Topics and Users may refer to this cluster, or `*` for all. Defaults to the
     /// Cluster's namespace. If a namespace is removed from the list, its topics are kept but its
-    /// Topic resources are no longer reconciled.
+    /// Topic resources are no longer reconciled, and its Users can no longer log in.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = TOPIC_NAMESPACES_MAX), extend("x-kubernetes-list-type" = "set"))]
     pub topic_namespaces: Vec<String>,
@@ -129,7 +144,7 @@ pub struct ClusterSpec {
     #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX))]
     #[x_kube(
         validation = Rule::new("!self.exists(k, k in ['data_dir', 'form', 'node_name', 'default_namespace', 'shutdown_grace', 'shutdown_delay'] || k.startsWith('listen.') || k.startsWith('internal.'))").message("spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself"),
-        validation = Rule::new("!self.exists(k, k.startsWith('tls.'))").message("spec.config cannot set tls.*: the brokers' pods mount no certificates"),
+        validation = Rule::new("!self.exists(k, k.startsWith('tls.') || k == 'security.login')").message("spec.config cannot set tls.* or security.login: they are derived from spec.security"),
         validation = Rule::new("!self.exists(k, k in ['join', 'rack'])").message("spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node"),
         validation = Rule::new("!self.exists(k, k in ['tier.url', 'tier.credentials_dir'])").message("spec.config cannot set tier.url or tier.credentials_dir: they are derived from \
              spec.tier"),
@@ -270,8 +285,8 @@ pub struct PodSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceSpec {
-    /// Type of the Service. Defaults to `ClusterIP`. Any client that can reach the Service can read
-    /// and write every topic.
+    /// Type of the Service. Defaults to `ClusterIP`. For clients outside Kubernetes, use
+    /// `spec.external`.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     pub service_type: Option<ServiceType>,
     /// Annotations for the Service, such as those that configure a cloud load balancer.
@@ -345,6 +360,20 @@ pub struct ClusterStatus {
     /// Address for clients within the Kubernetes cluster, as `host:port`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
+    /// Whether the brokers require clients to log in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub login: Option<Login>,
+    /// PEM certificates of the CAs that clients must trust.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca: Option<String>,
+    /// Fingerprint of the operator's CA that signs the brokers' certificate. To replace that CA, set
+    /// the annotation `headwater.dev/replace-ca` to this value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca_fingerprint: Option<String>,
+    /// Fingerprint of the CA that will replace it. Once all clients trust `status.ca`, set the
+    /// annotation `headwater.dev/activate-ca` to this value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_ca_fingerprint: Option<String>,
     /// Broker version used while `spec.version` is unset. It is set at creation, and afterwards is
     /// the last requested version that ran successfully.
     #[serde(skip_serializing_if = "Option::is_none")]

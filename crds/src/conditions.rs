@@ -69,23 +69,34 @@ pub enum Reason {
     VersionTooOld,
     /// The claim of a running broker was deleted.
     ClaimTerminating,
+    /// A Secret with certificates does not exist, or its certificate is unusable.
+    CertificateUnusable,
+    /// The traffic between the brokers is moving to TLS, or the cluster's secret is being replaced.
+    Securing,
 
-    /// The Cluster that the Topic refers to does not exist.
+    /// The Cluster that the Topic or User refers to does not exist.
     ClusterNotFound,
     /// No operator manages Clusters in the namespace that the Topic refers to.
     ClusterNotOperated,
     /// The Cluster exists but is not serving requests yet.
     ClusterNotReady,
-    /// The Cluster does not accept Topics from this namespace.
+    /// The Cluster does not accept Topics and Users from this namespace.
     NamespaceNotAllowed,
     /// Another, older Topic resource declares the same topic.
     Conflict,
     /// The topic has more partitions than requested, and partitions cannot be removed.
     PartitionsCannotShrink,
-    /// The cluster rejected the topic.
+    /// The cluster rejected the topic, the user or the security settings.
     Refused,
     /// Some partitions have no leader or lack in-sync replicas.
     PartitionsNotInSync,
+
+    /// The Cluster that the User refers to has no `spec.security`.
+    SecurityNotEnabled,
+    /// The operator may not write Secrets in the User's namespace.
+    SecretForbidden,
+    /// The Secret with the User's password does not exist, or holds no usable password.
+    PasswordMissing,
 
     /// The operator hit a possibly transient error and will retry.
     Error,

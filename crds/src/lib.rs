@@ -1,4 +1,4 @@
-//! The custom resources [`Cluster`] and [`Topic`] in `headwater.dev/v1alpha1`.
+//! The custom resources [`Cluster`], [`Topic`] and [`User`] in `headwater.dev/v1alpha1`.
 //!
 //! This crate holds their types, schemas and status conditions, but no client or reconciler logic.
 //! `cargo xtask codegen` generates the YAML next to `src` from these types. The YAML includes every
@@ -12,9 +12,11 @@ mod conditions;
 mod limits;
 mod names;
 mod quantity;
+mod security;
 mod settings;
 mod tier;
 mod topic;
+mod user;
 
 pub use cluster::{
     BrokerStatus, Cluster, ClusterSpec, ClusterStatus, Finding, ImageSpec, PodSpec, PullPolicy,
@@ -26,10 +28,14 @@ pub use conditions::{
 };
 pub use limits::BROKERS_MAX;
 pub use names::{
-    CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, LEASE_SELECTOR, TOPIC_FINALIZER, VERSION,
-    internal_secret_name,
+    CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, INTERNAL_TLS_ANNOTATION, LEASE_SELECTOR,
+    TOPIC_FINALIZER, VERSION, admin_account_name, internal_secret_name, token_audience,
 };
 pub use quantity::{ConfigText, Quantity};
+pub use security::{
+    ClusterGrant, ClusterQuota, ExternalSpec, IssuerSpec, Login, Quota, Role, SecuritySpec,
+    TlsSpec, TopicGrant,
+};
 pub use settings::{
     Compression, DeletionPolicy, Durability, LocalRetention, Retention, specified_settings,
 };
@@ -37,11 +43,12 @@ pub use tier::{CredentialsSecret, TierBackend, TierSpec, bucket_of};
 pub use topic::{
     ClusterRef, EffectiveTopic, ProblemPartition, ReplicationPlan, Topic, TopicSpec, TopicStatus,
 };
+pub use user::{PasswordSecret, User, UserGrant, UserSpec, UserStatus};
 
 use kube::CustomResourceExt as _;
 
 /// Returns the file name and YAML of each CRD, as read by `kubectl apply -f crds/`.
-pub fn definitions() -> [(&'static str, String); 2] {
+pub fn definitions() -> [(&'static str, String); 3] {
     let yaml = |definition| {
         let text = serde_yaml::to_string(&definition).expect("a definition is plain data");
         format!("# Made from crds/src by `cargo xtask codegen`.\n{text}")
@@ -49,6 +56,7 @@ pub fn definitions() -> [(&'static str, String); 2] {
     [
         ("cluster.yaml", yaml(Cluster::crd())),
         ("topic.yaml", yaml(Topic::crd())),
+        ("user.yaml", yaml(User::crd())),
     ]
 }
 

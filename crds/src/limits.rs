@@ -14,3 +14,11 @@ pub(crate) const TOPIC_NAMESPACES_MAX: usize = 256;
 pub(crate) const CLIENTS_FROM_MAX: usize = 32;
 /// Maximum length of a tier's prefix, equal to the broker's limit for `tier.url`.
 pub(crate) const PREFIX_CHARS_MAX: usize = 200;
+/// Maximum number of entries in an `allow` list.
+pub(crate) const GRANTS_MAX: usize = 64;
+/// Maximum number of topics, groups or producers in one entry of an `allow` list.
+pub(crate) const NAMES_PER_GRANT_MAX: usize = 64;
+/// Maximum number of issuers. The brokers allow one more, which is Kubernetes itself.
+pub(crate) const ISSUERS_MAX: usize = 15;
+/// Maximum number of quotas in a Cluster.
+pub(crate) const QUOTAS_MAX: usize = 256;

@@ -11,6 +11,9 @@ pub const CLUSTER_FINALIZER: &str = "headwater.dev/cluster";
 /// Finalizer that keeps a Topic with deletion policy `Delete` until its records are deleted.
 pub const TOPIC_FINALIZER: &str = "headwater.dev/topic";
 
+/// Annotation of the broker pods of a Cluster with `spec.security`: the value of `internal.tls`.
+pub const INTERNAL_TLS_ANNOTATION: &str = "headwater.dev/internal-tls";
+
 /// Label selector for the operators' leader election Leases, regardless of their names.
 pub const LEASE_SELECTOR: &str = "app.kubernetes.io/managed-by=headwater-operator";
 
@@ -19,4 +22,14 @@ pub const LEASE_SELECTOR: &str = "app.kubernetes.io/managed-by=headwater-operato
 /// reopen its previous data.
 pub fn internal_secret_name(cluster: &str) -> String {
     format!("{cluster}-internal")
+}
+
+/// Returns the name of the ServiceAccount whose tokens have every permission in a cluster.
+pub fn admin_account_name(cluster: &str) -> String {
+    format!("{cluster}-admin")
+}
+
+/// Returns the audience that a ServiceAccount token needs to log in to a cluster.
+pub fn token_audience(namespace: &str, cluster: &str) -> String {
+    format!("headwater:{namespace}/{cluster}")
 }

@@ -11,13 +11,15 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::limits::GRANTS_MAX;
 use crate::limits::{CONFIG_KEYS_MAX, PARTITIONS_MAX};
 use crate::quantity::ConfigText;
+use crate::security::TopicGrant;
 use crate::settings::{
     AMOUNT_MAX, Compression, DeletionPolicy, Durability, LocalRetention, Retention, SIZE,
 };
@@ -177,6 +179,12 @@ pub struct TopicSpec {
     /// applying the resource again adopts it. `Delete` deletes the topic permanently.
     #[serde(default)]
     pub deletion_policy: DeletionPolicy,
+
+    /// Gives principals a role on this topic, such as Users of other namespaces. Has no effect unless
+    /// the Cluster has `spec.security`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = GRANTS_MAX))]
+    pub allow: Vec<TopicGrant>,
 }
 
 fn one() -> i32 {
@@ -208,12 +216,7 @@ impl Topic {
 
     /// Returns the namespace and name of the referenced Cluster.
     pub fn cluster(&self) -> (&str, &str) {
-        let topic_namespace = self.metadata.namespace.as_deref().unwrap_or_default();
-        let reference = &self.spec.cluster_ref;
-        (
-            reference.namespace.as_deref().unwrap_or(topic_namespace),
-            &reference.name,
-        )
+        self.spec.cluster_ref.resolve(&self.metadata)
     }
 }
 
@@ -229,6 +232,14 @@ pub struct ClusterRef {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub namespace: Option<String>,
+}
+
+impl ClusterRef {
+    /// Returns the Cluster's namespace and name, for a reference in the resource with `metadata`.
+    pub(crate) fn resolve<'a>(&'a self, metadata: &'a ObjectMeta) -> (&'a str, &'a str) {
+        let namespace = self.namespace.as_ref().or(metadata.namespace.as_ref());
+        (namespace.map_or("", String::as_str), &self.name)
+    }
 }
 
 /// The most recently observed state of a topic. It has no fields that change with traffic.

@@ -12,6 +12,7 @@
 //! - [`replica`]: one partition on one broker.
 //! - [`role`]: the role that the metadata assigns to a replica.
 //! - [`scrub`]: the background search for damaged records.
+//! - [`security`]: users, rules, quotas, and the decisions about logins and permissions.
 
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
@@ -34,4 +35,5 @@ pub mod reason;
 pub mod replica;
 pub mod role;
 pub mod scrub;
+pub mod security;
 mod shared_map;

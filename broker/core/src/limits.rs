@@ -150,6 +150,33 @@ pub const RECOVERY_BROKER_ID_GAP: u32 = 100;
 /// entries are dropped from its middle.
 pub const INCARNATIONS_MAX: usize = 1_024;
 
+/// Maximum number of principals with a password, a rule or a quota.
+pub const PRINCIPALS_MAX: usize = 20_000;
+/// Maximum length of a principal. An OIDC subject has up to 255 bytes.
+pub const PRINCIPAL_BYTES_MAX: usize = 400;
+/// Maximum rules of one principal. A change logs all of them again.
+pub const RULES_PER_PRINCIPAL_MAX: usize = 2_000;
+/// Maximum rules of all principals together, about 100 bytes each.
+pub const RULES_MAX: usize = 200_000;
+/// Maximum length of a rule's name, and of an issuer's URL, audience and claim.
+pub const SECURITY_TEXT_BYTES_MAX: usize = 512;
+/// Maximum changes in one command, which keeps it below [`COMMAND_BYTES_MAX`].
+pub const SECURITY_CHANGES_MAX: usize = 2_000;
+/// Maximum number of token issuers.
+pub const ISSUERS_MAX: usize = 16;
+/// Maximum keys of one issuer.
+pub const ISSUER_KEYS_MAX: usize = 100;
+/// Maximum size of the PEM text with an issuer's CAs.
+pub const ISSUER_CA_BYTES_MAX: usize = 16 << 10;
+/// Age at which an issuer's keys are fetched again, and at which unchanged keys are stored again.
+pub const ISSUER_KEYS_REFRESH_MS: i64 = 3_600_000;
+/// Age at which an issuer's keys are reported as stale.
+pub const ISSUER_KEYS_STALE_MS: i64 = 24 * 3_600_000;
+/// Maximum lifetime of a ServiceAccount token. Offline verification cannot notice a deleted pod.
+pub const SERVICE_ACCOUNT_TOKEN_MS_MAX: i64 = 24 * 3_600_000;
+/// Maximum time for which a replaced password stays valid.
+pub const PREVIOUS_PASSWORD_MS_MAX: i64 = 30 * 24 * 3_600_000;
+
 /// Maximum size of an encoded command: ten times a topic of [`TOPIC_PARTITIONS_MAX`] partitions
 /// with three replicas each. Also bounds the allocation for a corrupt length.
 pub const COMMAND_BYTES_MAX: usize = 4 << 20;

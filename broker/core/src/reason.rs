@@ -218,7 +218,19 @@ reasons! {
     Draining "DRAINING" Unavailable Soon,
         "the broker is about to stop", "";
     Denied "DENIED" Denied No,
-        "the caller may not do this", "";
+        "no rule allows the action, or one denies it", "";
+    NotOwner "NOT_OWNER" Denied No,
+        "the entry belongs to a Kubernetes resource, or the caller has not logged in", "";
+    LoginRequired "LOGIN_REQUIRED" Unauthenticated No,
+        "the call has no credentials, and the cluster or the port requires a login",
+        "send a password, a token or a client certificate";
+    LoginFailed "LOGIN_FAILED" Unauthenticated No,
+        "the password, the token or the client certificate is rejected", "";
+    SessionEnded "SESSION_ENDED" Unauthenticated Soon,
+        "the credential of an open stream has expired or was revoked", "log in again";
+    TooManyConnections "TOO_MANY_CONNECTIONS" Limit Later,
+        "the principal or its namespace has reached its quota of connections",
+        "close others, or raise the quota";
     ClusterNotFormed "CLUSTER_NOT_FORMED" Unavailable After("once it is formed"),
         "the data directory belongs to no cluster", "";
     ClusterAlreadyFormed "CLUSTER_ALREADY_FORMED" Precondition No,
@@ -253,7 +265,7 @@ reasons! {
     SecretWrong "SECRET_WRONG" Unauthenticated No,
         "internal listener: the call does not carry the cluster's secret", "";
     TlsRequired "TLS_REQUIRED" Unauthenticated No,
-        "internal listener: the call is in plain text, and `internal.tls` is `require`", "";
+        "the call sends credentials in plain text, or `internal.tls` is `require`", "";
     RoleUnknown "ROLE_UNKNOWN" Unauthenticated No,
         "internal listener: `headwater-role` is missing or unknown", "";
     NotServing "NOT_SERVING" Unavailable Soon,

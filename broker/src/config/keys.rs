@@ -152,6 +152,19 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
                requests. auto: one for port-forwarded loopback clients, else all.",
     },
     Key {
+        name: "listen.external",
+        default: "none",
+        form: None,
+        help: "IP:port for gRPC and Kafka clients that reach all brokers under one address. It always \
+               needs TLS and a login.",
+    },
+    Key {
+        name: "listen.external_advertised",
+        default: "none",
+        form: None,
+        help: "host:port under which clients reach listen.external.",
+    },
+    Key {
         name: "internal.secret_file",
         default: "none",
         form: None,
@@ -190,6 +203,57 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         form: None,
         help: "PEM file with the CAs of all brokers' certificates, for internal.tls. none: the \
                operating system's.",
+    },
+    Key {
+        name: "tls.client_ca_file",
+        default: "none",
+        form: None,
+        help: "PEM file with the CAs of client certificates. Turns on logins by certificate.",
+    },
+    Key {
+        name: "tls.external_cert_file",
+        default: "none",
+        form: None,
+        help: "PEM file with the certificate of listen.external. none: tls.cert_file.",
+    },
+    Key {
+        name: "tls.external_key_file",
+        default: "none",
+        form: None,
+        help: "PEM file with the unencrypted private key of tls.external_cert_file.",
+    },
+    Key {
+        name: "tls.terminated_elsewhere",
+        default: "false",
+        form: Some(Form::Switch),
+        help: "Accept credentials in plain text from other machines, because a mesh or a proxy \
+               encrypts the traffic.",
+    },
+    Key {
+        name: "security.login",
+        default: "optional",
+        form: Some(Form::Choice(&["optional", "required"])),
+        help: "required: close the cluster at startup, unless it was closed before and has been \
+               reopened. optional never reopens it.",
+    },
+    Key {
+        name: "security.session_max",
+        default: "0s",
+        form: Some(Form::Time(0, TIME_MS_MAX)),
+        help: "Time after which a client must log in again. 0s: only when its credential expires.",
+    },
+    Key {
+        name: "security.metrics_login",
+        default: "false",
+        form: Some(Form::Switch),
+        help: "Serve /metrics only to a login that may describe the cluster.",
+    },
+    Key {
+        name: "security.audit_log",
+        default: "auto",
+        form: None,
+        help: "stderr, none, or a file to append to. auto: stderr, once the cluster has had a user, \
+               a rule or a required login.",
     },
     Key {
         name: "storage.shards",

@@ -13,10 +13,11 @@ use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, format
 use super::error::ConfigError;
 use super::raw::{Layers, RawConfig};
 use super::settings::{
-    DiskGuard, KafkaBrokers, KafkaListen, Limits, Listen, LogFormat, Logging, Settings, Storage,
-    Tier, TopicDefaults,
+    DiskGuard, ExternalListen, KafkaBrokers, KafkaListen, Limits, Listen, LogFormat, Logging,
+    Security, Settings, Storage, Tier, TopicDefaults,
 };
 use super::value;
+use crate::runtime::auth::AuditLog;
 use crate::runtime::limits::{
     CLIENT_PORT, JOURNAL_BLOCK_BYTES_MAX, KAFKA_PORT, TIER_BACKLOG_TOLERATED,
     TIER_FAILING_TOLERATED, TLS_RELOAD_INTERVAL,
@@ -82,7 +83,7 @@ impl Settings {
                 .as_ref()
                 .map_or(0, |tier| tier.upload_concurrency as u64),
         };
-        Ok(Settings {
+        let settings = Settings {
             data_dir: reader.text("data_dir", data_dir)?,
             node_name: reader
                 .unless_auto("node_name", value::plain_name)?
@@ -109,11 +110,13 @@ impl Settings {
                     "one" => Ok(KafkaBrokers::One),
                     _ => Err("must be all, one or auto".to_owned()),
                 })?,
+                external: external(&reader)?,
             },
             internal_secret_file: reader.text("internal.secret_file", optional_path)?,
             internal_accepted_secrets_file: reader
                 .text("internal.accepted_secrets_file", optional_path)?,
             tls,
+            security: security(&reader)?,
             storage: storage(&reader, machine)?,
             disk_guard,
             topics,
@@ -126,7 +129,9 @@ impl Settings {
             memory: MemorySplit::divide(&limit, &needs)?,
             limits,
             logging: logging(&reader)?,
-        })
+        };
+        check_security(&reader, &settings)?;
+        Ok(settings)
     }
 
     /// Returns the settings for an embedded broker: the defaults, overridden by `values`. Reads
@@ -175,23 +180,102 @@ fn tls(reader: &Reader<'_>) -> Result<Option<TlsSettings>, ConfigError> {
     };
     let path = |key| reader.text(key, optional_path);
     let ca_file = path("tls.ca_file")?;
-    let (key, needed) = match (path("tls.cert_file")?, path("tls.key_file")?) {
-        (Some(cert_file), Some(key_file)) => {
-            return Ok(Some(TlsSettings {
-                cert_file,
-                key_file,
-                ca_file,
-                internal,
-                reload_interval: TLS_RELOAD_INTERVAL,
-            }));
-        }
-        (Some(_), None) => ("tls.cert_file", "tls.key_file"),
-        (None, Some(_)) => ("tls.key_file", "tls.cert_file"),
-        (None, None) if ca_file.is_some() => ("tls.ca_file", "tls.cert_file"),
-        (None, None) if internal != InternalTls::Accept => ("internal.tls", "tls.cert_file"),
-        (None, None) => return Ok(None),
+    let client_ca_file = path("tls.client_ca_file")?;
+    let external_files = pair(
+        reader,
+        ["tls.external_cert_file", "tls.external_key_file"],
+        optional_path,
+        optional_path,
+    )?;
+    let files = pair(
+        reader,
+        ["tls.cert_file", "tls.key_file"],
+        optional_path,
+        optional_path,
+    )?;
+    let dependents = [
+        ("tls.ca_file", ca_file.is_some()),
+        ("tls.client_ca_file", client_ca_file.is_some()),
+        ("tls.external_cert_file", external_files.is_some()),
+        ("internal.tls", internal != InternalTls::Accept),
+        ("listen.external", external(reader)?.is_some()),
+    ];
+    if let (None, Some((key, _))) = (&files, dependents.iter().find(|(_, is_set)| *is_set)) {
+        return Err(reader.conflict(key, "needs tls.cert_file".to_owned()));
+    }
+    Ok(files.map(|(cert_file, key_file)| TlsSettings {
+        cert_file,
+        key_file,
+        ca_file,
+        client_ca_file,
+        external_files,
+        internal,
+        reload_interval: TLS_RELOAD_INTERVAL,
+    }))
+}
+
+/// Parses two optional settings that need each other.
+fn pair<A, B>(
+    reader: &Reader<'_>,
+    [first, second]: [&str; 2],
+    parse_first: impl Fn(&str) -> Result<Option<A>, String>,
+    parse_second: impl Fn(&str) -> Result<Option<B>, String>,
+) -> Result<Option<(A, B)>, ConfigError> {
+    match (
+        reader.text(first, parse_first)?,
+        reader.text(second, parse_second)?,
+    ) {
+        (Some(_), None) => Err(reader.conflict(first, format!("needs {second}"))),
+        (None, Some(_)) => Err(reader.conflict(second, format!("needs {first}"))),
+        (a, b) => Ok(a.zip(b)),
+    }
+}
+
+fn external(reader: &Reader<'_>) -> Result<Option<ExternalListen>, ConfigError> {
+    let addresses = pair(
+        reader,
+        ["listen.external", "listen.external_advertised"],
+        |text| {
+            (text != "none")
+                .then(|| value::socket_address(text))
+                .transpose()
+        },
+        |text| {
+            (text != "none")
+                .then(|| value::host_and_port(text))
+                .transpose()
+        },
+    )?;
+    Ok(addresses.map(|(address, advertised)| ExternalListen {
+        address,
+        advertised,
+    }))
+}
+
+fn security(reader: &Reader<'_>) -> Result<Security, ConfigError> {
+    Ok(Security {
+        requires_login: reader.number::<i64>("security.login")? == 2,
+        is_tls_terminated_elsewhere: reader.number::<i64>("tls.terminated_elsewhere")? == 1,
+        session_max: Some(reader.time("security.session_max")?).filter(|it| !it.is_zero()),
+        metrics_need_login: reader.number::<i64>("security.metrics_login")? == 1,
+        audit_log: reader.text("security.audit_log", |text| match text {
+            "auto" => Ok(AuditLog::Auto),
+            "none" => Ok(AuditLog::Off),
+            "stderr" => Ok(AuditLog::StandardError),
+            file => expand_home(file).map(AuditLog::File),
+        })?,
+    })
+}
+
+/// Rejects settings that would close a cluster to everyone.
+fn check_security(reader: &Reader<'_>, settings: &Settings) -> Result<(), ConfigError> {
+    let problem = match settings.internal_secret_file {
+        _ if !settings.security.requires_login => return Ok(()),
+        _ if !settings.can_accept_logins() => "needs tls.cert_file, or tls.terminated_elsewhere",
+        None => "needs internal.secret_file, whose secret creates the first user",
+        Some(_) => return Ok(()),
     };
-    Err(reader.conflict(key, format!("needs {needed}")))
+    Err(reader.conflict("security.login", problem.to_owned()))
 }
 
 fn storage(reader: &Reader<'_>, machine: &Machine) -> Result<Storage, ConfigError> {

@@ -8,6 +8,7 @@ use headwater_core::metadata::EffectiveConfig;
 use headwater_core::scrub::ScrubConfig;
 use headwater_log::GuardLimits;
 
+use crate::runtime::auth::AuditLog;
 use crate::runtime::limits::{DISK_GUARD_DIVISOR, LOW_WATER_BYTES_MAX, MIB, RESERVE_BYTES_MAX};
 use crate::runtime::memory::MemorySplit;
 use crate::runtime::tls::TlsSettings;
@@ -39,6 +40,7 @@ pub struct Settings {
     pub internal_accepted_secrets_file: Option<PathBuf>,
     /// `None` if the broker has no certificate.
     pub tls: Option<TlsSettings>,
+    pub security: Security,
     pub storage: Storage,
     pub disk_guard: DiskGuard,
     pub topics: TopicDefaults,
@@ -79,6 +81,48 @@ pub struct Listen {
     pub kafka_advertised: Option<String>,
     /// The brokers advertised to Kafka clients; `None` decides per connection.
     pub kafka_brokers: Option<KafkaBrokers>,
+    pub external: Option<ExternalListen>,
+}
+
+impl Listen {
+    /// Whether clients on other machines can connect without TLS.
+    pub fn is_exposed(&self) -> bool {
+        let kafka = match self.kafka {
+            KafkaListen::Off => None,
+            KafkaListen::IfFree(address) | KafkaListen::At(address) => Some(address),
+        };
+        kafka
+            .into_iter()
+            .chain([self.client])
+            .any(|it| !it.ip().is_loopback())
+    }
+}
+
+/// The listener for clients that reach all brokers under one address.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExternalListen {
+    /// Port 0 picks a free port.
+    pub address: SocketAddr,
+    /// `host:port` advertised to its Kafka clients.
+    pub advertised: String,
+}
+
+/// This broker's part of the security settings. Users and rules are in the metadata.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Security {
+    /// Whether to close a cluster that has never required a login.
+    pub requires_login: bool,
+    pub is_tls_terminated_elsewhere: bool,
+    pub session_max: Option<Duration>,
+    pub metrics_need_login: bool,
+    pub audit_log: AuditLog,
+}
+
+impl Settings {
+    /// Whether every client that can connect is also able to log in.
+    pub fn can_accept_logins(&self) -> bool {
+        self.tls.is_some() || self.security.is_tls_terminated_elsewhere || !self.listen.is_exposed()
+    }
 }
 
 /// The set of brokers advertised to Kafka clients.

@@ -52,6 +52,18 @@ pub struct TopicChange {
     pub settings: Vec<&'static str>,
 }
 
+impl TopicChange {
+    /// Returns the permissions that the update needs, which may be the same twice.
+    pub fn actions(&self) -> [Action; 2] {
+        let changes_layout = self.partitions.is_some() || self.replication_factor.is_some();
+        match (changes_layout, self.settings.is_empty()) {
+            (true, true) => [Action::Alter; 2],
+            (true, false) => [Action::Alter, Action::AlterConfigs],
+            (false, _) => [Action::AlterConfigs; 2],
+        }
+    }
+}
+
 impl Broker {
     /// Creates a topic. Its partitions are writable when this returns.
     pub async fn create_topic(
@@ -61,7 +73,7 @@ impl Broker {
         validate_only: bool,
     ) -> Result<Topic, BrokerError> {
         let name = self.topic_name("topic.name", &plan.name)?;
-        self.authorize(principal, Action::Administer, Resource::Topic(&name))?;
+        self.authorize(principal, Action::Create, Resource::Topic(&name))?;
         let partitions = plan.partitions.unwrap_or_else(|| self.default_partitions());
         let create = |image: &Image| {
             // Skip the partition limit if the topic exists, so that the client gets "already
@@ -99,9 +111,14 @@ impl Broker {
         change: TopicChange,
         validate_only: bool,
     ) -> Result<Topic, BrokerError> {
-        self.edit_topic(principal, &change.name, validate_only, |_| {
-            Ok(change.clone())
-        })
+        let edit = |_: &Topic| Ok(change.clone());
+        self.edit_topic(
+            principal,
+            change.actions(),
+            &change.name,
+            validate_only,
+            edit,
+        )
         .await
     }
 
@@ -110,12 +127,16 @@ impl Broker {
     pub async fn edit_topic(
         &self,
         principal: &Principal,
+        actions: [Action; 2],
         name: &str,
         validate_only: bool,
         edit: impl Fn(&Topic) -> Result<TopicChange, BrokerError>,
     ) -> Result<Topic, BrokerError> {
         let update = |image: &Image| {
-            let topic = self.topic(image, principal, Action::Administer, name)?;
+            let topic = self.topic(image, principal, actions[0], name)?;
+            if actions[1] != actions[0] {
+                self.authorize(principal, actions[1], Resource::Topic(&topic.name))?;
+            }
             self.update_command(topic, &edit(topic)?)
         };
         self.change_topic(validate_only, update).await
@@ -164,7 +185,7 @@ impl Broker {
         validate_only: bool,
     ) -> Result<Topic, BrokerError> {
         let update = |image: &Image| {
-            let topic = self.topic(image, principal, Action::Administer, name)?;
+            let topic = self.topic(image, principal, Action::Alter, name)?;
             let current_count = topic.partitions.len();
             let added = (count as usize).saturating_sub(current_count);
             if added == 0 {
@@ -316,7 +337,7 @@ impl Broker {
         topic_id: &str,
     ) -> Result<(), BrokerError> {
         let delete = |image: &Image| {
-            let topic = self.topic(image, principal, Action::Administer, name)?;
+            let topic = self.topic(image, principal, Action::Delete, name)?;
             check_id(topic, topic_id)?;
             // The topic may have objects from before `tier.url` was unset. Marking it as tiered
             // ensures that they are deleted once a tier is configured again.
@@ -380,13 +401,12 @@ impl Broker {
         partition: i32,
         before: Option<Offset>,
     ) -> Result<Offset, BrokerError> {
-        let partition =
-            match self.authorized_route(principal, Action::Administer, topic, partition)? {
-                Route::Local(partition) => partition,
-                Route::Remote(remote) => {
-                    return self.forwarding().delete_records(&remote, before).await;
-                }
-            };
+        let partition = match self.authorized_route(principal, Action::Delete, topic, partition)? {
+            Route::Local(partition) => partition,
+            Route::Remote(remote) => {
+                return self.forwarding().delete_records(&remote, before).await;
+            }
+        };
         let is_damaged = || Some(partition.handle.published()?.view.is_damaged());
         let was_damaged = is_damaged();
         match partition.handle.delete_records(before).await {
@@ -408,7 +428,7 @@ impl Broker {
 }
 
 /// Returns the image that results from applying `command` at the feature level it requires.
-fn preview(image: &Image, command: &Command) -> Result<Image, Rejected> {
+pub(super) fn preview(image: &Image, command: &Command) -> Result<Image, Rejected> {
     let mut image = image.clone();
     let level = command.feature_level();
     image.apply(&Command::RaiseFeatureLevel { level })?;

@@ -65,9 +65,9 @@ impl Broker {
             | Request::Heartbeat(_)
             | Request::Leave(_)
             | Request::Commit { .. }
-            | Request::Classic(_) => Action::Consume,
+            | Request::Classic(_) => Action::Read,
             Request::FetchOffsets { .. } | Request::Describe => Action::Describe,
-            Request::DeleteOffsets(_) | Request::Delete => Action::Administer,
+            Request::DeleteOffsets(_) | Request::Delete => Action::Delete,
         };
         self.authorize(principal, action, Resource::Group(group))?;
         let route = match group::look_up(&self.image(), group, &request) {

@@ -70,6 +70,7 @@ impl Broker {
         if let Some(tls) = &self.tls {
             findings.extend(tls.findings(self.clock.now().wall_ms));
         }
+        findings.extend(self.security_findings());
         findings.extend(self.cluster_findings());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.compaction_findings());

@@ -19,7 +19,7 @@ impl Broker {
         operation: Operation,
         validate_only: bool,
     ) -> Result<Plan, BrokerError> {
-        self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
         if !validate_only {
             // A plan omits changes that are already in effect, so it must not be based on a stale
             // image.
@@ -29,6 +29,7 @@ impl Broker {
         // If the tier is stored on a broker's own disk, it was lost together with the broker being
         // replaced, so a replacement does not require a shared tier.
         let requires_shared_tier = !matches!(operation, Operation::Replace { .. });
+        let description = format!("{operation:?}");
         let planned = operation.plan(&image)?;
         let copied = planned.plan.moves.iter().filter(|replica_move| {
             requires_shared_tier
@@ -48,6 +49,7 @@ impl Broker {
             for command in planned.commands {
                 self.metadata.propose(command).await?;
             }
+            self.audit_change(principal, &description);
         }
         Ok(planned.plan)
     }
@@ -59,7 +61,7 @@ impl Broker {
         principal: &Principal,
         command: Command,
     ) -> Result<(), BrokerError> {
-        self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
         self.metadata
             .raise_feature_level(command.feature_level())
             .await?;

@@ -182,7 +182,7 @@ impl Broker {
         request: RecordsRequest,
     ) -> Result<Vec<ProduceRequest>, BrokerError> {
         let image = self.image();
-        let topic = self.topic(&image, principal, Action::Produce, &request.topic)?;
+        let topic = self.topic(&image, principal, Action::Write, &request.topic)?;
         let partition_count = topic.partitions.len() as u32;
         let next = &self.shared.next_partition;
         let keyless_partition = next.fetch_add(1, Ordering::Relaxed) % u64::from(partition_count);
@@ -278,7 +278,9 @@ impl Broker {
         name: &str,
     ) -> Result<(ProducerId, i16), BrokerError> {
         if name.is_empty() {
-            self.authorize(principal, Action::Produce, Resource::Cluster)?;
+            if !self.image().security().may_produce(&principal.identity()) {
+                self.authorize(principal, Action::IdempotentWrite, Resource::Cluster)?;
+            }
             return Ok((self.metadata.allocate_producer_id().await?, 0));
         }
         let name =
@@ -288,7 +290,7 @@ impl Broker {
                     source,
                 }
             })?;
-        self.authorize(principal, Action::Produce, Resource::Producer(&name))?;
+        self.authorize(principal, Action::Write, Resource::Producer(&name))?;
         self.metadata.init_named_producer(name).await
     }
 }

@@ -24,7 +24,7 @@ impl Broker {
         principal: &Principal,
         moves: &[ReplicaMove],
     ) -> Result<Vec<Result<(), BrokerError>>, BrokerError> {
-        self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
         let mut results = Vec::with_capacity(moves.len());
         for batch in moves.chunks(MOVES_PER_COMMAND_MAX) {
             results.extend(self.reassign_batch(batch).await?);
@@ -89,7 +89,7 @@ impl Broker {
         kind: ElectionKind,
         partitions: &[PartitionKey],
     ) -> Result<Vec<Option<ElectionOutcome>>, BrokerError> {
-        self.authorize(principal, Action::Administer, Resource::Cluster)?;
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
         let before = self.image();
         let has_winner = |key: &PartitionKey| {
             matches!(

@@ -10,7 +10,7 @@ use headwater_tier::{Head, ObjectProblem, ProblemKind, VerifyDepth};
 use tokio::sync::mpsc;
 
 use super::Broker;
-use crate::runtime::auth::Principal;
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::tier::BrokerTier;
@@ -75,6 +75,9 @@ impl Broker {
         let tier = self.tier()?;
         let image = self.image();
         let topics = self.tier_topics(&image, principal, topics)?;
+        for topic in &topics {
+            self.authorize(principal, Action::Alter, Resource::Topic(&topic.name))?;
+        }
         let targets: Vec<Target> = topics.into_iter().flat_map(targets).collect();
         // Count the objects concurrently with the verification, so that counting does not delay the
         // report of the first problem.

@@ -6,7 +6,7 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use headwater_core::ids::{BrokerId, ClusterId};
+use headwater_core::ids::{BrokerId, ClusterId, Revision};
 use headwater_core::limits::{QUORUM_SESSION_MS, QUORUM_TICK_MS};
 use headwater_core::metadata::Image;
 use headwater_core::node::{MetadataDriver, MetadataOutput, ProposalError};
@@ -31,6 +31,7 @@ pub(super) struct MetadataThread {
     /// Notifies the reconciler of a new image.
     pub(super) image_changed: Sender<()>,
     pub(super) status: watch::Sender<Status>,
+    pub(super) security: watch::Sender<Revision>,
     /// Queue of messages for other brokers.
     pub(super) outbox: mpsc::UnboundedSender<Outgoing>,
     pub(super) replies: HashMap<Ticket, Reply>,
@@ -159,6 +160,9 @@ impl MetadataThread {
         if !Arc::ptr_eq(self.driver.image(), &self.image.load()) {
             self.image.store(self.driver.image().clone());
             let _ = self.image_changed.send(());
+            let revision = self.driver.image().security().revision();
+            self.security
+                .send_if_modified(|it| std::mem::replace(it, revision) != revision);
         }
         if !self.driver.has_quorum() {
             return;

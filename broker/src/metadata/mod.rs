@@ -16,7 +16,7 @@ use std::sync::mpsc as threads;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
-use headwater_core::ids::{BrokerId, ClusterId, ProducerId};
+use headwater_core::ids::{BrokerId, ClusterId, ProducerId, Revision};
 use headwater_core::limits::PRODUCER_ID_BLOCK;
 use headwater_core::metadata::{
     AllocateProducerIds, Applied, Command, EncodedCommand, Image, InitNamedProducer, TypedCommand,
@@ -52,6 +52,8 @@ pub struct MetadataHandle {
     reconciled: watch::Receiver<u64>,
     proposals: mpsc::UnboundedSender<BackendMessage>,
     quorum: watch::Receiver<Status>,
+    /// Revision of the last security change.
+    security: watch::Receiver<Revision>,
     own_id: BrokerId,
     failure: Arc<Failure>,
     metadata_log_addresses: Arc<BTreeSet<String>>,
@@ -186,6 +188,7 @@ impl MetadataHandle {
         });
         let driver = MetadataDriver::new(backend, own_id, bootstrap, session);
         let (status, quorum) = watch::channel(driver.status().clone());
+        let (security_sender, security) = watch::channel(driver.image().security().revision());
         let thread = MetadataThread {
             driver,
             clock,
@@ -193,6 +196,7 @@ impl MetadataHandle {
             image: image.clone(),
             image_changed,
             status,
+            security: security_sender,
             outbox,
             replies: HashMap::new(),
             remote_replies: HashMap::new(),
@@ -215,6 +219,7 @@ impl MetadataHandle {
             reconciled,
             proposals,
             quorum,
+            security,
             own_id,
             failure: failure.clone(),
             metadata_log_addresses,
@@ -284,6 +289,11 @@ impl MetadataHandle {
     /// Subscribes to changes of topics, leaders and brokers.
     pub fn watch_topology(&self) -> watch::Receiver<u64> {
         self.topology.clone()
+    }
+
+    /// Subscribes to changes of users, rules, quotas, issuers and the login switch.
+    pub fn watch_security(&self) -> watch::Receiver<Revision> {
+        self.security.clone()
     }
 
     /// Whether the metadata lists this broker as a replica of the partition. An open log does not

@@ -15,6 +15,7 @@ mod restored_groups;
 mod retirement;
 mod running;
 mod scrub;
+mod security;
 mod serve;
 mod stages;
 mod unfence;
@@ -24,7 +25,6 @@ use futures::future::BoxFuture;
 pub use self::running::RunningBroker;
 use self::stages::ListenersBound;
 use crate::config::Settings;
-use crate::runtime::auth::{AllowAll, Authorizer};
 
 /// Opens the data directory, recovers every partition, and starts serving.
 ///
@@ -34,22 +34,14 @@ use crate::runtime::auth::{AllowAll, Authorizer};
 /// # Errors
 /// When the data directory is in use, damaged, or unformed with no means to form or join a cluster,
 /// or when an address cannot be bound.
-pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
-    start_with_authorizer(settings, Box::new(AllowAll))
-}
-
-/// Like [`start`], with a custom authoriser.
 // The future is boxed so that it is compiled once here, instead of again in each program that calls
 // this function.
-pub fn start_with_authorizer(
-    settings: Settings,
-    authorizer: Box<dyn Authorizer>,
-) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
+pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
     Box::pin(async {
         let listening = ListenersBound::bind(settings)?;
         let identified = listening.lock_directory().await?;
         let formed = identified.form_or_join().await?;
         let opened = formed.open_logs().await?;
-        opened.serve(authorizer).await
+        opened.serve().await
     })
 }

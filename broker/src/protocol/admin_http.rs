@@ -4,14 +4,14 @@
 mod tests;
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use axum::Router;
 use axum::extract::State;
-use axum::http::{StatusCode, header};
-use axum::response::IntoResponse;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use axum::{Extension, Router};
 use futures::StreamExt as _;
 use hyper::server::conn::http1;
 use hyper_util::rt::TokioIo;
@@ -23,6 +23,9 @@ use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::timeout;
 
+use super::authorization_header::log_in;
+use crate::facade::Broker;
+use crate::runtime::auth::{Action, ClientInfo, Resource};
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::limits::HTTP_CONNECTIONS_MAX;
 use crate::runtime::net::{Admission, Connection, ConnectionLimit, Incoming, TlsOffer};
@@ -30,12 +33,17 @@ use crate::runtime::net::{Admission, Connection, ConnectionLimit, Incoming, TlsO
 /// Grace period for in-flight scrapes at shutdown.
 const STOP_GRACE: Duration = Duration::from_secs(1);
 
+/// The broker that checks the logins of `/metrics`, once it serves.
+pub type MetricsGate = Arc<OnceLock<Weak<Broker>>>;
+
 /// State shared by the HTTP handlers.
 #[derive(Clone, Debug)]
 pub struct HttpState {
     pub registry: Arc<Registry>,
     /// Served at `/readyz`.
     pub readiness: watch::Receiver<Readiness>,
+    /// `None` serves metrics without a login.
+    pub metrics_gate: Option<MetricsGate>,
 }
 
 /// Serves until `stop` completes, then gives in-flight requests one more second.
@@ -86,6 +94,11 @@ pub(crate) async fn serve(
 
 /// Serves one request, and closes the connection after `lifetime` at the latest.
 async fn serve_connection(connection: Connection, app: Router, lifetime: Duration) {
+    let app = app.layer(Extension(ClientInfo {
+        address: Some(connection.peer_address),
+        protocol: "http",
+        status: connection.status.clone(),
+    }));
     let served = http1::Builder::new()
         .keep_alive(false)
         .serve_connection(TokioIo::new(connection), TowerToHyperService::new(app));
@@ -94,11 +107,43 @@ async fn serve_connection(connection: Connection, app: Router, lifetime: Duratio
     }
 }
 
-async fn metrics(State(state): State<HttpState>) -> impl IntoResponse {
+async fn metrics(
+    State(state): State<HttpState>,
+    Extension(client): Extension<ClientInfo>,
+    headers: HeaderMap,
+) -> Response {
+    if let Some(gate) = &state.metrics_gate
+        && let Err((status, message)) = check_login(gate, client, &headers).await
+    {
+        let challenge = [(header::WWW_AUTHENTICATE, "Basic realm=\"headwater\"")];
+        return (status, challenge, message + "\n").into_response();
+    }
     let mut text = String::new();
     encode(&mut text, &state.registry).expect("writing to a string does not fail");
     let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-    ([(header::CONTENT_TYPE, kind)], text)
+    ([(header::CONTENT_TYPE, kind)], text).into_response()
+}
+
+async fn check_login(
+    gate: &MetricsGate,
+    client: ClientInfo,
+    headers: &HeaderMap,
+) -> Result<(), (StatusCode, String)> {
+    let broker = gate.get().and_then(Weak::upgrade);
+    let broker = broker.ok_or((
+        StatusCode::SERVICE_UNAVAILABLE,
+        "the broker is not serving".to_owned(),
+    ))?;
+    let principal = log_in(&broker, client, headers.get(header::AUTHORIZATION)).await;
+    let principal = principal.map_err(|error| (StatusCode::UNAUTHORIZED, error.message()))?;
+    if principal.identity().is_anonymous() {
+        return Err((
+            StatusCode::UNAUTHORIZED,
+            "security.metrics_login is set; log in".to_owned(),
+        ));
+    }
+    let allowed = broker.authorize(&principal, Action::Describe, Resource::Cluster);
+    allowed.map_err(|error| (StatusCode::FORBIDDEN, error.message()))
 }
 
 async fn readyz(State(state): State<HttpState>) -> impl IntoResponse {

@@ -1,46 +1,97 @@
-//! Principals and authorisation. The shipped programs allow everything.
+//! The sessions of callers, with their quota usage and their audit trail.
+
+mod anonymous;
+mod audit;
+mod usage;
 
 use std::fmt;
+use std::net::SocketAddr;
+use std::sync::{Arc, OnceLock};
 
-use headwater_core::group::GroupKey;
-use headwater_core::names::{ProducerName, TopicName};
+use arc_swap::{ArcSwap, Guard};
+pub use headwater_core::security::{Action, Resource, ResourceKind};
+use headwater_core::security::{Identity, PrincipalName, Proof};
 
-/// The identity behind a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) use self::anonymous::{Activity, AnonymousClients};
+pub use self::audit::AuditLog;
+pub(crate) use self::audit::{Audit, AuditEvent, AuditKind};
+pub(crate) use self::usage::{ConnectionPermit, Usage, UsageTable};
+use super::net::ConnectionStatus;
+
+/// The connection of a caller.
+#[derive(Clone)]
+pub(crate) struct ClientInfo {
+    /// `None` for the broker's own calls.
+    pub(crate) address: Option<SocketAddr>,
+    pub(crate) protocol: &'static str,
+    pub(crate) status: Arc<ConnectionStatus>,
+}
+
+/// The caller behind a request. Cheap to clone.
+#[derive(Clone)]
 pub struct Principal {
-    name: &'static str,
+    session: Arc<Session>,
     /// Whether the client connects to each broker directly. If so, a request for another broker's
     /// partition or group is rejected with that broker's address instead of being forwarded.
     is_direct: bool,
 }
 
+struct Session {
+    /// A Kafka client renews it on the same connection, under the same name.
+    identity: ArcSwap<Identity>,
+    client: ClientInfo,
+    /// That of the principal, and that of its namespace.
+    usage: Vec<(PrincipalName, Arc<Usage>)>,
+    /// Set by the first request of an anonymous client.
+    activity: OnceLock<Arc<Activity>>,
+}
+
 impl Principal {
-    /// An unauthenticated client.
-    pub fn anonymous() -> Principal {
-        Principal::new("anonymous")
-    }
-
-    /// The Kubernetes operator, authenticated by the cluster secret.
-    pub fn operator() -> Principal {
-        Principal::new("system:operator")
-    }
-
-    /// Another broker of the cluster, authenticated by the cluster secret. Its requests are not
-    /// forwarded again.
-    pub fn broker() -> Principal {
-        Principal::new("system:broker").with_direct(true)
-    }
-
-    fn new(name: &'static str) -> Principal {
+    pub(crate) fn new(
+        identity: Identity,
+        client: ClientInfo,
+        usage: Vec<(PrincipalName, Arc<Usage>)>,
+    ) -> Principal {
+        let session = Session {
+            identity: ArcSwap::from_pointee(identity),
+            client,
+            usage,
+            activity: OnceLock::new(),
+        };
         Principal {
-            name,
+            session: Arc::new(session),
             is_direct: false,
         }
     }
 
+    /// The Kubernetes operator, or an administrator with the cluster secret.
+    pub(crate) fn operator(address: Option<SocketAddr>) -> Principal {
+        Principal::system("operator", address)
+    }
+
+    /// Another broker of the cluster. Its requests are not forwarded again.
+    pub(crate) fn broker(address: Option<SocketAddr>) -> Principal {
+        Principal::system("broker", address).with_direct(true)
+    }
+
+    /// This broker, acting for itself or for a caller that it has authorised.
+    pub fn local() -> Principal {
+        Principal::system("broker", None)
+    }
+
+    fn system(role: &str, address: Option<SocketAddr>) -> Principal {
+        let client = ClientInfo {
+            address,
+            protocol: "internal",
+            status: Arc::default(),
+        };
+        Principal::new(Identity::system(role), client, Vec::new())
+    }
+
     /// Returns this principal, marked as connecting to each broker directly (`true`) or as proxied
-    /// through this one (`false`).
+    /// through this one (`false`). A client of the external listener is always proxied.
     pub fn with_direct(self, is_direct: bool) -> Principal {
+        let is_direct = is_direct && !self.is_external();
         Principal { is_direct, ..self }
     }
 
@@ -48,92 +99,43 @@ impl Principal {
     pub fn is_direct(&self) -> bool {
         self.is_direct
     }
+
+    pub(crate) fn is_external(&self) -> bool {
+        self.client().status.is_external()
+    }
+
+    pub(crate) fn is_broker(&self) -> bool {
+        self.identity().name.as_str() == "system:broker"
+    }
+
+    /// Whether the caller is on the internal listener.
+    pub(crate) fn is_internal(&self) -> bool {
+        self.identity().proof == Proof::Secret && self.client().address.is_some()
+    }
+
+    pub(crate) fn identity(&self) -> Guard<Arc<Identity>> {
+        self.session.identity.load()
+    }
+
+    pub(crate) fn renew(&self, identity: Identity) {
+        self.session.identity.store(Arc::new(identity));
+    }
+
+    pub(crate) fn client(&self) -> &ClientInfo {
+        &self.session.client
+    }
+
+    pub(crate) fn usage(&self) -> &[(PrincipalName, Arc<Usage>)] {
+        &self.session.usage
+    }
+
+    pub(crate) fn activity(&self) -> &OnceLock<Arc<Activity>> {
+        &self.session.activity
+    }
 }
 
 impl fmt::Display for Principal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.name.fmt(f)
-    }
-}
-
-/// The kind of operation to authorise.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
-    /// Append records to a topic, or write as a producer.
-    Produce,
-    /// Read records of a topic, or read as a group.
-    Consume,
-    /// Read settings, offsets and health.
-    Describe,
-    /// Create, change or delete a topic, or delete its records.
-    Administer,
-}
-
-impl Action {
-    /// Returns the verb used in error messages.
-    pub fn verb(self) -> &'static str {
-        match self {
-            Action::Produce => "produce to",
-            Action::Consume => "consume from",
-            Action::Describe => "describe",
-            Action::Administer => "administer",
-        }
-    }
-}
-
-/// The target of an [`Action`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Resource<'a> {
-    /// The cluster as a whole: brokers, their health and producer ids.
-    Cluster,
-    Topic(&'a TopicName),
-    /// A named producer.
-    Producer(&'a ProducerName),
-    Group(&'a GroupKey),
-}
-
-/// A [`Resource`] without its name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ResourceKind {
-    Cluster,
-    Topic,
-    Producer,
-    Group,
-}
-
-impl From<Resource<'_>> for ResourceKind {
-    fn from(resource: Resource<'_>) -> ResourceKind {
-        match resource {
-            Resource::Cluster => ResourceKind::Cluster,
-            Resource::Topic(_) => ResourceKind::Topic,
-            Resource::Producer(_) => ResourceKind::Producer,
-            Resource::Group(_) => ResourceKind::Group,
-        }
-    }
-}
-
-impl fmt::Display for Resource<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Resource::Cluster => f.write_str("the cluster"),
-            Resource::Topic(name) => write!(f, "topic {name}"),
-            Resource::Producer(name) => write!(f, "producer {name}"),
-            Resource::Group(name) => write!(f, "group {name}"),
-        }
-    }
-}
-
-/// Decides what a principal may do.
-pub trait Authorizer: Send + Sync + 'static {
-    /// Whether `principal` may perform `action` on `resource`.
-    fn allows(&self, principal: &Principal, action: Action, resource: Resource<'_>) -> bool;
-}
-
-/// Allows every action for every principal.
-pub struct AllowAll;
-
-impl Authorizer for AllowAll {
-    fn allows(&self, _: &Principal, _: Action, _: Resource<'_>) -> bool {
-        true
+        self.identity().name.fmt(f)
     }
 }

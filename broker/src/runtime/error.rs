@@ -10,6 +10,7 @@ use headwater_core::metadata::{KafkaConfigError, Rejected};
 use headwater_core::names::NameError;
 use headwater_core::reason::{ErrorDetails, Reason};
 use headwater_core::replica::Rejection;
+use headwater_core::security::LoginError;
 use headwater_log::LogError;
 use headwater_record::{LeaderEpoch, Offset, RecordError};
 use headwater_tier::TierError;
@@ -191,8 +192,12 @@ pub enum BrokerError {
     /// The data directory has failed.
     #[error("the data directory has failed: {0}")]
     StorageFailed(String),
-    /// The authoriser denied the request.
-    #[error("{principal} may not {action} {resource}")]
+    /// The login has failed, or the session has ended.
+    #[error(transparent)]
+    Login(#[from] LoginError),
+    #[error("{subject} has reached its quota of {limit} connections on this broker")]
+    TooManyConnections { subject: String, limit: u64 },
+    #[error("{principal} has no {action} permission on {resource}")]
     Denied {
         principal: String,
         action: &'static str,
@@ -269,6 +274,8 @@ impl BrokerError {
             BrokerError::StorageFull => Reason::StorageFull,
             BrokerError::StorageFailed(_) => Reason::StorageFailed,
             BrokerError::Denied { .. } => Reason::Denied,
+            BrokerError::Login(error) => error.reason(),
+            BrokerError::TooManyConnections { .. } => Reason::TooManyConnections,
         }
     }
 
@@ -353,6 +360,16 @@ impl BrokerError {
                 ..
             } => vec![("object", object.clone())],
             BrokerError::Metadata(rejected) => rejected.details(),
+            BrokerError::Denied {
+                principal,
+                action,
+                resource,
+                ..
+            } => vec![
+                ("principal", principal.clone()),
+                ("action", (*action).to_owned()),
+                ("resource", resource.clone()),
+            ],
             BrokerError::CreditExceeded { credit, .. } => {
                 vec![("credit_bytes", credit.to_string())]
             }

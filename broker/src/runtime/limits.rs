@@ -67,12 +67,39 @@ pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
 pub const HTTP_CONNECTIONS_MAX: usize = 128;
 /// Lifetime of a connection to the HTTP port: three times the default scrape timeout of Prometheus.
 pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
-/// Time in which a TLS handshake must complete, and in which a gRPC connection must start HTTP/2 and,
-/// on the internal port, present the secret.
+/// Time in which a TLS handshake must complete, in which a gRPC connection must start HTTP/2, and in
+/// which a connection must log in if that is required.
 pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time that the gRPC port waits for a TLS handshake to start. An SDK with several addresses sends
 /// nothing until the server has, and waits a second for that.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
+/// Bytes that are read from a connection before it has logged in. They hold the largest token.
+pub const ADMISSION_BYTES_MAX: usize = 24 << 10;
+/// Minimum time until a wrong credential is rejected, as in Kafka.
+pub const LOGIN_FAILURE_DELAY: Duration = Duration::from_millis(100);
+/// Maximum concurrent password checks. Each takes milliseconds of a core.
+pub const PASSWORD_CHECKS_MAX: usize = 2;
+/// Time that a Kafka connection stays open after its credential is revoked, so that a user who
+/// changes their own password gets the response.
+pub const REVOCATION_GRACE: Duration = Duration::from_secs(1);
+/// Minimum interval between two fetches of an issuer's keys by one broker.
+pub const ISSUER_FETCH_INTERVAL: Duration = Duration::from_secs(60);
+/// Timeout for fetching an issuer's keys. A login can wait for it.
+pub const ISSUER_FETCH_TIMEOUT: Duration = Duration::from_secs(5);
+/// Maximum time for which a throttled request waits before it reads its quota again.
+pub const THROTTLE_STEP: Duration = Duration::from_secs(1);
+/// Interval at which the counts of repeated audit events are written.
+pub const AUDIT_FLUSH_INTERVAL: Duration = Duration::from_secs(60);
+/// Maximum distinct audit events whose repeats are counted in one interval.
+pub const AUDIT_EVENTS_MAX: usize = 2_000;
+/// Maximum anonymous clients that a broker remembers.
+pub const ANONYMOUS_CLIENTS_MAX: usize = 1_000;
+/// Maximum topics that are remembered of one anonymous client.
+pub const ANONYMOUS_TOPICS_MAX: usize = 16;
+/// Characters that are remembered of a client id.
+pub const CLIENT_ID_CHARS_MAX: usize = 100;
+/// A page of principals ends once it has this many principals and rules.
+pub const PRINCIPAL_PAGE_ENTRIES: usize = 2_000;
 /// Interval between reads of the TLS files.
 pub const TLS_RELOAD_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum size of a `BrokerService` request on the internal listener. A configuration file takes a

@@ -8,6 +8,7 @@ mod findings;
 mod groups;
 mod process;
 mod scrub;
+mod security;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -28,6 +29,7 @@ use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 use process::ProcessCollector;
 pub use scrub::ScrubMetrics;
+pub use security::SecurityMetrics;
 pub use tls::TlsMetrics;
 
 /// The stable error reason, as in responses.
@@ -62,6 +64,7 @@ pub struct Metrics {
     recovery: RecoveryMetrics,
     pub scrub: ScrubMetrics,
     pub tls: TlsMetrics,
+    pub security: SecurityMetrics,
     /// Local segments deleted by retention, delete-records or after upload.
     pub segments_deleted: Counter,
     /// Bytes of the deleted segments.
@@ -178,6 +181,7 @@ impl Metrics {
             recovery: RecoveryMetrics::register(registrar),
             scrub: ScrubMetrics::register(registrar),
             tls: TlsMetrics::register(registrar),
+            security: SecurityMetrics::register(registrar),
             segments_deleted: registrar
                 .add("segments_deleted", "Segments deleted from the local disk"),
             deleted_bytes: registrar.add_bytes(

@@ -8,7 +8,7 @@ mod listeners;
 mod transport;
 
 pub(crate) use accept::{ConnectionLimit, Incoming};
-pub(crate) use admission::{Admission, ConnectionStatus, OpenConnections};
+pub(crate) use admission::{Admission, ConnectionStatus, LoginGate, OpenConnections};
 pub use connection::CloseHandle;
 pub(crate) use connection::Connection;
 pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};

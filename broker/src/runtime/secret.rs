@@ -41,6 +41,15 @@ impl Secret {
         self.secrets.load()[0].clone()
     }
 
+    /// Returns the fingerprint of each accepted secret, the presented one first.
+    pub(crate) fn fingerprints(&self) -> Vec<String> {
+        let secrets = self.secrets.load();
+        secrets
+            .iter()
+            .map(|it| headwater_tls::fingerprint(it.as_bytes()))
+            .collect()
+    }
+
     pub(crate) fn accepts(&self, candidate: &str) -> bool {
         let matches = |secret: &String| secret.as_bytes().ct_eq(candidate.as_bytes()).into();
         self.secrets.load().iter().any(matches)

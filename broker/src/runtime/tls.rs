@@ -1,5 +1,6 @@
 //! The broker's certificate and trusted CAs, reloaded when their files change.
 
+mod acceptors;
 mod expiry;
 
 use std::path::PathBuf;
@@ -8,8 +9,9 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, ensure};
 use arc_swap::{ArcSwap, ArcSwapOption};
-use headwater_tls::{ALPN_HTTP2, Connector, ServerCertificate};
+use headwater_tls::{Connector, Pem};
 
+use self::acceptors::{Acceptors, Certificates};
 use self::expiry::expiry_finding;
 use super::findings::{Finding, FindingReason};
 use super::limits::TLS_SILENCE_MAX;
@@ -24,6 +26,10 @@ pub struct TlsSettings {
     pub key_file: PathBuf,
     /// The CAs of the brokers' certificates; `None` means the operating system's.
     pub ca_file: Option<PathBuf>,
+    /// The CAs of client certificates; `None` requests none.
+    pub client_ca_file: Option<PathBuf>,
+    /// The certificate and key of the external listener; `None` means those of the others.
+    pub external_files: Option<(PathBuf, PathBuf)>,
     pub internal: InternalTls,
     /// Always [`crate::runtime::limits::TLS_RELOAD_INTERVAL`], except in tests.
     pub reload_interval: Duration,
@@ -41,12 +47,13 @@ pub enum InternalTls {
 }
 
 /// The listeners differ in what their clients expect before the first request.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Listener {
     Client,
     Internal,
     Kafka,
     Http,
+    External,
 }
 
 pub(crate) struct Tls {
@@ -59,7 +66,8 @@ pub(crate) struct Tls {
 }
 
 struct Loaded {
-    certificate: ServerCertificate,
+    acceptors: Arc<Acceptors>,
+    ca_fingerprints: Vec<String>,
     /// `None` if this broker connects to others in plain text.
     connector: Option<Connector>,
 }
@@ -70,11 +78,11 @@ impl Tls {
         internal_address: Option<String>,
         metrics: TlsMetrics,
     ) -> anyhow::Result<Tls> {
-        let loaded = Loaded::read(&settings, internal_address.as_deref())?;
+        let loaded = Loaded::read(&settings, internal_address.as_deref(), None)?;
         warn_if_world_readable(&settings.key_file);
         metrics
             .expiry_seconds
-            .set(*loaded.certificate.validity.end());
+            .set(loaded.acceptors.certificates.expiry());
         Ok(Tls {
             settings,
             internal_address,
@@ -85,15 +93,10 @@ impl Tls {
     }
 
     pub(crate) fn offer(self: &Arc<Tls>, listener: Listener) -> TlsOffer {
-        let protocols: &[&[u8]] = match listener {
-            Listener::Client | Listener::Internal => &[ALPN_HTTP2],
-            Listener::Http => &[b"http/1.1"],
-            Listener::Kafka => &[],
-        };
         let tls = self.clone();
-        let certificate = move || tls.loaded.load().certificate.clone();
         TlsOffer {
-            acceptor: headwater_tls::acceptor(certificate, protocols),
+            acceptor: Arc::new(move || tls.loaded.load().acceptors.get(listener)),
+            allows_plain_text: listener != Listener::External,
             silence_max: matches!(listener, Listener::Client).then_some(TLS_SILENCE_MAX),
             failed_handshakes: self.metrics.failed_handshakes.clone(),
         }
@@ -102,6 +105,13 @@ impl Tls {
     /// Returns `None` if this broker connects to others in plain text.
     pub(crate) fn peer_connector(&self) -> Option<Connector> {
         self.loaded.load().connector.clone()
+    }
+
+    /// Returns the fingerprints of the certificate and of the CAs in use.
+    pub(crate) fn fingerprints(&self) -> (String, Vec<String>) {
+        let loaded = self.loaded.load();
+        let certificate = loaded.acceptors.certificates.server.fingerprint();
+        (certificate, loaded.ca_fingerprints.clone())
     }
 
     /// Rereads the files forever. Open connections are unaffected.
@@ -121,27 +131,37 @@ impl Tls {
     }
 
     fn reload(&self) -> anyhow::Result<()> {
-        let new = Loaded::read(&self.settings, self.internal_address.as_deref())?;
         let old = self.loaded.load_full();
+        let new = Loaded::read(&self.settings, self.internal_address.as_deref(), Some(&old))?;
         let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() as i64;
-        let is_valid = |it: &Loaded| it.certificate.validity.contains(&now);
-        let file = self.settings.cert_file.display();
-        ensure!(
-            is_valid(&new) || !is_valid(&old),
-            "{file} has expired or is not valid yet"
-        );
-        if !new.certificate.has_same_chain(&old.certificate) {
-            tracing::info!(%file, "loaded a new TLS certificate");
+        let [before, after] =
+            [&*old, &new].map(|it| it.acceptors.certificates.servers(&self.settings));
+        for ((_, before), (file, after)) in before.zip(after) {
+            let file = file.display();
+            ensure!(
+                after.validity.contains(&now) || !before.validity.contains(&now),
+                "{file} has expired or is not valid yet"
+            );
+            if before != after {
+                tracing::info!(%file, "loaded a new TLS certificate");
+            }
         }
-        let expiry = *new.certificate.validity.end();
+        self.metrics
+            .expiry_seconds
+            .set(new.acceptors.certificates.expiry());
         self.loaded.store(Arc::new(new));
-        self.metrics.expiry_seconds.set(expiry);
         Ok(())
     }
 
     pub(crate) fn findings(&self, now_ms: i64) -> impl Iterator<Item = Finding> {
+        let loaded = self.loaded.load();
+        let servers = loaded.acceptors.certificates.servers(&self.settings);
+        let expiry: Vec<Finding> = servers
+            .filter_map(|(file, it)| {
+                expiry_finding(&file.display().to_string(), &it.validity, now_ms)
+            })
+            .collect();
         let file = self.settings.cert_file.display().to_string();
-        let expiry = expiry_finding(&file, &self.loaded.load().certificate.validity, now_ms);
         let error = self.reload_error.load_full();
         let failed = error.map(|it| Finding::new(FindingReason::TlsReloadFailed, file, &*it));
         expiry.into_iter().chain(failed)
@@ -150,22 +170,34 @@ impl Tls {
 
 impl Loaded {
     /// Blocking.
-    fn read(settings: &TlsSettings, internal_address: Option<&str>) -> anyhow::Result<Loaded> {
-        let certificate = ServerCertificate::read(&settings.cert_file, &settings.key_file)
-            .context("cannot load tls.cert_file and tls.key_file")?;
+    fn read(
+        settings: &TlsSettings,
+        internal_address: Option<&str>,
+        old: Option<&Loaded>,
+    ) -> anyhow::Result<Loaded> {
+        let certificates = Certificates::read(settings)?;
         let connects = settings.internal != InternalTls::Accept;
-        let load =
-            || Connector::new(settings.ca_file.as_deref()).context("cannot load tls.ca_file");
+        let ca = settings.ca_file.as_deref().map(Pem::read).transpose();
+        let ca = ca.context("cannot load tls.ca_file")?;
+        let load = || Connector::from_pem(ca.as_ref(), None).context("cannot load tls.ca_file");
         let connector = (connects || settings.ca_file.is_some()).then(load);
         let connector = connector.transpose()?.filter(|_| connects);
         if let Some((connector, address)) = connector.as_ref().zip(internal_address) {
             // Otherwise a wrong file would go unnoticed until some connection has to be reopened.
-            connector.verify(&certificate, address).with_context(|| {
-                format!("brokers with this tls.ca_file would reject tls.cert_file at {address}")
-            })?;
+            connector
+                .verify(&certificates.server, address)
+                .with_context(|| {
+                    format!("brokers with this tls.ca_file would reject tls.cert_file at {address}")
+                })?;
         }
+        // Unchanged acceptors are kept, with the sessions that clients can resume.
+        let unchanged = old.filter(|it| it.acceptors.certificates == certificates);
         Ok(Loaded {
-            certificate,
+            acceptors: unchanged.map_or_else(
+                || Arc::new(Acceptors::new(certificates)),
+                |it| it.acceptors.clone(),
+            ),
+            ca_fingerprints: ca.map_or(Ok(Vec::new()), |it| it.fingerprints())?,
             connector,
         })
     }

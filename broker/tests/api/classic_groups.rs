@@ -60,7 +60,7 @@ impl GroupClient {
         let broker = harness.broker.facade().clone();
         GroupClient {
             group: broker.group_key("", "billing").unwrap(),
-            principal: Principal::anonymous(),
+            principal: Principal::local(),
             broker,
         }
     }
@@ -104,7 +104,7 @@ impl GroupClient {
 
     fn partition(&self, index: i32) -> PartitionKey {
         self.broker
-            .partition_key(&self.principal, Action::Consume, "orders", index)
+            .partition_key(&self.principal, Action::Read, "orders", index)
             .unwrap()
     }
 }

@@ -10,7 +10,6 @@ macro_rules! message {
     }};
 }
 
-mod authorization;
 mod bad_input;
 #[path = "../chart/mod.rs"]
 mod chart;

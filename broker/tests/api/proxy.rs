@@ -263,7 +263,7 @@ async fn a_forwarded_fetch_reserves_memory_for_its_response_up_front() {
     let proxy = brokers[0].broker.facade().clone();
     let leads = |topic| {
         proxy
-            .get_topic(&Principal::anonymous(), topic)
+            .get_topic(&Principal::local(), topic)
             .unwrap()
             .partitions[0]
             .leader

@@ -44,7 +44,7 @@ pub(super) fn topic(harness: &Harness) -> Topic {
     harness
         .broker
         .facade()
-        .get_topic(&Principal::anonymous(), "t")
+        .get_topic(&Principal::local(), "t")
         .unwrap()
 }
 

@@ -10,6 +10,7 @@ use headwater_settings::expand_home;
 
 use crate::commands;
 use crate::global::Global;
+use crate::login::Login;
 
 const HELP: &str = "\
 Start here:
@@ -65,6 +66,12 @@ pub(crate) enum Command {
     /// Restore a cluster from its tier into a new data directory
     #[cfg(feature = "embedded")]
     Restore(commands::restore::Args),
+    /// Manage users, permissions and quotas
+    #[command(subcommand)]
+    User(commands::user::Command),
+    /// Require logins, and trust issuers of tokens
+    #[command(subcommand)]
+    Security(commands::security::Command),
     /// Generate TLS certificates
     #[command(subcommand)]
     Tls(commands::tls::Command),
@@ -166,6 +173,7 @@ fn for_kubernetes(arg: Arg) -> Option<Arg> {
         // Hidden because the Kubernetes commands reject these flags. They select the Kubernetes
         // cluster with `--kube-context`.
         "endpoint" | "context" | "ca_file" => Some(arg.hide(true)),
+        id if Login::FLAGS.contains(&id) => Some(arg.hide(true)),
         _ => None,
     }
 }

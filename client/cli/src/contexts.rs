@@ -9,9 +9,12 @@ use serde::{Deserialize, Serialize};
 use crate::failure::{Exit, Failure, Outcome};
 use crate::files::{Access, write_atomically};
 use crate::location::{Context, Location};
+use crate::login::Login;
 
 /// Environment variable that names the file.
 pub(crate) const CONTEXTS_ENV: &str = "HEADWATER_CONTEXTS";
+
+const INTERNAL_ENDPOINT_DEFAULT: &str = "localhost:7651";
 
 /// Contents of the contexts file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,6 +62,16 @@ impl Contexts {
         }
         yaml::parse(&text, |text| serde_yaml::from_str(text))
             .map_err(|error| file_error("parse", path, error).fix("correct the file, or remove it"))
+    }
+
+    /// Like `load`, with all paths resolved against the file's directory.
+    pub(crate) fn load_anchored(path: &Path) -> Outcome<Contexts> {
+        let (mut contexts, directory) = (Contexts::load(path)?, path.parent().unwrap_or(path));
+        for context in &mut contexts.contexts {
+            context.ca_file = context.ca_file.as_ref().map(|file| directory.join(file));
+            context.login.anchor(directory);
+        }
+        Ok(contexts)
     }
 
     /// Writes the file atomically, readable only by its owner.
@@ -121,6 +134,7 @@ pub(crate) struct Selection {
     pub(crate) namespace: Option<String>,
     /// `--ca-file`.
     pub(crate) ca_file: Option<PathBuf>,
+    pub(crate) login: Login,
 }
 
 impl Selection {
@@ -132,6 +146,7 @@ impl Selection {
             endpoint: var(headwater_client::ENDPOINT_ENV),
             namespace: var("HEADWATER_NAMESPACE"),
             ca_file: var(headwater_client::CA_FILE_ENV).map(PathBuf::from),
+            login: Login::from_env(),
         }
     }
 }
@@ -146,6 +161,7 @@ pub(crate) struct Target {
     /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
     pub(crate) ca_file: Option<PathBuf>,
+    pub(crate) login: Login,
 }
 
 impl Target {
@@ -158,6 +174,7 @@ impl Target {
     ) -> Outcome<Target> {
         let mut namespace = flags.namespace.clone().or_else(|| env.namespace.clone());
         let ca_file = flags.ca_file.clone().or_else(|| env.ca_file.clone());
+        let login = flags.login.or(&env.login);
         let layers = [
             (
                 flags.endpoint.as_ref(),
@@ -178,6 +195,7 @@ impl Target {
                     origin: origin.to_owned(),
                     namespace,
                     ca_file,
+                    login,
                 });
             }
             if let Some(name) = context {
@@ -188,14 +206,21 @@ impl Target {
                     origin: format!("context {name}"),
                     namespace,
                     ca_file: ca_file.or_else(|| context.ca_file.clone()),
+                    login: login.or(&context.login),
                 });
             }
         }
+        let endpoint = if login.uses_secret() {
+            INTERNAL_ENDPOINT_DEFAULT
+        } else {
+            ENDPOINT_DEFAULT
+        };
         Ok(Target {
-            location: Location::Endpoint(ENDPOINT_DEFAULT.to_owned()),
+            location: Location::Endpoint(endpoint.to_owned()),
             origin: "the default".to_owned(),
             namespace,
             ca_file,
+            login,
         })
     }
 
@@ -218,6 +243,7 @@ mod tests {
             location: Location::Endpoint(format!("{name}:7650")),
             namespace: namespace.map(str::to_owned),
             ca_file: None,
+            login: Login::default(),
         };
         Contexts {
             current: Some("home".to_owned()),
@@ -235,6 +261,7 @@ mod tests {
             endpoint: endpoint.map(str::to_owned),
             namespace: namespace.map(str::to_owned),
             ca_file: None,
+            login: Login::default(),
         }
     }
 

@@ -149,6 +149,16 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         }
         "CONNECTION" => "run `headwater doctor` to see how far a request gets".to_owned(),
         "TIMEOUT" => "wait longer with --timeout 2m, or run `headwater doctor`".to_owned(),
+        "LOGIN_REQUIRED" => {
+            "log in with --user and --password-file, --token-file or --client-cert".to_owned()
+        }
+        "SECRET_WRONG" => {
+            "name the file of the brokers' internal.secret_file with --secret-file".to_owned()
+        }
+        "DENIED" => format!(
+            "an administrator can grant it with `headwater user allow {}`, or in the User resource",
+            detail("principal").map_or("NAME", String::as_str)
+        ),
         "TOPIC_NOT_FOUND" => {
             let topic = detail("topic").map_or("NAME", String::as_str);
             format!(

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use crate::login::Login;
 use crate::ui::ColorChoice;
 use crate::units::parse_duration;
 
@@ -40,4 +41,6 @@ pub(crate) struct Global {
         hide_possible_values = true
     )]
     pub(crate) color: ColorChoice,
+    #[command(flatten)]
+    pub(crate) login: Login,
 }

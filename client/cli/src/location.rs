@@ -5,6 +5,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use crate::login::Login;
+
 /// A named cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "StoredContext", into = "StoredContext")]
@@ -13,8 +15,9 @@ pub(crate) struct Context {
     pub(crate) location: Location,
     /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
-    /// An absolute path.
+    /// A relative path, here or in `login`, starts at the directory of the contexts file.
     pub(crate) ca_file: Option<PathBuf>,
+    pub(crate) login: Login,
 }
 
 /// The location of a cluster.
@@ -75,6 +78,8 @@ pub(crate) struct StoredContext {
     namespace: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     ca_file: Option<PathBuf>,
+    #[serde(default, skip_serializing_if = "Login::is_empty")]
+    login: Login,
 }
 
 impl TryFrom<StoredContext> for Context {
@@ -87,6 +92,7 @@ impl TryFrom<StoredContext> for Context {
             kubernetes,
             namespace,
             ca_file,
+            login,
         } = stored;
         let location = match (endpoint, kubernetes) {
             (Some(endpoint), None) => Location::Endpoint(endpoint),
@@ -102,6 +108,7 @@ impl TryFrom<StoredContext> for Context {
             location,
             namespace,
             ca_file,
+            login,
         })
     }
 }
@@ -118,6 +125,7 @@ impl From<Context> for StoredContext {
             kubernetes,
             namespace: context.namespace,
             ca_file: context.ca_file,
+            login: context.login,
         }
     }
 }
@@ -138,6 +146,7 @@ pub(crate) mod tests {
             }),
             namespace: Some("shop".to_owned()),
             ca_file: None,
+            login: Login::default(),
         }
     }
 

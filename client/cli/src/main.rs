@@ -20,6 +20,7 @@ mod kubernetes;
 #[path = "kubernetes/absent.rs"]
 mod kubernetes;
 mod location;
+mod login;
 mod output;
 mod position;
 mod records;
@@ -109,6 +110,10 @@ async fn run(command: Command, session: &Session) -> Outcome {
         Command::Tier(command) => interruptible(commands::tier::run(command, session)).await,
         #[cfg(feature = "embedded")]
         Command::Restore(args) => interruptible(commands::restore::run(args, session)).await,
+        Command::User(command) => interruptible(commands::user::run(command, session)).await,
+        Command::Security(command) => {
+            interruptible(commands::security::run(command, session)).await
+        }
         Command::Tls(command) => commands::tls::run(command, session),
         Command::Doctor(args) => interruptible(commands::doctor::run(args, session)).await,
         Command::Perf(command) => commands::perf::run(command, session).await,

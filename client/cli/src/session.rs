@@ -42,6 +42,7 @@ impl Session {
                 endpoint: global.endpoint,
                 namespace: global.namespace,
                 ca_file: global.ca_file,
+                login: global.login,
             },
             tunnel: Tunnel::default(),
         }
@@ -51,7 +52,7 @@ impl Session {
     pub(crate) fn target(&self) -> Outcome<Target> {
         let needs_file = self.flags.endpoint.is_none();
         let contexts = if needs_file {
-            Contexts::path().and_then(|path| Contexts::load(&path))
+            Contexts::path().and_then(|path| Contexts::load_anchored(&path))
         } else {
             Ok(Contexts::default())
         };
@@ -84,6 +85,11 @@ impl Session {
         self.flags.ca_file.as_deref()
     }
 
+    #[cfg(feature = "kubernetes")]
+    pub(crate) fn has_login_flag(&self) -> bool {
+        !self.flags.login.is_empty()
+    }
+
     /// Returns the value of `--context`, ignoring the environment. Used by commands that reject the
     /// flag.
     #[cfg(feature = "kubernetes")]
@@ -108,11 +114,20 @@ impl Session {
             .request_timeout(self.timeout)
     }
 
-    /// Like `client_config`, with the target's CA file.
-    pub(crate) fn target_config(&self, target: &Target, endpoint: &str) -> ClientConfig {
+    /// Like `client_config`, with the target's CA file and login. Without a login of its own, a
+    /// Cluster in Kubernetes is called as its administrator.
+    pub(crate) async fn target_config(
+        &self,
+        target: &Target,
+        endpoint: &str,
+    ) -> Outcome<ClientConfig> {
         let mut config = self.client_config(endpoint);
         config.ca_file.clone_from(&target.ca_file);
-        config
+        target.login.apply(&mut config)?;
+        if target.login.is_empty() {
+            config.credentials = self.tunnel.admin_credentials().await?;
+        }
+        Ok(config)
     }
 
     /// Maximum time for a record to be stored.
@@ -124,7 +139,7 @@ impl Session {
     pub(crate) async fn connect(&self, action: &str) -> Outcome<(Client, Target)> {
         let target = self.target()?;
         let endpoint = self.endpoint(&target.location).await?;
-        let config = self.target_config(&target, &endpoint);
+        let config = self.target_config(&target, &endpoint).await?;
         let uses_tls = config.uses_tls();
         let client = Client::connect(config).await.map_err(|error| {
             let mut failure = Failure::from_client(action, &error);

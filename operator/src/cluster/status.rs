@@ -77,6 +77,7 @@ pub(super) fn status(
             (false, None) => old.rejected_generation,
         },
         findings,
+        ..old.clone()
     }
 }
 

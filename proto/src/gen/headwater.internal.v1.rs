@@ -29,6 +29,15 @@ pub struct GetBrokerResponse {
     /// True if the data directory contains only its own UUID: no cluster id, metadata or logs.
     #[prost(bool, tag = "8")]
     pub disk_empty: bool,
+    /// Fingerprints of the cluster secrets that the broker accepts. It presents the first one.
+    #[prost(string, repeated, tag = "9")]
+    pub secret_fingerprints: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Fingerprint of the broker's certificate. Empty without one.
+    #[prost(string, tag = "10")]
+    pub certificate_fingerprint: ::prost::alloc::string::String,
+    /// Fingerprints of the CAs in `tls.ca_file`.
+    #[prost(string, repeated, tag = "11")]
+    pub ca_fingerprints: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Request for `FormCluster`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

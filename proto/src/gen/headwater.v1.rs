@@ -4998,6 +4998,1187 @@ pub mod producer_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// Allows or denies an action on the resources that match. A deny rule wins over any allow rule.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Rule {
+    /// The kind of the resources.
+    #[prost(enumeration = "ResourceKind", tag = "1")]
+    pub kind: i32,
+    /// The namespace in which `name` is matched. If it is empty, `name` is matched against the name
+    /// that Kafka clients see, such as `shop.orders`.
+    #[prost(string, tag = "2")]
+    pub namespace: ::prost::alloc::string::String,
+    /// A name, or a prefix. The empty prefix matches every name.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// Whether `name` is a prefix.
+    #[prost(bool, tag = "4")]
+    pub prefix: bool,
+    /// The action. In a request, set either this or `role`.
+    #[prost(enumeration = "Action", tag = "5")]
+    pub action: i32,
+    /// In a request, stands for one allow rule for each action of the role.
+    #[prost(enumeration = "Role", tag = "6")]
+    pub role: i32,
+    /// Whether the rule denies the action.
+    #[prost(bool, tag = "7")]
+    pub deny: bool,
+    /// Output only. The Kubernetes resource that declares the rule, or `anonymous` if a client without
+    /// a login added it. Otherwise empty.
+    #[prost(string, tag = "8")]
+    pub owner: ::prost::alloc::string::String,
+}
+/// A limit. A client that exceeds a rate is delayed.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Quota {
+    /// The limited quantity.
+    #[prost(enumeration = "QuotaKind", tag = "1")]
+    pub kind: i32,
+    /// At least 1. Unset removes the limit.
+    #[prost(int64, optional, tag = "2")]
+    pub limit: ::core::option::Option<i64>,
+}
+/// The stored form of a password, as in RFC 5802.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScramVerifier {
+    /// The hash function.
+    #[prost(enumeration = "ScramMechanism", tag = "1")]
+    pub mechanism: i32,
+    /// 4,096 to 16,384.
+    #[prost(int32, tag = "2")]
+    pub iterations: i32,
+    /// 1 to 256 bytes.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub salt: ::prost::bytes::Bytes,
+    /// Input only.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub stored_key: ::prost::bytes::Bytes,
+    /// Input only.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub server_key: ::prost::bytes::Bytes,
+}
+/// A trusted issuer of tokens.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Issuer {
+    /// A DNS label, which is part of the principals.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The kind.
+    #[prost(enumeration = "IssuerKind", tag = "2")]
+    pub kind: i32,
+    /// The exact `iss` claim of its tokens.
+    #[prost(string, tag = "3")]
+    pub url: ::prost::alloc::string::String,
+    /// A required value of the `aud` claim.
+    #[prost(string, tag = "4")]
+    pub audience: ::prost::alloc::string::String,
+    /// The claim whose values become the principals `group:<name>/<value>`. Optional.
+    #[prost(string, tag = "5")]
+    pub groups_claim: ::prost::alloc::string::String,
+    /// Input only. PEM certificates of the CAs to trust for discovery. Optional.
+    #[prost(string, tag = "6")]
+    pub ca: ::prost::alloc::string::String,
+    /// Input only. A JSON Web Key Set, for all kinds but OIDC.
+    #[prost(string, tag = "7")]
+    pub key_set: ::prost::alloc::string::String,
+    /// Output only. The ids of the stored keys.
+    #[prost(string, repeated, tag = "8")]
+    pub key_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Output only. The time at which the keys were last known to be current, to within an hour.
+    #[prost(int64, tag = "9")]
+    pub keys_time_ms: i64,
+}
+/// Request for `GetIdentity`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetIdentityRequest {}
+/// Response for `GetIdentity`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetIdentityResponse {
+    /// The caller's principal, or `anonymous`.
+    #[prost(string, tag = "1")]
+    pub principal: ::prost::alloc::string::String,
+    /// The principals of the caller's groups.
+    #[prost(string, repeated, tag = "2")]
+    pub groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The end of the session, if it has one.
+    #[prost(int64, optional, tag = "3")]
+    pub expire_time_ms: ::core::option::Option<i64>,
+    /// Whether the cluster rejects clients without a login.
+    #[prost(bool, tag = "4")]
+    pub login_required: bool,
+}
+/// Request for `CheckPermission`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckPermissionRequest {
+    /// Empty means the caller. Another principal needs describe on the cluster.
+    #[prost(string, tag = "1")]
+    pub principal: ::prost::alloc::string::String,
+    /// The action.
+    #[prost(enumeration = "Action", tag = "2")]
+    pub action: i32,
+    /// The kind of the resource.
+    #[prost(enumeration = "ResourceKind", tag = "3")]
+    pub kind: i32,
+    /// `name` or `namespace/name`. The resource need not exist.
+    #[prost(string, tag = "4")]
+    pub name: ::prost::alloc::string::String,
+}
+/// Response for `CheckPermission`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckPermissionResponse {
+    /// Whether the action is allowed.
+    #[prost(bool, tag = "1")]
+    pub allowed: bool,
+    /// The deciding rule, or the reason why there is none, as text.
+    #[prost(string, tag = "2")]
+    pub explanation: ::prost::alloc::string::String,
+}
+/// Request for `GetSecurity`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetSecurityRequest {}
+/// Response for `GetSecurity`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetSecurityResponse {
+    /// Whether the cluster rejects clients without a login.
+    #[prost(bool, tag = "1")]
+    pub login_required: bool,
+    /// The trusted issuers.
+    #[prost(message, repeated, tag = "2")]
+    pub issuers: ::prost::alloc::vec::Vec<Issuer>,
+    /// Each broker remembers the 1,000 most recent ones since it started.
+    #[prost(message, repeated, tag = "3")]
+    pub anonymous_clients: ::prost::alloc::vec::Vec<AnonymousClient>,
+    /// The brokers whose clients are missing.
+    #[prost(message, repeated, tag = "4")]
+    pub unanswered: ::prost::alloc::vec::Vec<UnansweredBroker>,
+    /// The Kubernetes resources that own a password, a rule, a quota or an issuer.
+    #[prost(string, repeated, tag = "5")]
+    pub owners: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// A client that has called without a login.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AnonymousClient {
+    /// Its IP address.
+    #[prost(string, tag = "1")]
+    pub address: ::prost::alloc::string::String,
+    /// The name that it gives itself.
+    #[prost(string, tag = "2")]
+    pub client_id: ::prost::alloc::string::String,
+    /// Up to 16 topics that it has produced to or consumed from.
+    #[prost(string, repeated, tag = "3")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The time of its last call.
+    #[prost(int64, tag = "4")]
+    pub last_call_time_ms: i64,
+}
+/// Request for `ListPrincipals`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListPrincipalsRequest {
+    /// If set, only this principal is listed.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The `next_page_token` of the previous response.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// Response for `ListPrincipals`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListPrincipalsResponse {
+    /// One page.
+    #[prost(message, repeated, tag = "1")]
+    pub principals: ::prost::alloc::vec::Vec<Principal>,
+    /// Empty on the last page.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// Everything that is stored about a principal.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Principal {
+    /// A user such as `alice` or `shop/billing`, or `sa:…`, `oidc:…`, `group:…`, `cert:…`, `anonymous`,
+    /// or `*` for all. `namespace:shop` holds the quotas that a namespace's users share.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The verifiers of its password, without their keys.
+    #[prost(message, repeated, tag = "2")]
+    pub verifiers: ::prost::alloc::vec::Vec<ScramVerifier>,
+    /// The owner of its password, as in `Rule`.
+    #[prost(string, tag = "3")]
+    pub password_owner: ::prost::alloc::string::String,
+    /// Its rules.
+    #[prost(message, repeated, tag = "4")]
+    pub rules: ::prost::alloc::vec::Vec<Rule>,
+    /// Its quotas. Those of `*` apply to each principal that has none of the same kind.
+    #[prost(message, repeated, tag = "5")]
+    pub quotas: ::prost::alloc::vec::Vec<Quota>,
+}
+/// Request for `ChangeSecurity`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ChangeSecurityRequest {
+    /// At most 2,000.
+    #[prost(message, repeated, tag = "1")]
+    pub changes: ::prost::alloc::vec::Vec<SecurityChange>,
+    /// Only for the operator: the resource that declares the changes. Everything else that it owns is
+    /// removed.
+    #[prost(string, tag = "2")]
+    pub owner: ::prost::alloc::string::String,
+}
+/// Response for `ChangeSecurity`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangeSecurityResponse {
+    /// False if all changes were in effect already.
+    #[prost(bool, tag = "1")]
+    pub changed: bool,
+}
+/// One change.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SecurityChange {
+    /// The principal to change. Empty for the switch and for issuers.
+    #[prost(string, tag = "1")]
+    pub principal: ::prost::alloc::string::String,
+    /// The change.
+    #[prost(oneof = "security_change::Change", tags = "2, 3, 4, 5, 6, 7, 8, 9")]
+    pub change: ::core::option::Option<security_change::Change>,
+}
+/// Nested message and enum types in `SecurityChange`.
+pub mod security_change {
+    /// The change.
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Change {
+        /// Sets the switch. Requiring logins closes anonymous connections, and deletes the passwords and
+        /// allow rules that anonymous clients added.
+        #[prost(bool, tag = "2")]
+        RequireLogin(bool),
+        /// Creates a user, or changes its password.
+        #[prost(message, tag = "3")]
+        SetPassword(super::SetPassword),
+        /// Adds a rule.
+        #[prost(message, tag = "4")]
+        AddRule(super::Rule),
+        /// Removes a rule.
+        #[prost(message, tag = "5")]
+        RemoveRule(super::Rule),
+        /// Sets or removes a quota.
+        #[prost(message, tag = "6")]
+        SetQuota(super::Quota),
+        /// Must be true. Deletes the principal's password, rules and quotas.
+        #[prost(bool, tag = "7")]
+        DeletePrincipal(bool),
+        /// Adds or replaces an issuer.
+        #[prost(message, tag = "8")]
+        SetIssuer(super::Issuer),
+        /// Deletes the issuer of this name.
+        #[prost(string, tag = "9")]
+        DeleteIssuer(::prost::alloc::string::String),
+    }
+}
+/// A new password.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SetPassword {
+    /// One for each mechanism.
+    #[prost(message, repeated, tag = "1")]
+    pub verifiers: ::prost::alloc::vec::Vec<ScramVerifier>,
+    /// Time for which the previous password stays valid, at most 30 days. It needs the previous salt
+    /// and iterations, because SCRAM sends them before it knows which password the client has.
+    #[prost(int64, tag = "2")]
+    pub keep_previous_ms: i64,
+}
+/// An operation on a resource. The numbers are those of Kafka's ACL operations. Allowing read, write,
+/// delete or alter also allows describe, and allowing alter configs also allows describe configs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Action {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// Every action. Only for rules.
+    All = 2,
+    /// Consume from a topic, or use a group.
+    Read = 3,
+    /// Produce to a topic, or use a producer name.
+    Write = 4,
+    /// Create a topic. On the cluster, create any topic.
+    Create = 5,
+    /// Delete a topic, its records, a group or its offsets.
+    Delete = 6,
+    /// Change a topic's partitions or replicas. On the cluster, change brokers, users and rules.
+    Alter = 7,
+    /// See a resource and its state.
+    Describe = 8,
+    /// Stored for Kafka's tools. No call needs it.
+    ClusterAction = 9,
+    /// See settings. On the cluster, also quotas.
+    DescribeConfigs = 10,
+    /// Change settings. On the cluster, quotas.
+    AlterConfigs = 11,
+    /// On the cluster, obtain a producer id. Write on any topic allows that too.
+    IdempotentWrite = 12,
+}
+impl Action {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ACTION_UNSPECIFIED",
+            Self::All => "ACTION_ALL",
+            Self::Read => "ACTION_READ",
+            Self::Write => "ACTION_WRITE",
+            Self::Create => "ACTION_CREATE",
+            Self::Delete => "ACTION_DELETE",
+            Self::Alter => "ACTION_ALTER",
+            Self::Describe => "ACTION_DESCRIBE",
+            Self::ClusterAction => "ACTION_CLUSTER_ACTION",
+            Self::DescribeConfigs => "ACTION_DESCRIBE_CONFIGS",
+            Self::AlterConfigs => "ACTION_ALTER_CONFIGS",
+            Self::IdempotentWrite => "ACTION_IDEMPOTENT_WRITE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ACTION_UNSPECIFIED" => Some(Self::Unspecified),
+            "ACTION_ALL" => Some(Self::All),
+            "ACTION_READ" => Some(Self::Read),
+            "ACTION_WRITE" => Some(Self::Write),
+            "ACTION_CREATE" => Some(Self::Create),
+            "ACTION_DELETE" => Some(Self::Delete),
+            "ACTION_ALTER" => Some(Self::Alter),
+            "ACTION_DESCRIBE" => Some(Self::Describe),
+            "ACTION_CLUSTER_ACTION" => Some(Self::ClusterAction),
+            "ACTION_DESCRIBE_CONFIGS" => Some(Self::DescribeConfigs),
+            "ACTION_ALTER_CONFIGS" => Some(Self::AlterConfigs),
+            "ACTION_IDEMPOTENT_WRITE" => Some(Self::IdempotentWrite),
+            _ => None,
+        }
+    }
+}
+/// A named set of actions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Role {
+    /// No role.
+    Unspecified = 0,
+    /// Describe and describe configs.
+    View = 1,
+    /// View and write.
+    Produce = 2,
+    /// View and read.
+    Consume = 3,
+    /// All actions.
+    Admin = 4,
+}
+impl Role {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ROLE_UNSPECIFIED",
+            Self::View => "ROLE_VIEW",
+            Self::Produce => "ROLE_PRODUCE",
+            Self::Consume => "ROLE_CONSUME",
+            Self::Admin => "ROLE_ADMIN",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ROLE_UNSPECIFIED" => Some(Self::Unspecified),
+            "ROLE_VIEW" => Some(Self::View),
+            "ROLE_PRODUCE" => Some(Self::Produce),
+            "ROLE_CONSUME" => Some(Self::Consume),
+            "ROLE_ADMIN" => Some(Self::Admin),
+            _ => None,
+        }
+    }
+}
+/// The kind of a resource. The numbers are those of Kafka's resource types.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ResourceKind {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// A topic.
+    Topic = 2,
+    /// A consumer group.
+    Group = 3,
+    /// The cluster. It has no name.
+    Cluster = 4,
+    /// A producer name, which is Kafka's transactional id.
+    Producer = 5,
+}
+impl ResourceKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "RESOURCE_KIND_UNSPECIFIED",
+            Self::Topic => "RESOURCE_KIND_TOPIC",
+            Self::Group => "RESOURCE_KIND_GROUP",
+            Self::Cluster => "RESOURCE_KIND_CLUSTER",
+            Self::Producer => "RESOURCE_KIND_PRODUCER",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "RESOURCE_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "RESOURCE_KIND_TOPIC" => Some(Self::Topic),
+            "RESOURCE_KIND_GROUP" => Some(Self::Group),
+            "RESOURCE_KIND_CLUSTER" => Some(Self::Cluster),
+            "RESOURCE_KIND_PRODUCER" => Some(Self::Producer),
+            _ => None,
+        }
+    }
+}
+/// The quantity that a quota limits. All but partitions are per broker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum QuotaKind {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// Produced bytes per second.
+    ProduceBytes = 1,
+    /// Consumed bytes per second.
+    ConsumeBytes = 2,
+    /// Requests per second.
+    Requests = 3,
+    /// Open connections.
+    Connections = 4,
+    /// Partitions in a namespace.
+    Partitions = 5,
+}
+impl QuotaKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "QUOTA_KIND_UNSPECIFIED",
+            Self::ProduceBytes => "QUOTA_KIND_PRODUCE_BYTES",
+            Self::ConsumeBytes => "QUOTA_KIND_CONSUME_BYTES",
+            Self::Requests => "QUOTA_KIND_REQUESTS",
+            Self::Connections => "QUOTA_KIND_CONNECTIONS",
+            Self::Partitions => "QUOTA_KIND_PARTITIONS",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "QUOTA_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "QUOTA_KIND_PRODUCE_BYTES" => Some(Self::ProduceBytes),
+            "QUOTA_KIND_CONSUME_BYTES" => Some(Self::ConsumeBytes),
+            "QUOTA_KIND_REQUESTS" => Some(Self::Requests),
+            "QUOTA_KIND_CONNECTIONS" => Some(Self::Connections),
+            "QUOTA_KIND_PARTITIONS" => Some(Self::Partitions),
+            _ => None,
+        }
+    }
+}
+/// The hash function of a SCRAM verifier.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ScramMechanism {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// SCRAM-SHA-256.
+    Sha256 = 1,
+    /// SCRAM-SHA-512.
+    Sha512 = 2,
+}
+impl ScramMechanism {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "SCRAM_MECHANISM_UNSPECIFIED",
+            Self::Sha256 => "SCRAM_MECHANISM_SHA_256",
+            Self::Sha512 => "SCRAM_MECHANISM_SHA_512",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "SCRAM_MECHANISM_UNSPECIFIED" => Some(Self::Unspecified),
+            "SCRAM_MECHANISM_SHA_256" => Some(Self::Sha256),
+            "SCRAM_MECHANISM_SHA_512" => Some(Self::Sha512),
+            _ => None,
+        }
+    }
+}
+/// The source of an issuer's keys, and the principals of its tokens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum IssuerKind {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// Brokers fetch the keys by OpenID Connect discovery. Principals are `oidc:<name>/<sub>`.
+    Oidc = 1,
+    /// The keys are those in `key_set`. Principals are `oidc:<name>/<sub>`.
+    Static = 2,
+    /// The operator keeps the keys current. Principals are `sa:<namespace>/<ServiceAccount>`.
+    Kubernetes = 3,
+}
+impl IssuerKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ISSUER_KIND_UNSPECIFIED",
+            Self::Oidc => "ISSUER_KIND_OIDC",
+            Self::Static => "ISSUER_KIND_STATIC",
+            Self::Kubernetes => "ISSUER_KIND_KUBERNETES",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ISSUER_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "ISSUER_KIND_OIDC" => Some(Self::Oidc),
+            "ISSUER_KIND_STATIC" => Some(Self::Static),
+            "ISSUER_KIND_KUBERNETES" => Some(Self::Kubernetes),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod security_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Manages users, rules, quotas and token issuers. A call to any service logs in with the header
+    /// `authorization: Basic` or `Bearer`, or with a client certificate.
+    #[derive(Debug, Clone)]
+    pub struct SecurityServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl SecurityServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> SecurityServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> SecurityServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            SecurityServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Returns the caller's principal.
+        pub async fn get_identity(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetIdentityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetIdentityResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/GetIdentity",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("headwater.v1.SecurityService", "GetIdentity"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Tells whether a principal may perform an action, and which rule decides.
+        pub async fn check_permission(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CheckPermissionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckPermissionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/CheckPermission",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.SecurityService", "CheckPermission"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the login switch, the issuers, and the clients that have not logged in. With the
+        /// `headwater-direct` header, returns only the clients of this broker.
+        pub async fn get_security(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetSecurityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/GetSecurity",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("headwater.v1.SecurityService", "GetSecurity"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists the principals that have a password, a rule or a quota, in name order.
+        pub async fn list_principals(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListPrincipalsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListPrincipalsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/ListPrincipals",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.SecurityService", "ListPrincipals"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Applies changes in order, all or none. Repeating the call is safe. The first change raises the
+        /// cluster to feature level 10.
+        pub async fn change_security(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ChangeSecurityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/ChangeSecurity",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.SecurityService", "ChangeSecurity"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod security_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with SecurityServiceServer.
+    #[async_trait]
+    pub trait SecurityService: std::marker::Send + std::marker::Sync + 'static {
+        /// Returns the caller's principal.
+        async fn get_identity(
+            &self,
+            request: tonic::Request<super::GetIdentityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetIdentityResponse>,
+            tonic::Status,
+        >;
+        /// Tells whether a principal may perform an action, and which rule decides.
+        async fn check_permission(
+            &self,
+            request: tonic::Request<super::CheckPermissionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckPermissionResponse>,
+            tonic::Status,
+        >;
+        /// Returns the login switch, the issuers, and the clients that have not logged in. With the
+        /// `headwater-direct` header, returns only the clients of this broker.
+        async fn get_security(
+            &self,
+            request: tonic::Request<super::GetSecurityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityResponse>,
+            tonic::Status,
+        >;
+        /// Lists the principals that have a password, a rule or a quota, in name order.
+        async fn list_principals(
+            &self,
+            request: tonic::Request<super::ListPrincipalsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListPrincipalsResponse>,
+            tonic::Status,
+        >;
+        /// Applies changes in order, all or none. Repeating the call is safe. The first change raises the
+        /// cluster to feature level 10.
+        async fn change_security(
+            &self,
+            request: tonic::Request<super::ChangeSecurityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Manages users, rules, quotas and token issuers. A call to any service logs in with the header
+    /// `authorization: Basic` or `Bearer`, or with a client certificate.
+    #[derive(Debug)]
+    pub struct SecurityServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> SecurityServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for SecurityServiceServer<T>
+    where
+        T: SecurityService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.v1.SecurityService/GetIdentity" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetIdentitySvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::GetIdentityRequest>
+                    for GetIdentitySvc<T> {
+                        type Response = super::GetIdentityResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetIdentityRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::get_identity(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetIdentitySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.SecurityService/CheckPermission" => {
+                    #[allow(non_camel_case_types)]
+                    struct CheckPermissionSvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::CheckPermissionRequest>
+                    for CheckPermissionSvc<T> {
+                        type Response = super::CheckPermissionResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CheckPermissionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::check_permission(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CheckPermissionSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.SecurityService/GetSecurity" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetSecuritySvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::GetSecurityRequest>
+                    for GetSecuritySvc<T> {
+                        type Response = super::GetSecurityResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetSecurityRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::get_security(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetSecuritySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.SecurityService/ListPrincipals" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListPrincipalsSvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::ListPrincipalsRequest>
+                    for ListPrincipalsSvc<T> {
+                        type Response = super::ListPrincipalsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListPrincipalsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::list_principals(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListPrincipalsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.SecurityService/ChangeSecurity" => {
+                    #[allow(non_camel_case_types)]
+                    struct ChangeSecuritySvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::ChangeSecurityRequest>
+                    for ChangeSecuritySvc<T> {
+                        type Response = super::ChangeSecurityResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ChangeSecurityRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::change_security(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ChangeSecuritySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for SecurityServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.v1.SecurityService";
+    impl<T> tonic::server::NamedService for SecurityServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// Request for `GetTierStatus`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetTierStatusRequest {

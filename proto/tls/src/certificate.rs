@@ -4,14 +4,13 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 
-use rustls::server::{ClientHello, ResolvesServerCert};
-use rustls::sign::CertifiedKey;
-use rustls::{InconsistentKeys, ServerConfig};
+use rustls::ServerConfig;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::TlsAcceptor;
 use x509_parser::certificate::X509Certificate;
 use x509_parser::x509::X509Version;
 
-use crate::{TlsError, pem, provider};
+use crate::{ClientAuthorities, Pem, TlsError, fingerprint, provider};
 
 /// A certificate chain with its matching private key.
 #[derive(Clone)]
@@ -24,35 +23,52 @@ pub struct ServerCertificate {
 impl ServerCertificate {
     /// Reads both PEM files, which may be the same file. Blocking.
     pub fn read(cert_file: &Path, key_file: &Path) -> Result<ServerCertificate, TlsError> {
-        let chain = pem::read_certificates(cert_file)?;
+        ServerCertificate::new(&Pem::read(cert_file)?, &Pem::read(key_file)?)
+    }
+
+    pub fn new(certificate: &Pem, key: &Pem) -> Result<ServerCertificate, TlsError> {
+        let chain = certificate.certificates()?;
         let (_, leaf) = x509_parser::parse_x509_certificate(&chain[0])
-            .map_err(|_| TlsError::file(cert_file, "has a malformed certificate"))?;
+            .map_err(|_| certificate.error("has a malformed certificate"))?;
         if let Some(problem) = find_problem(&leaf) {
             let problem = format!("{problem}; `headwater tls generate` makes a usable one");
-            return Err(TlsError::file(cert_file, problem));
+            return Err(certificate.error(problem));
         }
         let validity = leaf.validity();
-        let validity = validity.not_before.timestamp()..=validity.not_after.timestamp();
-        let key = CertifiedKey::from_der(chain, pem::read_key(key_file)?, &provider());
-        let key = key.map_err(|error| {
-            let problem = match error {
-                rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => format!(
-                    "is not the key of the first certificate in {}",
-                    cert_file.display()
-                ),
-                error => format!(
-                    "is unusable ({error}); use RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519"
-                ),
-            };
-            TlsError::file(key_file, problem)
-        })?;
         Ok(ServerCertificate {
-            key: Arc::new(key),
-            validity,
+            key: certificate.with_key(key)?,
+            validity: validity.not_before.timestamp()..=validity.not_after.timestamp(),
         })
     }
 
-    pub fn has_same_chain(&self, other: &ServerCertificate) -> bool {
+    /// Returns the fingerprint of the first certificate.
+    pub fn fingerprint(&self) -> String {
+        fingerprint(&self.key.cert[0])
+    }
+
+    /// Without `protocols`, the acceptor ignores a client's ALPN offer. With `clients`, it requests
+    /// a client certificate, and verifies one that is sent.
+    pub fn acceptor(
+        &self,
+        clients: Option<&ClientAuthorities>,
+        protocols: &[&[u8]],
+    ) -> TlsAcceptor {
+        let builder = ServerConfig::builder_with_provider(provider())
+            .with_safe_default_protocol_versions()
+            .expect("ring supports the default versions");
+        let builder = match clients {
+            Some(clients) => builder.with_client_cert_verifier(clients.verifier.clone()),
+            None => builder.with_no_client_auth(),
+        };
+        let resolver = Arc::new(SingleCertAndKey::from(self.key.clone()));
+        let mut config = builder.with_cert_resolver(resolver);
+        config.alpn_protocols = protocols.iter().map(|it| it.to_vec()).collect();
+        Arc::new(config).into()
+    }
+}
+
+impl PartialEq for ServerCertificate {
+    fn eq(&self, other: &ServerCertificate) -> bool {
         self.key.cert == other.key.cert
     }
 }
@@ -67,34 +83,5 @@ fn find_problem(leaf: &X509Certificate<'_>) -> Option<&'static str> {
         Some("starts with a certificate that has no subject alternative names")
     } else {
         None
-    }
-}
-
-/// Returns an acceptor that calls `certificate` for each handshake. Without `protocols`, it ignores
-/// a client's ALPN offer.
-pub fn acceptor(
-    certificate: impl Fn() -> ServerCertificate + Send + Sync + 'static,
-    protocols: &[&[u8]],
-) -> TlsAcceptor {
-    let mut config = ServerConfig::builder_with_provider(provider())
-        .with_safe_default_protocol_versions()
-        .expect("ring supports the default versions")
-        .with_no_client_auth()
-        .with_cert_resolver(Arc::new(Resolver(Box::new(certificate))));
-    config.alpn_protocols = protocols.iter().map(|it| it.to_vec()).collect();
-    Arc::new(config).into()
-}
-
-struct Resolver(Box<dyn Fn() -> ServerCertificate + Send + Sync>);
-
-impl std::fmt::Debug for Resolver {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Resolver").finish_non_exhaustive()
-    }
-}
-
-impl ResolvesServerCert for Resolver {
-    fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(self.0().key)
     }
 }

@@ -5,12 +5,13 @@ use std::sync::{Arc, LazyLock};
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::ServerName;
+use rustls::sign::SingleCertAndKey;
 use rustls::{ClientConfig, RootCertStore};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-use crate::{ALPN_HTTP2, TlsError, pem, provider};
+use crate::{ALPN_HTTP2, Pem, TlsError, provider};
 
 static SYSTEM_ROOTS: LazyLock<Arc<RootCertStore>> = LazyLock::new(|| {
     let mut roots = RootCertStore::empty();
@@ -34,18 +35,26 @@ pub struct Connector {
 impl Connector {
     /// Trusts every certificate in `ca_file`, or else the operating system's roots. Blocking.
     pub fn new(ca_file: Option<&Path>) -> Result<Connector, TlsError> {
-        let roots = match ca_file {
-            Some(path) => Arc::new(read_roots(path)?),
-            None => SYSTEM_ROOTS.clone(),
-        };
+        Connector::from_pem(ca_file.map(Pem::read).transpose()?.as_ref(), None)
+    }
+
+    /// Like `new`. `client` is a certificate chain and its key, for servers that request one.
+    pub fn from_pem(ca: Option<&Pem>, client: Option<&(Pem, Pem)>) -> Result<Connector, TlsError> {
+        let roots = ca.map_or_else(|| Ok(SYSTEM_ROOTS.clone()), Pem::roots)?;
         let verifier = WebPkiServerVerifier::builder_with_provider(roots, provider())
             .build()
             .map_err(|_| TlsError::NoRoots)?;
-        let mut config = ClientConfig::builder_with_provider(provider())
+        let builder = ClientConfig::builder_with_provider(provider())
             .with_safe_default_protocol_versions()
             .expect("ring supports the default versions")
-            .with_webpki_verifier(verifier.clone())
-            .with_no_client_auth();
+            .with_webpki_verifier(verifier.clone());
+        let mut config = match client {
+            Some((certificate, key)) => {
+                let resolver = SingleCertAndKey::from(certificate.with_key(key)?);
+                builder.with_client_cert_resolver(Arc::new(resolver))
+            }
+            None => builder.with_no_client_auth(),
+        };
         config.alpn_protocols = vec![ALPN_HTTP2.to_vec()];
         Ok(Connector {
             connector: Arc::new(config).into(),
@@ -82,16 +91,6 @@ impl Connector {
             .map(drop)
             .map_err(|error| TlsError::from_rustls(&error))
     }
-}
-
-fn read_roots(path: &Path) -> Result<RootCertStore, TlsError> {
-    let mut roots = RootCertStore::empty();
-    for (certificate, number) in pem::read_certificates(path)?.into_iter().zip(1..) {
-        roots.add(certificate).map_err(|error| {
-            TlsError::file(path, format!("certificate {number} is unusable: {error}"))
-        })?;
-    }
-    Ok(roots)
 }
 
 fn server_name(address: &str) -> Result<ServerName<'static>, TlsError> {

@@ -1,4 +1,4 @@
-//! Generates a private CA and server certificates, with P-256 keys.
+//! Generates a private CA and certificates, with P-256 keys.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -10,7 +10,7 @@ use rcgen::{
 use rustls::pki_types::ServerName;
 use time::OffsetDateTime;
 
-use crate::{TlsError, pem};
+use crate::{Pem, TlsError};
 
 const AUTHORITY_LIFETIME: Duration = Duration::from_secs(3_650 * 86_400);
 const LIFETIME_MIN: Duration = Duration::from_secs(60);
@@ -23,7 +23,7 @@ pub struct CertificateAndKey {
     pub key: String,
 }
 
-/// A CA that signs server certificates.
+/// A CA that signs certificates.
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
     not_after: OffsetDateTime,
@@ -55,24 +55,28 @@ impl Authority {
 
     /// Reads an existing CA. Blocking.
     pub fn read(cert_file: &Path, key_file: &Path) -> Result<Authority, TlsError> {
-        let certificate = pem::read_certificates(cert_file)?.swap_remove(0);
-        let key = KeyPair::try_from(&pem::read_key(key_file)?)
-            .map_err(|_| TlsError::file(key_file, "is not a supported PKCS#8 key"))?;
+        Authority::new(&Pem::read(cert_file)?, &Pem::read(key_file)?)
+    }
+
+    pub fn new(cert_pem: &Pem, key_pem: &Pem) -> Result<Authority, TlsError> {
+        let certificate = cert_pem.certificates()?.swap_remove(0);
+        let key = KeyPair::try_from(&key_pem.key()?)
+            .map_err(|_| key_pem.error("is not a supported PKCS#8 key"))?;
         let (_, parsed) = x509_parser::parse_x509_certificate(&certificate)
             .ok()
             .filter(|(_, parsed)| parsed.is_ca())
-            .ok_or_else(|| TlsError::file(cert_file, "does not start with a CA certificate"))?;
+            .ok_or_else(|| cert_pem.error("does not start with a CA certificate"))?;
         if *parsed.public_key().subject_public_key.data != *key.der_bytes() {
-            let problem = format!(
-                "is not the key of the first certificate in {}",
-                cert_file.display()
-            );
-            return Err(TlsError::file(key_file, problem));
+            return Err(key_pem.key_mismatch(cert_pem));
         }
         Ok(Authority {
             not_after: parsed.validity().not_after.to_datetime(),
             issuer: Issuer::from_ca_cert_der(&certificate, key).map_err(failed)?,
         })
+    }
+
+    pub fn not_after(&self) -> SystemTime {
+        self.not_after.into()
     }
 
     /// Issues a certificate for DNS names, which may start with `*.`, and IP addresses.
@@ -89,6 +93,31 @@ impl Authority {
                 "`{host}` is neither a DNS name nor an IP address; leave out scheme and port"
             )));
         }
+        let mut params = CertificateParams::new(hosts).map_err(failed)?;
+        params.distinguished_name = common_name("Headwater broker");
+        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+        self.sign(params, now, lifetime)
+    }
+
+    /// Issues a client certificate with a common name.
+    pub fn issue_client(
+        &self,
+        name: &str,
+        now: SystemTime,
+        lifetime: Duration,
+    ) -> Result<CertificateAndKey, TlsError> {
+        let mut params = CertificateParams::default();
+        params.distinguished_name = common_name(name);
+        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+        self.sign(params, now, lifetime)
+    }
+
+    fn sign(
+        &self,
+        mut params: CertificateParams,
+        now: SystemTime,
+        lifetime: Duration,
+    ) -> Result<CertificateAndKey, TlsError> {
         if lifetime < LIFETIME_MIN {
             return Err(failed("its lifetime must be at least a minute"));
         }
@@ -99,11 +128,8 @@ impl Authority {
                 self.not_after.date()
             )));
         };
-        let mut params = CertificateParams::new(hosts).map_err(failed)?;
-        params.distinguished_name = common_name("Headwater broker");
         params.is_ca = IsCa::ExplicitNoCa;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         params.use_authority_key_identifier_extension = true;
         params.not_before = (now - CLOCK_SKEW).into();
         params.not_after = not_after.into();

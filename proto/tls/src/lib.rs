@@ -2,6 +2,8 @@
 
 #[cfg(feature = "server")]
 mod certificate;
+#[cfg(feature = "server")]
+mod clients;
 mod connector;
 mod error;
 #[cfg(feature = "server")]
@@ -11,11 +13,14 @@ mod pem;
 mod tests;
 
 #[cfg(feature = "server")]
-pub use certificate::{ServerCertificate, acceptor};
+pub use certificate::ServerCertificate;
+#[cfg(feature = "server")]
+pub use clients::{ClientAuthorities, ClientCertificate};
 pub use connector::{Connector, Stream};
 pub use error::TlsError;
 #[cfg(feature = "server")]
 pub use generate::{Authority, CertificateAndKey};
+pub use pem::{Pem, fingerprint};
 
 /// The ALPN id of HTTP/2, which gRPC clients insist on.
 pub const ALPN_HTTP2: &[u8] = b"h2";

@@ -72,7 +72,7 @@ async fn handshake(
     let serve = async {
         match certificate {
             Some(it) => {
-                let acceptor = acceptor(move || it.clone(), &[ALPN_HTTP2]);
+                let acceptor = it.acceptor(None, &[ALPN_HTTP2]);
                 drop(acceptor.accept(&mut server).await);
             }
             None => server
@@ -172,7 +172,7 @@ fn a_stored_authority_issues_certificates_within_its_lifetime() {
     let renewed = authority.issue(&hosts, now, DAY).unwrap();
     let renewed = files.read(renewed.certificate, renewed.key).unwrap();
     assert_eq!(files.connector().verify(&renewed, "localhost:1"), Ok(()));
-    assert!(!renewed.has_same_chain(&files.certificate()));
+    assert!(renewed != files.certificate());
     for lifetime in [3_600 * DAY, 99_999_999 * DAY, Duration::MAX] {
         assert_fails(authority.issue(&hosts, now, lifetime), "outlive its CA");
     }

@@ -20,7 +20,7 @@ const DEFINITIONS: &str = "proto/kafka/definitions";
 ///
 /// The ranges end before the versions that identify topics by id, because a client that has seen
 /// topic ids in one response expects them in all responses.
-const SUPPORTED_APIS: [(&str, i16, i16); 35] = [
+const SUPPORTED_APIS: [(&str, i16, i16); 41] = [
     ("Produce", 3, 12),
     ("Fetch", 4, 12),
     ("ListOffsets", 1, 10),
@@ -34,6 +34,7 @@ const SUPPORTED_APIS: [(&str, i16, i16); 35] = [
     ("SyncGroup", 0, 5),
     ("DescribeGroups", 0, 5),
     ("ListGroups", 0, 5),
+    ("SaslHandshake", 0, 1),
     ("ApiVersions", 0, 4),
     ("CreateTopics", 2, 7),
     ("DeleteTopics", 1, 6),
@@ -46,6 +47,7 @@ const SUPPORTED_APIS: [(&str, i16, i16); 35] = [
     ("DescribeConfigs", 1, 4),
     ("AlterConfigs", 0, 2),
     ("DescribeLogDirs", 1, 4),
+    ("SaslAuthenticate", 0, 2),
     ("CreatePartitions", 0, 3),
     ("DeleteGroups", 0, 2),
     ("ElectLeaders", 0, 2),
@@ -53,6 +55,10 @@ const SUPPORTED_APIS: [(&str, i16, i16); 35] = [
     ("AlterPartitionReassignments", 0, 1),
     ("ListPartitionReassignments", 0, 0),
     ("OffsetDelete", 0, 0),
+    ("DescribeClientQuotas", 0, 1),
+    ("AlterClientQuotas", 0, 1),
+    ("DescribeUserScramCredentials", 0, 0),
+    ("AlterUserScramCredentials", 0, 0),
     ("DescribeQuorum", 0, 2),
     ("DescribeCluster", 0, 2),
     ("DescribeProducers", 0, 0),
@@ -136,6 +142,10 @@ fn format(repository: &Path, code: &str) -> Result<Vec<u8>> {
 
 /// Converts `LeaderEpoch` to `leader_epoch`.
 fn snake_case(name: &str) -> String {
+    if name == "Match" {
+        // A keyword. The kafka-protocol crate, which the tests compare with, has the same name.
+        return "_match".to_owned();
+    }
     let mut snake = String::new();
     for letter in name.chars() {
         if letter.is_uppercase() && !snake.is_empty() {

@@ -46,6 +46,11 @@ const TABLE: &[Rule] = &[
         external: Only(&["bytes", "bytes-utils", "thiserror", "uuid"]),
     },
     Rule {
+        krate: "headwater-auth",
+        internal: &[],
+        external: Only(&["base64", "ring", "serde_json", "subtle", "thiserror"]),
+    },
+    Rule {
         krate: "headwater-settings",
         internal: &[],
         external: Only(&[]),
@@ -55,6 +60,7 @@ const TABLE: &[Rule] = &[
         internal: &[],
         external: Only(&[
             "rcgen",
+            "ring",
             "rustls",
             "rustls-native-certs",
             "thiserror",
@@ -95,7 +101,12 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-core",
-        internal: &["headwater-log", "headwater-record", "headwater-settings"],
+        internal: &[
+            "headwater-auth",
+            "headwater-log",
+            "headwater-record",
+            "headwater-settings",
+        ],
         // immutable-chunkmap: successive metadata images share their unchanged parts.
         // prost: for messages that the core itself keeps on disk, never for the wire contract.
         // regex: groups subscribe to topics by pattern, and matching takes time linear in the
@@ -134,6 +145,7 @@ const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-broker",
         internal: &[
+            "headwater-auth",
             "headwater-core",
             "headwater-kafka",
             "headwater-log",
@@ -149,7 +161,12 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-client",
-        internal: &["headwater-proto", "headwater-record", "headwater-tls"],
+        internal: &[
+            "headwater-auth",
+            "headwater-proto",
+            "headwater-record",
+            "headwater-tls",
+        ],
         external: AnyBut(KUBERNETES),
     },
     Rule {
@@ -204,16 +221,19 @@ const TABLE: &[Rule] = &[
         krate: "headwater-operator",
         // core: names and limits, because the operator must validate as the brokers do.
         internal: &[
+            "headwater-auth",
             "headwater-core",
             "headwater-crds",
             "headwater-proto",
             "headwater-settings",
+            "headwater-tls",
         ],
         external: AnyBut(&["opendal"]),
     },
     Rule {
         krate: "headwater-sim",
         internal: &[
+            "headwater-auth",
             "headwater-core",
             "headwater-log",
             "headwater-record",

@@ -156,6 +156,15 @@ findings! {
     TlsReloadFailed "TLS_RELOAD_FAILED" Warning,
         "The TLS files are unusable. The broker keeps their earlier contents until it stops.",
         "correct the named file before the broker restarts";
+    OpenToAll "OPEN_TO_ALL" Info,
+        "The cluster does not require a login, and the broker listens beyond loopback.",
+        "set spec.security on the Cluster, or see `headwater security --help`";
+    LoginReopened "LOGIN_REOPENED" Warning,
+        "The cluster required a login, and no longer does. The audit log says who changed it.",
+        "set spec.security.login to Required, or run `headwater security login required`";
+    IssuerKeysStale "ISSUER_KEYS_STALE" Warning,
+        "An issuer's keys cannot be fetched. Tokens that are signed with a newer key are rejected.",
+        "check that the brokers reach the issuer's URL; for Kubernetes' own issuer, check the operator";
     TierNotConfigured "TIER_NOT_CONFIGURED" Critical,
         "Records are in a tier, but `tier.url` is not set. They cannot be read, and retention \
          is paused.",

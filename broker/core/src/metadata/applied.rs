@@ -83,6 +83,7 @@ pub enum Applied {
     RackSet,
     /// The disruption token was taken or returned.
     DisruptionTokenChanged,
+    SecurityChanged,
 }
 
 /// The result of a broker's registration.

@@ -9,6 +9,7 @@ use crate::ids::{
     BrokerEpoch, BrokerId, ClusterId, IncarnationId, Peer, Revision, StorageId, TopicId,
 };
 use crate::names::{ProducerName, TopicName};
+use crate::security::ChangeSecurity;
 
 use super::election::ElectLeaders;
 use super::entities::{AdminState, TopicDefaults};
@@ -23,7 +24,7 @@ use super::topic_config::TopicConfig;
 /// The highest feature level that this build supports. Raise it with each new command and each
 /// change of a persisted format. Below [`OUTCOMES_LEVEL`] every broker runs every command, so the
 /// behaviour of commands at those levels must never change.
-pub const FEATURE_LEVEL: u32 = 9;
+pub const FEATURE_LEVEL: u32 = 10;
 /// The feature level of tiered storage.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level that adds consumer groups, and the broker details that a multi-broker cluster
@@ -45,6 +46,8 @@ pub const KAFKA_LEVEL: u32 = 8;
 /// The feature level from which the log stores the outcomes of commands instead of the commands. A
 /// multi-broker cluster moves to it automatically once all brokers support it.
 pub const OUTCOMES_LEVEL: u32 = 9;
+/// The feature level of users, rules, quotas and token issuers.
+pub const SECURITY_LEVEL: u32 = 10;
 
 /// A change to the metadata. Each command is validated separately and applied atomically.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -176,6 +179,8 @@ pub enum Command {
     ReassignPartitions(MoveReplicas),
     /// Elects the leader that [`super::Image::evaluate_election`] picks for each partition, if any.
     ElectLeaders(ElectLeaders),
+    /// Changes users, rules, quotas, issuers or the login switch. Idempotent.
+    ChangeSecurity(ChangeSecurity),
 }
 
 impl Command {
@@ -228,6 +233,7 @@ impl Command {
             | Command::TakeDisruptionToken { .. }
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
             Command::ReportReplicas(_) => REPAIR_LEVEL,
+            Command::ChangeSecurity(_) => SECURITY_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)

@@ -19,6 +19,7 @@ mod recover;
 mod repair;
 mod requested_elections;
 mod restore;
+mod security;
 #[cfg(test)]
 mod tests;
 mod tier;
@@ -41,6 +42,7 @@ use super::topic_config::EffectiveConfig;
 use super::wire::Digest;
 use crate::ids::{BrokerId, ProducerId, Revision, StorageId, TopicId};
 use crate::names::{ProducerName, TopicName};
+use crate::security::Security;
 use crate::shared_map::SharedMap;
 
 /// The cluster's metadata after a sequence of commands. It depends only on those commands, so all
@@ -70,6 +72,7 @@ pub struct Image {
     pub(super) first_leader_epoch: LeaderEpoch,
     pub(super) restored_from: Option<RestoredFrom>,
     pub(super) disruption_token: Option<DisruptionToken>,
+    pub(super) security: Security,
     /// The user topics with a partition that is moving, has no leader, or has replicas that may
     /// have lost writes. Derived, so that frequent commands need not visit the other topics.
     pub(super) unsettled: SharedMap<TopicName, ()>,
@@ -98,6 +101,7 @@ impl Default for Image {
             first_leader_epoch: LeaderEpoch(0),
             restored_from: None,
             disruption_token: None,
+            security: Security::default(),
             unsettled: SharedMap::default(),
             entity_digest: Digest::default(),
             is_diverged: false,
@@ -161,6 +165,7 @@ impl Image {
                 self.take_disruption_token(*broker, *time_ms)?
             }
             Command::ReturnDisruptionToken { broker } => self.return_disruption_token(*broker),
+            Command::ChangeSecurity(change) => self.change_security(change)?,
         };
         if applied.changes_image() {
             self.revision = self.next_revision();

@@ -36,7 +36,7 @@ pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
     FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, KAFKA_LEVEL, LostWrites,
     OPERATOR_LEVEL, OUTCOMES_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL,
-    TIER_LEVEL, UpdateTopic,
+    SECURITY_LEVEL, TIER_LEVEL, UpdateTopic,
 };
 pub(crate) use decision::Decision;
 pub use election::{ElectLeaders, ElectionKind, ElectionOutcome};

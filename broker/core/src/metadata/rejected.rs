@@ -167,6 +167,9 @@ pub enum Rejected {
     /// The command adopts the tier of a cluster that this cluster was not restored from.
     #[error("this cluster was not restored from cluster {cluster}; name the one it comes from")]
     NotRestoredFrom { cluster: ClusterId },
+    /// The author of a security change does not own the entry that it changes.
+    #[error("cannot change {what}: {remedy}")]
+    NotOwner { what: String, remedy: String },
     /// The command hit a bug, or a newer leader rejected it for a reason that is unknown here.
     #[error("{message}")]
     Internal { message: String },
@@ -200,6 +203,7 @@ impl Rejected {
             Rejected::FeatureLevelTooLow { .. } => Reason::FeatureLevelTooLow,
             Rejected::FeatureLevelUnsupported { .. } => Reason::FeatureLevelUnknown,
             Rejected::NotRestoredFrom { .. } => Reason::NotRestoredFrom,
+            Rejected::NotOwner { .. } => Reason::NotOwner,
             Rejected::Internal { .. } => Reason::ChangeFailed,
         }
     }
@@ -306,7 +310,9 @@ impl Rejected {
                 ]
             }
             Rejected::NotRestoredFrom { cluster } => vec![("cluster_id", cluster.to_string())],
-            Rejected::NotFormed | Rejected::Internal { .. } => Vec::new(),
+            Rejected::NotFormed | Rejected::NotOwner { .. } | Rejected::Internal { .. } => {
+                Vec::new()
+            }
         }
     }
 }

@@ -18,6 +18,7 @@ mod moves;
 mod outcome;
 mod rejected;
 mod repair;
+mod security;
 #[cfg(test)]
 mod tests;
 mod tier;

@@ -32,6 +32,14 @@ impl Broker {
                 group
                     .offsets
                     .retain(|(key, _)| !self.is_hidden(principal, *key));
+                for member in &mut group.members {
+                    member
+                        .assigned
+                        .retain(|key| !self.is_hidden(principal, *key));
+                    member
+                        .revoking
+                        .retain(|key| !self.is_hidden(principal, *key));
+                }
                 Ok(*group)
             }
             other => unreachable!("unexpected response to a describe request: {other:?}"),

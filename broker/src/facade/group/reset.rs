@@ -40,7 +40,7 @@ impl Broker {
         to: ResetTo,
         dry_run: bool,
     ) -> Result<Vec<OffsetReset>, BrokerError> {
-        self.authorize(principal, Action::Administer, Resource::Group(group))?;
+        self.authorize(principal, Action::Read, Resource::Group(group))?;
         match self.describe_group(principal, group).await {
             Ok(description) if !description.members.is_empty() => {
                 let (group, members) = (group.clone(), description.members.len());
@@ -59,7 +59,7 @@ impl Broker {
             };
             let partition = self.authorized_route(
                 principal,
-                Action::Consume,
+                Action::Read,
                 topic.name.as_str(),
                 key.index as i32,
             )?;

@@ -55,6 +55,10 @@ impl Broker {
         };
         let mut initial_offsets = Vec::new();
         for (key, progress) in progress {
+            // A pattern can match topics that the member may not read.
+            if self.reauthorize(principal, Action::Read, key).is_err() {
+                continue;
+            }
             let progress = progress.without_sentinel();
             let resume_at = match &progress {
                 Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
@@ -137,8 +141,7 @@ impl Broker {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic))?;
         let index = i32::try_from(key.index).ok()?;
-        let partition =
-            self.authorized_route(principal, Action::Consume, topic.name.as_str(), index);
+        let partition = self.authorized_route(principal, Action::Read, topic.name.as_str(), index);
         partition.ok().filter(|partition| partition.key() == key)
     }
 }

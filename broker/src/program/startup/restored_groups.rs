@@ -31,7 +31,7 @@ pub(super) async fn commit_restored_offsets(
         };
         loop {
             let committed = broker
-                .group_request(&Principal::operator(), &key, commit.clone())
+                .group_request(&Principal::local(), &key, commit.clone())
                 .await;
             match committed {
                 Ok(Response::Partitions(_)) => break,

@@ -30,6 +30,7 @@ pub(super) struct Addresses {
     pub(super) client: SocketAddr,
     pub(super) http: SocketAddr,
     pub(super) kafka: Option<SocketAddr>,
+    pub(super) external: Option<SocketAddr>,
     pub(super) internal: Option<SocketAddr>,
 }
 
@@ -128,6 +129,11 @@ impl RunningBroker {
     /// Returns the internal listener's address, if a cluster secret is configured.
     pub fn internal_address(&self) -> Option<SocketAddr> {
         self.process.addresses.internal
+    }
+
+    /// The bound address of the external listener, if it is enabled.
+    pub fn external_address(&self) -> Option<SocketAddr> {
+        self.process.addresses.external
     }
 
     /// Returns the address for metrics and health.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use futures::StreamExt as _;
 use headwater_core::group::GroupConfig;
 use headwater_core::node::MoveThrottle;
 use parking_lot::Mutex;
@@ -13,20 +14,20 @@ use super::maintenance::Maintenance;
 use super::restored_groups::commit_restored_offsets;
 use super::running::{Addresses, RunningBroker};
 use super::stages::StartupContext;
-use super::{defaults, replicas, retirement, scrub, unfence};
+use super::{defaults, replicas, retirement, scrub, security, unfence};
 use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
 use crate::peer::replication::Leaders;
 use crate::protocol::grpc::internal::ServingHandles;
-use crate::protocol::{grpc, kafka};
-use crate::runtime::auth::Authorizer;
+use crate::protocol::{external, grpc, kafka};
+use crate::runtime::auth::Audit;
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
 use crate::runtime::limits::ADMISSION_TIMEOUT;
 use crate::runtime::memory::Memory;
-use crate::runtime::net::{Admission, ConnectionLimit, Incoming};
+use crate::runtime::net::{Admission, ConnectionLimit, Incoming, LoginGate, OpenConnections};
 use crate::runtime::tls::Listener;
 use crate::tier::{self, BrokerTier, HostParts};
 
@@ -40,10 +41,9 @@ pub(super) struct LogsOpen {
 
 impl LogsOpen {
     /// Serves clients.
-    pub(super) async fn serve(
-        mut self,
-        authorizer: Box<dyn Authorizer>,
-    ) -> anyhow::Result<RunningBroker> {
+    pub(super) async fn serve(mut self) -> anyhow::Result<RunningBroker> {
+        let audit = Audit::open(self.base.settings.security.audit_log.clone());
+        let audit = audit.context("cannot open the file of security.audit_log")?;
         let memory = Memory::new(&self.base.settings.memory, self.tier.is_some());
         let groups = Arc::<Groups>::default();
         let contact = watch::Sender::default();
@@ -75,11 +75,15 @@ impl LogsOpen {
             groups: groups.clone(),
             forwarding: forwarding.clone(),
             clock: data.clock.clone(),
-            authorizer,
+            audit,
             memory,
             draining: base.process.draining.subscribe(),
             quorum_contact: contact.clone(),
         }));
+        security::prepare(&broker, &base.settings).await?;
+        if let Some(gate) = &base.metrics_gate {
+            gate.get_or_init(|| Arc::downgrade(&broker));
+        }
         commit_restored_offsets(&broker, &groups, &base.settings.data_dir).await?;
         self.serving.send_replace(Some(ServingHandles {
             broker: broker.clone(),
@@ -251,24 +255,59 @@ impl LogsOpen {
             metrics.connections.clone(),
             metrics.connections_rejected.clone(),
         );
-        let offer = |listener| base.tls.as_ref().map(|it| it.offer(listener));
-        if let Some(listener) = base.kafka_listener {
-            let (limit, tls) = (connection_limit.clone(), offer(Listener::Kafka));
-            let incoming = Incoming::new(listener, limit, tls, Admission::Immediate);
-            let served = kafka::serve(broker.clone(), settings.clone(), incoming);
-            process.servers.push(tokio::spawn(served));
+        let (open, metadata) = (OpenConnections::default(), data.metadata.clone());
+        let is_required = move || metadata.image().security().is_login_required();
+        let maintenance = security::maintain(
+            broker.clone(),
+            data.metadata.clone(),
+            open.clone(),
+            is_required(),
+        );
+        process.spawn_until_stop(maintenance);
+        let gate = LoginGate {
+            is_required: Arc::new(is_required),
+            open: open.clone(),
+        };
+        let accept = |socket, listener, admission| {
+            let tls = base.tls.as_ref().map(|it| it.offer(listener));
+            Incoming::new(socket, connection_limit.clone(), tls, admission)
+                .with_login_gate(gate.clone())
+        };
+        let with_login = Admission::Authentication(ADMISSION_TIMEOUT, open.clone());
+        let external = base
+            .external_listener
+            .map(|it| accept(it, Listener::External, with_login));
+        let (external_kafka, external_grpc) = external::split(external, process.stopping());
+        if base.kafka_listener.is_some() && settings.listen.kafka_advertised.is_none() {
+            tracing::info!(
+                "advertising this broker's own port to Kafka clients; behind a mapped port or a \
+                 load balancer, set listen.kafka_advertised"
+            );
         }
+        let kafka = base
+            .kafka_listener
+            .map(|it| accept(it, Listener::Kafka, Admission::Immediate));
+        let kafka = futures::stream::select(futures::stream::iter(kafka).flatten(), external_kafka);
+        process.servers.push(tokio::spawn(kafka::serve(
+            broker.clone(),
+            settings.clone(),
+            kafka.boxed(),
+        )));
+        let grpc = accept(
+            base.client_listener,
+            Listener::Client,
+            Admission::Http2Preface(ADMISSION_TIMEOUT),
+        );
+        let stopping = process.stopping();
         process.servers.push(tokio::spawn(grpc::server::serve(
             broker.clone(),
             settings.clone(),
             metrics.clone(),
-            Incoming::new(
-                base.client_listener,
-                connection_limit,
-                offer(Listener::Client),
-                Admission::Http2Preface(ADMISSION_TIMEOUT),
-            ),
-            process.stopping(),
+            futures::stream::select(grpc, external_grpc).boxed(),
+            async move {
+                stopping.await;
+                open.close_unadmitted();
+            },
         )));
         let identity = Arc::new(Mutex::new(data.identity));
         let maintenance = Maintenance {

@@ -23,7 +23,7 @@ use super::serve::LogsOpen;
 use crate::config::Settings;
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
-use crate::protocol::admin_http::{self, HttpState};
+use crate::protocol::admin_http::{self, HttpState, MetricsGate};
 use crate::protocol::grpc;
 use crate::protocol::grpc::internal::ServingHandles;
 use crate::runtime::lifecycle::{BootstrapRequest, BrokerStatus, LifecycleHandle, Phase};
@@ -43,6 +43,9 @@ pub(super) struct StartupContext {
     pub(super) client_listener: TcpListener,
     /// The Kafka listener, if enabled.
     pub(super) kafka_listener: Option<TcpListener>,
+    pub(super) external_listener: Option<TcpListener>,
+    /// Lets `/metrics` check logins once the broker serves.
+    pub(super) metrics_gate: Option<MetricsGate>,
     /// The advertised addresses.
     pub(super) advertised_addresses: Listeners,
     /// Connections to other brokers; `None` without an internal listener.
@@ -71,6 +74,10 @@ impl ListenersBound {
         let (listener, client) = listen("client", settings.listen.client)?;
         let (http_listener, http) = listen("HTTP", settings.listen.http)?;
         let kafka = listen_for_kafka(settings.listen.kafka)?;
+        let external = settings.listen.external.as_ref();
+        let external = external
+            .map(|it| listen("external", it.address))
+            .transpose()?;
         let internal = match &settings.internal_secret_file {
             None => None,
             Some(path) => Some((
@@ -91,6 +98,7 @@ impl ListenersBound {
             client,
             http,
             kafka: kafka.as_ref().map(|(_, address)| *address),
+            external: external.as_ref().map(|(_, address)| *address),
             internal: internal.as_ref().map(|((_, address), _)| *address),
         });
         let advertised_addresses = listeners(&settings, &process.addresses);
@@ -102,9 +110,14 @@ impl ListenersBound {
         if let Some(tls) = &tls {
             process.spawn_until_stop(tls.clone().watch());
         }
+        let metrics_gate = settings
+            .security
+            .metrics_need_login
+            .then(MetricsGate::default);
         let state = HttpState {
             registry: Arc::new(registry),
             readiness: process.readiness.subscribe(),
+            metrics_gate: metrics_gate.clone(),
         };
         let http_server = admin_http::serve(
             http_listener,
@@ -128,6 +141,8 @@ impl ListenersBound {
             settings: Arc::new(settings),
             client_listener: listener,
             kafka_listener: kafka.map(|(listener, _)| listener),
+            external_listener: external.map(|(listener, _)| listener),
+            metrics_gate,
             metrics,
             store_metrics,
         };
@@ -181,7 +196,7 @@ impl ListenersBound {
                 lifecycle,
                 grpc::internal::InternalDeps {
                     peers,
-                    tls: base.tls.as_ref().map(|it| it.offer(Listener::Internal)),
+                    tls: base.tls.clone(),
                     metadata: metadata_receiver,
                     serving: serving_receiver,
                     stopped_serving: base.process.stopped_serving.subscribe(),

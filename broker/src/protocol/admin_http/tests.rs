@@ -32,6 +32,7 @@ async fn start_with_timeout(connection_timeout: Duration) -> Server {
     let state = HttpState {
         registry: Arc::new(registry),
         readiness: watched,
+        metrics_gate: None,
     };
     let (stop, stopped) = oneshot::channel();
     let stopped = async { stopped.await.unwrap() };

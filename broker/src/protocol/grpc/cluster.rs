@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use futures::Stream;
-use headwater_core::metadata::{AdminState, Image};
+use headwater_core::metadata::{AdminState, Image, Topic};
 use headwater_core::placement::Operation;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterService;
@@ -24,12 +24,21 @@ impl ClusterService for Service {
         &self,
         request: Request<v1::GetClusterRequest>,
     ) -> Result<Response<v1::GetClusterResponse>, Status> {
-        self.authorize_cluster(&request)?;
-        let image = self.broker.image();
-        let moving = image
-            .all_partitions()
-            .filter(|(_, partition)| !partition.moving_to.is_empty());
-        let partition_count: usize = image.topics().map(|topic| topic.partitions.len()).sum();
+        let (principal, image) = (self.principal(&request), self.broker.image());
+        let sees_all = self.broker.may_describe(&principal, Resource::Cluster);
+        let is_visible = |it: &&Topic| {
+            sees_all
+                || self
+                    .broker
+                    .may_describe(&principal, Resource::Topic(&it.name))
+        };
+        let topics: Vec<&Topic> = image.topics().filter(is_visible).collect();
+        let partitions = image
+            .all_topics()
+            .filter(is_visible)
+            .flat_map(|it| &it.partitions);
+        let moving = partitions.filter(|partition| !partition.moving_to.is_empty());
+        let partition_count: usize = topics.iter().map(|topic| topic.partitions.len()).sum();
         Ok(Response::new(v1::GetClusterResponse {
             cluster_id: self.broker.cluster_id().to_string(),
             broker_id: self.broker.id().0 as i32,
@@ -38,7 +47,7 @@ impl ClusterService for Service {
             feature_level: image.feature_level() as i32,
             default_namespace: self.broker.default_namespace().to_owned(),
             batch_bytes_max: MESSAGE_BYTES_MAX as i64,
-            topics: image.topic_count() as i32,
+            topics: topics.len() as i32,
             partitions: partition_count as i32,
             brokers: image.brokers().count() as i32,
             partitions_moving: moving.count() as i32,
@@ -50,8 +59,11 @@ impl ClusterService for Service {
         &self,
         request: Request<v1::ListBrokersRequest>,
     ) -> Result<Response<v1::ListBrokersResponse>, Status> {
-        self.authorize_cluster(&request)?;
-        let brokers = brokers(&self.broker, &self.broker.image());
+        let brokers = brokers(
+            &self.broker,
+            &self.principal(&request),
+            &self.broker.image(),
+        );
         Ok(Response::new(v1::ListBrokersResponse { brokers }))
     }
 
@@ -213,37 +225,51 @@ fn check_topics(topics: &[String]) -> Result<(), BrokerError> {
     convert::check_count("topics", topics.len())
 }
 
-fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
+/// A caller that may not describe the cluster gets only what it needs to find leaders. A client of
+/// the external listener gets no addresses, because it can reach none of them.
+fn brokers(broker: &Broker, principal: &Principal, image: &Image) -> Vec<v1::Broker> {
+    let sees_all = broker.may_describe(principal, Resource::Cluster);
     let own_id = broker.id();
     let space = broker.disk_space();
     let to_wire = |registered: &headwater_core::metadata::Broker| {
         let is_self = registered.id == own_id;
+        let public = v1::Broker {
+            broker_id: registered.id.0 as i32,
+            address: if principal.is_external() {
+                String::new()
+            } else {
+                broker.client_address(registered.id)
+            },
+            state: if registered.fenced {
+                v1::BrokerState::Fenced.into()
+            } else {
+                v1::BrokerState::Live.into()
+            },
+            rack: registered.rack.clone(),
+            ..v1::Broker::default()
+        };
+        if !sees_all {
+            return public;
+        }
         let leader_count = image
             .topics()
             .flat_map(|topic| &topic.partitions)
             .filter(|partition| partition.leader == Some(registered.id))
             .count();
         v1::Broker {
-            broker_id: registered.id.0 as i32,
-            address: broker.client_address(registered.id),
             broker_epoch: registered.epoch.0 as i64,
             storage_id: registered.storage.to_string(),
             version: registered.version.clone(),
             leaders: leader_count as i32,
             disk_total_bytes: is_self.then_some(space.total_bytes as i64),
             disk_free_bytes: is_self.then_some(space.free_bytes as i64),
-            state: if registered.fenced {
-                v1::BrokerState::Fenced.into()
-            } else {
-                v1::BrokerState::Live.into()
-            },
             duty: match registered.admin_state {
                 AdminState::Active => v1::BrokerDuty::Full.into(),
                 AdminState::Drained => v1::BrokerDuty::Drained.into(),
                 AdminState::Leaving => v1::BrokerDuty::Leaving.into(),
             },
             replicas: registered.replica_count as i32,
-            rack: registered.rack.clone(),
+            ..public
         }
     };
     image.brokers().map(to_wire).collect()
@@ -259,7 +285,7 @@ fn metadata(
     let mut metadata = v1::Metadata {
         cluster_id: broker.cluster_id().to_string(),
         revision: image.revision().0 as i64,
-        brokers: brokers(broker, &image),
+        brokers: brokers(broker, principal, &image),
         ..Default::default()
     };
     if topics.is_empty() {
@@ -282,7 +308,7 @@ fn metadata(
     Ok(metadata)
 }
 
-fn topic_to_wire(broker: &Broker, topic: &headwater_core::metadata::Topic) -> v1::TopicMetadata {
+fn topic_to_wire(broker: &Broker, topic: &Topic) -> v1::TopicMetadata {
     let partition =
         |(index, partition): (usize, &headwater_core::metadata::Partition)| v1::PartitionMetadata {
             partition: index as i32,

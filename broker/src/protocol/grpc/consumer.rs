@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::Stream;
 use futures::stream::Empty;
+use headwater_core::security::QuotaKind;
 use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_server::ConsumerService;
 use tonic::{Request, Response, Status, Streaming};
@@ -63,7 +64,13 @@ impl ConsumerService for Service {
                 },
             })
             .collect();
-        let (fetched, memory) = self.broker.fetch(fetch).await;
+        self.broker
+            .throttle(&principal, QuotaKind::ConsumeBytes, 0)
+            .await;
+        let (fetched, memory) = self.broker.fetch_for(&principal, fetch).await;
+        self.broker
+            .check_session(&principal)
+            .map_err(BrokerError::from)?;
         let partitions = fetched
             .into_iter()
             .zip(names)
@@ -121,9 +128,9 @@ impl Service {
         let v1::FetchPartition {
             topic, partition, ..
         } = entry;
-        let partition =
-            self.broker
-                .authorized_route(principal, Action::Consume, topic, *partition)?;
+        let partition = self
+            .broker
+            .authorized_route(principal, Action::Read, topic, *partition)?;
         partition.check_topic(&entry.topic_id)?;
         Ok(FetchEntry {
             position: convert::position(entry.position)?,

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use headwater_core::reason::Reason;
+use headwater_core::security::QuotaKind;
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_record::Offset;
@@ -16,7 +17,7 @@ use super::fetched;
 use crate::facade::{Broker, FetchEntry, FetchRequest, FetchedPartition, Payload, Route};
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT};
+use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT, THROTTLE_STEP};
 use crate::runtime::memory::HeldMemory;
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::read::{Bounds, Position};
@@ -156,8 +157,8 @@ pub(super) struct CursorReader {
 }
 
 impl CursorReader {
-    /// Reads the available records at a cursor's position. Returns `None` if there are none, or
-    /// while the leader is being looked up.
+    /// Reads the available records at a cursor's position. Returns `None` if there are none,
+    /// while the leader is being looked up, or while the client is over its quota.
     pub(super) async fn read(
         &self,
         broker: &Arc<Broker>,
@@ -166,6 +167,12 @@ impl CursorReader {
     ) -> Option<FetchedPartition> {
         let waiter = cursors.waiter.clone();
         let cursor = cursors.get_mut(cursor_id);
+        // Waiting here would also hold back the stream's heartbeats and assignments.
+        let debt = broker.charge(&self.principal, QuotaKind::ConsumeBytes, 0);
+        if !debt.is_zero() {
+            cursor.wake_task = Some(wake_after(debt.min(THROTTLE_STEP), waiter, cursor_id));
+            return None;
+        }
         let entry = FetchEntry {
             partition: cursor.partition.clone(),
             position: Position::Offset(cursor.next_offset.to_i64()),
@@ -180,7 +187,7 @@ impl CursorReader {
             decode_records: self.decode_records,
             reader: self.close_handle.clone(),
         };
-        let (mut fetched, memory) = broker.fetch(fetch).await;
+        let (mut fetched, memory) = broker.fetch_for(&self.principal, fetch).await;
         let mut fetched = fetched.pop().expect("one result per entry");
         cursor.bounds = fetched.bounds.or(cursor.bounds);
         match fetched.result {
@@ -190,10 +197,7 @@ impl CursorReader {
                     Route::Remote(_) => error,
                 };
                 if self.should_wait_for_leader(broker, cursor, &error) {
-                    cursor.wake_task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
-                        sleep(LEADER_POLL_INTERVAL).await;
-                        waiter.wake(cursor_id);
-                    })));
+                    cursor.wake_task = Some(wake_after(LEADER_POLL_INTERVAL, waiter, cursor_id));
                     return None;
                 }
                 fetched.result = Err(error);
@@ -241,6 +245,13 @@ impl CursorReader {
             .elapsed()
             < LEADER_WAIT
     }
+}
+
+fn wake_after(delay: Duration, waiter: Arc<Waiter>, cursor_id: usize) -> AbortOnDropHandle<()> {
+    AbortOnDropHandle::new(tokio::spawn(async move {
+        sleep(delay).await;
+        waiter.wake(cursor_id);
+    }))
 }
 
 /// Wakes the cursor once its remote partition has records after the cursor's position, or returns

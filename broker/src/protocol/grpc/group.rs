@@ -9,7 +9,7 @@ use tonic::{Request, Response, Status};
 
 use super::{Service, convert, offsets, status};
 use crate::facade::{GroupView, OffsetReset, PartitionView, ResetTo};
-use crate::runtime::auth::Action;
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::LIST_PAGE_SIZE_MAX;
 
@@ -72,7 +72,7 @@ impl GroupService for Service {
             group: Some(group_to_wire(&summary)),
             members: members
                 .into_iter()
-                .map(|member| self.member_to_wire(member))
+                .map(|member| self.member_to_wire(&principal, member))
                 .collect(),
             partitions: partitions.into_iter().map(partition_to_wire).collect(),
         }))
@@ -145,8 +145,7 @@ impl GroupService for Service {
         convert::check_count("partitions", request.partitions.len())?;
         let key = self.broker.group_key(&request.namespace, &request.group)?;
         let (broker, requested) = (&self.broker, &request.partitions);
-        let partitions =
-            offsets::resolve_partitions(broker, &principal, Action::Consume, requested)?;
+        let partitions = offsets::resolve_partitions(broker, &principal, Action::Read, requested)?;
         let results = broker
             .delete_group_offsets(&principal, &key, partitions.clone())
             .await?;
@@ -187,7 +186,7 @@ impl GroupService for Service {
             Some(offsets::resolve_partitions(
                 broker,
                 &principal,
-                Action::Consume,
+                Action::Read,
                 requested,
             )?)
         };
@@ -202,7 +201,7 @@ impl GroupService for Service {
 }
 
 impl Service {
-    fn member_to_wire(&self, member: MemberDescription) -> v1::GroupMember {
+    fn member_to_wire(&self, principal: &Principal, member: MemberDescription) -> v1::GroupMember {
         let subscription = &member.subscription;
         v1::GroupMember {
             member_id: member.id.to_string(),
@@ -214,6 +213,7 @@ impl Service {
             topics: subscription
                 .topics()
                 .iter()
+                .filter(|it| self.broker.may_describe(principal, Resource::Topic(it)))
                 .map(ToString::to_string)
                 .collect(),
             pattern: subscription

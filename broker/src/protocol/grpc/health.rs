@@ -23,7 +23,7 @@ impl Service {
         let others = self.broker.remote_brokers().other_brokers();
         // The Kubernetes operator and clients that connect to brokers directly query each broker
         // themselves.
-        if principal.is_direct() || *principal == Principal::operator() || others.is_empty() {
+        if principal.is_direct() || principal.is_internal() || others.is_empty() {
             return Ok(response(local, Vec::new()));
         }
         let call = |channel, request| async move {

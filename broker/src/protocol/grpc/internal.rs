@@ -2,6 +2,7 @@
 //! it form or join a cluster and, once the broker has finished starting, call the public services.
 
 use std::future::Future;
+use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
 
 use headwater_core::ids::ClusterId;
@@ -17,6 +18,7 @@ use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::internal::v1::replica_service_server::ReplicaServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
+use headwater_proto::v1::security_service_server::SecurityServiceServer;
 use headwater_proto::v1::tier_service_server::TierServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use tokio::net::TcpListener;
@@ -29,6 +31,7 @@ use tower::{Service as _, service_fn};
 use uuid::Uuid;
 
 use super::Service;
+use super::login::DIRECT_HEADER;
 use super::status::status_with_reason;
 use super::transport::ConnectionInfo;
 use super::zero_copy_routes::ZeroCopyRoutes;
@@ -51,14 +54,14 @@ use crate::runtime::limits::{
     ADMISSION_TIMEOUT, HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_REQUEST_BYTES_MAX,
     INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
 };
-use crate::runtime::net::{Admission, ConnectionLimit, Incoming, OpenConnections, TlsOffer};
+use crate::runtime::net::{Admission, ConnectionLimit, Incoming, OpenConnections};
 use crate::runtime::secret::Secret;
-use crate::runtime::tls::InternalTls;
+use crate::runtime::tls::{InternalTls, Listener, Tls};
 
 /// The dependencies of the internal services. Each becomes available during startup.
 pub(crate) struct InternalDeps {
     pub(crate) peers: Arc<Peers>,
-    pub(crate) tls: Option<TlsOffer>,
+    pub(crate) tls: Option<Arc<Tls>>,
     /// Needed by the quorum service.
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     /// Needed by the public services.
@@ -100,7 +103,13 @@ pub(crate) async fn serve(
     let _growing = AbortOnDropHandle::new(tokio::spawn(growing));
     let open = OpenConnections::default();
     let admission = Admission::Authentication(ADMISSION_TIMEOUT, open.clone());
-    let incoming = Incoming::new(listener, limiter, tls, admission);
+    let offer = tls.as_ref().map(|it| it.offer(Listener::Internal));
+    let incoming = Incoming::new(listener, limiter, offer, admission);
+    let unadmitted = open.clone();
+    let stopped = async move {
+        stopped.await;
+        unadmitted.close_unadmitted();
+    };
     // A stream is authenticated only when it opens. Brokers reconnect at once.
     let revoking = secret.clone().watch(move || open.close_all());
     let _revoking = AbortOnDropHandle::new(tokio::spawn(revoking));
@@ -132,6 +141,8 @@ pub(crate) async fn serve(
     let broker_service = BrokerServiceServer::new(InternalService {
         settings,
         lifecycle,
+        secret: secret.clone(),
+        tls,
     })
     .max_decoding_message_size(INTERNAL_REQUEST_BYTES_MAX);
     let quorum = QuorumServer {
@@ -147,14 +158,18 @@ pub(crate) async fn serve(
         .add_service(peer);
     let routes = routes.into_axum_router().fallback_service(public);
     let authenticate = InterceptorLayer::new(move |mut request: Request<()>| {
-        let connection = ConnectionInfo::of(&request).status;
+        let ConnectionInfo {
+            address,
+            status: connection,
+            ..
+        } = ConnectionInfo::of(&request);
         if tls_mode == Some(InternalTls::Require) && !connection.is_encrypted() {
             let message =
                 "this broker has internal.tls require; set the caller's to prefer or require";
             return Err(status_with_reason(Reason::TlsRequired, message));
         }
-        let principal = authenticate(&secret, request.metadata())?;
-        connection.admit();
+        let principal = authenticate(&secret, address, request.metadata())?;
+        connection.log_in();
         let origin = Origin::parse(request.metadata())?;
         request.extensions_mut().insert(principal);
         request.extensions_mut().insert(origin);
@@ -216,6 +231,7 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
     Routes::new(TopicServiceServer::new(service.clone()))
         .add_service(reads)
         .add_service(TierServiceServer::new(service.clone()))
+        .add_service(SecurityServiceServer::new(service.clone()))
         .add_service(FindingServiceServer::new(findings))
         .add_service(ReplicaServiceServer::new(replicas))
         .add_service(MemberServiceServer::new(service.clone()))
@@ -226,6 +242,7 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
 
 fn authenticate(
     secret: &Secret,
+    address: Option<SocketAddr>,
     metadata: &tonic::metadata::MetadataMap,
 ) -> Result<Principal, Status> {
     let text = |name| metadata.get(name).and_then(|value| value.to_str().ok());
@@ -236,8 +253,10 @@ fn authenticate(
         return Err(status_with_reason(Reason::SecretWrong, message));
     }
     match text("headwater-role") {
-        Some("operator") => Ok(Principal::operator()),
-        Some("broker") => Ok(Principal::broker()),
+        Some("operator") => {
+            Ok(Principal::operator(address).with_direct(metadata.contains_key(DIRECT_HEADER)))
+        }
+        Some("broker") => Ok(Principal::broker(address)),
         _ => {
             let message = "the internal listener needs `headwater-role`, operator or broker";
             Err(status_with_reason(Reason::RoleUnknown, message))
@@ -254,6 +273,8 @@ fn not_serving() -> Status {
 struct InternalService {
     settings: Arc<Settings>,
     lifecycle: LifecycleHandle,
+    secret: Arc<Secret>,
+    tls: Option<Arc<Tls>>,
 }
 
 #[tonic::async_trait]
@@ -273,6 +294,11 @@ impl BrokerService for InternalService {
             Phase::Serving => v1::BrokerState::Serving,
             Phase::Draining => v1::BrokerState::Draining,
         };
+        let (certificate_fingerprint, ca_fingerprints) = self
+            .tls
+            .as_ref()
+            .map(|it| it.fingerprints())
+            .unwrap_or_default();
         Ok(Response::new(v1::GetBrokerResponse {
             state: state.into(),
             node_name: self.settings.node_name.clone(),
@@ -282,6 +308,9 @@ impl BrokerService for InternalService {
             cluster_id: cluster.map(|id| id.to_string()).unwrap_or_default(),
             broker_id: broker.map(|id| id.0 as i32),
             disk_empty: self.lifecycle.disk_empty && cluster.is_none(),
+            secret_fingerprints: self.secret.fingerprints(),
+            certificate_fingerprint,
+            ca_fingerprints,
         }))
     }
 

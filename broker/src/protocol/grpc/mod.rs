@@ -10,11 +10,13 @@ mod fetched;
 mod group;
 mod health;
 pub(crate) mod internal;
+mod login;
 mod members;
 mod offsets;
 mod operate;
 mod producer;
 mod quorum_status;
+mod security;
 pub(crate) mod server;
 mod stream;
 mod subscribe;
@@ -32,10 +34,6 @@ use crate::facade::Broker;
 use crate::peer::rpc::status;
 use crate::runtime::auth::Principal;
 
-/// Header sent by clients that connect to other brokers themselves. Their requests are not
-/// forwarded, but rejected with the address of the responsible broker.
-const DIRECT_HEADER: &str = "headwater-direct";
-
 /// State shared by all services.
 #[derive(Clone)]
 struct Service {
@@ -43,16 +41,8 @@ struct Service {
 }
 
 impl Service {
-    /// Returns the principal that the listener has authenticated, or the anonymous one: clients do
-    /// not authenticate yet.
     fn principal<T>(&self, request: &tonic::Request<T>) -> Principal {
-        request
-            .extensions()
-            .get::<Principal>()
-            .cloned()
-            .unwrap_or_else(|| {
-                let is_direct = request.metadata().contains_key(DIRECT_HEADER);
-                Principal::anonymous().with_direct(is_direct)
-            })
+        let principal = request.extensions().get::<Principal>().cloned();
+        principal.expect("every listener authenticates a call before it routes it")
     }
 }

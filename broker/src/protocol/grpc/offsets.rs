@@ -106,7 +106,7 @@ fn parse_offset(
     offset: &v1::GroupOffset,
 ) -> Result<(PartitionKey, CommittedOffset), BrokerError> {
     let (topic, partition) = (&offset.topic, offset.partition);
-    let key = broker.partition_key(principal, Action::Consume, topic, partition)?;
+    let key = broker.partition_key(principal, Action::Read, topic, partition)?;
     let negative =
         || BrokerError::invalid("offsets.offset", format!("{} is negative", offset.offset));
     let committed = CommittedOffset {

@@ -8,7 +8,7 @@ use headwater_proto::v1;
 use tonic::Request;
 
 use super::{Service, convert};
-use crate::runtime::auth::{Action, Principal};
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 
 impl Service {
@@ -83,8 +83,11 @@ impl Service {
         topic: &str,
         partition: i32,
     ) -> Result<PartitionKey, BrokerError> {
+        // Replicas and leaders belong to the cluster, so no permission on the topic is needed.
         self.broker
-            .partition_key(principal, Action::Administer, topic, partition)
+            .authorize(principal, Action::Alter, Resource::Cluster)?;
+        self.broker
+            .partition_key(&Principal::local(), Action::Describe, topic, partition)
     }
 
     pub(super) async fn elect(

@@ -2,8 +2,10 @@
 
 use futures::stream::Empty;
 use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition};
+use headwater_core::security::QuotaKind;
 use headwater_proto::v1;
 use headwater_proto::v1::producer_service_server::ProducerService;
+use prost::Message as _;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::{Service, convert, status};
@@ -20,6 +22,9 @@ impl ProducerService for Service {
         let principal = self.principal(&request);
         let request = request.into_inner();
         let acks = convert::acks(request.acks)?;
+        self.broker
+            .throttle(&principal, QuotaKind::ProduceBytes, request.encoded_len())
+            .await;
         let produced = if request.batch.is_empty() {
             let request = convert::records_request(request)?;
             self.broker.produce_records(&principal, request).await?
@@ -28,7 +33,7 @@ impl ProducerService for Service {
             let index = request.partition.unwrap_or_default();
             let partition =
                 self.broker
-                    .authorized_route(&principal, Action::Produce, &request.topic, index)?;
+                    .authorized_route(&principal, Action::Write, &request.topic, index)?;
             let batch = self
                 .broker
                 .validate(self.broker.verify(request.batch)?)

@@ -36,7 +36,7 @@ pub(crate) async fn quorum_view(broker: &Arc<Broker>) -> QuorumView {
     let service = Service {
         broker: broker.clone(),
     };
-    let principal = Principal::anonymous();
+    let principal = Principal::local();
     let view = service.quorum_status(&principal, REPORT_TIMEOUT).await;
     let voter = |id: &i32| {
         let progress = view.progress.iter().find(|it| it.broker_id == *id);

@@ -7,25 +7,27 @@ use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::group_service_server::GroupServiceServer;
 use headwater_proto::v1::producer_service_server::ProducerServiceServer;
+use headwater_proto::v1::security_service_server::SecurityServiceServer;
 use headwater_proto::v1::tier_service_server::TierServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use tonic::transport::Server;
 
 use super::Service;
+use super::login::LoginService;
 use super::transport::ResponseLayer;
 use super::zero_copy_routes::ZeroCopyRoutes;
 use crate::config::Settings;
 use crate::facade::Broker;
 use crate::peer::contact::QuorumConnectivity;
+use crate::protocol::external::Connections;
 use crate::runtime::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN, HTTP2_FRAME_BYTES,
     HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
 };
 use crate::runtime::metrics::Metrics;
-use crate::runtime::net::Incoming;
 
 /// Service names under which `grpc.health.v1` reports whether this broker serves.
-const HEALTH_SERVICE_NAMES: [&str; 8] = [
+const HEALTH_SERVICE_NAMES: [&str; 9] = [
     "",
     "readiness",
     "headwater.v1.ProducerService",
@@ -34,6 +36,7 @@ const HEALTH_SERVICE_NAMES: [&str; 8] = [
     "headwater.v1.ClusterService",
     "headwater.v1.TierService",
     "headwater.v1.GroupService",
+    "headwater.v1.SecurityService",
 ];
 
 /// Serves until `stopped` completes, then lets in-flight calls finish.
@@ -41,7 +44,7 @@ pub(crate) async fn serve(
     broker: Arc<Broker>,
     settings: Arc<Settings>,
     metrics: Metrics,
-    incoming: Incoming,
+    incoming: Connections,
     stopped: impl Future<Output = ()>,
 ) {
     let limits = &settings.limits;
@@ -105,6 +108,10 @@ pub(crate) async fn serve(
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
         .layer(ResponseLayer { metrics })
+        .layer(tower::layer::layer_fn(move |inner| LoginService {
+            inner,
+            broker: broker.clone(),
+        }))
         .add_service(health)
         .add_service(reflection_v1)
         .add_service(reflection_v1alpha)
@@ -119,6 +126,7 @@ pub(crate) async fn serve(
         .add_service(TopicServiceServer::new(service.clone()))
         .add_service(GroupServiceServer::new(service.clone()))
         .add_service(TierServiceServer::new(service.clone()))
+        .add_service(SecurityServiceServer::new(service.clone()))
         .add_service(ClusterServiceServer::new(service))
         .serve_with_incoming_shutdown(incoming, stopped)
         .await;

@@ -14,6 +14,7 @@ use futures::Stream;
 use headwater_core::replica::{
     Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition, Rejection, StreamOrder,
 };
+use headwater_core::security::QuotaKind;
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::v1;
@@ -103,9 +104,13 @@ async fn serve(
     control: mpsc::Sender<BrokerMessage>,
 ) -> Result<(), Status> {
     let open = read_open(&mut requests).await?;
+    // With at most a second of its quota in flight, a throttled client waits instead of timing out.
+    let quota = broker
+        .quota(&principal, QuotaKind::ProduceBytes)
+        .map_or(usize::MAX, |it| it as usize);
     let mut reader = Reader {
         stream: broker.open_stream(),
-        credit_bytes: broker.limits().produce_stream_credit_bytes,
+        credit_bytes: broker.limits().produce_stream_credit_bytes.min(quota),
         acks: convert::acks(open.acks)?,
         compression: convert::compression(open.compression)?,
         default_topic: open.default_topic,
@@ -222,6 +227,12 @@ impl Reader {
     /// error is reported in the ack.
     async fn accept(&mut self, mut batch: v1::ProduceStreamBatch) -> Result<(), Status> {
         let bytes = charged_bytes(&batch);
+        self.broker
+            .throttle(&self.principal, QuotaKind::ProduceBytes, bytes)
+            .await;
+        self.broker
+            .check_session(&self.principal)
+            .map_err(BrokerError::from)?;
         if batch.topic.is_empty() {
             batch.topic.clone_from(&self.default_topic);
         }
@@ -334,12 +345,14 @@ impl Reader {
         if let Some((cached_revision, partition)) = &state.cached_route
             && *cached_revision == revision
         {
+            self.broker
+                .reauthorize(&self.principal, Action::Write, partition.key())?;
             return Ok(partition.clone());
         }
         let (topic, index) = (&name.0, name.1);
         let partition =
             self.broker
-                .authorized_route(&self.principal, Action::Produce, topic, index)?;
+                .authorized_route(&self.principal, Action::Write, topic, index)?;
         state.cached_route = Some((revision, partition.clone()));
         Ok(partition)
     }

@@ -247,7 +247,7 @@ impl Subscription {
         for topic in &self.topics {
             let Ok(partitions) =
                 self.broker
-                    .authorized_routes(&self.principal, Action::Consume, topic)
+                    .authorized_routes(&self.principal, Action::Read, topic)
             else {
                 continue;
             };
@@ -281,8 +281,7 @@ fn requested_partitions(
         start => convert::position(start)?,
     };
     if subscription.partitions.is_empty() {
-        let partitions =
-            broker.authorized_routes(principal, Action::Consume, &subscription.topic)?;
+        let partitions = broker.authorized_routes(principal, Action::Read, &subscription.topic)?;
         if let Some(first) = partitions.first() {
             first.check_topic(&subscription.topic_id)?;
         }
@@ -294,7 +293,7 @@ fn requested_partitions(
     let parse_entry = |requested: v1::PartitionPosition| {
         let partition = broker.authorized_route(
             principal,
-            Action::Consume,
+            Action::Read,
             &subscription.topic,
             requested.partition,
         )?;

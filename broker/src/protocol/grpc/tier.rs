@@ -17,7 +17,7 @@ use tonic::{Request, Response, Status};
 use super::Service;
 use crate::facade::{VerifyEvent, VerifySummary};
 use crate::peer::fan_out::report_timeout;
-use crate::runtime::auth::Principal;
+use crate::runtime::auth::{Principal, Resource};
 use crate::runtime::limits::REPORT_TIMEOUT;
 
 /// Interval between the progress messages of a verification.
@@ -36,7 +36,15 @@ impl TierService for Service {
         let principal = self.principal(&request);
         let timeout = report_timeout(&request);
         let topics = request.into_inner().topics;
-        let status = self.tier_status(&principal, &topics, timeout).await?;
+        let mut status = self.tier_status(&principal, &topics, timeout).await?;
+        if !self.broker.may_describe(&principal, Resource::Cluster) {
+            // The bucket, its errors and its totals concern all tenants.
+            status.tier = status.tier.map(|tier| v1::TierInfo {
+                reachable: tier.reachable,
+                tiered_bytes: tier.tiered_bytes,
+                ..v1::TierInfo::default()
+            });
+        }
         Ok(Response::new(status))
     }
 

@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 use super::{Service, convert, status};
 use crate::facade::{Broker, TopicChange, TopicPlan};
 use crate::peer::fan_out::report_timeout;
-use crate::runtime::auth::Action;
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{LIST_PAGE_SIZE_MAX, REPORT_BYTES_MAX};
 
@@ -76,7 +76,7 @@ impl TopicService for Service {
             .broker
             .create_topic(&principal, plan, request.validate_only)
             .await?;
-        let topic = Some(to_wire(&self.broker, &topic));
+        let topic = Some(to_wire(&self.broker, &principal, &topic));
         Ok(Response::new(v1::CreateTopicResponse { topic }))
     }
 
@@ -88,7 +88,7 @@ impl TopicService for Service {
         let topic = self
             .broker
             .get_topic(&principal, &request.into_inner().name)?;
-        let topic = Some(to_wire(&self.broker, &topic));
+        let topic = Some(to_wire(&self.broker, &principal, &topic));
         Ok(Response::new(v1::GetTopicResponse { topic }))
     }
 
@@ -116,7 +116,7 @@ impl TopicService for Service {
         };
         let topics = topics
             .iter()
-            .map(|topic| to_wire(&self.broker, topic))
+            .map(|topic| to_wire(&self.broker, &principal, topic))
             .collect();
         Ok(Response::new(v1::ListTopicsResponse {
             topics,
@@ -138,9 +138,15 @@ impl TopicService for Service {
         let edit = |topic: &Topic| Ok(without_unchanged(change.clone(), &paths, topic));
         let topic = self
             .broker
-            .edit_topic(&principal, &change.name, request.validate_only, edit)
+            .edit_topic(
+                &principal,
+                change.actions(),
+                &change.name,
+                request.validate_only,
+                edit,
+            )
             .await?;
-        let topic = Some(to_wire(&self.broker, &topic));
+        let topic = Some(to_wire(&self.broker, &principal, &topic));
         Ok(Response::new(v1::UpdateTopicResponse { topic }))
     }
 
@@ -394,14 +400,20 @@ fn parse_config(wire: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {
     Ok(config)
 }
 
-fn to_wire(broker: &Broker, topic: &Topic) -> v1::Topic {
+fn to_wire(broker: &Broker, principal: &Principal, topic: &Topic) -> v1::Topic {
+    let shows_config = broker.allows(
+        principal,
+        Action::DescribeConfigs,
+        Resource::Topic(&topic.name),
+    );
     v1::Topic {
         name: topic.name.to_string(),
         topic_id: topic.id.to_string(),
         partitions: topic.partitions.len() as i32,
         replication_factor: topic.final_replica_count() as i32,
-        config: Some(config_to_wire(&topic.config)),
-        effective_config: Some(config_to_wire(&broker.effective_config(topic).into())),
+        config: shows_config.then(|| config_to_wire(&topic.config)),
+        effective_config: shows_config
+            .then(|| config_to_wire(&broker.effective_config(topic).into())),
         revision: topic.revision.0 as i64,
         create_time_ms: topic.create_time_ms,
     }

@@ -13,6 +13,7 @@ use tonic::metadata::MetadataMap;
 use tonic::transport::server::Connected;
 use tower::{Layer, Service};
 
+use super::login::LastLogin;
 use super::status;
 use crate::runtime::limits::DEADLINE_MARGIN;
 use crate::runtime::memory::HeldMemory;
@@ -20,7 +21,7 @@ use crate::runtime::metrics::Metrics;
 use crate::runtime::net::{CloseHandle, Connection, ConnectionStatus};
 
 /// The unary methods, for which the time until the response starts is measured.
-const TIMED_METHODS: [&str; 24] = [
+const TIMED_METHODS: [&str; 29] = [
     "/Produce",
     "/InitProducer",
     "/Fetch",
@@ -44,6 +45,11 @@ const TIMED_METHODS: [&str; 24] = [
     "/CommitOffsets",
     "/DeleteOffsets",
     "/ResetOffsets",
+    "/GetIdentity",
+    "/CheckPermission",
+    "/GetSecurity",
+    "/ListPrincipals",
+    "/ChangeSecurity",
     "/Check",
 ];
 
@@ -71,6 +77,7 @@ pub(crate) struct ConnectionInfo {
     /// Closes the connection.
     pub(super) close_handle: CloseHandle,
     pub(super) status: Arc<ConnectionStatus>,
+    pub(super) last_login: Arc<tokio::sync::Mutex<Option<LastLogin>>>,
 }
 
 impl ConnectionInfo {
@@ -90,6 +97,7 @@ impl Connected for Connection {
         ConnectionInfo {
             address: Some(self.peer_address),
             status: self.status.clone(),
+            last_login: Arc::default(),
             close_handle: self.close_handle.clone(),
         }
     }

@@ -1,102 +1,279 @@
-//! The ACL APIs and authorized operations. There are no ACLs, so the APIs respond as Kafka does without an authorizer.
+//! The ACL APIs. An ACL is a rule without a namespace. Rules with one appear under their Kafka
+//! spelling, if they have an exact one.
 
-use headwater_core::group::GroupKey;
-use headwater_kafka::messages::create_acls::AclCreationResult;
-use headwater_kafka::messages::delete_acls::DeleteAclsFilterResult;
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::security::{PrincipalChange, PrincipalName, Rule, Security, SecurityChange};
+use headwater_kafka::messages::create_acls::{AclCreation, AclCreationResult};
+use headwater_kafka::messages::delete_acls::{
+    DeleteAclsFilter, DeleteAclsFilterResult, DeleteAclsMatchingAcl,
+};
+use headwater_kafka::messages::describe_acls::{AclDescription, DescribeAclsResource};
 use headwater_kafka::messages::{
     CreateAclsRequest, CreateAclsResponse, DeleteAclsRequest, DeleteAclsResponse,
-    DescribeAclsResponse,
+    DescribeAclsRequest, DescribeAclsResponse,
 };
 use headwater_kafka::{ErrorCode, Str};
 
-use super::{Caller, names};
-use crate::runtime::auth::{Action, Resource};
+use super::error::{Failure, failure, to_failure};
+use super::{Caller, security};
+use crate::runtime::auth::{Action, Resource, ResourceKind};
 
-const NO_ACLS: Str = Str::from_static("Headwater has no ACLs");
+/// In a filter, matches every resource type, pattern type, operation or permission.
+const ANY: i8 = 1;
+/// In a filter, matches the patterns that apply to a name.
+const MATCH: i8 = 2;
+const LITERAL: i8 = 3;
+const PREFIXED: i8 = 4;
+const DENY: i8 = 2;
+const ALLOW: i8 = 3;
+const CLUSTER_NAME: &str = "kafka-cluster";
+const WILDCARD: &str = "*";
 
-/// Kafka's operations, as bits of `authorized_operations`.
-const READ: i32 = 1 << 3;
-const WRITE: i32 = 1 << 4;
-const CREATE: i32 = 1 << 5;
-const DELETE: i32 = 1 << 6;
-const ALTER: i32 = 1 << 7;
-const DESCRIBE: i32 = 1 << 8;
-const CLUSTER_ACTION: i32 = 1 << 9;
-const DESCRIBE_CONFIGS: i32 = 1 << 10;
-const ALTER_CONFIGS: i32 = 1 << 11;
-const IDEMPOTENT_WRITE: i32 = 1 << 12;
-
-/// The operations that the caller may perform on the cluster.
-pub(super) fn cluster_operations(caller: &Caller) -> i32 {
-    allowed_operations(
-        caller,
-        Resource::Cluster,
-        [0, IDEMPOTENT_WRITE, CLUSTER_ACTION],
-    )
+/// A rule in Kafka's terms. Its host is always the wildcard.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Acl {
+    resource_type: i8,
+    name: String,
+    pattern_type: i8,
+    principal: String,
+    operation: i8,
+    permission: i8,
 }
 
-/// The operations that the caller may perform on a topic, which need not exist.
-pub(super) fn topic_operations(caller: &Caller, name: &str) -> i32 {
-    let name = names::from_kafka(caller, &caller.broker.image(), name);
-    // Kafka reports operations for invalid names too. For those, use the permissions on the
-    // cluster.
-    let resource = name.as_ref().map_or(Resource::Cluster, Resource::Topic);
-    allowed_operations(caller, resource, [READ, WRITE, DELETE])
+impl Acl {
+    fn new(principal: &PrincipalName, rule: &Rule, default_namespace: &str) -> Option<Acl> {
+        let (name, is_prefix) = match (rule.kind, &*rule.namespace) {
+            (ResourceKind::Cluster, _) => (CLUSTER_NAME.to_owned(), false),
+            (_, "") if rule.name.is_empty() => (WILDCARD.to_owned(), false),
+            (_, "") => (rule.name.clone(), rule.is_prefix),
+            // A prefix would also match the Kafka names of other namespaces.
+            (_, namespace) if namespace == default_namespace => {
+                (!rule.is_prefix).then(|| (rule.name.clone(), false))?
+            }
+            (ResourceKind::Topic, namespace) => {
+                (format!("{namespace}.{}", rule.name), rule.is_prefix)
+            }
+            // Kafka clients see no groups of other namespaces.
+            _ => return None,
+        };
+        let is_anonymous = principal == PrincipalName::anonymous();
+        Some(Acl {
+            resource_type: rule.kind as i8,
+            name,
+            pattern_type: if is_prefix { PREFIXED } else { LITERAL },
+            principal: format!(
+                "User:{}",
+                if is_anonymous {
+                    "ANONYMOUS"
+                } else {
+                    principal.as_str()
+                }
+            ),
+            operation: rule.action as i8,
+            permission: if rule.is_deny { DENY } else { ALLOW },
+        })
+    }
+
+    fn matches(&self, filter: &DeleteAclsFilter) -> bool {
+        let number = |wanted: i8, own: i8| wanted == ANY || wanted == own;
+        let text = |wanted: &Option<Str>, own: &str| wanted.as_deref().is_none_or(|it| it == own);
+        let has_pattern = match (
+            filter.pattern_type_filter,
+            filter.resource_name_filter.as_deref(),
+        ) {
+            (MATCH, None) => true,
+            (MATCH, Some(name)) if self.pattern_type == PREFIXED => name.starts_with(&self.name),
+            (MATCH, Some(name)) => self.name == name || self.name == WILDCARD,
+            (wanted, _) => {
+                number(wanted, self.pattern_type) && text(&filter.resource_name_filter, &self.name)
+            }
+        };
+        has_pattern
+            && number(filter.resource_type_filter, self.resource_type)
+            && number(filter.operation, self.operation)
+            && number(filter.permission_type, self.permission)
+            && text(&filter.principal_filter, &self.principal)
+            && text(&filter.host_filter, WILDCARD)
+    }
 }
 
-/// The operations that the caller may perform on a group, which need not exist.
-pub(super) fn group_operations(caller: &Caller, group: &GroupKey) -> i32 {
-    allowed_operations(caller, Resource::Group(group), [READ, 0, DELETE]) & !(CREATE | ALTER)
-}
-
-fn allowed_operations(
+fn all_acls<'a>(
     caller: &Caller,
-    resource: Resource<'_>,
-    [consume, produce, administer]: [i32; 3],
-) -> i32 {
-    let operations = [
-        (Action::Consume, consume),
-        (Action::Produce, produce),
-        (Action::Describe, DESCRIBE | DESCRIBE_CONFIGS),
-        (
-            Action::Administer,
-            administer | CREATE | ALTER | ALTER_CONFIGS,
-        ),
-    ];
-    operations
-        .into_iter()
-        .filter(|(action, _)| caller.broker.allows(&caller.principal, *action, resource))
-        .map(|(_, bits)| bits)
-        .sum()
+    security: &'a Security,
+) -> Vec<(Acl, &'a PrincipalName, &'a Rule)> {
+    let mut acls = Vec::new();
+    for (principal, account) in security.accounts() {
+        for (rule, _) in &account.rules {
+            let acl = Acl::new(principal, rule, caller.broker.default_namespace());
+            acls.extend(acl.map(|acl| (acl, principal, rule)));
+        }
+    }
+    acls
 }
 
-pub(super) fn describe() -> DescribeAclsResponse {
+pub(super) fn describe(caller: &Caller, request: DescribeAclsRequest) -> DescribeAclsResponse {
+    if let Err((error_code, error_message)) = security::authorize(caller, Action::Describe) {
+        return DescribeAclsResponse {
+            error_code,
+            error_message,
+            ..Default::default()
+        };
+    }
+    let filter = DeleteAclsFilter {
+        resource_type_filter: request.resource_type_filter,
+        resource_name_filter: request.resource_name_filter,
+        pattern_type_filter: request.pattern_type_filter,
+        principal_filter: request.principal_filter,
+        host_filter: request.host_filter,
+        operation: request.operation,
+        permission_type: request.permission_type,
+    };
+    let image = caller.broker.image();
+    let acls = all_acls(caller, image.security())
+        .into_iter()
+        .map(|(acl, ..)| acl);
+    let mut by_resource: BTreeMap<(i8, String, i8), Vec<AclDescription>> = BTreeMap::new();
+    for acl in acls
+        .filter(|it| it.matches(&filter))
+        .collect::<BTreeSet<Acl>>()
+    {
+        let resource = (acl.resource_type, acl.name, acl.pattern_type);
+        by_resource
+            .entry(resource)
+            .or_default()
+            .push(AclDescription {
+                principal: acl.principal.into(),
+                host: Str::from_static(WILDCARD),
+                operation: acl.operation,
+                permission_type: acl.permission,
+            });
+    }
+    let resource =
+        |((resource_type, name, pattern_type), acls): ((i8, String, i8), _)| DescribeAclsResource {
+            resource_type,
+            resource_name: name.into(),
+            pattern_type,
+            acls,
+        };
     DescribeAclsResponse {
-        error_code: ErrorCode::SecurityDisabled.into(),
-        error_message: Some(NO_ACLS),
+        resources: by_resource.into_iter().map(resource).collect(),
+        error_message: None,
         ..Default::default()
     }
 }
 
-pub(super) fn create(request: &CreateAclsRequest) -> CreateAclsResponse {
-    let result = AclCreationResult {
-        error_code: ErrorCode::SecurityDisabled.into(),
-        error_message: Some(NO_ACLS),
+pub(super) async fn create(caller: &Caller, request: CreateAclsRequest) -> CreateAclsResponse {
+    let entries = request
+        .creations
+        .iter()
+        .map(|it| Ok(vec![parse(caller, it)?]));
+    let results = security::apply(caller, Action::Alter, entries.collect()).await;
+    let result = |(error_code, error_message): Failure| AclCreationResult {
+        error_code,
+        error_message,
     };
     CreateAclsResponse {
-        results: vec![result; request.creations.len()],
+        results: results.into_iter().map(result).collect(),
         ..Default::default()
     }
 }
 
-pub(super) fn delete(request: &DeleteAclsRequest) -> DeleteAclsResponse {
-    let result = DeleteAclsFilterResult {
-        error_code: ErrorCode::SecurityDisabled.into(),
-        error_message: Some(NO_ACLS),
-        matching_acls: Vec::new(),
+fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> {
+    let invalid = |message: &'static str| failure(ErrorCode::InvalidRequest, message);
+    let kind = ResourceKind::from_number(acl.resource_type.into());
+    let kind = kind.ok_or_else(|| {
+        invalid("the resource must be a topic, a group, a transactional id or the cluster")
+    })?;
+    let (name, is_prefix) = match (kind, &*acl.resource_name, acl.resource_pattern_type) {
+        (ResourceKind::Cluster, CLUSTER_NAME, LITERAL) => ("", true),
+        (ResourceKind::Cluster, ..) => {
+            return Err(invalid("the cluster's name is the literal kafka-cluster"));
+        }
+        (_, "", _) => return Err(invalid("the resource name is empty")),
+        (_, WILDCARD, LITERAL) => ("", true),
+        (_, name, LITERAL) => (name, false),
+        (_, name, PREFIXED) => (name, true),
+        _ => return Err(invalid("the pattern type must be literal or prefixed")),
     };
+    if &*acl.host != WILDCARD {
+        return Err(invalid(
+            "rules by host are not supported; use the host *, and a network policy",
+        ));
+    }
+    let action = Action::from_number(acl.operation.into());
+    let rule = Rule {
+        kind,
+        is_prefix,
+        name: name.to_owned(),
+        namespace: String::new(),
+        action: action.ok_or_else(|| invalid("the operation is not supported"))?,
+        is_deny: match acl.permission_type {
+            DENY => true,
+            ALLOW => false,
+            _ => return Err(invalid("the permission must be allow or deny")),
+        },
+    };
+    let principal = acl.principal.strip_prefix("User:");
+    let principal = principal.ok_or_else(|| {
+        invalid("write the principal as User:NAME, and a group as User:group:ISSUER/NAME")
+    })?;
+    let principal =
+        PrincipalName::parse(principal).map_err(|error| to_failure(caller, &error.into()))?;
+    Ok(SecurityChange::Principal(
+        principal,
+        PrincipalChange::AddRule(rule),
+    ))
+}
+
+pub(super) async fn delete(caller: &Caller, request: DeleteAclsRequest) -> DeleteAclsResponse {
+    let image = caller.broker.image();
+    let may_alter = caller
+        .broker
+        .allows(&caller.principal, Action::Alter, Resource::Cluster);
+    let mut remaining = if may_alter {
+        all_acls(caller, image.security())
+    } else {
+        Vec::new()
+    };
+    let (mut entries, mut matches) = (Vec::new(), Vec::new());
+    // Each ACL counts for the first filter that it matches, which bounds the response.
+    for filter in &request.filters {
+        let (mut changes, mut acls) = (Vec::new(), BTreeSet::new());
+        for (acl, principal, rule) in remaining.extract_if(.., |(acl, ..)| acl.matches(filter)) {
+            changes.push(SecurityChange::Principal(
+                principal.clone(),
+                PrincipalChange::RemoveRule(rule.clone()),
+            ));
+            acls.insert(acl);
+        }
+        entries.push(Ok(changes));
+        matches.push(acls);
+    }
+    let matching = |acl: Acl| DeleteAclsMatchingAcl {
+        error_code: 0,
+        error_message: None,
+        resource_type: acl.resource_type,
+        resource_name: acl.name.into(),
+        pattern_type: acl.pattern_type,
+        principal: acl.principal.into(),
+        host: Str::from_static(WILDCARD),
+        operation: acl.operation,
+        permission_type: acl.permission,
+    };
+    let result =
+        |((error_code, error_message), acls): (Failure, BTreeSet<Acl>)| DeleteAclsFilterResult {
+            error_code,
+            error_message,
+            matching_acls: acls
+                .into_iter()
+                .filter(|_| error_code == 0)
+                .map(matching)
+                .collect(),
+        };
+    let results = security::apply(caller, Action::Alter, entries).await;
     DeleteAclsResponse {
-        filter_results: vec![result; request.filters.len()],
+        filter_results: results.into_iter().zip(matches).map(result).collect(),
         ..Default::default()
     }
 }

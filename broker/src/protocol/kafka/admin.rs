@@ -78,13 +78,18 @@ fn repeated_name(name: &Str) -> BrokerError {
     )
 }
 
-/// Returns the topics that have `.` or `_` in their names, keyed by the name with every `.`
+/// Returns the visible topics that have `.` or `_` in their names, keyed by the name with every `.`
 /// replaced by `_`. Kafka rejects a new topic whose key matches an existing one, because their
 /// metric names would collide.
 fn similar_names(caller: &Caller) -> HashMap<String, TopicName> {
     let image = caller.broker.image();
     let kafka_name = image
         .topics()
+        .filter(|it| {
+            caller
+                .broker
+                .may_describe(&caller.principal, Resource::Topic(&it.name))
+        })
         .map(|it| (names::to_kafka(caller, &it.name), &it.name));
     kafka_name
         .filter(|(kafka_name, _)| kafka_name.contains(['.', '_']))
@@ -103,11 +108,7 @@ fn validate_new_name(
     }
     let (broker, image) = (&caller.broker, caller.broker.image());
     let name = names::from_kafka(caller, &image, kafka_name)?;
-    broker.authorize(
-        &caller.principal,
-        Action::Administer,
-        Resource::Topic(&name),
-    )?;
+    broker.authorize(&caller.principal, Action::Create, Resource::Topic(&name))?;
     if let Some(topic) = image.topic(&name) {
         return Err(Rejected::TopicExists { name, id: topic.id }.into());
     }
@@ -208,7 +209,7 @@ async fn add_partitions(
     validate_only: bool,
 ) -> Result<(), BrokerError> {
     let (broker, image) = (&caller.broker, caller.broker.image());
-    let topic = names::topic(caller, &image, Action::Administer, &requested.name)?;
+    let topic = names::topic(caller, &image, Action::Alter, &requested.name)?;
     let count = u32::try_from(requested.count).unwrap_or(0);
     // Parse the assignments only if the count adds partitions. Otherwise the invalid count must be
     // the error that is reported.

@@ -144,7 +144,7 @@ async fn alter(
         ConfigResource::Unconfigurable => "groups and client metrics have no settings",
     };
     let (broker, principal) = (&caller.broker, &caller.principal);
-    broker.authorize(principal, Action::Administer, Resource::Cluster)?;
+    broker.authorize(principal, Action::AlterConfigs, Resource::Cluster)?;
     // These resources never have dynamic settings, so deleting one is a no-op and succeeds. Kafka's
     // tools rely on this when they clear replication throttles.
     let mut configs = alteration.configs.iter();
@@ -174,7 +174,13 @@ async fn alter_topic(
             settings: native.chain([KafkaValues::NAME]).collect(),
         })
     };
-    let edited = broker.edit_topic(principal, name.as_str(), validate_only, edit);
+    let edited = broker.edit_topic(
+        principal,
+        [Action::AlterConfigs; 2],
+        name.as_str(),
+        validate_only,
+        edit,
+    );
     match edited.await {
         // Kafka validates the settings before it looks up the topic, so an invalid setting takes
         // precedence over the missing topic.

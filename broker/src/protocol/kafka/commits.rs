@@ -51,7 +51,7 @@ pub(super) async fn commit(
             let key = partition_key(
                 caller,
                 &image,
-                Action::Consume,
+                Action::Read,
                 &requested.name,
                 partition.partition_index,
             );
@@ -188,7 +188,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
             let key = partition_key(
                 caller,
                 &image,
-                Action::Consume,
+                Action::Read,
                 &requested.name,
                 partition.partition_index,
             );
@@ -351,6 +351,10 @@ async fn fetch_group(
         Some(topics) => topics
             .into_iter()
             .map(|topic| {
+                let error_code = match names::topic(caller, &image, Action::Describe, &topic.name) {
+                    Err(denied @ BrokerError::Denied { .. }) => coordinator_code(caller, &denied),
+                    _ => error_code,
+                };
                 let indexes = topic.partition_indexes.iter();
                 let partitions = indexes.map(|index| {
                     let key = key(&topic, *index);

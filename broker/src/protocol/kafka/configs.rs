@@ -123,12 +123,16 @@ fn entries(
     let kind = ConfigResource::parse(caller, resource.resource_type, name)?;
     if !matches!(kind, ConfigResource::Topic) {
         let broker = &caller.broker;
-        broker.authorize(&caller.principal, Action::Describe, Resource::Cluster)?;
+        broker.authorize(
+            &caller.principal,
+            Action::DescribeConfigs,
+            Resource::Cluster,
+        )?;
     }
     let mut configs = match kind {
         ConfigResource::Topic => {
             let image = caller.broker.image();
-            let topic = names::topic(caller, &image, Action::Describe, name)?;
+            let topic = names::topic(caller, &image, Action::DescribeConfigs, name)?;
             topic_configs(caller, topic).collect()
         }
         ConfigResource::Broker => broker::broker_configs(caller),

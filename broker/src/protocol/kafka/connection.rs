@@ -10,27 +10,30 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use bytes_utils::SegmentedBuf;
+use headwater_core::security::QuotaKind;
 use headwater_kafka::messages::ProduceRequest;
 use headwater_kafka::{
-    CodecError, FrameError, HEAD_BYTES, Request, RequestError, RequestHeader, frame_bytes,
+    ApiKey, CodecError, FrameError, HEAD_BYTES, Request, RequestError, RequestHeader, frame_bytes,
 };
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, ReadHalf,
     WriteHalf,
 };
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::address::Address;
+use super::login::{Head, log_in};
 use super::reply::{HeldResponse, PendingReply, Reply};
+use super::sasl::Sasl;
 use super::{Caller, produce, request};
 use crate::config::Settings;
 use crate::facade::Broker;
 use crate::peer::contact::QuorumConnectivity;
-use crate::runtime::auth::Principal;
+use crate::runtime::auth::ClientInfo;
 use crate::runtime::limits::{
     KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX, KAFKA_RESPONSES_WAITING_MAX, KAFKA_STALL_MAX,
-    KAFKA_UNRESERVED_BYTES, REQUEST_BYTES_MAX,
+    KAFKA_UNRESERVED_BYTES, REQUEST_BYTES_MAX, REVOCATION_GRACE,
 };
 use crate::runtime::net::{Connection, KAFKA_LISTENER};
 
@@ -39,7 +42,7 @@ type Reader = BufReader<ReadHalf<Connection>>;
 
 /// An error that makes the broker close a connection.
 #[derive(Debug, thiserror::Error)]
-enum ConnectionError {
+pub(super) enum ConnectionError {
     #[error(transparent)]
     Connection(#[from] io::Error),
     #[error(transparent)]
@@ -52,6 +55,11 @@ enum ConnectionError {
     RequestTimeout(Duration),
     #[error("the client did not read a response within {} s", .0.as_secs())]
     ResponseTimeout(Duration),
+    #[error("the client sent another request during a SASL exchange")]
+    Sasl,
+    /// The audit log has the cause.
+    #[error("the login failed")]
+    Rejected,
 }
 
 /// An undecoded request, with its memory reservation if it is large.
@@ -76,18 +84,45 @@ impl AsRef<[u8]> for LargeFrame {
 
 /// Serves one client until it disconnects or violates the protocol.
 pub(super) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, connection: Connection) {
+    let client = connection.peer_address;
+    match serve_client(broker, settings, connection).await {
+        Ok(()) | Err(ConnectionError::Connection(_) | ConnectionError::Rejected) => {}
+        Err(error) => tracing::warn!(%client, %error, "closed a Kafka client's connection"),
+    }
+}
+
+async fn serve_client(
+    broker: Arc<Broker>,
+    settings: Arc<Settings>,
+    mut connection: Connection,
+) -> Result<(), ConnectionError> {
     let (local_address, client) = (connection.local_address, connection.peer_address);
+    let mut sasl = Sasl::new(ClientInfo {
+        address: Some(client),
+        protocol: "kafka",
+        status: connection.status.clone(),
+    });
+    let mut draining = broker.draining();
+    let head = tokio::select! {
+        head = timeout(KAFKA_IDLE_MAX, log_in(&broker, &mut connection, &mut sasl)) => head.map_err(io::Error::from)??,
+        _ = draining.wait_for(|draining| *draining) => return Ok(()),
+    };
+    let principal = sasl.principal().expect("the login has succeeded").clone();
     let close_handle = connection.close_handle.clone();
     let image = broker.image();
     let registration = image.broker(broker.id());
     let registered =
         registration.and_then(|registration| registration.addresses.get(KAFKA_LISTENER));
     let listen = &settings.listen;
-    let is_proxy = Address::is_proxy(listen, local_address, registered.map(String::as_str));
+    let external = listen.external.as_ref().filter(|_| principal.is_external());
+    let external = external.and_then(|it| Address::parse(&it.advertised));
+    let is_proxy = external.is_some()
+        || Address::is_proxy(listen, local_address, registered.map(String::as_str));
+    drop(image);
     let caller = Caller {
-        advertised_address: Address::for_client(listen, local_address),
+        advertised_address: external.unwrap_or_else(|| Address::for_client(listen, local_address)),
         is_proxy,
-        principal: Principal::anonymous().with_direct(!is_proxy),
+        principal: principal.with_direct(!is_proxy),
         client_address: Some(client),
         close_handle: close_handle.clone(),
         pipelines: Arc::default(),
@@ -100,20 +135,19 @@ pub(super) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, connecti
     let (responses, pending_responses) = mpsc::channel(KAFKA_RESPONSES_WAITING_MAX);
     let exchange = async {
         tokio::try_join!(
-            receive(&caller, read, responses),
+            receive(&caller, sasl, head, read, responses),
             send(write, pending_responses)
         )
     };
-    let ended = tokio::select! {
-        ended = exchange => ended,
-        () = close_handle.wait() => return,
-        () = idle_while_isolated(&caller) => return,
+    let revoked = async {
+        caller.broker.wait_for_revocation(&caller.principal).await;
+        sleep(REVOCATION_GRACE).await;
     };
-    match ended {
-        Ok(_) | Err(ConnectionError::Connection(_)) => {}
-        Err(error) => {
-            tracing::warn!(%client, %error, "closed a Kafka client's connection");
-        }
+    tokio::select! {
+        ended = exchange => ended.map(drop),
+        () = close_handle.wait() => Ok(()),
+        () = idle_while_isolated(&caller) => Ok(()),
+        () = revoked => Ok(()),
     }
 }
 
@@ -141,20 +175,41 @@ async fn idle_while_isolated(caller: &Caller) {
 /// Reads requests until the client disconnects or the broker starts shutting down.
 async fn receive(
     caller: &Caller,
+    mut sasl: Sasl,
+    mut first_head: Option<Head>,
     mut read: Reader,
     responses: mpsc::Sender<(RequestHeader, PendingReply)>,
 ) -> Result<(), ConnectionError> {
     let mut draining = caller.broker.draining();
     loop {
         let frame = tokio::select! {
-            frame = next_frame(caller, &mut read) => frame?,
+            frame = next_frame(caller, first_head.take(), &mut read) => frame?,
             _ = draining.wait_for(|draining| *draining) => None,
         };
-        let Some(Frame { bytes, memory }) = frame else {
+        let Some((Frame { bytes, memory }, delay)) = frame else {
             return Ok(());
         };
         let frame_bytes = bytes.len();
         let (mut header, request) = Request::read(bytes)?;
+        let (broker, principal) = (&caller.broker, &caller.principal);
+        // The response to a second login queues behind those of pending produce requests.
+        if let Some(reply) = sasl.handle(broker, &request).await {
+            let pending = Box::pin(std::future::ready(Reply::Respond(Box::new(
+                reply.response.into(),
+            ))));
+            if responses.send((header, pending)).await.is_err() || reply.is_failure {
+                return Ok(());
+            }
+            continue;
+        }
+        if sasl.is_in_progress() {
+            return Err(ConnectionError::Sasl);
+        }
+        // As in Kafka, an expired session lasts until a request other than a login arrives.
+        if broker.check_session(principal).is_err() {
+            return Ok(());
+        }
+        broker.observe_caller(principal, header.client_id.as_deref().unwrap_or_default());
         let pending: PendingReply = match request {
             Request::Produce(mut request) => {
                 if frame_bytes > KAFKA_UNRESERVED_BYTES {
@@ -164,7 +219,8 @@ async fn receive(
                     Some(memory) => memory,
                     None => caller.broker.reserve_request(frame_bytes).await,
                 };
-                Box::pin(produce::append(caller, header.version, request, memory).await)
+                let pending = produce::append(caller, header.version, request, memory).await;
+                Box::pin(async move { pending.await.with_throttle_time(delay) })
             }
             request => {
                 // Responses other than produce responses may be queued without a memory
@@ -178,7 +234,14 @@ async fn receive(
                     response = response => response,
                     () = wait_for_close(&mut read) => return Ok(()),
                 };
-                Box::pin(std::future::ready(Reply::Respond(Box::new(response))))
+                let delay = match header.api {
+                    ApiKey::Fetch => {
+                        delay.max(broker.charge(principal, QuotaKind::ConsumeBytes, 0))
+                    }
+                    _ => delay,
+                };
+                let reply = Reply::Respond(Box::new(response));
+                Box::pin(std::future::ready(reply.with_throttle_time(delay)))
             }
         };
         if responses.send((header, pending)).await.is_err() {
@@ -196,15 +259,39 @@ fn copy_strings(header: &mut RequestHeader, request: &mut ProduceRequest) {
     }
 }
 
-/// Reads the next request. Returns `None` if the client has disconnected or has been idle too long.
-async fn next_frame(caller: &Caller, read: &mut Reader) -> Result<Option<Frame>, ConnectionError> {
-    let mut head = [0; HEAD_BYTES];
-    match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
-        Err(_) => return Ok(None),
-        Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
-        Ok(done) => done?,
-    };
+/// Waits until the client is within its quotas, and reads the next request. Returns it with the
+/// time for which the client should pause afterwards, or `None` if the client has disconnected or
+/// has been idle too long.
+async fn next_frame(
+    caller: &Caller,
+    known_head: Option<Head>,
+    read: &mut Reader,
+) -> Result<Option<(Frame, Duration)>, ConnectionError> {
+    let mut head = known_head.unwrap_or_default();
+    if known_head.is_none() {
+        match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
+            Err(_) => return Ok(None),
+            Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
+            Ok(done) => done?,
+        };
+    }
     let bytes = frame_bytes(head, caller.settings.memory.kafka_produce_bytes_max())?;
+    let throttle = |kind, amount| caller.broker.throttle(&caller.principal, kind, amount);
+    let delay = throttle(QuotaKind::Requests, 1).await;
+    let delay = delay.max(match i16::from_be_bytes([head[4], head[5]]) {
+        key if key == ApiKey::Produce as i16 => throttle(QuotaKind::ProduceBytes, bytes).await,
+        key if key == ApiKey::Fetch as i16 => throttle(QuotaKind::ConsumeBytes, 0).await,
+        _ => Duration::ZERO,
+    });
+    Ok(Some((read_frame(caller, head, bytes, read).await?, delay)))
+}
+
+async fn read_frame(
+    caller: &Caller,
+    head: Head,
+    bytes: usize,
+    read: &mut Reader,
+) -> Result<Frame, ConnectionError> {
     let mut frame = BytesMut::with_capacity(bytes.min(KAFKA_UNRESERVED_BYTES));
     frame.extend_from_slice(&head[size_of::<i32>()..]);
     fill(
@@ -220,22 +307,22 @@ async fn next_frame(caller: &Caller, read: &mut Reader) -> Result<Option<Frame>,
         fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
         if bytes > REQUEST_BYTES_MAX {
             let permits = memory.split(memory.num_permits());
-            return Ok(Some(Frame {
+            return Ok(Frame {
                 bytes: Bytes::from_owner(LargeFrame {
                     frame,
                     _memory: permits,
                 }),
                 memory: Some(memory),
-            }));
+            });
         }
         Some(memory)
     } else {
         None
     };
-    Ok(Some(Frame {
+    Ok(Frame {
         bytes: frame.freeze(),
         memory,
-    }))
+    })
 }
 
 /// Reads until `frame` holds `bytes` bytes. The time limit covers all of them, so that a slow

@@ -57,7 +57,7 @@ async fn delete_one(
 ) -> Result<Offset, i16> {
     let (broker, principal, image) = (&caller.broker, &caller.principal, caller.broker.image());
     let code = |error: BrokerError| to_failure_or_unknown_topic(caller, &error).0;
-    let topic = names::topic(caller, &image, Action::Administer, name).map_err(code)?;
+    let topic = names::topic(caller, &image, Action::Delete, name).map_err(code)?;
     broker
         .route_for(principal, topic, partition)
         .map_err(code)?;

@@ -89,7 +89,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
 
 fn find<'a>(caller: &Caller, image: &'a Image, entry: &Entry) -> Result<&'a Topic, BrokerError> {
     match entry {
-        (Some(name), _) => names::topic(caller, image, Action::Administer, name),
+        (Some(name), _) => names::topic(caller, image, Action::Delete, name),
         (None, id) => names::topic_by_id(caller, image, *id),
     }
 }

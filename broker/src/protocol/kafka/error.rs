@@ -77,19 +77,17 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::StaleGeneration | Reason::StaleAssignment | Reason::NotAssigned => {
             Code::IllegalGeneration
         }
-        Reason::Denied | Reason::SecretWrong | Reason::RoleUnknown | Reason::TlsRequired => {
+        Reason::Denied | Reason::NotOwner | Reason::SecretWrong | Reason::RoleUnknown => {
             match error {
-                BrokerError::Denied {
-                    kind: ResourceKind::Topic,
-                    ..
-                } => Code::TopicAuthorizationFailed,
-                BrokerError::Denied {
-                    kind: ResourceKind::Group,
-                    ..
-                } => Code::GroupAuthorizationFailed,
+                BrokerError::Denied { kind, .. } => denial_code(*kind),
                 _ => Code::ClusterAuthorizationFailed,
             }
         }
+        Reason::TlsRequired
+        | Reason::LoginRequired
+        | Reason::LoginFailed
+        | Reason::SessionEnded
+        | Reason::TooManyConnections => Code::SaslAuthenticationFailed,
         Reason::OffsetMismatch
         | Reason::TierNotConfigured
         | Reason::ClusterNotFormed
@@ -108,6 +106,15 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::WrongStorage
         | Reason::DiskNotEmpty
         | Reason::WrongCluster => Code::UnknownServerError,
+    }
+}
+
+fn denial_code(kind: ResourceKind) -> ErrorCode {
+    match kind {
+        ResourceKind::Topic => ErrorCode::TopicAuthorizationFailed,
+        ResourceKind::Group => ErrorCode::GroupAuthorizationFailed,
+        ResourceKind::Producer => ErrorCode::TransactionalIdAuthorizationFailed,
+        ResourceKind::Cluster => ErrorCode::ClusterAuthorizationFailed,
     }
 }
 
@@ -206,5 +213,20 @@ pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
 /// Like [`to_failure`], for a pending response that has no access to the `Caller`.
 pub(super) fn record_failure(broker: &Broker, error: &BrokerError) -> (i16, Option<Str>) {
     broker.observe_error(error);
-    (code(error).into(), Some(error.message().into()))
+    let message = match error {
+        // The resolved name would reveal whether `a.b` exists as `a/b`.
+        BrokerError::Denied {
+            principal,
+            action,
+            kind,
+            ..
+        } => {
+            format!(
+                "{principal} has no {action} permission on this {}",
+                kind.name()
+            )
+        }
+        error => error.message(),
+    };
+    (code(error).into(), Some(message.into()))
 }

@@ -42,7 +42,7 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldRes
     let image = caller.broker.image();
     let mut entries = Vec::new();
     for topic in &request.topics {
-        let find = || names::topic(caller, &image, Action::Consume, &topic.topic);
+        let find = || names::topic(caller, &image, Action::Read, &topic.topic);
         // Look the topic up once for all its partitions. A failed lookup is repeated for each
         // partition, because each needs its own error value.
         let cached = find().ok();
@@ -61,7 +61,7 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldRes
         decode_records: false,
         reader: caller.close_handle.clone(),
     };
-    let (fetched, memory) = caller.broker.fetch(requested).await;
+    let (fetched, memory) = caller.broker.fetch_for(&caller.principal, requested).await;
     let mut fetched = fetched.into_iter();
     let mut partition_response = |partition: FetchPartition| {
         let fetched = fetched.next().expect("each partition has a result");

@@ -21,13 +21,13 @@ use headwater_kafka::messages::{
 use headwater_kafka::{ErrorCode, Str};
 use headwater_log::PartitionKey;
 
-use super::acls::group_operations;
 use super::address::Address;
 use super::error::coordinator_code;
 use super::group_ids::instance_to_wire;
 use super::members::CONSUMER;
+use super::operations::group_operations;
 use super::{Caller, distinct, names};
-use crate::runtime::auth::Resource;
+use crate::runtime::auth::{Action, Resource};
 
 /// Kafka's coordinator key types.
 const KEY_TYPE_GROUP: i8 = 0;
@@ -41,10 +41,11 @@ const MULTI_KEY_SINCE: i16 = 4;
 fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCode, &'static str)> {
     let broker = &caller.broker;
     let group = caller.group(group).ok();
-    if group
-        .as_ref()
-        .is_some_and(|group| !broker.may_describe(&caller.principal, Resource::Group(group)))
-    {
+    if group.as_ref().is_some_and(|group| {
+        broker
+            .authorize(&caller.principal, Action::Describe, Resource::Group(group))
+            .is_err()
+    }) {
         return Err((
             ErrorCode::GroupAuthorizationFailed,
             "this client may not describe the group",

@@ -222,7 +222,7 @@ fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<
     topics
         .iter()
         .flat_map(|assigned| {
-            let topic = names::topic(caller, image, Action::Consume, &assigned.topic).ok();
+            let topic = names::topic(caller, image, Action::Read, &assigned.topic).ok();
             topic
                 .map(|topic| {
                     assigned

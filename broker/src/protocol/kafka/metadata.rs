@@ -15,14 +15,14 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_record::LeaderEpoch;
 use uuid::Uuid;
 
-use super::acls::{cluster_operations, topic_operations};
 use super::address::Address;
 use super::assignments::broker_ids;
 use super::error::{failure, to_failure};
 use super::fetch::parse_epoch;
+use super::operations::{cluster_operations, topic_operations};
 use super::{Caller, distinct, names};
 use crate::facade::TopicPlan;
-use crate::runtime::auth::{Action, Resource};
+use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 use crate::runtime::net::KAFKA_LISTENER;
 
@@ -311,10 +311,8 @@ pub(super) fn cluster(
     caller: &Caller,
     request: &DescribeClusterRequest,
 ) -> DescribeClusterResponse {
-    let (broker, principal) = (&caller.broker, &caller.principal);
-    let allowed = broker.authorize(principal, Action::Describe, Resource::Cluster);
     let failure = match request.endpoint_type {
-        BROKERS => allowed.err().map(|error| to_failure(caller, &error)),
+        BROKERS => None,
         CONTROLLERS => Some(failure(
             ErrorCode::MismatchedEndpointType,
             "this is a broker, and there are no separate controllers; use bootstrap.servers",

@@ -20,18 +20,24 @@ mod group_ids;
 mod groups;
 mod leader_hints;
 mod log_dirs;
+mod login;
 mod members;
 mod metadata;
 mod names;
 mod offsets;
+mod operations;
 mod pipeline;
 mod produce;
 mod producers;
 mod quorum;
+mod quotas;
 mod reassignments;
 mod reply;
 mod request;
+mod sasl;
+mod security;
 mod settings;
+mod users;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -46,8 +52,9 @@ use self::address::Address;
 use self::pipeline::Pipelines;
 use crate::config::Settings;
 use crate::facade::Broker;
+use crate::protocol::external::Connections;
 use crate::runtime::auth::Principal;
-use crate::runtime::net::{CloseHandle, Incoming};
+use crate::runtime::net::CloseHandle;
 
 /// The state of one client connection, including the address advertised to it.
 struct Caller {
@@ -85,13 +92,7 @@ fn duplicate_keys<K: Ord + Clone>(keys: impl Iterator<Item = K>) -> BTreeSet<K> 
 }
 
 /// Serves until the broker starts shutting down, then lets in-flight requests finish.
-pub(crate) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, mut incoming: Incoming) {
-    if settings.listen.kafka_advertised.is_none() {
-        tracing::info!(
-            "advertising this broker's own port to Kafka clients; behind a mapped port or a \
-             load balancer, set listen.kafka_advertised"
-        );
-    }
+pub(crate) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, mut incoming: Connections) {
     let mut connections = JoinSet::new();
     let mut draining = broker.draining();
     loop {

@@ -39,7 +39,8 @@ pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
     }
 }
 
-/// Resolves a Kafka topic name. A topic that does not exist resolves to the default namespace.
+/// Resolves a Kafka topic name. An existing topic resolves alike for every caller. A missing `a.b`
+/// is in the default namespace, unless the caller may not create it there but has rights on `a/b`.
 pub(super) fn from_kafka(
     caller: &Caller,
     image: &Image,
@@ -62,8 +63,17 @@ pub(super) fn from_kafka(
         return Ok(in_default_namespace);
     };
     let other = parse(namespace, rest).ok();
-    let existing = other.filter(|other| image.topic(other).is_some());
-    Ok(existing.unwrap_or(in_default_namespace))
+    let may = |action, name| {
+        caller
+            .broker
+            .allows(&caller.principal, action, Resource::Topic(name))
+    };
+    let is_meant = other.as_ref().is_some_and(|other| {
+        image.topic(other).is_some()
+            || (!may(Action::Create, &in_default_namespace)
+                && (may(Action::Create, other) || may(Action::Describe, other)))
+    });
+    Ok(other.filter(|_| is_meant).unwrap_or(in_default_namespace))
 }
 
 /// Returns the key of an existing, visible partition. The error message is short, because a

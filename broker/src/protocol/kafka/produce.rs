@@ -52,7 +52,7 @@ pub(super) async fn append(
         if data.partition_data.is_empty() {
             continue;
         }
-        let topic = names::topic(caller, &image, Action::Produce, &data.name);
+        let topic = names::topic(caller, &image, Action::Write, &data.name);
         // Decode the headers first, so that the producer's pipeline also tracks batches that are
         // rejected before they are verified.
         let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();

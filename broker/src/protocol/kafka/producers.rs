@@ -19,7 +19,7 @@ pub(super) async fn describe(
     let image = caller.broker.image();
     let (mut topics, mut described_count) = (Vec::new(), 0);
     for entry in request.topics {
-        let topic = names::topic(caller, &image, Action::Consume, &entry.name)
+        let topic = names::topic(caller, &image, Action::Read, &entry.name)
             .map_err(|error| to_failure(caller, &error));
         let mut partitions = Vec::new();
         for partition_index in entry.partition_indexes {

@@ -1,6 +1,7 @@
 //! The outcome of handling a request.
 
 use std::pin::Pin;
+use std::time::Duration;
 
 use headwater_kafka::Response;
 
@@ -29,6 +30,17 @@ pub(super) enum Reply {
     NoResponse,
     /// Closes the connection, for a failure that no response can report.
     Close,
+}
+
+impl Reply {
+    /// Tells the client to pause, so that it does not mistake the broker's delay for a timeout.
+    pub(super) fn with_throttle_time(mut self, delay: Duration) -> Reply {
+        if let Reply::Respond(held) = &mut self {
+            let ms = i32::try_from(delay.as_millis()).unwrap_or(i32::MAX);
+            held.response.set_throttle_time_ms(ms);
+        }
+        self
+    }
 }
 
 /// A reply that is still being computed.

@@ -6,10 +6,11 @@ use headwater_kafka::{Request, RequestHeader, Response};
 use super::reply::HeldResponse;
 use super::{
     Caller, acls, admin, alter_configs, commits, configs, delete_records, delete_topics, elections,
-    fetch, groups, log_dirs, members, metadata, offsets, produce, producers, quorum, reassignments,
+    fetch, groups, log_dirs, members, metadata, offsets, produce, producers, quorum, quotas,
+    reassignments, users,
 };
 
-/// Handles any request except Produce.
+/// Handles any request except Produce and those of SASL.
 pub(super) async fn dispatch(
     caller: &Caller,
     header: &RequestHeader,
@@ -110,10 +111,24 @@ pub(super) async fn dispatch(
         Request::DescribeProducers(request) => {
             Response::DescribeProducers(producers::describe(caller, request).await)
         }
-        Request::DescribeAcls(_) => Response::DescribeAcls(acls::describe()),
-        Request::CreateAcls(request) => Response::CreateAcls(acls::create(&request)),
-        Request::DeleteAcls(request) => Response::DeleteAcls(acls::delete(&request)),
-        Request::Produce(_) => unreachable!("the connection handles Produce itself"),
+        Request::DescribeAcls(request) => Response::DescribeAcls(acls::describe(caller, request)),
+        Request::CreateAcls(request) => Response::CreateAcls(acls::create(caller, request).await),
+        Request::DeleteAcls(request) => Response::DeleteAcls(acls::delete(caller, request).await),
+        Request::DescribeUserScramCredentials(request) => {
+            Response::DescribeUserScramCredentials(users::describe(caller, request))
+        }
+        Request::AlterUserScramCredentials(request) => {
+            Response::AlterUserScramCredentials(users::alter(caller, request).await)
+        }
+        Request::DescribeClientQuotas(request) => {
+            Response::DescribeClientQuotas(quotas::describe(caller, &request))
+        }
+        Request::AlterClientQuotas(request) => {
+            Response::AlterClientQuotas(quotas::alter(caller, request).await)
+        }
+        Request::Produce(_) | Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => {
+            unreachable!("the connection handles these itself")
+        }
     };
     response.into()
 }
@@ -128,5 +143,7 @@ fn changes_metadata(request: &Request) -> bool {
             | Request::IncrementalAlterConfigs(_)
             | Request::AlterPartitionReassignments(_)
             | Request::ElectLeaders(_)
+            | Request::DeleteAcls(_)
+            | Request::AlterUserScramCredentials(_)
     )
 }

@@ -13,9 +13,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Sleep, sleep};
 use tokio_util::sync::PollSemaphore;
 
-use super::admission::Admission;
+use super::admission::{Admission, LoginGate};
 use super::connection::{Connection, ConnectionSlot};
 use super::transport::TlsOffer;
+use crate::runtime::limits::ADMISSION_TIMEOUT;
 
 /// Backoff after a failed accept. The missing resource, usually file descriptors, is unlikely to be
 /// back immediately.
@@ -54,6 +55,7 @@ pub(crate) struct Incoming {
     limit: ConnectionLimit,
     tls: Option<TlsOffer>,
     admission: Admission,
+    login_gate: Option<LoginGate>,
     backoff: Option<Pin<Box<Sleep>>>,
     /// A connection that waits for the slot of an evicted one.
     waiting: Option<(TcpStream, PollSemaphore)>,
@@ -71,8 +73,24 @@ impl Incoming {
             limit,
             tls,
             admission,
+            login_gate: None,
             backoff: None,
             waiting: None,
+        }
+    }
+
+    pub(crate) fn with_login_gate(mut self, gate: LoginGate) -> Incoming {
+        self.login_gate = Some(gate);
+        self
+    }
+
+    /// Returns the condition for a connection that is accepted now.
+    fn admission(&self) -> Admission {
+        match &self.login_gate {
+            Some(gate) if (gate.is_required)() => {
+                Admission::Authentication(ADMISSION_TIMEOUT, gate.open.clone())
+            }
+            _ => self.admission.clone(),
         }
     }
 
@@ -105,7 +123,7 @@ impl Incoming {
             if let Ok(permit) = self.limit.permits.clone().try_acquire_owned() {
                 return Poll::Ready((stream, permit));
             }
-            match &self.admission {
+            match self.admission() {
                 Admission::Authentication(_, open) if open.evict() => {
                     self.waiting = Some((stream, PollSemaphore::new(self.limit.permits.clone())));
                 }
@@ -122,10 +140,16 @@ impl futures::Stream for Incoming {
         loop {
             let (stream, permit) = ready!(self.poll_slot(context));
             let slot = ConnectionSlot::new(&self.limit.open_connections, permit);
-            if let Ok(connection) = Connection::new(stream, slot, self.tls.clone(), &self.admission)
+            let admission = self.admission();
+            let Ok(connection) = Connection::new(stream, slot, self.tls.clone(), &admission) else {
+                continue;
+            };
+            if let (Admission::Authentication(_, open), _) | (_, Some(LoginGate { open, .. })) =
+                (&admission, &self.login_gate)
             {
-                return Poll::Ready(Some(Ok(connection)));
+                open.add(connection.close_handle.clone(), connection.status.clone());
             }
+            return Poll::Ready(Some(Ok(connection)));
         }
     }
 }
@@ -176,7 +200,7 @@ mod tests {
             let (mut client, mut admitted) = connect(&mut incoming).await;
             client.write_all(&[0; 24]).await.unwrap();
             if let Admission::Authentication(..) = incoming.admission {
-                admitted.status.admit();
+                admitted.status.log_in();
             }
             admitted.read_exact(&mut [0; 24]).await.unwrap();
             let (mut slow_client, slow) = connect(&mut incoming).await;
@@ -191,7 +215,7 @@ mod tests {
         let admission = Admission::Authentication(Duration::MAX, OpenConnections::default());
         let mut incoming = listen(3, admission).await;
         let (_first, admitted) = connect(&mut incoming).await;
-        admitted.status.admit();
+        admitted.status.log_in();
         let (_second, oldest) = connect(&mut incoming).await;
         let (_third, newer) = connect(&mut incoming).await;
         let (error, (_fourth, newest)) = tokio::join!(read_error(oldest), connect(&mut incoming));
@@ -199,6 +223,25 @@ mod tests {
         for connection in [admitted, newer, newest] {
             assert!(!connection.close_handle.is_closed());
         }
+    }
+
+    #[tokio::test]
+    async fn reading_pauses_at_the_byte_limit_until_the_login() {
+        const LIMIT: usize = crate::runtime::limits::ADMISSION_BYTES_MAX;
+        let admission = Admission::Authentication(Duration::MAX, OpenConnections::default());
+        let mut incoming = listen(1, admission).await;
+        let (mut client, mut connection) = connect(&mut incoming).await;
+        client.write_all(&[0; LIMIT + 1]).await.unwrap();
+        let (mut buffer, mut count) = (vec![0; 2 * LIMIT], 0);
+        while count < LIMIT {
+            count += connection.read(&mut buffer).await.unwrap();
+        }
+        assert_eq!(count, LIMIT);
+        let status = connection.status.clone();
+        let mut rest = Box::pin(connection.read_u8());
+        assert!((&mut rest).now_or_never().is_none());
+        let (rest, ()) = tokio::join!(rest, async { status.log_in() });
+        assert_eq!(rest.unwrap(), 0);
     }
 
     #[tokio::test]

@@ -11,13 +11,14 @@ use futures::FutureExt as _;
 use futures::task::AtomicWaker;
 use headwater_tls::Stream;
 use prometheus_client::metrics::gauge::Gauge;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Sleep, sleep};
 
 use super::admission::{Admission, ConnectionStatus};
 use super::transport::{TlsOffer, Transport};
+use crate::runtime::limits::ADMISSION_BYTES_MAX;
 
 const HTTP2_PREFACE_BYTES: usize = 24;
 
@@ -70,6 +71,10 @@ pub(crate) struct Connection {
     admission_deadline: Option<Pin<Box<Sleep>>>,
     /// The bytes that remain to be read, if that is the condition for admission.
     preface_bytes: Option<usize>,
+    /// The bytes that may be read until the connection is admitted.
+    admission_bytes: usize,
+    /// A byte that was read, and that the next read returns again.
+    peeked: Option<u8>,
     _slot: ConnectionSlot,
 }
 
@@ -107,23 +112,31 @@ impl Connection {
         let (peer_address, local_address) = (tcp.peer_addr()?, tcp.local_addr()?);
         let (close_handle, status) = (CloseHandle::default(), Arc::<ConnectionStatus>::default());
         let (timeout, preface_bytes) = match admission {
-            Admission::Immediate => (None, None),
-            Admission::Http2Preface(timeout) => (Some(*timeout), Some(HTTP2_PREFACE_BYTES)),
-            Admission::Authentication(timeout, open) => {
-                open.add(close_handle.clone(), status.clone());
-                (Some(*timeout), None)
+            Admission::Immediate => {
+                status.admit();
+                (None, None)
             }
+            Admission::Http2Preface(timeout) => (Some(*timeout), Some(HTTP2_PREFACE_BYTES)),
+            Admission::Authentication(timeout, _) => (Some(*timeout), None),
         };
         Ok(Connection {
-            transport: Transport::new(tcp, tls),
+            transport: Transport::new(tcp, tls, status.clone()),
             peer_address,
             local_address,
             close_handle,
             status,
             admission_deadline: timeout.map(|it| Box::pin(sleep(it))),
             preface_bytes,
+            admission_bytes: ADMISSION_BYTES_MAX,
+            peeked: None,
             _slot: slot,
         })
+    }
+
+    /// Returns the next byte without consuming it.
+    pub(crate) async fn peek(&mut self) -> io::Result<u8> {
+        let byte = self.read_u8().await?;
+        Ok(*self.peeked.insert(byte))
     }
 
     /// Polls an operation. Instead of waiting, it fails if the connection was closed through its
@@ -149,16 +162,34 @@ impl Connection {
         self.close_handle.poll_closed(context).map(aborted)
     }
 
-    fn on_read(&mut self, bytes: usize) {
-        if matches!(self.transport, Transport::Encrypted(_)) {
-            self.status.set_encrypted();
-        }
+    fn poll_read_unadmitted(
+        &mut self,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let (status, limit) = (self.status.clone(), self.admission_bytes);
+        let mut limited =
+            ReadBuf::new(buffer.initialize_unfilled_to(limit.min(buffer.remaining())));
+        ready!(self.poll_io(context, |stream, context| {
+            if limit > 0 {
+                return stream.poll_read(context, &mut limited);
+            }
+            status.reader.register(context.waker());
+            if status.is_admitted() {
+                context.waker().wake_by_ref();
+            }
+            Poll::Pending
+        }))?;
+        let bytes = limited.filled().len();
+        buffer.advance(bytes);
+        self.admission_bytes -= bytes;
         if let Some(remaining) = self.preface_bytes {
             self.preface_bytes = Some(remaining.saturating_sub(bytes)).filter(|it| *it > 0);
             if self.preface_bytes.is_none() {
                 self.status.admit();
             }
         }
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -174,10 +205,14 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let filled = buffer.filled().len();
-        ready!(self.poll_io(context, |stream, context| stream.poll_read(context, buffer)))?;
-        self.on_read(buffer.filled().len() - filled);
-        Poll::Ready(Ok(()))
+        if let Some(byte) = self.peeked.take_if(|_| buffer.remaining() > 0) {
+            buffer.put_slice(&[byte]);
+            return Poll::Ready(Ok(()));
+        }
+        if !self.status.is_admitted() {
+            return self.poll_read_unadmitted(context, buffer);
+        }
+        self.poll_io(context, |stream, context| stream.poll_read(context, buffer))
     }
 }
 

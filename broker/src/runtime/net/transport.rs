@@ -2,27 +2,31 @@
 //! runs in the task that reads or writes, so that it cannot delay the listener.
 
 use std::io;
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use headwater_tls::Stream;
+use headwater_tls::{ClientCertificate, Stream};
 use prometheus_client::metrics::counter::Counter;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
+use super::ConnectionStatus;
 use crate::runtime::limits::ADMISSION_TIMEOUT;
 
 /// The content type of a TLS handshake record. No HTTP request and no Kafka request of an allowed
 /// size starts with it.
 const HANDSHAKE_BYTE: u8 = 0x16;
 
-/// TLS as a listener offers it, beside plain text.
+/// TLS as a listener offers it.
 #[derive(Clone)]
 pub(crate) struct TlsOffer {
-    pub(crate) acceptor: TlsAcceptor,
+    /// Returns the acceptor with the current certificates.
+    pub(crate) acceptor: Arc<dyn Fn() -> TlsAcceptor + Send + Sync>,
+    pub(crate) allows_plain_text: bool,
     /// Time after which a silent client counts as a plain-text client that waits for the server.
     pub(crate) silence_max: Option<Duration>,
     pub(crate) failed_handshakes: Counter,
@@ -36,9 +40,13 @@ pub(super) enum Transport {
 }
 
 impl Transport {
-    pub(super) fn new(tcp: TcpStream, offer: Option<TlsOffer>) -> Transport {
+    pub(super) fn new(
+        tcp: TcpStream,
+        offer: Option<TlsOffer>,
+        status: Arc<ConnectionStatus>,
+    ) -> Transport {
         match offer {
-            Some(offer) => Transport::Negotiating(negotiate(tcp, offer).boxed()),
+            Some(offer) => Transport::Negotiating(negotiate(tcp, offer, status).boxed()),
             None => Transport::Plain(tcp),
         }
     }
@@ -63,22 +71,32 @@ impl Transport {
     }
 }
 
-async fn negotiate(tcp: TcpStream, offer: TlsOffer) -> io::Result<Transport> {
+async fn negotiate(
+    tcp: TcpStream,
+    offer: TlsOffer,
+    status: Arc<ConnectionStatus>,
+) -> io::Result<Transport> {
     let mut first = [0];
     let peek = tcp.peek(&mut first);
     match offer.silence_max {
         Some(limit) => timeout(limit, peek).await.unwrap_or(Ok(0))?,
         None => peek.await?,
     };
-    if first != [HANDSHAKE_BYTE] {
+    if first != [HANDSHAKE_BYTE] && offer.allows_plain_text {
         return Ok(Transport::Plain(tcp));
     }
     let client = tcp.peer_addr()?;
-    let handshake = timeout(ADMISSION_TIMEOUT, offer.acceptor.accept(tcp)).await;
+    let handshake = timeout(ADMISSION_TIMEOUT, (offer.acceptor)().accept(tcp)).await;
     let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));
     let stream = handshake.inspect_err(|error| {
         offer.failed_handshakes.inc();
         tracing::debug!(%client, %error, "a TLS handshake failed");
     })?;
+    let certificate = stream
+        .get_ref()
+        .1
+        .peer_certificates()
+        .and_then(<[_]>::first);
+    status.set_encrypted(certificate.map(|it| ClientCertificate::parse(it)));
     Ok(Transport::Encrypted(Box::new(stream)))
 }

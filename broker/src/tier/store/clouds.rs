@@ -1,13 +1,13 @@
 //! Cloud object stores: S3, Google Cloud Storage and Azure Blob Storage.
 
-mod http;
 mod response;
 mod signed;
 mod sources;
 
 use anyhow::Context as _;
 use hyper_util::client::proxy::matcher::Matcher;
-use opendal::{Operator, services};
+use opendal::{HttpTransporter, Operator, services};
+use opendal_http_transport_reqwest::ReqwestTransport;
 
 use super::credentials::Credentials;
 use super::url::StoreUrl;
@@ -21,7 +21,10 @@ pub(super) fn operator(
 ) -> anyhow::Result<Operator> {
     // Credential providers use TLS even if the store's endpoint does not.
     let needs_tls = credentials.is_none() || !address(url).starts_with("http://");
-    let http = http::transport(needs_tls)?;
+    // opendal panics if it cannot build its default client.
+    let client = crate::runtime::http::client((!needs_tls).then(Vec::new));
+    let client = client.context("tier.url: cannot set up TLS")?;
+    let http = HttpTransporter::new(ReqwestTransport::new(client));
     Ok(match url {
         StoreUrl::Fs { .. } | StoreUrl::Memory => unreachable!("only for the clouds"),
         StoreUrl::S3 {

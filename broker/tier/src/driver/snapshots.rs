@@ -9,8 +9,9 @@ use headwater_core::metadata::{Image, Topic};
 use crate::bucket::Snapshot;
 
 /// Maximum delay before a new or changed topic is uploaded. It is short because a restore cannot
-/// recover the data of a topic that is in no snapshot. Changes that only advance tier heads are
-/// frequent, so they wait for `tier.snapshot_interval`.
+/// recover the data of a topic that is in no snapshot. A security change has the same delay, or a
+/// restore would revive a revoked user. Changes that only advance tier heads are frequent, so they
+/// wait for `tier.snapshot_interval`.
 const TOPIC_DELAY_MS: u64 = 1_000;
 
 /// Tracks which metadata has been uploaded.
@@ -38,7 +39,8 @@ impl Snapshots {
         if self.topics_in_flight.is_some() || self.uploaded_revision == Some(revision) {
             return None;
         }
-        let min_interval_ms = if image.topics().all(|topic| self.is_uploaded(topic)) {
+        let has_security = self.uploaded_revision >= Some(image.security().revision());
+        let min_interval_ms = if has_security && image.topics().all(|it| self.is_uploaded(it)) {
             interval_ms
         } else {
             TOPIC_DELAY_MS.min(interval_ms)

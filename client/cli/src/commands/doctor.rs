@@ -1,17 +1,19 @@
 //! `headwater doctor`: checks each step needed to store a record from this machine, from DNS lookup
 //! to produce and fetch.
 
+mod access;
 mod tls;
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use headwater_client::types::{Finding, Severity, TopicConfig};
+use headwater_client::types::{Action, Finding, ResourceKind, Severity, TopicConfig};
 use headwater_client::{Client, ClientConfig, Error, Position, ProducerConfig, ProducerRecord};
 use serde::Serialize;
 use tokio::net::TcpStream;
 
 use crate::commands::operation::format_brokers;
+use crate::contexts::Target;
 use crate::failure::{Failure, Outcome};
 use crate::location::Location;
 use crate::output::{Format, OutputArgs, Printable, print};
@@ -31,11 +33,38 @@ pub(crate) struct Args {
     /// Write nothing
     #[arg(long)]
     read_only: bool,
+    /// Check that the login may produce to this topic, and write nothing
+    #[arg(long, value_name = "TOPIC")]
+    produce: Vec<String>,
+    /// Check that the login may consume from this topic, and write nothing
+    #[arg(long, value_name = "TOPIC")]
+    consume: Vec<String>,
+    /// Check that the login may use this group, and write nothing
+    #[arg(long, value_name = "GROUP")]
+    group: Vec<String>,
     /// Retry until every step succeeds, for at most this long
     #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     wait: Option<Duration>,
     #[command(flatten)]
     output: OutputArgs,
+}
+
+impl Args {
+    fn permissions(&self, target: &Target) -> Vec<access::Permission> {
+        let wanted = [
+            (Action::Write, ResourceKind::Topic, &self.produce),
+            (Action::Read, ResourceKind::Topic, &self.consume),
+            (Action::Read, ResourceKind::Group, &self.group),
+        ];
+        wanted
+            .into_iter()
+            .flat_map(|(action, kind, names)| {
+                names
+                    .iter()
+                    .map(move |it| (action, kind, target.qualify_name(it)))
+            })
+            .collect()
+    }
 }
 
 /// One step and its outcome.
@@ -133,8 +162,11 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
         }
     };
 
-    let config = session.target_config(&target, &endpoint);
     let started = Instant::now();
+    let config = match session.target_config(&target, &endpoint).await {
+        Ok(config) => config,
+        Err(failure) => return report.record_step("login", started, Err(failure)),
+    };
     let resolved = resolve(&config).await;
     let addresses = report.record_step("dns", started, resolved)?;
 
@@ -144,12 +176,19 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
         tls::check(&config, server, report).await?;
     }
 
-    let started = Instant::now();
-    let cluster = check_metadata(config).await;
-    let client = report.record_step("metadata", started, cluster)?;
+    let permissions = args.permissions(&target);
+    let client = access::check_login(&config, report).await?;
 
     let started = Instant::now();
-    report.record_step("health", started, check_health(&client).await);
+    report.record_step("metadata", started, check_metadata(&client).await)?;
+
+    if access::is_allowed(&client, Action::Describe, ResourceKind::Cluster, "").await {
+        let started = Instant::now();
+        report.record_step("health", started, check_health(&client).await);
+    }
+    if !permissions.is_empty() {
+        return access::check_rules(&client, &permissions, report).await;
+    }
 
     if args.read_only {
         return Some(());
@@ -157,6 +196,12 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
     let topic = format!("doctor-{}", jiff::Timestamp::now().as_microsecond());
     let name = target.qualify_name(&topic);
     let started = Instant::now();
+    for action in [Action::Create, Action::Write, Action::Read, Action::Delete] {
+        if !access::is_allowed(&client, action, ResourceKind::Topic, &name).await {
+            let detail = "this login may not use a temporary topic; --produce, --consume and --group check its rules";
+            return report.record_step("rule", started, Ok(((), detail.to_owned())));
+        }
+    }
     let created = client
         .admin()
         .create_topic(&name, 1, TopicConfig::default(), false)
@@ -228,16 +273,15 @@ async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<(SocketAdd
     ))
 }
 
-async fn check_metadata(config: ClientConfig) -> Outcome<(Client, String)> {
+async fn check_metadata(client: &Client) -> Outcome<((), String)> {
     let fix = "the server is not a Headwater broker: check the port (clients use 7650)";
     let failed = |error: Error| Failure::from_client("ask the cluster", &error).fix(fix);
-    let client = Client::connect(config).await.map_err(failed)?;
     let cluster = client.admin().cluster().await.map_err(failed)?;
     let detail = format!(
         "cluster {}, broker {}, version {}",
         cluster.cluster_id, cluster.broker_id, cluster.version
     );
-    Ok((client, detail))
+    Ok(((), detail))
 }
 
 async fn check_health(client: &Client) -> Outcome<((), String)> {

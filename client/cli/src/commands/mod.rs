@@ -24,9 +24,11 @@ pub(crate) mod quorum;
 mod recover;
 #[cfg(feature = "embedded")]
 pub(crate) mod restore;
+pub(crate) mod security;
 pub(crate) mod tier;
 pub(crate) mod tls;
 pub(crate) mod topic;
+pub(crate) mod user;
 
 #[cfg(not(feature = "kubernetes"))]
 pub(crate) use crate::kubernetes as k8s;

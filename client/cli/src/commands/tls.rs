@@ -1,4 +1,4 @@
-//! `headwater tls`: certificates for brokers, from a private CA.
+//! `headwater tls`: certificates for brokers and clients, from a private CA.
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -29,14 +29,35 @@ same CA. Brokers need all but ca.key, and clients only ca.crt.")]
         #[arg(long, value_name = "TIME", default_value = "365d", value_parser = parse_duration)]
         lifetime: Duration,
     },
+    /// Write a client certificate, and a CA for clients if the directory has none
+    #[command(after_help = "\
+Writes ca.crt, ca.key, NAME.crt and NAME.key. Brokers need ca.crt as tls.client_ca_file. The
+client logs in as the principal cert:NAME.")]
+    Client {
+        /// Common name
+        #[arg(value_parser = parse_client_name)]
+        name: String,
+        /// Directory of the files
+        #[arg(long, default_value = "clients")]
+        dir: PathBuf,
+        /// Lifetime of the certificate
+        #[arg(long, value_name = "TIME", default_value = "90d", value_parser = parse_duration)]
+        lifetime: Duration,
+    },
+}
+
+/// The name is also that of two files.
+fn parse_client_name(name: &str) -> Result<String, &'static str> {
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_.@".contains(it);
+    let is_valid = (1..=64).contains(&name.len()) && name.chars().all(is_allowed) && name != "ca";
+    is_valid
+        .then(|| name.to_owned())
+        .ok_or("use 1 to 64 of a-z, A-Z, 0-9, -, _, . and @, but not ca")
 }
 
 pub(crate) fn run(command: Command, session: &Session) -> Outcome {
-    let Command::Generate {
-        hosts,
-        dir,
-        lifetime,
-    } = command;
+    let (Command::Generate { dir, lifetime, .. } | Command::Client { dir, lifetime, .. }) =
+        &command;
     let now = SystemTime::now();
     let (ca_file, ca_key) = (dir.join("ca.crt"), dir.join("ca.key"));
     let (authority, new_ca) = if ca_file.exists() || ca_key.exists() {
@@ -47,16 +68,21 @@ pub(crate) fn run(command: Command, session: &Session) -> Outcome {
         let (authority, files) = Authority::generate(now).map_err(failed)?;
         (authority, Some(files))
     };
-    let issued = authority.issue(&hosts, now, lifetime);
+    let (name, issued) = match &command {
+        Command::Generate { hosts, .. } => ("tls", authority.issue(hosts, now, *lifetime)),
+        Command::Client { name, .. } => {
+            (name.as_str(), authority.issue_client(name, now, *lifetime))
+        }
+    };
     let issued = issued.map_err(|error| Failure::usage(error.to_string()))?;
     if let Some(files) = &new_ca {
-        write(&dir, "ca", files, session)?;
+        write(dir, "ca", files, session)?;
     }
-    write(&dir, "tls", &issued, session)
+    write(dir, name, &issued, session)
 }
 
 fn write(dir: &Path, name: &str, files: &CertificateAndKey, session: &Session) -> Outcome {
-    let [key, certificate] = ["key", "crt"].map(|it| dir.join(name).with_extension(it));
+    let [key, certificate] = ["key", "crt"].map(|it| dir.join(format!("{name}.{it}")));
     std::fs::create_dir_all(dir)
         .and_then(|()| write_atomically(&key, &files.key, Access::Owner))
         .and_then(|()| write_atomically(&certificate, &files.certificate, Access::Everyone))

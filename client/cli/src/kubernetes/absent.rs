@@ -3,6 +3,8 @@
 
 use std::ffi::OsString;
 
+use headwater_client::Credentials;
+
 use crate::failure::{Failure, Outcome};
 use crate::location::{Context, KubernetesCluster};
 use crate::session::Session;
@@ -27,6 +29,10 @@ impl Tunnel {
         _session: &Session,
     ) -> Outcome<String> {
         Err(unsupported())
+    }
+
+    pub(crate) async fn admin_credentials(&self) -> Outcome<Option<Credentials>> {
+        Ok(None)
     }
 }
 

@@ -44,6 +44,8 @@ pub(crate) struct ReadyPod {
     pub(crate) name: String,
     /// Distinguishes a replacement pod, which may have the same name.
     pub(crate) uid: String,
+    /// Whether its Cluster has `spec.security`.
+    pub(crate) is_secured: bool,
 }
 
 impl Brokers {
@@ -133,6 +135,7 @@ fn ready_pods(pods: &[Pod], preferred: Option<&str>) -> Vec<ReadyPod> {
         .filter(|pod| is_ready(pod))
         .map(|pod| ReadyPod {
             name: pod.name_any(),
+            is_secured: super::token::is_secured(pod),
             uid: pod.uid().unwrap_or_default(),
         })
         .collect();

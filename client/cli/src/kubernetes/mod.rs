@@ -8,6 +8,7 @@ pub(crate) mod forward;
 pub(crate) mod lease;
 mod proxy;
 pub(crate) mod request;
+mod token;
 mod tunnel;
 
 use std::fmt::Debug;

@@ -1,9 +1,11 @@
 //! Requests to the broker in one particular pod.
 
 use headwater_client::{Admin, Client, Error};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
 
 use super::Kubernetes;
-use super::brokers::CLIENT_PORT;
+use super::brokers::{Brokers, CLIENT_PORT, INSTANCE_LABEL};
 use super::connection::PodConnection;
 use super::forward::bind_free_port;
 use crate::failure::{Failure, Outcome};
@@ -16,14 +18,27 @@ pub(crate) const CONCURRENT_PODS_MAX: usize = 8;
 pub(crate) async fn call_broker<T>(
     kubernetes: &Kubernetes,
     session: &Session,
-    namespace: &str,
-    pod: &str,
+    pod: &Pod,
     request: impl AsyncFnOnce(Admin) -> Result<T, Error>,
 ) -> Outcome<T> {
-    let mut connection = PodConnection::open(kubernetes, namespace, pod, CLIENT_PORT).await?;
+    let brokers = Brokers {
+        kubernetes: kubernetes.clone(),
+        namespace: pod.namespace().unwrap_or_default(),
+        cluster: pod
+            .labels()
+            .get(INSTANCE_LABEL)
+            .cloned()
+            .unwrap_or_default(),
+    };
+    let (is_secured, pod) = (super::token::is_secured(pod), pod.name_any());
+    let mut connection =
+        PodConnection::open(kubernetes, &brokers.namespace, &pod, CLIENT_PORT).await?;
     connection.wait_for_broker().await?;
     let listener = bind_free_port().await?;
-    let config = session.client_config(&listener.local_addr()?.to_string());
+    let mut config = session.client_config(&listener.local_addr()?.to_string());
+    if is_secured {
+        config.credentials = Some(brokers.admin_credentials().await?);
+    }
     let relay = async move {
         let (local, _) = listener.accept().await.map_err(|error| error.to_string())?;
         connection.relay(local).await

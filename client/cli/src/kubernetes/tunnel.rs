@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_client::Credentials;
 use tokio::sync::OnceCell;
 
 use super::Kubernetes;
@@ -14,7 +15,14 @@ use crate::session::Session;
 /// A local port forwarded to a Cluster. It opens on first use and stays open until the command
 /// exits.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tunnel(Arc<OnceCell<PortForward>>);
+pub(crate) struct Tunnel(Arc<OnceCell<Opened>>);
+
+#[derive(Debug)]
+struct Opened {
+    forward: PortForward,
+    /// Set if the Cluster has `spec.security`.
+    secured: Option<Brokers>,
+}
 
 impl Tunnel {
     /// Returns the local address, opening the tunnel if necessary.
@@ -23,12 +31,20 @@ impl Tunnel {
         to: &KubernetesCluster,
         session: &Session,
     ) -> Outcome<String> {
-        let forward = self.0.get_or_try_init(|| open(to, session)).await?;
-        Ok(forward.address().to_string())
+        let opened = self.0.get_or_try_init(|| open(to, session)).await?;
+        Ok(opened.forward.address().to_string())
+    }
+
+    /// Returns `None` unless the tunnel is open, and leads to a Cluster with `spec.security`.
+    pub(crate) async fn admin_credentials(&self) -> Outcome<Option<Credentials>> {
+        match self.0.get().and_then(|it| it.secured.as_ref()) {
+            Some(brokers) => brokers.admin_credentials().await.map(Some),
+            None => Ok(None),
+        }
     }
 }
 
-async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<PortForward> {
+async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<Opened> {
     let brokers = Brokers {
         kubernetes: Kubernetes::connect(&cluster.args(), session.timeout).await?,
         namespace: cluster.namespace.clone(),
@@ -36,7 +52,8 @@ async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<PortFor
     };
     let pod = ready_pod(&brokers, session).await?;
     let (ui, verbose) = (session.ui, session.verbose > 0);
-    PortForward::start_grpc(brokers, pod, move |event| {
+    let secured = pod.is_secured.then(|| brokers.clone());
+    let forward = PortForward::start_grpc(brokers, pod, move |event| {
         match (&event, event.error_message()) {
             (_, Some(message)) => ui.note(message),
             (ForwardEvent::PodChanged { pod, .. }, None) if verbose => {
@@ -45,7 +62,8 @@ async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<PortFor
             _ => {}
         }
     })
-    .await
+    .await?;
+    Ok(Opened { forward, secured })
 }
 
 /// Returns a ready pod, waiting briefly in case one is restarting.

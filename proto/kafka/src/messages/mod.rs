@@ -1,7 +1,9 @@
 //! Messages of the protocol, a module for each API. Made by `cargo xtask codegen` from Kafka's definitions.
 
+pub mod alter_client_quotas;
 pub mod alter_configs;
 pub mod alter_partition_reassignments;
+pub mod alter_user_scram_credentials;
 pub mod api_versions;
 pub mod consumer_protocol_assignment;
 pub mod consumer_protocol_subscription;
@@ -13,12 +15,14 @@ pub mod delete_groups;
 pub mod delete_records;
 pub mod delete_topics;
 pub mod describe_acls;
+pub mod describe_client_quotas;
 pub mod describe_cluster;
 pub mod describe_configs;
 pub mod describe_groups;
 pub mod describe_log_dirs;
 pub mod describe_producers;
 pub mod describe_quorum;
+pub mod describe_user_scram_credentials;
 pub mod elect_leaders;
 pub mod fetch;
 pub mod find_coordinator;
@@ -36,13 +40,19 @@ pub mod offset_delete;
 pub mod offset_fetch;
 pub mod offset_for_leader_epoch;
 pub mod produce;
+pub mod sasl_authenticate;
+pub mod sasl_handshake;
 pub mod sync_group;
 
 use std::ops::RangeInclusive;
 
+pub use alter_client_quotas::{AlterClientQuotasRequest, AlterClientQuotasResponse};
 pub use alter_configs::{AlterConfigsRequest, AlterConfigsResponse};
 pub use alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
+};
+pub use alter_user_scram_credentials::{
+    AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
 };
 pub use api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 pub use create_acls::{CreateAclsRequest, CreateAclsResponse};
@@ -53,12 +63,16 @@ pub use delete_groups::{DeleteGroupsRequest, DeleteGroupsResponse};
 pub use delete_records::{DeleteRecordsRequest, DeleteRecordsResponse};
 pub use delete_topics::{DeleteTopicsRequest, DeleteTopicsResponse};
 pub use describe_acls::{DescribeAclsRequest, DescribeAclsResponse};
+pub use describe_client_quotas::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 pub use describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 pub use describe_configs::{DescribeConfigsRequest, DescribeConfigsResponse};
 pub use describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse};
 pub use describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 pub use describe_producers::{DescribeProducersRequest, DescribeProducersResponse};
 pub use describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse};
+pub use describe_user_scram_credentials::{
+    DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
+};
 pub use elect_leaders::{ElectLeadersRequest, ElectLeadersResponse};
 pub use fetch::{FetchRequest, FetchResponse};
 pub use find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
@@ -80,6 +94,8 @@ pub use offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse};
 pub use offset_fetch::{OffsetFetchRequest, OffsetFetchResponse};
 pub use offset_for_leader_epoch::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 pub use produce::{ProduceRequest, ProduceResponse};
+pub use sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
+pub use sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
 pub use sync_group::{SyncGroupRequest, SyncGroupResponse};
 
 use crate::error::CodecError;
@@ -102,6 +118,7 @@ pub enum ApiKey {
     SyncGroup = 14,
     DescribeGroups = 15,
     ListGroups = 16,
+    SaslHandshake = 17,
     ApiVersions = 18,
     CreateTopics = 19,
     DeleteTopics = 20,
@@ -114,6 +131,7 @@ pub enum ApiKey {
     DescribeConfigs = 32,
     AlterConfigs = 33,
     DescribeLogDirs = 35,
+    SaslAuthenticate = 36,
     CreatePartitions = 37,
     DeleteGroups = 42,
     ElectLeaders = 43,
@@ -121,6 +139,10 @@ pub enum ApiKey {
     AlterPartitionReassignments = 45,
     ListPartitionReassignments = 46,
     OffsetDelete = 47,
+    DescribeClientQuotas = 48,
+    AlterClientQuotas = 49,
+    DescribeUserScramCredentials = 50,
+    AlterUserScramCredentials = 51,
     DescribeQuorum = 55,
     DescribeCluster = 60,
     DescribeProducers = 61,
@@ -128,7 +150,7 @@ pub enum ApiKey {
 
 impl ApiKey {
     /// All supported APIs.
-    pub const ALL: [ApiKey; 35] = [
+    pub const ALL: [ApiKey; 41] = [
         ApiKey::Produce,
         ApiKey::Fetch,
         ApiKey::ListOffsets,
@@ -142,6 +164,7 @@ impl ApiKey {
         ApiKey::SyncGroup,
         ApiKey::DescribeGroups,
         ApiKey::ListGroups,
+        ApiKey::SaslHandshake,
         ApiKey::ApiVersions,
         ApiKey::CreateTopics,
         ApiKey::DeleteTopics,
@@ -154,6 +177,7 @@ impl ApiKey {
         ApiKey::DescribeConfigs,
         ApiKey::AlterConfigs,
         ApiKey::DescribeLogDirs,
+        ApiKey::SaslAuthenticate,
         ApiKey::CreatePartitions,
         ApiKey::DeleteGroups,
         ApiKey::ElectLeaders,
@@ -161,6 +185,10 @@ impl ApiKey {
         ApiKey::AlterPartitionReassignments,
         ApiKey::ListPartitionReassignments,
         ApiKey::OffsetDelete,
+        ApiKey::DescribeClientQuotas,
+        ApiKey::AlterClientQuotas,
+        ApiKey::DescribeUserScramCredentials,
+        ApiKey::AlterUserScramCredentials,
         ApiKey::DescribeQuorum,
         ApiKey::DescribeCluster,
         ApiKey::DescribeProducers,
@@ -182,6 +210,7 @@ impl ApiKey {
             ApiKey::SyncGroup => 0..=5,
             ApiKey::DescribeGroups => 0..=5,
             ApiKey::ListGroups => 0..=5,
+            ApiKey::SaslHandshake => 0..=1,
             ApiKey::ApiVersions => 0..=4,
             ApiKey::CreateTopics => 2..=7,
             ApiKey::DeleteTopics => 1..=6,
@@ -194,6 +223,7 @@ impl ApiKey {
             ApiKey::DescribeConfigs => 1..=4,
             ApiKey::AlterConfigs => 0..=2,
             ApiKey::DescribeLogDirs => 1..=4,
+            ApiKey::SaslAuthenticate => 0..=2,
             ApiKey::CreatePartitions => 0..=3,
             ApiKey::DeleteGroups => 0..=2,
             ApiKey::ElectLeaders => 0..=2,
@@ -201,6 +231,10 @@ impl ApiKey {
             ApiKey::AlterPartitionReassignments => 0..=1,
             ApiKey::ListPartitionReassignments => 0..=0,
             ApiKey::OffsetDelete => 0..=0,
+            ApiKey::DescribeClientQuotas => 0..=1,
+            ApiKey::AlterClientQuotas => 0..=1,
+            ApiKey::DescribeUserScramCredentials => 0..=0,
+            ApiKey::AlterUserScramCredentials => 0..=0,
             ApiKey::DescribeQuorum => 0..=2,
             ApiKey::DescribeCluster => 0..=2,
             ApiKey::DescribeProducers => 0..=0,
@@ -223,6 +257,7 @@ impl ApiKey {
             ApiKey::SyncGroup => version >= 4,
             ApiKey::DescribeGroups => version >= 5,
             ApiKey::ListGroups => version >= 3,
+            ApiKey::SaslHandshake => false,
             ApiKey::ApiVersions => version >= 3,
             ApiKey::CreateTopics => version >= 5,
             ApiKey::DeleteTopics => version >= 4,
@@ -235,6 +270,7 @@ impl ApiKey {
             ApiKey::DescribeConfigs => version >= 4,
             ApiKey::AlterConfigs => version >= 2,
             ApiKey::DescribeLogDirs => version >= 2,
+            ApiKey::SaslAuthenticate => version >= 2,
             ApiKey::CreatePartitions => version >= 2,
             ApiKey::DeleteGroups => version >= 2,
             ApiKey::ElectLeaders => version >= 2,
@@ -242,6 +278,10 @@ impl ApiKey {
             ApiKey::AlterPartitionReassignments => version >= 0,
             ApiKey::ListPartitionReassignments => version >= 0,
             ApiKey::OffsetDelete => false,
+            ApiKey::DescribeClientQuotas => version >= 1,
+            ApiKey::AlterClientQuotas => version >= 1,
+            ApiKey::DescribeUserScramCredentials => version >= 0,
+            ApiKey::AlterUserScramCredentials => version >= 0,
             ApiKey::DescribeQuorum => version >= 0,
             ApiKey::DescribeCluster => version >= 0,
             ApiKey::DescribeProducers => version >= 0,
@@ -265,6 +305,7 @@ pub enum Request {
     SyncGroup(SyncGroupRequest),
     DescribeGroups(DescribeGroupsRequest),
     ListGroups(ListGroupsRequest),
+    SaslHandshake(SaslHandshakeRequest),
     ApiVersions(ApiVersionsRequest),
     CreateTopics(CreateTopicsRequest),
     DeleteTopics(DeleteTopicsRequest),
@@ -277,6 +318,7 @@ pub enum Request {
     DescribeConfigs(DescribeConfigsRequest),
     AlterConfigs(AlterConfigsRequest),
     DescribeLogDirs(DescribeLogDirsRequest),
+    SaslAuthenticate(SaslAuthenticateRequest),
     CreatePartitions(CreatePartitionsRequest),
     DeleteGroups(DeleteGroupsRequest),
     ElectLeaders(ElectLeadersRequest),
@@ -284,6 +326,10 @@ pub enum Request {
     AlterPartitionReassignments(AlterPartitionReassignmentsRequest),
     ListPartitionReassignments(ListPartitionReassignmentsRequest),
     OffsetDelete(OffsetDeleteRequest),
+    DescribeClientQuotas(DescribeClientQuotasRequest),
+    AlterClientQuotas(AlterClientQuotasRequest),
+    DescribeUserScramCredentials(DescribeUserScramCredentialsRequest),
+    AlterUserScramCredentials(AlterUserScramCredentialsRequest),
     DescribeQuorum(DescribeQuorumRequest),
     DescribeCluster(DescribeClusterRequest),
     DescribeProducers(DescribeProducersRequest),
@@ -305,6 +351,7 @@ pub enum Response {
     SyncGroup(SyncGroupResponse),
     DescribeGroups(DescribeGroupsResponse),
     ListGroups(ListGroupsResponse),
+    SaslHandshake(SaslHandshakeResponse),
     ApiVersions(ApiVersionsResponse),
     CreateTopics(CreateTopicsResponse),
     DeleteTopics(DeleteTopicsResponse),
@@ -317,6 +364,7 @@ pub enum Response {
     DescribeConfigs(DescribeConfigsResponse),
     AlterConfigs(AlterConfigsResponse),
     DescribeLogDirs(DescribeLogDirsResponse),
+    SaslAuthenticate(SaslAuthenticateResponse),
     CreatePartitions(CreatePartitionsResponse),
     DeleteGroups(DeleteGroupsResponse),
     ElectLeaders(ElectLeadersResponse),
@@ -324,6 +372,10 @@ pub enum Response {
     AlterPartitionReassignments(AlterPartitionReassignmentsResponse),
     ListPartitionReassignments(ListPartitionReassignmentsResponse),
     OffsetDelete(OffsetDeleteResponse),
+    DescribeClientQuotas(DescribeClientQuotasResponse),
+    AlterClientQuotas(AlterClientQuotasResponse),
+    DescribeUserScramCredentials(DescribeUserScramCredentialsResponse),
+    AlterUserScramCredentials(AlterUserScramCredentialsResponse),
     DescribeQuorum(DescribeQuorumResponse),
     DescribeCluster(DescribeClusterResponse),
     DescribeProducers(DescribeProducersResponse),
@@ -346,6 +398,7 @@ impl Request {
             ApiKey::SyncGroup => Request::SyncGroup(read(wire)?),
             ApiKey::DescribeGroups => Request::DescribeGroups(read(wire)?),
             ApiKey::ListGroups => Request::ListGroups(read(wire)?),
+            ApiKey::SaslHandshake => Request::SaslHandshake(read(wire)?),
             ApiKey::ApiVersions => Request::ApiVersions(read(wire)?),
             ApiKey::CreateTopics => Request::CreateTopics(read(wire)?),
             ApiKey::DeleteTopics => Request::DeleteTopics(read(wire)?),
@@ -358,6 +411,7 @@ impl Request {
             ApiKey::DescribeConfigs => Request::DescribeConfigs(read(wire)?),
             ApiKey::AlterConfigs => Request::AlterConfigs(read(wire)?),
             ApiKey::DescribeLogDirs => Request::DescribeLogDirs(read(wire)?),
+            ApiKey::SaslAuthenticate => Request::SaslAuthenticate(read(wire)?),
             ApiKey::CreatePartitions => Request::CreatePartitions(read(wire)?),
             ApiKey::DeleteGroups => Request::DeleteGroups(read(wire)?),
             ApiKey::ElectLeaders => Request::ElectLeaders(read(wire)?),
@@ -367,6 +421,12 @@ impl Request {
             }
             ApiKey::ListPartitionReassignments => Request::ListPartitionReassignments(read(wire)?),
             ApiKey::OffsetDelete => Request::OffsetDelete(read(wire)?),
+            ApiKey::DescribeClientQuotas => Request::DescribeClientQuotas(read(wire)?),
+            ApiKey::AlterClientQuotas => Request::AlterClientQuotas(read(wire)?),
+            ApiKey::DescribeUserScramCredentials => {
+                Request::DescribeUserScramCredentials(read(wire)?)
+            }
+            ApiKey::AlterUserScramCredentials => Request::AlterUserScramCredentials(read(wire)?),
             ApiKey::DescribeQuorum => Request::DescribeQuorum(read(wire)?),
             ApiKey::DescribeCluster => Request::DescribeCluster(read(wire)?),
             ApiKey::DescribeProducers => Request::DescribeProducers(read(wire)?),
@@ -391,6 +451,7 @@ impl Response {
             Response::SyncGroup(body) => (ApiKey::SyncGroup, body),
             Response::DescribeGroups(body) => (ApiKey::DescribeGroups, body),
             Response::ListGroups(body) => (ApiKey::ListGroups, body),
+            Response::SaslHandshake(body) => (ApiKey::SaslHandshake, body),
             Response::ApiVersions(body) => (ApiKey::ApiVersions, body),
             Response::CreateTopics(body) => (ApiKey::CreateTopics, body),
             Response::DeleteTopics(body) => (ApiKey::DeleteTopics, body),
@@ -403,6 +464,7 @@ impl Response {
             Response::DescribeConfigs(body) => (ApiKey::DescribeConfigs, body),
             Response::AlterConfigs(body) => (ApiKey::AlterConfigs, body),
             Response::DescribeLogDirs(body) => (ApiKey::DescribeLogDirs, body),
+            Response::SaslAuthenticate(body) => (ApiKey::SaslAuthenticate, body),
             Response::CreatePartitions(body) => (ApiKey::CreatePartitions, body),
             Response::DeleteGroups(body) => (ApiKey::DeleteGroups, body),
             Response::ElectLeaders(body) => (ApiKey::ElectLeaders, body),
@@ -414,9 +476,60 @@ impl Response {
                 (ApiKey::ListPartitionReassignments, body)
             }
             Response::OffsetDelete(body) => (ApiKey::OffsetDelete, body),
+            Response::DescribeClientQuotas(body) => (ApiKey::DescribeClientQuotas, body),
+            Response::AlterClientQuotas(body) => (ApiKey::AlterClientQuotas, body),
+            Response::DescribeUserScramCredentials(body) => {
+                (ApiKey::DescribeUserScramCredentials, body)
+            }
+            Response::AlterUserScramCredentials(body) => (ApiKey::AlterUserScramCredentials, body),
             Response::DescribeQuorum(body) => (ApiKey::DescribeQuorum, body),
             Response::DescribeCluster(body) => (ApiKey::DescribeCluster, body),
             Response::DescribeProducers(body) => (ApiKey::DescribeProducers, body),
+        }
+    }
+
+    /// Tells the client to pause, if the response has a field for that.
+    pub fn set_throttle_time_ms(&mut self, ms: i32) {
+        match self {
+            Response::Produce(body) => body.throttle_time_ms = ms,
+            Response::Fetch(body) => body.throttle_time_ms = ms,
+            Response::ListOffsets(body) => body.throttle_time_ms = ms,
+            Response::Metadata(body) => body.throttle_time_ms = ms,
+            Response::OffsetCommit(body) => body.throttle_time_ms = ms,
+            Response::OffsetFetch(body) => body.throttle_time_ms = ms,
+            Response::FindCoordinator(body) => body.throttle_time_ms = ms,
+            Response::JoinGroup(body) => body.throttle_time_ms = ms,
+            Response::Heartbeat(body) => body.throttle_time_ms = ms,
+            Response::LeaveGroup(body) => body.throttle_time_ms = ms,
+            Response::SyncGroup(body) => body.throttle_time_ms = ms,
+            Response::DescribeGroups(body) => body.throttle_time_ms = ms,
+            Response::ListGroups(body) => body.throttle_time_ms = ms,
+            Response::ApiVersions(body) => body.throttle_time_ms = ms,
+            Response::CreateTopics(body) => body.throttle_time_ms = ms,
+            Response::DeleteTopics(body) => body.throttle_time_ms = ms,
+            Response::DeleteRecords(body) => body.throttle_time_ms = ms,
+            Response::InitProducerId(body) => body.throttle_time_ms = ms,
+            Response::OffsetForLeaderEpoch(body) => body.throttle_time_ms = ms,
+            Response::DescribeAcls(body) => body.throttle_time_ms = ms,
+            Response::CreateAcls(body) => body.throttle_time_ms = ms,
+            Response::DeleteAcls(body) => body.throttle_time_ms = ms,
+            Response::DescribeConfigs(body) => body.throttle_time_ms = ms,
+            Response::AlterConfigs(body) => body.throttle_time_ms = ms,
+            Response::DescribeLogDirs(body) => body.throttle_time_ms = ms,
+            Response::CreatePartitions(body) => body.throttle_time_ms = ms,
+            Response::DeleteGroups(body) => body.throttle_time_ms = ms,
+            Response::ElectLeaders(body) => body.throttle_time_ms = ms,
+            Response::IncrementalAlterConfigs(body) => body.throttle_time_ms = ms,
+            Response::AlterPartitionReassignments(body) => body.throttle_time_ms = ms,
+            Response::ListPartitionReassignments(body) => body.throttle_time_ms = ms,
+            Response::OffsetDelete(body) => body.throttle_time_ms = ms,
+            Response::DescribeClientQuotas(body) => body.throttle_time_ms = ms,
+            Response::AlterClientQuotas(body) => body.throttle_time_ms = ms,
+            Response::DescribeUserScramCredentials(body) => body.throttle_time_ms = ms,
+            Response::AlterUserScramCredentials(body) => body.throttle_time_ms = ms,
+            Response::DescribeCluster(body) => body.throttle_time_ms = ms,
+            Response::DescribeProducers(body) => body.throttle_time_ms = ms,
+            _ => {}
         }
     }
 }

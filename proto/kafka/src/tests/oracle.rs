@@ -18,7 +18,7 @@ use crate::{ApiKey, messages as ours};
 /// both directions.
 fn compare<Ours, Reference>(api: ApiKey, version: i16, entropy: &[u8])
 where
-    Ours: Field + Default + Debug + PartialEq,
+    Ours: Field + Default + Debug,
     Reference: Encodable + Decodable + Debug,
 {
     let mut message: Ours = generate_message(api, version, entropy);
@@ -42,7 +42,8 @@ where
     let mut reader = Reader::new(encoded.freeze());
     reader.set_version(version, api.is_flexible(version));
     let round_tripped: Ours = read(&mut reader).expect("what was written is read");
-    assert_eq!(round_tripped, message, "version {version}");
+    // As text, because a float can be NaN.
+    assert_eq!(format!("{round_tripped:?}"), format!("{message:?}"));
 }
 
 /// Encodes a message body, without length prefix or header.
@@ -133,6 +134,12 @@ messages! {
     CreateAcls: CreateAclsRequest, CreateAclsResponse;
     DeleteAcls: DeleteAclsRequest, DeleteAclsResponse;
     DescribeProducers: DescribeProducersRequest, DescribeProducersResponse;
+    SaslHandshake: SaslHandshakeRequest, SaslHandshakeResponse;
+    SaslAuthenticate: SaslAuthenticateRequest, SaslAuthenticateResponse;
+    DescribeClientQuotas: DescribeClientQuotasRequest, DescribeClientQuotasResponse;
+    AlterClientQuotas: AlterClientQuotasRequest, AlterClientQuotasResponse;
+    DescribeUserScramCredentials: DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse;
+    AlterUserScramCredentials: AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse;
 }
 
 proptest! {

@@ -45,7 +45,7 @@ command_kinds! {
     external: FormCluster CreateTopic UpdateTopic DeleteTopic AllocateProducerIds InitNamedProducer
         RaiseFeatureLevel AdoptTier SetTopicDefaults CreateGroupsTopic SetAdminState
         MoveReplicas ElectUncleanLeader SetRack TakeDisruptionToken ReturnDisruptionToken
-        ReassignPartitions ElectLeaders;
+        ReassignPartitions ElectLeaders ChangeSecurity;
     internal: RegisterBroker ConfirmIncarnation ConfirmTopicDeleted CommitTierHeads
         ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
         ReclaimLeadership ReportReplicas RetireBroker;
@@ -120,6 +120,7 @@ impl Simulation {
                     .disruption_token()
                     .map_or(broker, |token| token.broker),
             },
+            CommandKind::ChangeSecurity => self.generate_security_change(time_ms),
             internal_kinds!() => return None,
         })
     }

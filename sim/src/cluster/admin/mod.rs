@@ -3,6 +3,7 @@
 mod commands;
 mod operations;
 mod remedies;
+mod security;
 mod topics;
 
 use std::collections::VecDeque;
@@ -17,6 +18,7 @@ use headwater_record::Offset;
 
 pub(super) use self::commands::CommandKind;
 use self::operations::OperationKind;
+pub(super) use self::security::check_security;
 use super::machine::MachineId;
 use super::process::Caller;
 use super::simulation::{Event, Phase, Simulation};

@@ -9,6 +9,7 @@ use headwater_core::quorum::Status;
 use headwater_log::PartitionKey;
 
 use super::history::holds;
+use crate::cluster::admin::check_security;
 use crate::cluster::simulation::Simulation;
 
 impl Simulation {
@@ -32,6 +33,7 @@ impl Simulation {
         if image.revision() > self.check.image.revision() {
             let before = std::mem::replace(&mut self.check.image, image.clone());
             self.observe_tier_metadata(&before);
+            check_security(&before, image);
             for (key, after) in image.all_partitions() {
                 self.observe_partition(key, &before, after);
             }

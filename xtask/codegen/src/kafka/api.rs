@@ -79,6 +79,17 @@ pub(super) fn module(apis: &[Api]) -> String {
     let reads = for_each_api(&|api| format!("ApiKey::{0} => Request::{0}(read(wire)?),", api.name));
     let fields =
         for_each_api(&|api| format!("Response::{0}(body) => (ApiKey::{0}, body),", api.name));
+    let throttle_times = for_each_api(&|api| {
+        let mut fields = api.response.fields.iter();
+        if fields.any(|it| it.name == "ThrottleTimeMs") {
+            format!(
+                "Response::{}(body) => body.throttle_time_ms = ms,",
+                api.name
+            )
+        } else {
+            String::new()
+        }
+    });
     let _ = write!(
         code,
         "impl Request {{
@@ -92,6 +103,11 @@ pub(super) fn module(apis: &[Api]) -> String {
             /// Returns the response's API key and body.
             pub(crate) fn body(&mut self) -> (ApiKey, &mut dyn Field) {{
                 match self {{ {fields} }}
+            }}
+
+            /// Tells the client to pause, if the response has a field for that.
+            pub fn set_throttle_time_ms(&mut self, ms: i32) {{
+                match self {{ {throttle_times} _ => {{}} }}
             }}
         }}\n"
     );

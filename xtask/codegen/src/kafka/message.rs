@@ -192,6 +192,7 @@ fn rust_type(field: &Field) -> Result<String> {
         "uint16" => "u16",
         "int32" => "i32",
         "int64" => "i64",
+        "float64" => "f64",
         "uuid" => "Uuid",
         "string" => "Str",
         "bytes" | "records" => "Bytes",

@@ -13,7 +13,8 @@ use crate::metadata::entities::{Cluster, Partition, Topic};
 use crate::metadata::tier::{RestoredFrom, TierHead};
 
 impl Image {
-    /// Builds the image of a new cluster with the topics of another cluster's `snapshot`.
+    /// Builds the image of a new cluster with the topics and the security state of another
+    /// cluster's `snapshot`.
     ///
     /// The image has no brokers and no replicas. The first broker to register, which must own
     /// `cluster.first_storage`, becomes the only replica and leader of every partition as part of
@@ -49,6 +50,7 @@ impl Image {
             next_producer_id: snapshot.next_producer_id.max(next_producer_min),
             first_leader_epoch: snapshot.first_leader_epoch,
             restored_from,
+            security: snapshot.security,
             ..Image::default()
         };
         for topic in image.all_topics_mut() {

@@ -35,7 +35,7 @@ results! {
     effects: NoChange ClusterFormed IncarnationConfirmed TierAdopted TopicDefaultsSet BrokerFenced
         BrokerUnfenced AdminStateChanged BrokerRetired ReplicasReassigned UncleanLeaderElected
         LogEndsReported ReplicasReported ImpairmentSet LeadershipReclaimed LeadersElected RackSet
-        DisruptionTokenChanged;
+        DisruptionTokenChanged SecurityChanged;
     details:
     Err(rejected) => Kind::Rejection(rejected.into()),
     Ok(Applied::BrokerRegistered(registration)) => Kind::BrokerRegistered(registration.into()),

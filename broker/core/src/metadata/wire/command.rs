@@ -104,6 +104,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::MoveReplicas(moves) => Body::MoveReplicas(moves.into()),
         Command::ReassignPartitions(moves) => Body::ReassignPartitions(moves.into()),
         Command::ElectLeaders(elect) => Body::ElectLeaders(elect.into()),
+        Command::ChangeSecurity(change) => Body::ChangeSecurity(change.into()),
         Command::ElectUncleanLeader { partition, broker } => {
             Body::ElectLeaderWithLoss(pb::ElectLeaderWithLoss::new(*partition, *broker))
         }
@@ -261,6 +262,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         Body::MoveReplicas(moves) => Command::MoveReplicas(moves.read()?),
         Body::ReassignPartitions(moves) => Command::ReassignPartitions(moves.read()?),
         Body::ElectLeaders(elect) => Command::ElectLeaders(elect.read()?),
+        Body::ChangeSecurity(change) => Command::ChangeSecurity(change.read()?),
         Body::ElectLeaderWithLoss(lead) => {
             let (partition, broker) = lead.read()?;
             Command::ElectUncleanLeader { partition, broker }

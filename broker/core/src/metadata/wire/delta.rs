@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::image::{merge, scalars};
+use super::security::principal_name;
 use super::topic::{count_replicas, topic_header};
 use super::{WireError, id, malformed, producer_name};
 use crate::ids::{BrokerId, TopicId};
@@ -49,6 +50,19 @@ impl pb::Delta {
                 None => delta.removed_producers.push(name.to_string()),
             }
         }
+        let (old, new) = (&before.security, &after.security);
+        for (name, _, account) in new.accounts.changes_since(&old.accounts) {
+            match account {
+                Some(account) => upserts.accounts.push((name, &**account).into()),
+                None => delta.removed_accounts.push(name.to_string()),
+            }
+        }
+        for (name, _, issuer) in new.issuers.changes_since(&old.issuers) {
+            match issuer {
+                Some(issuer) => upserts.issuers.push((&**issuer).into()),
+                None => delta.removed_issuers.push(name.clone()),
+            }
+        }
         delta.upserts = Some(upserts);
         delta
     }
@@ -77,6 +91,12 @@ impl pb::Delta {
         }
         for name in &self.removed_producers {
             image.named_producers.remove(&producer_name(name)?);
+        }
+        for name in &self.removed_accounts {
+            image.security.accounts.remove(&principal_name(name)?);
+        }
+        for name in &self.removed_issuers {
+            image.security.issuers.remove(name);
         }
         image.update_derived(before);
         Ok(image)

@@ -29,6 +29,8 @@ enum Kind {
     Partition = 4,
     DeletionMarker = 5,
     NamedProducer = 6,
+    Account = 7,
+    Issuer = 8,
 }
 
 impl Image {
@@ -65,6 +67,15 @@ impl Digest {
         for (name, old, new) in after.named_producers.changes_since(&before.named_producers) {
             let messages = [old, new].map(|it| Some(pb::NamedProducer::new(name.as_str(), it?)));
             self.replace(Kind::NamedProducer, &[], messages);
+        }
+        let (before, after) = (&before.security, &after.security);
+        for (name, old, new) in after.accounts.changes_since(&before.accounts) {
+            let messages = [old, new].map(|it| Some(pb::Account::from((name, &**it?))));
+            self.replace(Kind::Account, &[], messages);
+        }
+        for (_, old, new) in after.issuers.changes_since(&before.issuers) {
+            let messages = [old, new].map(|it| Some(pb::Issuer::from(&**it?)));
+            self.replace(Kind::Issuer, &[], messages);
         }
     }
 

@@ -7,6 +7,7 @@ use prost::Message as _;
 
 use super::admin_state::{admin_state_number, read_admin_state};
 use super::impairment::{impairment_number, read_impairment};
+use super::security::read_login_mode;
 use super::topic::count_replicas;
 use super::{WireError, id, malformed, producer_name, topic_name};
 use headwater_record::LeaderEpoch;
@@ -46,12 +47,14 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         named_producers: producers
             .map(|(name, producer)| pb::NamedProducer::new(name.as_str(), producer))
             .collect(),
+        accounts: image.security.accounts().map(Into::into).collect(),
+        issuers: image.security.issuers().map(Into::into).collect(),
         ..scalars(image)
     };
     message.encode_to_vec()
 }
 
-/// Returns an image's message without its brokers, topics, markers and producers.
+/// Returns an image's message without its collections of entities.
 pub(super) fn scalars(image: &Image) -> pb::Image {
     pb::Image {
         feature_level: image.feature_level,
@@ -72,6 +75,8 @@ pub(super) fn scalars(image: &Image) -> pb::Image {
             broker: token.broker.0,
             time_ms: token.expire_time_ms,
         }),
+        login_mode: pb::LoginMode::from(image.security.login_mode).into(),
+        security_revision: image.security.revision.0,
         ..pb::Image::default()
     }
 }
@@ -146,8 +151,8 @@ pub(super) fn check_feature_level(message: &pb::Image) -> Result<(), WireError> 
     Ok(())
 }
 
-/// Sets the image's scalars, and adds the message's entities. They replace brokers, markers and
-/// producers with the same key, but topics must be new. The caller updates the derived fields.
+/// Sets the image's scalars, and adds the message's entities. They replace those with the same key,
+/// but topics must be new. The caller updates the derived fields.
 pub(super) fn merge(image: &mut Image, mut message: pb::Image) -> Result<(), WireError> {
     read_scalars(image, &mut message)?;
     let mut broker_ids = BTreeSet::new();
@@ -183,6 +188,14 @@ pub(super) fn merge(image: &mut Image, mut message: pb::Image) -> Result<(), Wir
         let name = producer_name(&named.name)?;
         image.named_producers.insert(name, named.read()?);
     }
+    for account in message.accounts {
+        let (name, account) = account.read()?;
+        image.security.accounts.insert(name, Arc::new(account));
+    }
+    for issuer in message.issuers {
+        let issuer = Arc::new(issuer.read()?);
+        image.security.issuers.insert(issuer.name.clone(), issuer);
+    }
     Ok(())
 }
 
@@ -200,6 +213,8 @@ fn read_scalars(image: &mut Image, message: &mut pb::Image) -> Result<(), WireEr
     }
     image.revision = Revision(message.revision);
     image.feature_level = message.feature_level;
+    image.security.login_mode = read_login_mode(message.login_mode)?;
+    image.security.revision = Revision(message.security_revision);
     image.cluster = message.cluster.as_ref().map(read_cluster).transpose()?;
     let defaults = message.topic_defaults.take();
     image.topic_defaults = defaults.map(pb::TopicDefaults::read).transpose()?;

@@ -62,6 +62,7 @@ rejections! {
     23 => FeatureLevelTooLow { needed, current }: needed current,
     24 => FeatureLevelUnsupported { requested, known }: requested known,
     25 => NotRestoredFrom { cluster }: cluster,
+    26 => NotOwner { what, remedy }: what remedy,
 }
 
 impl pb::Rejection {

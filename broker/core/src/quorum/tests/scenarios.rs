@@ -82,15 +82,15 @@ fn only_a_learner_without_a_leader_announces_itself_and_no_term_changes() {
         script.announce(id);
         Vec::from_iter(script.in_flight.iter().map(|it| it.to))
     };
-    assert_eq!(recipients(&mut script, 4), []);
+    assert!(recipients(&mut script, 4).is_empty());
     for id in 1..=4 {
         script.advance(id, QUORUM_SESSION_MS);
     }
-    assert_eq!(recipients(&mut script, 2), []);
+    assert!(recipients(&mut script, 2).is_empty());
     assert_eq!(recipients(&mut script, 4), [1, 2, 3]);
     script.deliver(&[1, 2, 3, 4]);
     assert_eq!([1, 2, 3, 4].map(|id| script.term(id)), [1; 4]);
-    assert_eq!(recipients(&mut script, 4), []);
+    assert!(recipients(&mut script, 4).is_empty());
     script.advance(4, QUORUM_ELECTION_TIMEOUT_MS_MAX);
     assert_eq!(recipients(&mut script, 4), [1, 2, 3]);
 }

@@ -147,7 +147,7 @@ impl Member {
                     let (broker, principal) = (&self.broker, &self.principal);
                     let requested = &pause.partitions;
                     let paused =
-                        offsets::resolve_partitions(broker, principal, Action::Consume, requested)?;
+                        offsets::resolve_partitions(broker, principal, Action::Read, requested)?;
                     self.emit(MemberEvent::Pause(paused.into_iter().collect()))
                         .await;
                 }
@@ -306,7 +306,7 @@ impl Member {
         let (principal, topic) = (&self.principal, &seek.topic);
         let partition =
             self.broker
-                .authorized_route(principal, Action::Consume, topic, seek.partition)?;
+                .authorized_route(principal, Action::Read, topic, seek.partition)?;
         let key = partition.key();
         if !self.assigned.contains(&key) {
             let image = self.broker.image();

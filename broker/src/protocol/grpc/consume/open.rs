@@ -17,7 +17,7 @@ use super::super::cursors::CursorReader;
 use super::super::transport::ConnectionInfo;
 use super::super::{convert, fetched};
 use crate::facade::Broker;
-use crate::runtime::auth::{Action, Principal};
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::RESPONSE_BYTES_DEFAULT;
 use crate::runtime::memory::HeldMemory;
@@ -65,7 +65,7 @@ impl ConsumeOptions {
         let positions = open.positions.iter().filter_map(|position| {
             let (topic, partition) = (&position.topic, position.partition);
             // Ignore partitions that no longer exist.
-            let key = broker.partition_key(principal, Action::Consume, topic, partition);
+            let key = broker.partition_key(principal, Action::Read, topic, partition);
             Some((key.ok()?, Offset::from_i64(position.offset)?))
         });
         Ok(ConsumeOptions {
@@ -103,7 +103,7 @@ impl ConsumeOptions {
                         .map(|address| address.to_string())
                         .unwrap_or_default(),
                 },
-                subscription: parse_subscription(broker, &open.topics, &open.pattern)?,
+                subscription: parse_subscription(broker, principal, &open.topics, &open.pattern)?,
                 assignor: parse_assignor(open.assignor)?,
                 session_timeout_ms: parse_timeout_ms(
                     "session_timeout_ms",
@@ -137,6 +137,7 @@ fn invalid(field: &'static str) -> impl Fn(KeyError) -> BrokerError {
 
 fn parse_subscription(
     broker: &Broker,
+    principal: &Principal,
     topics: &[String],
     pattern: &str,
 ) -> Result<Subscription, BrokerError> {
@@ -144,6 +145,9 @@ fn parse_subscription(
         .iter()
         .map(|topic| broker.topic_name("topics", topic))
         .collect::<Result<_, _>>()?;
+    for topic in &topics {
+        broker.authorize(principal, Action::Read, Resource::Topic(topic))?;
+    }
     if let Some(topic) = topics
         .iter()
         .find(|it| !broker.image().supports_topic_name(it))

@@ -8,6 +8,7 @@ use headwater_kafka::messages::describe_configs::DescribeConfigsResourceResult;
 use super::entry::{Source, Type, entry};
 use super::topic::Defaults;
 use crate::protocol::kafka::Caller;
+use crate::protocol::kafka::sasl::MECHANISM_NAMES;
 use crate::runtime::limits::KAFKA_IDLE_MAX;
 
 const HOUR_MS: u64 = 3_600_000;
@@ -78,7 +79,7 @@ fn identity(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let rack = image.broker(id).map(|registration| &registration.rack).filter(|rack| !rack.is_empty());
     let settings = &caller.settings;
     vec![
-        setting("authorizer.class.name", Type::String, "", Some("")),
+        setting("authorizer.class.name", Type::String, "headwater", Some("")),
         setting("broker.id", Type::Int, caller.node_id(), Some("-1")),
         match rack {
             Some(rack) => setting("broker.rack", Type::String, rack, None),
@@ -141,8 +142,10 @@ fn limits(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let request_bytes_max = settings.memory.kafka_produce_bytes_max();
     vec![
         setting("connections.max.idle.ms", Type::Long, KAFKA_IDLE_MAX.as_millis(), Some("600000")),
+        setting("connections.max.reauth.ms", Type::Long, settings.security.session_max.unwrap_or_default().as_millis(), Some("0")),
         setting("fetch.max.bytes", Type::Int, settings.limits.fetch_bytes_max, Some("57671680")),
         setting("max.connections", Type::Int, settings.limits.connections_max, Some("2147483647")),
+        setting("sasl.enabled.mechanisms", Type::List, MECHANISM_NAMES.join(","), Some("GSSAPI")),
         setting("socket.request.max.bytes", Type::Int, request_bytes_max, Some("104857600")),
     ]
 }

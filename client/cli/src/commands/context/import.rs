@@ -20,7 +20,9 @@ KUBECONFIG names exactly one file.
   headwater context import demo -n headwater
   headwater topic list
 
-Commands that use the context need permission to list pods, and to get and create pods/portforward.")]
+Commands that use the context need permission to list pods, and to get and create pods/portforward.
+With spec.security, they log in with a token of the ServiceAccount <cluster>-admin, and need
+permission to create it.")]
 pub(crate) struct Args {
     /// Cluster name; optional if the namespace has only one
     cluster: Option<String>,
@@ -49,6 +51,7 @@ pub(super) async fn resolve(args: Args, session: &Session) -> Outcome<(Context, 
     let kubeconfig = kubeconfig_to_store(args.kube.kubeconfig, std::env::var_os("KUBECONFIG"));
     let context = Context {
         ca_file: None,
+        login: Default::default(),
         name: args.name.unwrap_or_else(|| cluster.clone()),
         location: Location::Kubernetes(KubernetesCluster {
             cluster,

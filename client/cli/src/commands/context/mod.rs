@@ -13,6 +13,7 @@ use crate::failure::{Exit, Failure, Outcome};
 #[cfg(not(feature = "kubernetes"))]
 use crate::kubernetes as import;
 use crate::location::{Context, KubernetesCluster, Location};
+use crate::login::Login;
 use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
 
@@ -57,7 +58,11 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     .fix(format!("headwater context add {name} --endpoint HOST:PORT")));
             };
             let mut config = session.client_config(endpoint);
-            let ca_file = session.target()?.ca_file;
+            let Target {
+                ca_file, mut login, ..
+            } = session.target()?;
+            login.anchor(&std::env::current_dir().unwrap_or_default());
+            login.apply(&mut config)?;
             config.ca_file = ca_file.as_deref().map(check_ca_file).transpose()?;
             config.address().map_err(|error| {
                 Failure::from_client(&format!("add context {name}"), &error).exit(Exit::Usage)
@@ -67,6 +72,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 location: Location::Endpoint(endpoint.to_owned()),
                 namespace: session.namespace_flag().map(str::to_owned),
                 ca_file: config.ca_file,
+                login,
             };
             contexts.put(context, !no_use);
             contexts.save(&path)?;
@@ -157,6 +163,8 @@ struct TargetView {
     kubernetes: Option<KubernetesCluster>,
     #[serde(skip_serializing_if = "Option::is_none")]
     ca_file: Option<PathBuf>,
+    #[serde(skip_serializing_if = "Login::is_empty")]
+    login: Login,
     origin: String,
     namespace: Option<String>,
 }
@@ -171,6 +179,7 @@ impl From<Target> for TargetView {
             endpoint,
             kubernetes,
             ca_file: target.ca_file,
+            login: target.login,
             origin: target.origin,
             namespace: target.namespace,
         }
@@ -217,6 +226,7 @@ impl Printable for TargetView {
                 .iter()
                 .map(|it| ("CA file", it.display().to_string())),
         );
+        rows.extend(self.login.describe().map(|it| ("login", it)));
         rows.push(("from", self.origin.clone()));
         rows.push((
             "namespace",

@@ -34,9 +34,10 @@ pub(super) async fn check(
     let failure = |error: &TlsError| Failure::new("no TLS connection").why(error.to_string());
     let chain = match &result {
         Ok(()) | Err(TlsError::HostName(_)) => Ok(((), format!("trusted through {roots}"))),
-        Err(error) => Err(failure(error).fix(format!(
+        Err(error) if error.to_string().contains("trusted CA") => Err(failure(error).fix(format!(
             "the trusted CAs are from {roots}; --ca-file FILE names others"
         ))),
+        Err(error) => Err(failure(error)),
     };
     report.record_step("tls", started, chain)?;
     let name = result.map(|()| ((), format!("the certificate is valid for {address}")));

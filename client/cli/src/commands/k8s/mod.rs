@@ -43,6 +43,7 @@ struct NamespaceArgs {
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let rejected = session.endpoint_flag().map(|_| "--endpoint");
     let rejected = rejected.or(session.ca_file_flag().map(|_| "--ca-file"));
+    let rejected = rejected.or(session.has_login_flag().then_some("a login flag"));
     if let Some(flag) = rejected.or(session.context_flag().map(|_| "--context")) {
         return Err(
             Failure::usage(format!("{flag} does not apply to `headwater k8s`"))

@@ -88,6 +88,7 @@ impl World {
             broker_id: member.map(|member| member.broker_id),
             storage_id,
             disk_empty,
+            ..Default::default()
         }
     }
 

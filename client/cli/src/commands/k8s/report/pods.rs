@@ -165,8 +165,7 @@ pub(super) async fn metadata(
 ) -> Outcome<Value> {
     let mut last_failure = Failure::new("no broker is ready");
     for pod in brokers.iter().filter(|pod| is_ready(pod)) {
-        let namespace = pod.namespace().unwrap_or_default();
-        match call_broker(kubernetes, session, &namespace, &pod.name_any(), describe).await {
+        match call_broker(kubernetes, session, pod, describe).await {
             Ok(metadata) => return Ok(metadata),
             Err(failure) => last_failure = failure,
         }

@@ -16,10 +16,10 @@ pub(super) async fn add_health(
     session: &Session,
     cluster: &mut ClusterView,
 ) {
-    let namespace = &cluster.namespace;
     let ready = cluster.brokers.iter_mut().filter(|broker| broker.ready);
     let requests = ready.map(|broker| async move {
-        let health = call_broker(kubernetes, session, namespace, &broker.pod, async |admin| {
+        let pod = broker.resource.as_ref()?;
+        let health = call_broker(kubernetes, session, pod, async |admin| {
             admin.broker_health().await
         });
         match health.await {

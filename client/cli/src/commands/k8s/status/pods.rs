@@ -23,6 +23,9 @@ pub(super) struct BrokerView {
     /// Messages from Kubernetes about a pod that is not ready or has restarted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) remarks: Vec<String>,
+    /// `None` if the pod is missing.
+    #[serde(skip)]
+    pub(super) resource: Option<Pod>,
 }
 
 #[derive(Debug, Serialize)]
@@ -76,6 +79,7 @@ pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
                 node: None,
                 version: broker.version.clone(),
                 remarks: Vec::new(),
+                resource: None,
             });
         }
     }
@@ -97,6 +101,7 @@ fn view(pod: &Pod, broker: Option<&BrokerStatus>) -> BrokerView {
         node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()),
         version: broker.and_then(|broker| broker.version.clone()),
         remarks: remarks(pod, &containers),
+        resource: Some(pod.clone()),
     }
 }
 

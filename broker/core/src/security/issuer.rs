@@ -1,0 +1,107 @@
+//! Trusted issuers of tokens.
+
+use headwater_auth::PublicKey;
+
+use super::{Owner, invalid};
+use crate::limits::{
+    ISSUER_CA_BYTES_MAX, ISSUER_KEYS_MAX, ISSUER_KEYS_REFRESH_MS, SECURITY_TEXT_BYTES_MAX,
+};
+use crate::metadata::Rejected;
+use crate::names::is_namespace;
+
+numbered! {
+    /// The source of an issuer's keys.
+    IssuerKind {
+        /// Brokers fetch the keys.
+        Oidc = 1 "oidc",
+        /// An administrator supplies the keys.
+        Static = 2 "static",
+        /// The operator supplies the keys, and the subjects are ServiceAccounts.
+        Kubernetes = 3 "kubernetes",
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Issuer {
+    pub name: String,
+    pub kind: IssuerKind,
+    /// The `iss` claim.
+    pub url: String,
+    pub audience: String,
+    /// Empty if tokens have no groups.
+    pub groups_claim: String,
+    /// PEM certificates to trust when fetching the keys. If it is empty, the usual roots are.
+    pub ca: String,
+    pub keys: Vec<PublicKey>,
+    /// Lags by up to [`ISSUER_KEYS_REFRESH_MS`], so that unchanged keys rarely change the metadata.
+    pub keys_time_ms: i64,
+    pub owner: Owner,
+}
+
+impl Issuer {
+    /// Whether the keys should be confirmed again.
+    pub fn is_refresh_due(&self, now_ms: i64) -> bool {
+        self.keys.is_empty() || now_ms.saturating_sub(self.keys_time_ms) >= ISSUER_KEYS_REFRESH_MS
+    }
+
+    pub(super) fn set_keys(&mut self, keys: &[PublicKey], now_ms: i64) -> Result<(), Rejected> {
+        if !(1..=ISSUER_KEYS_MAX).contains(&keys.len()) {
+            let allowed = format!("specify 1 to {ISSUER_KEYS_MAX} keys");
+            return Err(invalid(
+                "issuer.key_set",
+                &format!("{} keys", keys.len()),
+                allowed,
+            ));
+        }
+        if self.keys != keys || self.is_refresh_due(now_ms) {
+            (self.keys, self.keys_time_ms) = (keys.to_vec(), now_ms);
+        }
+        Ok(())
+    }
+
+    /// Whether keys may be fetched from a URL: with TLS, or from this machine.
+    pub fn is_safe_url(url: &str) -> bool {
+        let is_loopback = |rest: &str| {
+            let authority = rest.split('/').next().unwrap_or_default();
+            let (host, port) = authority.rsplit_once(':').unwrap_or((authority, "80"));
+            ["localhost", "127.0.0.1", "[::1]"].contains(&host) && port.parse::<u16>().is_ok()
+        };
+        url.starts_with("https://") || url.strip_prefix("http://").is_some_and(is_loopback)
+    }
+
+    pub(super) fn validate(&self) -> Result<(), Rejected> {
+        let texts = [
+            ("issuer.url", &self.url, 1),
+            ("issuer.audience", &self.audience, 1),
+            ("issuer.groups_claim", &self.groups_claim, 0),
+        ];
+        for (field, text, min) in texts {
+            let max = SECURITY_TEXT_BYTES_MAX;
+            if !(min..=max).contains(&text.len()) || text.contains(char::is_control) {
+                return Err(invalid(
+                    field,
+                    text,
+                    format!("use {min} to {max} printable bytes"),
+                ));
+            }
+        }
+        if !is_namespace(&self.name) {
+            Err(invalid("issuer.name", &self.name, "use a DNS label"))
+        } else if self.kind == IssuerKind::Oidc && !Issuer::is_safe_url(&self.url) {
+            Err(invalid(
+                "issuer.url",
+                &self.url,
+                "use https, or supply the keys",
+            ))
+        } else if self.ca.len() > ISSUER_CA_BYTES_MAX {
+            let allowed = format!("use at most {ISSUER_CA_BYTES_MAX} bytes");
+            Err(invalid(
+                "issuer.ca",
+                &format!("{} bytes", self.ca.len()),
+                allowed,
+            ))
+        } else {
+            Ok(())
+        }
+    }
+}

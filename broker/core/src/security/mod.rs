@@ -1,0 +1,110 @@
+//! Users, rules, quotas and token issuers, and the decisions about logins and permissions.
+//!
+//! [`Security`] is part of the metadata image, so all brokers decide alike. See ADR 30.
+
+/// Declares an enum whose numbers are frozen, with a name for each variant.
+macro_rules! numbered {
+    ($(#[$doc:meta])* $type:ident { $($(#[$variant_doc:meta])* $variant:ident = $number:literal $name:literal,)* }) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum $type {
+            $($(#[$variant_doc])* $variant = $number,)*
+        }
+
+        impl $type {
+            pub const VALUES: &[$type] = &[$($type::$variant),*];
+
+            pub fn from_number(number: i32) -> Option<$type> {
+                $type::VALUES.iter().copied().find(|it| *it as i32 == number)
+            }
+
+            pub fn name(self) -> &'static str {
+                match self { $($type::$variant => $name,)* }
+            }
+        }
+    };
+}
+
+mod account;
+mod change;
+mod findings;
+mod issuer;
+mod login;
+mod permission;
+mod principal;
+mod quota;
+mod rule;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::sync::Arc;
+
+pub use account::{Account, Owner, Password};
+pub use change::{ChangeSecurity, PrincipalChange, SecurityChange};
+pub use issuer::{Issuer, IssuerKind};
+pub use login::{Identity, LoginError, Proof};
+pub use permission::Permission;
+pub use principal::PrincipalName;
+pub use quota::{QuotaKind, TokenBucket};
+pub use rule::{Action, Resource, ResourceKind, Role, Rule};
+
+use crate::ids::Revision;
+use crate::metadata::Rejected;
+use crate::shared_map::SharedMap;
+
+/// Whether clients must log in.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LoginMode {
+    #[default]
+    NeverRequired,
+    Required,
+    /// Logins were required, and have been made optional on purpose.
+    Reopened,
+}
+
+/// The security state of a cluster. Cheap to clone.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Security {
+    pub(crate) login_mode: LoginMode,
+    pub(crate) revision: Revision,
+    /// No account is empty.
+    pub(crate) accounts: SharedMap<PrincipalName, Arc<Account>>,
+    pub(crate) issuers: SharedMap<String, Arc<Issuer>>,
+}
+
+impl Security {
+    pub fn login_mode(&self) -> LoginMode {
+        self.login_mode
+    }
+
+    pub fn is_login_required(&self) -> bool {
+        self.login_mode == LoginMode::Required
+    }
+
+    /// Returns the image's revision at the last change, or 0 if there was none.
+    pub fn revision(&self) -> Revision {
+        self.revision
+    }
+
+    pub fn account(&self, principal: &PrincipalName) -> Option<&Account> {
+        self.accounts.get(principal).map(Arc::as_ref)
+    }
+
+    /// Returns the accounts in name order.
+    pub fn accounts(&self) -> impl Iterator<Item = (&PrincipalName, &Account)> {
+        self.accounts.iter().map(|(name, it)| (name, it.as_ref()))
+    }
+
+    /// Returns the issuers in name order.
+    pub fn issuers(&self) -> impl Iterator<Item = &Issuer> {
+        self.issuers.values().map(Arc::as_ref)
+    }
+}
+
+fn invalid(field: &'static str, given: &str, allowed: impl Into<String>) -> Rejected {
+    Rejected::Invalid {
+        field: field.into(),
+        given: given.chars().take(100).collect(),
+        allowed: allowed.into(),
+    }
+}

@@ -1,0 +1,184 @@
+//! Decides whether an identity may perform an action.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use super::{
+    Account, Action, Identity, Owner, PrincipalName, Proof, Resource, ResourceKind, Rule, Security,
+};
+
+/// A decision, with its cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Permission<'a> {
+    /// The caller holds the cluster's secret.
+    Secret,
+    /// The caller is anonymous, logins are optional, and no rule denies the action.
+    Open,
+    /// A rule of this principal allows or denies the action.
+    Rule(&'a PrincipalName, &'a Rule),
+    NoRule,
+}
+
+impl Permission<'_> {
+    pub fn is_allowed(self) -> bool {
+        match self {
+            Permission::Secret | Permission::Open => true,
+            Permission::Rule(_, rule) => !rule.is_deny,
+            Permission::NoRule => false,
+        }
+    }
+}
+
+impl fmt::Display for Permission<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Permission::Secret => f.write_str("the cluster's secret allows everything"),
+            Permission::Open => f.write_str("logins are optional, and no rule denies it"),
+            Permission::Rule(principal, rule) => write!(f, "{principal}: {rule}"),
+            Permission::NoRule => f.write_str("no rule allows it"),
+        }
+    }
+}
+
+impl Security {
+    /// A deny rule wins. Without a matching rule, only an anonymous caller of an open cluster is
+    /// allowed. `default_namespace` determines the names that Kafka clients see.
+    pub fn decide<'a>(
+        &'a self,
+        identity: &'a Identity,
+        action: Action,
+        resource: Resource<'_>,
+        default_namespace: &str,
+    ) -> Permission<'a> {
+        let default = match identity.proof {
+            Proof::Secret => return Permission::Secret,
+            Proof::None if self.is_login_required() => return Permission::NoRule,
+            Proof::None => Permission::Open,
+            _ => Permission::NoRule,
+        };
+        if self.accounts.is_empty() {
+            return default;
+        }
+        let target = Target::new(resource, default_namespace);
+        let mut permission = default;
+        for (principal, account) in self.accounts_of(identity) {
+            for (rule, _) in target.rules(account).filter(|(it, _)| it.covers(action)) {
+                permission = Permission::Rule(principal, rule);
+                if rule.is_deny {
+                    return permission;
+                }
+            }
+        }
+        match (permission, action, resource) {
+            (Permission::NoRule, Action::Create, Resource::Topic(_)) => {
+                self.decide(identity, action, Resource::Cluster, default_namespace)
+            }
+            _ => permission,
+        }
+    }
+
+    /// Whether the identity may obtain a producer id: it may write to some topic.
+    pub fn may_produce(&self, identity: &Identity) -> bool {
+        let writes = || {
+            let rules = self.accounts_of(identity).flat_map(|(_, it)| &it.rules);
+            let rules = rules.map(|(rule, _)| rule);
+            rules.filter(|it| it.kind == ResourceKind::Topic && it.covers(Action::Write))
+        };
+        let denied: Vec<&Rule> = writes().filter(|it| it.is_deny).collect();
+        let is_overruled = |allow: &Rule| denied.iter().any(|deny| includes(deny, allow));
+        let idempotent = self.decide(identity, Action::IdempotentWrite, Resource::Cluster, "");
+        idempotent.is_allowed() || writes().any(|it| !it.is_deny && !is_overruled(it))
+    }
+
+    /// Returns the owner of the changes that an identity makes. Its changes count as anonymous
+    /// unless both its password and its permission come from a trusted owner. Otherwise an
+    /// anonymous client could create an administrator, and with it one that outlasts the closing.
+    pub fn owner_of_changes(&self, identity: &Identity, action: Action) -> Owner {
+        let password = self
+            .account(&identity.name)
+            .and_then(|it| it.password.as_ref());
+        let target = Target::new(Resource::Cluster, "");
+        let mut rules = self
+            .accounts_of(identity)
+            .flat_map(|(_, it)| target.rules(it));
+        let is_trusted = match identity.proof {
+            Proof::Secret => true,
+            Proof::None => false,
+            _ if password.is_some_and(|it| it.owner == Owner::Anonymous) => false,
+            _ => rules
+                .any(|(it, owner)| !it.is_deny && it.covers(action) && *owner != Owner::Anonymous),
+        };
+        if is_trusted {
+            Owner::Administrator
+        } else {
+            Owner::Anonymous
+        }
+    }
+
+    fn accounts_of<'a>(
+        &'a self,
+        identity: &'a Identity,
+    ) -> impl Iterator<Item = (&'a PrincipalName, &'a Account)> {
+        let names = [PrincipalName::everyone(), &identity.name].into_iter();
+        let names = names.chain(&identity.groups);
+        names.filter_map(|name| Some((name, self.account(name)?)))
+    }
+}
+
+/// Whether `outer` certainly matches every name that `inner` does.
+fn includes(outer: &Rule, inner: &Rule) -> bool {
+    let is_everything = outer.is_prefix && outer.name.is_empty() && outer.namespace.is_empty();
+    let has_name = if outer.is_prefix {
+        inner.name.starts_with(&outer.name)
+    } else {
+        !inner.is_prefix && inner.name == outer.name
+    };
+    is_everything || (outer.namespace == inner.namespace && has_name)
+}
+
+/// A resource under both of its names.
+struct Target<'a> {
+    kind: ResourceKind,
+    namespace: &'a str,
+    name: &'a str,
+    kafka_name: Cow<'a, str>,
+}
+
+impl<'a> Target<'a> {
+    fn new(resource: Resource<'a>, default_namespace: &str) -> Target<'a> {
+        let (namespace, name) = resource.namespace_and_name();
+        let kafka_name = if namespace.is_empty() || namespace == default_namespace {
+            Cow::Borrowed(name)
+        } else {
+            Cow::Owned(format!("{namespace}.{name}"))
+        };
+        Target {
+            kind: resource.kind(),
+            namespace,
+            name,
+            kafka_name,
+        }
+    }
+
+    /// Returns the matching rules. Only prefixes are scanned; names are found by binary search.
+    fn rules<'b>(&self, account: &'b Account) -> impl Iterator<Item = &'b (Rule, Owner)> {
+        let starting_at = |is_prefix: bool, name: &str| {
+            let is_before =
+                |it: &Rule| (it.kind, it.is_prefix, &*it.name) < (self.kind, is_prefix, name);
+            let start = account.rules.partition_point(|(it, _)| is_before(it));
+            let rules = account.rules.get(start..).unwrap_or_default().iter();
+            rules.take_while(move |(it, _)| (it.kind, it.is_prefix) == (self.kind, is_prefix))
+        };
+        let in_namespace = starting_at(false, self.name)
+            .take_while(|(it, _)| it.name == self.name)
+            .filter(|(it, _)| it.namespace == self.namespace);
+        let by_kafka_name = starting_at(false, &self.kafka_name)
+            .take_while(|(it, _)| it.name == self.kafka_name)
+            .filter(|(it, _)| it.namespace.is_empty());
+        let by_prefix = starting_at(true, "").filter(|(it, _)| match &*it.namespace {
+            "" => self.kafka_name.starts_with(&it.name),
+            namespace => namespace == self.namespace && self.name.starts_with(&it.name),
+        });
+        in_namespace.chain(by_kafka_name).chain(by_prefix)
+    }
+}

@@ -1,0 +1,271 @@
+//! Checks credentials, and starts and ends sessions.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use headwater_auth::scram::{Challenge, ClientFirst};
+use headwater_auth::{AuthError, Mechanism, Token, Verifier};
+use headwater_core::security::{Identity, LoginError, PrincipalName, Proof};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::{Broker, blocking};
+use crate::runtime::auth::{AuditEvent, AuditKind, ClientInfo, Principal};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{LOGIN_FAILURE_DELAY, PASSWORD_CHECKS_MAX};
+
+/// A client's proof of its identity.
+pub(crate) enum Credential<'a> {
+    /// The connection's client certificate, if it has one.
+    Connection,
+    Password {
+        user: &'a str,
+        password: &'a [u8],
+    },
+    /// The client's final message of a SCRAM exchange. The server's is written to `reply`.
+    Scram {
+        mechanism: Mechanism,
+        challenge: &'a Challenge,
+        message: &'a [u8],
+        reply: &'a mut String,
+    },
+    Token {
+        token: &'a [u8],
+        /// The name that the client claims, which must be its principal.
+        authorization: Option<&'a str>,
+    },
+    Malformed(AuthError),
+}
+
+pub(super) struct PasswordPermits(Arc<Semaphore>);
+
+impl Default for PasswordPermits {
+    fn default() -> PasswordPermits {
+        PasswordPermits(Arc::new(Semaphore::new(PASSWORD_CHECKS_MAX)))
+    }
+}
+
+impl Broker {
+    /// Checks a credential and audits the result. A wrong one never yields the anonymous identity.
+    pub(crate) async fn authenticate(
+        &self,
+        client: &ClientInfo,
+        credential: Credential<'_>,
+    ) -> Result<Identity, BrokerError> {
+        let earliest_rejection = Instant::now() + LOGIN_FAILURE_DELAY;
+        let (method, user) = match &credential {
+            Credential::Connection if client.status.certificate().is_some() => ("certificate", ""),
+            Credential::Connection | Credential::Malformed(_) => ("none", ""),
+            Credential::Password { user, .. } => ("password", *user),
+            Credential::Scram {
+                mechanism,
+                challenge,
+                ..
+            } => (mechanism.name(), challenge.user()),
+            Credential::Token { .. } => ("token", ""),
+        };
+        let verified = self.verify_credential(client, credential).await;
+        let (image, now_ms) = (self.image(), self.now().wall_ms);
+        let security = image.security();
+        let verified = verified.and_then(|it| security.check_session(&it, now_ms).map(|()| it));
+        let event = |principal: String| {
+            AuditEvent::new(AuditKind::Login, principal, client, method.to_owned())
+        };
+        let mut identity = match verified {
+            Ok(identity) if identity.is_anonymous() => return Ok(identity),
+            Ok(identity) => identity,
+            Err(error) => {
+                // An unknown name may be a password that was typed into the wrong field.
+                let user = PrincipalName::parse(user)
+                    .ok()
+                    .filter(|it| security.account(it).is_some());
+                self.audit(security, || AuditEvent {
+                    allowed: false,
+                    reason: error.to_string(),
+                    ..event(user.map(|it| it.to_string()).unwrap_or_default())
+                });
+                self.metrics.security.failed_logins.inc();
+                sleep_until(earliest_rejection).await;
+                return Err(error.into());
+            }
+        };
+        self.audit(security, || event(identity.name.to_string()));
+        let session_max = self.settings.security.session_max;
+        let end_ms = session_max.map(|it| now_ms.saturating_add(it.as_millis() as i64));
+        identity.expire_time_ms = end_ms.into_iter().chain(identity.expire_time_ms).min();
+        client.status.log_in();
+        Ok(identity)
+    }
+
+    /// Whether an observer of the network cannot have read the connection.
+    pub(crate) fn accepts_credentials(&self, client: &ClientInfo) -> bool {
+        client.status.is_encrypted()
+            || client
+                .address
+                .is_some_and(|it| it.ip().to_canonical().is_loopback())
+            || self.settings.security.is_tls_terminated_elsewhere
+    }
+
+    async fn verify_credential(
+        &self,
+        client: &ClientInfo,
+        credential: Credential<'_>,
+    ) -> Result<Identity, LoginError> {
+        match credential {
+            Credential::Connection => connection_identity(client),
+            _ if !self.accepts_credentials(client) => Err(LoginError::PlainText),
+            Credential::Malformed(error) => Err(error.into()),
+            Credential::Password { user, password } => self.verify_password(user, password).await,
+            Credential::Scram {
+                mechanism,
+                challenge,
+                message,
+                reply,
+            } => {
+                let verifiers = self.verifiers(challenge.user(), Some(mechanism));
+                let (verifier, server_final) = challenge.finish(message, &verifiers)?;
+                *reply = server_final;
+                password_identity(challenge.user(), Some(verifier.clone()))
+            }
+            Credential::Token {
+                token,
+                authorization,
+            } => {
+                let identity = self.verify_token(&Token::parse(token)?).await?;
+                if authorization.is_some_and(|it| it != identity.name.as_str()) {
+                    return Err(AuthError::Impersonation.into());
+                }
+                Ok(identity)
+            }
+        }
+    }
+
+    /// Responds to the first message of a SCRAM exchange, in the same way for an unknown user.
+    pub(crate) fn scram_challenge(&self, mechanism: Mechanism, first: ClientFirst) -> Challenge {
+        let verifiers = self.verifiers(first.user(), Some(mechanism));
+        first.challenge(
+            &verifiers[0],
+            &URL_SAFE_NO_PAD.encode(rand::random::<[u8; 24]>()),
+        )
+    }
+
+    /// Returns a user's valid verifiers, or else a decoy.
+    fn verifiers(&self, user: &str, mechanism: Option<Mechanism>) -> Vec<Verifier> {
+        let (image, name) = (self.image(), PrincipalName::parse(user).ok());
+        let all = name
+            .iter()
+            .flat_map(|name| image.security().verifiers(name, self.now().wall_ms));
+        let usable = all.filter(|it| mechanism.is_none_or(|wanted| it.mechanism == wanted));
+        let mut verifiers: Vec<Verifier> = usable.cloned().collect();
+        if verifiers.is_empty() {
+            // All brokers know this id, and no client does before it has logged in.
+            let secret = image
+                .cluster()
+                .map(|it| it.first_storage.0)
+                .unwrap_or_default();
+            let mechanism = mechanism.unwrap_or(Mechanism::Sha256);
+            verifiers.push(Verifier::decoy(mechanism, user, secret.as_bytes()));
+        }
+        verifiers
+    }
+
+    async fn verify_password(&self, user: &str, password: &[u8]) -> Result<Identity, LoginError> {
+        let permit = self.shared.password_permits.0.clone().acquire_owned().await;
+        let (verifiers, password) = (self.verifiers(user, None), password.to_vec());
+        let matching = blocking(move || {
+            let _permit = permit;
+            verifiers.into_iter().find(|it| it.matches(&password))
+        });
+        password_identity(user, matching.await)
+    }
+
+    /// An unknown key may be a new one, so the issuer's keys are fetched again.
+    async fn verify_token(&self, token: &Token<'_>) -> Result<Identity, LoginError> {
+        let verify = || {
+            self.image()
+                .security()
+                .verify_token(token, self.now().wall_ms)
+        };
+        match verify() {
+            Err(LoginError::Credential(AuthError::UnknownKey)) => {
+                self.refresh_keys(self.image().security().issuer_of(token)?)
+                    .await;
+                verify()
+            }
+            verified => verified,
+        }
+    }
+
+    /// Starts the session of an authenticated identity.
+    pub(crate) fn start_session(&self, identity: Identity, client: ClientInfo) -> Principal {
+        let now_ms = self.now().monotonic_ms;
+        let subjects = std::iter::once(identity.name.clone()).chain(identity.name.namespace());
+        let usage = subjects.map(|name| {
+            let usage = self.shared.usage.get(&name, now_ms);
+            (name, usage)
+        });
+        let usage = usage.collect();
+        Principal::new(identity, client, usage)
+    }
+
+    /// Checks that a principal may still make requests.
+    pub(crate) fn check_session(&self, principal: &Principal) -> Result<(), LoginError> {
+        let image = self.image();
+        image
+            .security()
+            .check_session(&principal.identity(), self.now().wall_ms)
+    }
+
+    /// Completes when the principal's credential is no longer accepted. Ignores its expiry.
+    pub(crate) async fn wait_for_revocation(&self, principal: &Principal) -> LoginError {
+        let mut changes = self.metadata.watch_security();
+        loop {
+            match self.check_session(principal) {
+                Ok(()) | Err(LoginError::Expired) => {}
+                Err(error) => return error,
+            }
+            if changes.changed().await.is_err() {
+                return std::future::pending().await;
+            }
+        }
+    }
+
+    /// Completes when the principal's session is revoked or expires.
+    pub(crate) async fn wait_for_session_end(&self, principal: &Principal) -> LoginError {
+        let remaining = self.session_remaining(principal);
+        tokio::select! {
+            error = self.wait_for_revocation(principal) => error,
+            () = sleep(remaining.unwrap_or_default()), if remaining.is_some() => LoginError::Expired,
+        }
+    }
+
+    /// Returns the time until the session expires, if it does.
+    pub(crate) fn session_remaining(&self, principal: &Principal) -> Option<Duration> {
+        let remaining_ms = principal
+            .identity()
+            .expire_time_ms?
+            .saturating_sub(self.now().wall_ms);
+        Some(Duration::from_millis(remaining_ms.max(0) as u64))
+    }
+}
+
+fn connection_identity(client: &ClientInfo) -> Result<Identity, LoginError> {
+    let Some(certificate) = client.status.certificate() else {
+        let anonymous = (!client.status.is_external()).then(Identity::anonymous);
+        return anonymous.ok_or(LoginError::Required);
+    };
+    let ambiguous = "a client certificate needs one URI name, or none and one common name";
+    let name = certificate
+        .name
+        .as_ref()
+        .ok_or_else(|| LoginError::Rejected(ambiguous.to_owned()))?;
+    Identity::from_certificate(name, certificate.not_after.saturating_mul(1_000))
+}
+
+fn password_identity(user: &str, matching: Option<Verifier>) -> Result<Identity, LoginError> {
+    let found = PrincipalName::parse(user).ok().zip(matching);
+    let (name, verifier) = found.ok_or(AuthError::WrongPassword)?;
+    Ok(Identity::new(name, Proof::Password(verifier)))
+}

@@ -1,0 +1,115 @@
+//! Enforces quotas. A request over a rate is delayed before it reserves memory, and never fails.
+
+use std::time::Duration;
+
+use headwater_core::security::QuotaKind;
+
+use super::{Broker, FetchRequest, FetchedPartition, Payload};
+use crate::runtime::auth::{Action, ConnectionPermit, Principal};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::THROTTLE_STEP;
+use crate::runtime::memory::ResponseMemory;
+
+impl Broker {
+    /// Charges the principal and its namespace. Returns the time until their debts are paid.
+    pub(crate) fn charge(&self, principal: &Principal, kind: QuotaKind, amount: usize) -> Duration {
+        let image = self.image();
+        let delays = principal.usage().iter().filter_map(|(subject, usage)| {
+            let rate = image.security().quota(subject, kind)?;
+            Some(usage.charge(kind, amount as u64, rate, self.now().monotonic_ms))
+        });
+        let delay_ms = delays.max().unwrap_or_default();
+        if delay_ms > 0 && amount > 0 {
+            self.metrics.security.throttled_requests.inc();
+        }
+        Duration::from_millis(delay_ms)
+    }
+
+    /// Waits until earlier debts are paid, and then charges `amount`.
+    pub(crate) async fn throttle(
+        &self,
+        principal: &Principal,
+        kind: QuotaKind,
+        amount: usize,
+    ) -> Duration {
+        loop {
+            let debt = self.charge(principal, kind, 0);
+            if debt.is_zero() {
+                return self.charge(principal, kind, amount);
+            }
+            tokio::time::sleep(debt.min(THROTTLE_STEP)).await;
+        }
+    }
+
+    /// Returns the lowest limit that applies to a principal.
+    pub(crate) fn quota(&self, principal: &Principal, kind: QuotaKind) -> Option<u64> {
+        let (image, subjects) = (self.image(), principal.usage().iter());
+        subjects
+            .filter_map(|(subject, _)| image.security().quota(subject, kind))
+            .min()
+    }
+
+    /// Counts a connection against the quotas for as long as the permits live.
+    pub(crate) fn count_connection(
+        &self,
+        principal: &Principal,
+    ) -> Result<Vec<ConnectionPermit>, BrokerError> {
+        let image = self.image();
+        let permits = principal.usage().iter().map(|(subject, usage)| {
+            let limit = image.security().quota(subject, QuotaKind::Connections);
+            usage
+                .connect(limit)
+                .ok_or_else(|| BrokerError::TooManyConnections {
+                    subject: subject.to_string(),
+                    limit: limit.unwrap_or_default(),
+                })
+        });
+        permits.collect()
+    }
+
+    /// Like [`Broker::fetch`], for a client. Withholds the records that it may no longer read, and
+    /// charges it for the others.
+    pub(crate) async fn fetch_for(
+        &self,
+        principal: &Principal,
+        request: FetchRequest,
+    ) -> (Vec<FetchedPartition>, ResponseMemory) {
+        let entries = request.entries.iter();
+        let keys: Vec<_> = entries
+            .map(|it| Some(it.as_ref().ok()?.partition.key()))
+            .collect();
+        let (mut fetched, memory) = self.fetch(request).await;
+        let mut bytes = 0;
+        for (key, fetched) in keys.into_iter().zip(&mut fetched) {
+            let size = fetched.result.as_ref().map_or(0, payload_bytes);
+            match key
+                .filter(|_| size > 0)
+                .map(|key| self.reauthorize(principal, Action::Read, key))
+            {
+                Some(Err(denied)) => *fetched = FetchedPartition::failed(denied),
+                _ => bytes += size,
+            }
+        }
+        self.charge(principal, QuotaKind::ConsumeBytes, bytes);
+        (fetched, memory)
+    }
+}
+
+/// A decoded record counts at least one byte, so only an empty payload has none.
+fn payload_bytes(payload: &Payload) -> usize {
+    let length = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
+    match payload {
+        Payload::Batches(batches) => batches.len(),
+        Payload::Records(records) => records
+            .iter()
+            .map(|it| {
+                let headers = it
+                    .record
+                    .headers
+                    .iter()
+                    .map(|it| it.name.len() + length(&it.value));
+                1 + length(&it.record.key) + length(&it.record.value) + headers.sum::<usize>()
+            })
+            .sum(),
+    }
+}

@@ -1,0 +1,165 @@
+//! Authenticates each call of the client listeners, and ends its stream with the session.
+
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use headwater_core::security::{LoginError, QuotaKind};
+use http::header::AUTHORIZATION;
+use http::{HeaderMap, HeaderValue, Request, Response};
+use http_body::Frame;
+use subtle::ConstantTimeEq as _;
+use tonic::Status;
+use tonic::body::Body;
+
+use super::transport::ConnectionInfo;
+use crate::facade::Broker;
+use crate::protocol::authorization_header::log_in;
+use crate::runtime::auth::{ClientInfo, ConnectionPermit, Principal};
+use crate::runtime::error::BrokerError;
+
+/// Header sent by clients that connect to other brokers themselves. Their requests are not
+/// forwarded, but rejected with the address of the responsible broker.
+pub(super) const DIRECT_HEADER: &str = "headwater-direct";
+const CLIENT_ID_HEADER: &str = "headwater-client-id";
+
+/// A connection's last login. Further calls with the same header skip the password check.
+pub(super) struct LastLogin {
+    header: Option<HeaderValue>,
+    principal: Principal,
+    _permits: Vec<ConnectionPermit>,
+}
+
+#[derive(Clone)]
+pub(super) struct LoginService<S> {
+    pub(super) inner: S,
+    pub(super) broker: Arc<Broker>,
+}
+
+impl<S> tower::Service<Request<Body>> for LoginService<S>
+where
+    S: tower::Service<Request<Body>, Response = Response<Body>, Error = Infallible>
+        + Clone
+        + Send
+        + 'static,
+    S::Future: Send + 'static,
+{
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        self.inner.poll_ready(context)
+    }
+
+    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
+        if request.uri().path().starts_with("/grpc.health.v1.Health/") {
+            return self.inner.call(request).boxed();
+        }
+        let (mut inner, broker) = (self.inner.clone(), self.broker.clone());
+        let connection = request
+            .extensions()
+            .get::<ConnectionInfo>()
+            .cloned()
+            .unwrap_or_default();
+        async move {
+            let principal = match authenticate(&broker, &connection, request.headers()).await {
+                Ok(principal) => {
+                    principal.with_direct(request.headers().contains_key(DIRECT_HEADER))
+                }
+                Err(error) => return Ok(Status::from(error).into_http()),
+            };
+            broker.observe_caller(&principal, client_id(request.headers()));
+            broker.throttle(&principal, QuotaKind::Requests, 1).await;
+            request.extensions_mut().insert(principal.clone());
+            let response = inner.call(request).await?;
+            // An anonymous session ends with its connection.
+            if principal.identity().is_anonymous() {
+                return Ok(response);
+            }
+            let ended = async move { broker.wait_for_session_end(&principal).await }.boxed();
+            Ok(response.map(|inner| Body::new(SessionBody(Some((inner, ended))))))
+        }
+        .boxed()
+    }
+}
+
+fn client_id(headers: &HeaderMap) -> &str {
+    let id = headers
+        .get(CLIENT_ID_HEADER)
+        .or_else(|| headers.get(http::header::USER_AGENT));
+    id.and_then(|it| it.to_str().ok()).unwrap_or_default()
+}
+
+async fn authenticate(
+    broker: &Broker,
+    connection: &ConnectionInfo,
+    headers: &HeaderMap,
+) -> Result<Principal, BrokerError> {
+    let header = headers.get(AUTHORIZATION);
+    // The lock also limits a connection to one password check at a time.
+    let mut last = connection.last_login.lock().await;
+    let is_same = |last: &LastLogin| match (&last.header, header) {
+        (Some(last), Some(header)) => last.as_bytes().ct_eq(header.as_bytes()).into(),
+        (last, header) => last.is_none() && header.is_none(),
+    };
+    if let Some(last) = last
+        .as_ref()
+        .filter(|it| is_same(it) && broker.check_session(&it.principal).is_ok())
+    {
+        return Ok(last.principal.clone());
+    }
+    let client = ClientInfo {
+        address: connection.address,
+        protocol: "grpc",
+        status: connection.status.clone(),
+    };
+    let principal = log_in(broker, client, header).await?;
+    // Release the earlier permits first, so that a renewed login does not count twice.
+    *last = None;
+    *last = Some(LastLogin {
+        _permits: broker.count_connection(&principal)?,
+        header: header.cloned(),
+        principal: principal.clone(),
+    });
+    Ok(principal)
+}
+
+/// A response body with the end of its session. `None` once that has ended it.
+struct SessionBody(Option<(Body, BoxFuture<'static, LoginError>)>);
+
+impl http_body::Body for SessionBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let Some((inner, ended)) = &mut self.0 else {
+            return Poll::Ready(None);
+        };
+        // A body waits only between messages, so the status never cuts one in two.
+        if let ready @ Poll::Ready(_) = Pin::new(inner).poll_frame(context) {
+            return ready;
+        }
+        let status = Status::from(BrokerError::from(ready!(ended.poll_unpin(context))));
+        self.0 = None;
+        let mut trailers = HeaderMap::new();
+        Poll::Ready(Some(
+            status
+                .add_header(&mut trailers)
+                .map(|()| Frame::trailers(trailers)),
+        ))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.0
+            .as_ref()
+            .is_none_or(|(inner, _)| inner.is_end_stream())
+    }
+}

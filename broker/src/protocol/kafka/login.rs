@@ -1,0 +1,106 @@
+//! The start of a connection, until its principal is known. It reserves no memory.
+
+use std::io;
+
+use bytes::Bytes;
+use headwater_kafka::messages::ApiVersionsResponse;
+use headwater_kafka::{ApiKey, HEAD_BYTES, Request, RequestHeader, Response, frame_bytes};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+use super::connection::ConnectionError;
+use super::sasl::Sasl;
+use crate::facade::Broker;
+use crate::runtime::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_UNRESERVED_BYTES};
+use crate::runtime::net::Connection;
+
+/// The first bytes of a request.
+pub(super) type Head = [u8; HEAD_BYTES];
+
+/// Serves `ApiVersions` and SASL until `sasl` has a principal. Any other request fixes the principal
+/// too; its head is returned.
+pub(super) async fn log_in(
+    broker: &Broker,
+    connection: &mut Connection,
+    sasl: &mut Sasl,
+) -> Result<Option<Head>, ConnectionError> {
+    while sasl.principal().is_none() {
+        let mut head: Head = [0; HEAD_BYTES];
+        connection.read_exact(&mut head).await?;
+        if connection.status.certificate().is_some() {
+            // Such a client may stay idle after `ApiVersions`.
+            connection.status.log_in();
+        }
+        let bytes = frame_bytes(head, KAFKA_PRODUCE_BYTES_MAX as usize)?;
+        let keys = [
+            ApiKey::ApiVersions,
+            ApiKey::SaslHandshake,
+            ApiKey::SaslAuthenticate,
+        ];
+        let is_login = keys
+            .iter()
+            .any(|it| (*it as i16).to_be_bytes() == head[4..6]);
+        if !is_login || bytes > KAFKA_UNRESERVED_BYTES {
+            if sasl.is_in_progress() {
+                return Err(ConnectionError::Sasl);
+            }
+            sasl.skip(broker)
+                .await
+                .map_err(|_| ConnectionError::Rejected)?;
+            return Ok(Some(head));
+        }
+        let mut frame = vec![0; bytes];
+        frame[..4].copy_from_slice(&head[4..]);
+        connection.read_exact(&mut frame[4..]).await?;
+        let (header, request) = Request::read(Bytes::from(frame))?;
+        let Some(reply) = sasl.handle(broker, &request).await else {
+            let versions = ApiVersionsResponse::for_version(header.version);
+            respond(connection, &header, Response::ApiVersions(versions)).await?;
+            continue;
+        };
+        respond(connection, &header, reply.response).await?;
+        if reply.is_failure {
+            return Err(ConnectionError::Rejected);
+        }
+        if (header.api, header.version) == (ApiKey::SaslHandshake, 0) {
+            exchange_bare_messages(broker, connection, sasl).await?;
+        }
+    }
+    Ok(None)
+}
+
+async fn respond(
+    connection: &mut Connection,
+    header: &RequestHeader,
+    response: Response,
+) -> Result<(), ConnectionError> {
+    connection
+        .write_all(&response.write(header)?.concat())
+        .await?;
+    Ok(connection.flush().await?)
+}
+
+/// After a handshake of version 0, SASL messages have only a length, and a failure has no response.
+async fn exchange_bare_messages(
+    broker: &Broker,
+    connection: &mut Connection,
+    sasl: &mut Sasl,
+) -> Result<(), ConnectionError> {
+    while sasl.is_in_progress() {
+        let length = connection.read_u32().await? as usize;
+        if length > KAFKA_UNRESERVED_BYTES {
+            return Err(io::Error::from(io::ErrorKind::InvalidData).into());
+        }
+        let mut message = vec![0; length];
+        connection.read_exact(&mut message).await?;
+        let response = sasl.respond(broker, &message).await;
+        if response.error_code != 0 {
+            return Err(ConnectionError::Rejected);
+        }
+        let length = (response.auth_bytes.len() as u32).to_be_bytes();
+        connection
+            .write_all(&[&length[..], &response.auth_bytes].concat())
+            .await?;
+        connection.flush().await?;
+    }
+    Ok(())
+}

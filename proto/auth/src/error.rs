@@ -1,0 +1,23 @@
+//! The reasons for which a credential is rejected.
+
+/// A rejected credential. The text is safe to log and to return to the client.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AuthError {
+    #[error("the credential is malformed: {0}")]
+    Malformed(&'static str),
+    /// Does not reveal whether the user exists.
+    #[error("the user name or the password is wrong")]
+    WrongPassword,
+    #[error("the authorization id differs from the user name; leave it empty")]
+    Impersonation,
+    #[error("the token is signed with a key that its issuer has not published")]
+    UnknownKey,
+    #[error("the token's signature is wrong")]
+    WrongSignature,
+    #[error("the token is for another audience; request one for {expected}")]
+    WrongAudience { expected: String },
+    #[error("the token has expired")]
+    Expired,
+    #[error("the token is not valid yet; check the clocks of the broker and the issuer")]
+    NotYetValid,
+}

@@ -1,0 +1,33 @@
+//! Login credentials: SCRAM verifiers, SASL messages and signed tokens.
+//!
+//! Time and randomness are arguments. Untrusted input never causes a panic, and no error quotes it.
+
+#![deny(clippy::indexing_slicing)]
+
+mod error;
+#[cfg(feature = "tokens")]
+mod keys;
+pub mod sasl;
+pub mod scram;
+#[cfg(test)]
+mod tests;
+#[cfg(feature = "tokens")]
+mod token;
+mod verifier;
+
+pub use error::AuthError;
+#[cfg(feature = "tokens")]
+pub use keys::{Algorithm, KEY_SET_BYTES_MAX, PublicKey, parse_key_set};
+#[cfg(feature = "tokens")]
+pub use token::{Claims, Token};
+pub use verifier::{ITERATIONS, Mechanism, SALT_BYTES, Verifier};
+
+/// Maximum size of a SASL message or a token.
+pub const CREDENTIAL_BYTES_MAX: usize = 15 << 10;
+
+fn text(bytes: &[u8]) -> Result<&str, AuthError> {
+    if bytes.len() > CREDENTIAL_BYTES_MAX {
+        return Err(AuthError::Malformed("it is larger than 15 KiB"));
+    }
+    str::from_utf8(bytes).map_err(|_| AuthError::Malformed("it is not UTF-8"))
+}

@@ -1,0 +1,118 @@
+//! Verifies JSON Web Tokens (RFC 7519) offline.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use serde_json::{Map, Value};
+
+use crate::AuthError::{self, Malformed};
+use crate::{PublicKey, text};
+
+/// The issuer's clock may be this far ahead.
+const CLOCK_SKEW_MS: i64 = 60_000;
+
+/// A token whose signature is not checked yet.
+pub struct Token<'a> {
+    /// The encoded header and payload.
+    signed: &'a str,
+    signature: Vec<u8>,
+    header: Map<String, Value>,
+    payload: Map<String, Value>,
+}
+
+/// The contents of a verified token.
+pub struct Claims<'a> {
+    pub subject: &'a str,
+    pub expire_time_ms: i64,
+    pub issue_time_ms: Option<i64>,
+    pub key: &'a PublicKey,
+    payload: &'a Map<String, Value>,
+}
+
+impl<'a> Token<'a> {
+    pub fn parse(token: &'a [u8]) -> Result<Token<'a>, AuthError> {
+        let malformed = || Malformed("the token is not a signed JWT");
+        let decode = |part: &str| URL_SAFE_NO_PAD.decode(part).map_err(|_| malformed());
+        let object = |part: &str| serde_json::from_slice(&decode(part)?).map_err(|_| malformed());
+        let (signed, signature) = text(token)?.rsplit_once('.').ok_or_else(malformed)?;
+        let (header, payload) = signed.split_once('.').ok_or_else(malformed)?;
+        Ok(Token {
+            signed,
+            signature: decode(signature)?,
+            header: object(header)?,
+            payload: object(payload)?,
+        })
+    }
+
+    /// Returns the claimed issuer, whose keys must verify the token.
+    pub fn issuer(&self) -> Option<&str> {
+        self.payload.get("iss")?.as_str()
+    }
+
+    /// Checks the signature, `aud`, `exp` and `nbf`. Headers that point to keys are ignored.
+    pub fn verify(
+        &'a self,
+        keys: &'a [PublicKey],
+        audience: &str,
+        now_ms: i64,
+    ) -> Result<Claims<'a>, AuthError> {
+        let key = self.signing_key(keys)?;
+        let time_ms = |name: &str| Some((self.payload.get(name)?.as_f64()? * 1_000.0) as i64);
+        let expire_time_ms = time_ms("exp").ok_or(Malformed("the token has no exp claim"))?;
+        let subject = self.payload.get("sub").and_then(Value::as_str);
+        let subject = subject.ok_or(Malformed("the token has no sub claim"))?;
+        if !strings(self.payload.get("aud")).any(|it| it == audience) {
+            let expected = audience.to_owned();
+            return Err(AuthError::WrongAudience { expected });
+        }
+        if now_ms >= expire_time_ms {
+            return Err(AuthError::Expired);
+        }
+        if time_ms("nbf").is_some_and(|start| start > now_ms.saturating_add(CLOCK_SKEW_MS)) {
+            return Err(AuthError::NotYetValid);
+        }
+        Ok(Claims {
+            subject,
+            expire_time_ms,
+            issue_time_ms: time_ms("iat"),
+            key,
+            payload: &self.payload,
+        })
+    }
+
+    fn signing_key(&self, keys: &'a [PublicKey]) -> Result<&'a PublicKey, AuthError> {
+        if self.header.contains_key("crit") {
+            return Err(Malformed("the token has critical header extensions"));
+        }
+        let header = |name: &str| self.header.get(name).and_then(Value::as_str);
+        let is_named = |key: &&PublicKey| header("kid").is_none_or(|id| id == key.id);
+        let mut named = keys.iter().filter(is_named).peekable();
+        named.peek().ok_or(AuthError::UnknownKey)?;
+        named
+            .filter(|key| header("alg") == Some(key.algorithm.name()))
+            .find(|key| key.verifies(self.signed.as_bytes(), &self.signature))
+            .ok_or(AuthError::WrongSignature)
+    }
+}
+
+impl<'a> Claims<'a> {
+    /// Returns the strings of a claim. Unless a claim has that very name, dots select nested ones.
+    pub fn strings(&self, claim: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+        let payload = self.payload;
+        let nested = || {
+            let (first, rest) = claim.split_once('.')?;
+            let mut names = rest.split('.');
+            names.try_fold(payload.get(first)?, |value, name| value.get(name))
+        };
+        strings(payload.get(claim).or_else(nested))
+    }
+}
+
+/// Reads a claim that is a string or an array of strings.
+fn strings(value: Option<&Value>) -> impl Iterator<Item = &str> {
+    let values = match value {
+        Some(Value::Array(values)) => values.as_slice(),
+        Some(value) => std::slice::from_ref(value),
+        None => &[],
+    };
+    values.iter().filter_map(Value::as_str)
+}
