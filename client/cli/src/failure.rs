@@ -152,9 +152,14 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         "LOGIN_REQUIRED" => {
             "log in with --user and --password-file, --token-file or --client-cert".to_owned()
         }
-        "SECRET_WRONG" => {
-            "name the file of the brokers' internal.secret_file with --secret-file".to_owned()
+        "LOGIN_FAILED" if error.to_string().contains("not a signed JWT") => {
+            "--token-file takes a JWT; --secret-file needs --endpoint with the internal port, 7651"
+                .to_owned()
         }
+        "LOGIN_FAILED" => "`headwater context show` shows the login in use".to_owned(),
+        "SECRET_WRONG" => "name the file of the brokers' internal.secret_file with --secret-file, \
+                           or log in on the port for clients, 7650"
+            .to_owned(),
         "DENIED" => format!(
             "an administrator can grant it with `headwater user allow {}`, or in the User resource",
             detail("principal").map_or("NAME", String::as_str)

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use headwater_client::{ClientConfig, Credentials, PASSWORD_FILE_ENV, TOKEN_FILE_ENV, USER_ENV};
+use headwater_tls::{Connector, Pem, TlsError};
 use serde::{Deserialize, Serialize};
 
 use crate::failure::{Failure, Outcome};
@@ -66,10 +67,12 @@ impl Login {
         self.secret_file.is_some()
     }
 
-    /// Returns this login, or `other` if it is empty. A user and a password file complete each other.
+    /// Returns this login, or `other` if it is empty. A user and a password file complete each
+    /// other, but a user never gets the password file of a different one.
     pub(crate) fn or(&self, other: &Login) -> Login {
         let mut login = if self.is_empty() { other } else { self }.clone();
-        if login.user.is_some() || login.password_file.is_some() {
+        let is_other_user = matches!((&login.user, &other.user), (Some(a), Some(b)) if a != b);
+        if !is_other_user && (login.user.is_some() || login.password_file.is_some()) {
             login.user = login.user.or_else(|| other.user.clone());
             login.password_file = login.password_file.or_else(|| other.password_file.clone());
         }
@@ -110,6 +113,13 @@ impl Login {
                 .as_ref()
                 .map(|it| (it.clone(), key.as_ref().unwrap_or(it).clone())),
         };
+        if let Some((certificate, key)) = &config.client_certificate {
+            check_certificate(certificate, key).map_err(|error| {
+                Failure::usage("the client certificate is unusable")
+                    .why(error.to_string())
+                    .fix("name the certificate with --client-cert, and its key with --client-key")
+            })?;
+        }
         config.internal_listener = self.uses_secret();
         Ok(())
     }
@@ -124,4 +134,10 @@ impl Login {
             .or_else(|| file("the cluster's secret", &self.secret_file))
             .or_else(|| file("certificate", &self.client_cert))
     }
+}
+
+fn check_certificate(certificate: &Path, key: &Path) -> Result<(), TlsError> {
+    let client = (Pem::read(certificate)?, Pem::read(key)?);
+    // A connector needs a root. The certificate serves as one, since no connection is made.
+    Connector::from_pem(Some(&client.0), Some(&client)).map(drop)
 }

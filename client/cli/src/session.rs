@@ -143,7 +143,9 @@ impl Session {
         let uses_tls = config.uses_tls();
         let client = Client::connect(config).await.map_err(|error| {
             let mut failure = Failure::from_client(action, &error);
-            if let Some(why) = &mut failure.why {
+            let is_about_a_file =
+                matches!(&error, Error::InvalidConfig { message } if !message.contains("endpoint"));
+            if let Some(why) = failure.why.as_mut().filter(|_| !is_about_a_file) {
                 why.push_str(&format!(" (the address is from {})", target.origin));
             }
             match error {

@@ -190,7 +190,8 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
         return access::check_rules(&client, &permissions, report).await;
     }
 
-    if args.read_only {
+    // The internal listener carries no records of clients.
+    if args.read_only || config.internal_listener {
         return Some(());
     }
     let topic = format!("doctor-{}", jiff::Timestamp::now().as_microsecond());

@@ -30,9 +30,8 @@ pub(super) async fn check_login(config: &ClientConfig, report: &mut Report) -> O
         }
     };
     let outcome = match client.admin().identity().await {
-        Ok(identity) if identity.principal == "anonymous" && has_login => {
-            Err(Failure::new("the broker has not requested a client certificate").fix("set tls.client_ca_file on the brokers"))
-        }
+        Ok(identity) if identity.principal == "anonymous" && has_login => Err(certificate_ignored()),
+        Err(error) if error.reason() == "LOGIN_REQUIRED" && has_login => Err(certificate_ignored()),
         Ok(identity) if has_login => Ok(((), format!("logged in as {}", identity.principal))),
         Err(error) if error.broker().is_some_and(|it| [Code::Unauthenticated, Code::ResourceExhausted].contains(&it.code)) => Err(failed(&error)),
         // With TLS 1.3, a server rejects a certificate only after the client's handshake.
@@ -45,6 +44,11 @@ pub(super) async fn check_login(config: &ClientConfig, report: &mut Report) -> O
     report
         .record_step("login", started, outcome)
         .map(|()| client)
+}
+
+fn certificate_ignored() -> Failure {
+    Failure::new("the broker has not requested a client certificate")
+        .fix("set tls.client_ca_file on the brokers")
 }
 
 /// True unless the broker says otherwise, so that a later step reports its errors.

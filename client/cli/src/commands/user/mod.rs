@@ -115,6 +115,15 @@ pub(crate) struct RuleArgs {
 }
 
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
+    if let Command::Create { grant, .. } | Command::Allow(RuleArgs { grant, .. }) = &command
+        && grant.all
+        && session.namespace_flag().is_some()
+    {
+        return Err(
+            Failure::usage("--all covers every namespace, whatever -n says")
+                .fix("for one namespace, use --topic '*' --group '*' --producer '*'"),
+        );
+    }
     let (admin, target) = session.admin("manage users").await?;
     match command {
         Command::Create {

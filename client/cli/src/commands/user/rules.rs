@@ -92,7 +92,7 @@ pub(crate) struct Grant {
     resources: Resources,
     /// The cluster, and all topics, groups and producers of all namespaces
     #[arg(long, conflicts_with_all = ["topic", "group", "producer", "cluster"])]
-    all: bool,
+    pub(super) all: bool,
 }
 
 impl Grant {
