@@ -101,10 +101,10 @@ impl Verifier {
         }
     }
 
-    /// Returns a verifier for an unknown user that no password matches. Its salt is stable, so
-    /// that a client without `secret` cannot tell it from a real one.
+    /// Returns a verifier for an unknown user that no password matches. Like a real salt, its salt
+    /// is stable and differs by mechanism, so a client without `secret` cannot tell the two apart.
     pub fn decoy(mechanism: Mechanism, user: &str, secret: &[u8]) -> Verifier {
-        let mut salt = Mechanism::Sha256.hmac(secret, user.as_bytes());
+        let mut salt = mechanism.hmac(secret, user.as_bytes());
         salt.truncate(SALT_BYTES);
         Verifier {
             mechanism,

@@ -183,3 +183,68 @@ fn a_stored_authority_issues_certificates_within_its_lifetime() {
     assert_fails(read(&files.ca.certificate, &server.key), "is not the key");
     assert_fails(read(&server.certificate, &server.key), "a CA certificate");
 }
+
+fn pem(text: &str) -> Pem {
+    Pem::new("test", text.as_bytes()).unwrap()
+}
+
+/// Returns the name that a server sees, if it trusts the clients of `ca`.
+async fn client_name(
+    files: &Files,
+    ca: &str,
+    client: Option<&CertificateAndKey>,
+) -> std::io::Result<Option<String>> {
+    let authorities = ClientAuthorities::new(pem(ca)).unwrap();
+    let acceptor = files.certificate().acceptor(Some(&authorities), &[]);
+    let client = client.map(|it| (pem(&it.certificate), pem(&it.key)));
+    let connector = Connector::from_pem(Some(&pem(&files.ca.certificate)), client.as_ref());
+    let connector = connector.unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let client = TcpStream::connect(listener.local_addr().unwrap()).await;
+    let (server, _) = listener.accept().await.unwrap();
+    let connecting = connector.connect("127.0.0.1:1", client.unwrap());
+    let (_client, server) = tokio::join!(connecting, acceptor.accept(server));
+    let server = server?;
+    let chain = server.get_ref().1.peer_certificates();
+    Ok(chain.and_then(|it| ClientCertificate::parse(&it[0]).name))
+}
+
+#[tokio::test]
+async fn a_client_certificate_is_optional_but_must_be_valid() {
+    let (files, now) = (Files::new(), SystemTime::now());
+    let (authority, ca) = Authority::generate(now - 100 * DAY).unwrap();
+    let name = async |client| client_name(&files, &ca.certificate, client).await;
+    let valid = authority.issue_client("alice", now, DAY).unwrap();
+    assert_eq!(name(Some(&valid)).await.unwrap().unwrap(), "alice");
+    assert_eq!(name(None).await.unwrap(), None);
+
+    let server_authority = Authority::new(&pem(&files.ca.certificate), &pem(&files.ca.key));
+    let foreign = server_authority.unwrap().issue_client("alice", now, DAY);
+    let expired = authority.issue_client("alice", now - 2 * DAY, DAY);
+    let for_servers = authority.issue(&["alice".to_owned()], now, DAY);
+    let invalid = [foreign, expired, for_servers].map(Result::unwrap);
+    for client in &invalid {
+        let error = name(Some(client)).await.unwrap_err().to_string();
+        assert!(error.contains("invalid peer certificate"), "{error}");
+    }
+}
+
+#[test]
+fn a_client_is_named_by_its_only_uri_or_else_its_common_name() {
+    let name = |common_name: Option<&str>, uris: &[&str]| {
+        let mut params = rcgen::CertificateParams::new(["host".to_owned()]).unwrap();
+        params.distinguished_name = rcgen::DistinguishedName::new();
+        if let Some(name) = common_name {
+            let kind = rcgen::DnType::CommonName;
+            params.distinguished_name.push(kind, name);
+        }
+        let uri = |it: &&str| rcgen::SanType::URI((*it).try_into().unwrap());
+        params.subject_alt_names.extend(uris.iter().map(uri));
+        let certificate = params.self_signed(&rcgen::KeyPair::generate().unwrap());
+        ClientCertificate::parse(certificate.unwrap().der()).name
+    };
+    assert_eq!(name(Some("a"), &[]).unwrap(), "a");
+    assert_eq!(name(Some("a"), &["spiffe://b"]).unwrap(), "spiffe://b");
+    assert_eq!(name(Some("a"), &["spiffe://b", "spiffe://c"]), None);
+    assert_eq!(name(None, &[]), None);
+}
