@@ -35,7 +35,7 @@ mod principal;
 mod quota;
 mod rule;
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;
 
 use std::sync::Arc;
 

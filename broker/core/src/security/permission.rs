@@ -79,6 +79,9 @@ impl Security {
 
     /// Whether the identity may obtain a producer id: it may write to some topic.
     pub fn may_produce(&self, identity: &Identity) -> bool {
+        if identity.is_anonymous() && self.is_login_required() {
+            return false;
+        }
         let writes = || {
             let rules = self.accounts_of(identity).flat_map(|(_, it)| &it.rules);
             let rules = rules.map(|(rule, _)| rule);
@@ -87,7 +90,8 @@ impl Security {
         let denied: Vec<&Rule> = writes().filter(|it| it.is_deny).collect();
         let is_overruled = |allow: &Rule| denied.iter().any(|deny| includes(deny, allow));
         let idempotent = self.decide(identity, Action::IdempotentWrite, Resource::Cluster, "");
-        idempotent.is_allowed() || writes().any(|it| !it.is_deny && !is_overruled(it))
+        let is_open = identity.is_anonymous() && !denied.iter().any(|it| it.matches_every_name());
+        is_open || idempotent.is_allowed() || writes().any(|it| !it.is_deny && !is_overruled(it))
     }
 
     /// Returns the owner of the changes that an identity makes. Its changes count as anonymous
@@ -127,13 +131,12 @@ impl Security {
 
 /// Whether `outer` certainly matches every name that `inner` does.
 fn includes(outer: &Rule, inner: &Rule) -> bool {
-    let is_everything = outer.is_prefix && outer.name.is_empty() && outer.namespace.is_empty();
     let has_name = if outer.is_prefix {
         inner.name.starts_with(&outer.name)
     } else {
         !inner.is_prefix && inner.name == outer.name
     };
-    is_everything || (outer.namespace == inner.namespace && has_name)
+    outer.matches_every_name() || (outer.namespace == inner.namespace && has_name)
 }
 
 /// A resource under both of its names.

@@ -123,13 +123,16 @@ impl Rule {
         }
     }
 
+    pub(super) fn matches_every_name(&self) -> bool {
+        self.is_prefix && self.name.is_empty() && self.namespace.is_empty()
+    }
+
     pub(crate) fn validate(&self) -> Result<(), Rejected> {
         let (name, namespace) = (&self.name, &self.namespace);
-        let is_everything = self.is_prefix && name.is_empty() && namespace.is_empty();
         let is_name_character = |it: char| it.is_ascii_alphanumeric() || "._-".contains(it);
         if !namespace.is_empty() && !is_namespace(namespace) {
             Err(invalid("rule.namespace", namespace, "use a DNS label"))
-        } else if self.kind == ResourceKind::Cluster && !is_everything {
+        } else if self.kind == ResourceKind::Cluster && !self.matches_every_name() {
             Err(invalid(
                 "rule.name",
                 name,

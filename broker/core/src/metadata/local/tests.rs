@@ -467,11 +467,11 @@ fn a_newer_version_is_an_error_and_is_not_truncated() {
     let disk = SimDisk::new(1);
     let image = populated(&disk, 1).image().clone();
     let mut bytes = log(&disk);
-    let message = Outcome::encode(&image, &Image::empty_at(10), &Ok(Applied::NoChange));
+    let message = Outcome::encode(&image, &Image::empty_at(11), &Ok(Applied::NoChange));
     push_frame(&mut bytes, image.next_revision().0, &message);
     disk.put(Path::new(LOG), &bytes);
-    let expected = "metadata/log was written by a newer version: feature level 10, this one knows \
-                    up to 9; start that version or a newer one";
+    let expected = "metadata/log was written by a newer version: feature level 11, this one knows \
+                    up to 10; start that version or a newer one";
     assert_eq!(open(&disk).unwrap_err().to_string(), expected);
     assert_eq!(log(&disk), bytes);
 }

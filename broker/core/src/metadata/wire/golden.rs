@@ -1,6 +1,7 @@
 //! Commands and images with every field set keep their bytes.
 
 mod outcomes;
+mod security;
 
 use std::sync::Arc;
 
@@ -337,7 +338,13 @@ fn image() -> Image {
 
 #[test]
 fn commands_keep_their_bytes() {
-    let commands = [broker_commands(), topic_commands(), partition_commands()].concat();
+    let commands = [
+        broker_commands(),
+        topic_commands(),
+        partition_commands(),
+        security::commands(),
+    ]
+    .concat();
     check("metadata.Command", &commands, encode_command, |bytes| {
         decode_command(bytes).unwrap()
     });
@@ -345,7 +352,11 @@ fn commands_keep_their_bytes() {
 
 #[test]
 fn an_image_keeps_its_bytes() {
-    check("metadata.Image", &[image()], encode_image, |bytes| {
-        decode_image(bytes).unwrap()
-    });
+    let [closed, _] = security::images(&image());
+    check(
+        "metadata.Image",
+        &[image(), closed],
+        encode_image,
+        |bytes| decode_image(bytes).unwrap(),
+    );
 }

@@ -26,7 +26,7 @@ use crate::metadata::testing::{
     from_hex, incarnation, init_producer, level_1, level_2, registration, topic_defaults, topic_id,
 };
 use crate::metadata::tier::{CommitTierHeads, RestoredFrom, TierHeadCommit};
-use crate::metadata::{Durability, Retention};
+use crate::metadata::{Durability, FEATURE_LEVEL, Retention};
 
 fn config() -> impl Strategy<Value = TopicConfig> {
     let retention = prop_oneof![
@@ -342,14 +342,14 @@ struct FutureEnvelope {
 #[test]
 fn a_command_of_a_higher_feature_level_is_never_skipped() {
     let later = FutureEnvelope {
-        feature_level: 10,
+        feature_level: FEATURE_LEVEL + 1,
         body: vec![1],
     }
     .encode_to_vec();
     let newer = WireError::UnsupportedVersion {
         what: "feature level",
-        found: 10,
-        supported_max: 9,
+        found: (FEATURE_LEVEL + 1).into(),
+        supported_max: FEATURE_LEVEL.into(),
     };
     assert_eq!(decode_command(&later), Err(newer));
 }

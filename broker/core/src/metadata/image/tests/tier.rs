@@ -407,11 +407,12 @@ fn a_pre_tier_image_rejects_tier_commands_until_its_level_is_raised() {
 #[test]
 fn a_level_is_raised_only_as_far_as_all_brokers_support() {
     let mut image = cluster(2);
-    let message = "feature level 10 is above 9, the highest that all brokers support; upgrade them";
-    let raise = Command::RaiseFeatureLevel { level: 10 };
+    let message =
+        "feature level 11 is above 10, the highest that all brokers support; upgrade them";
+    let raise = Command::RaiseFeatureLevel { level: 11 };
     assert_rejected(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut newer = registration(1, &[1, 2]);
-    newer.feature_level_max = 10;
+    newer.feature_level_max = 11;
     image.apply(&Command::RegisterBroker(newer)).unwrap();
     assert_rejected(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut empty = Image::default();

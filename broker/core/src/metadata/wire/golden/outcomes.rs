@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_record::LeaderEpoch;
 use prost::Message as _;
 
-use super::{BROKER, PEER, image, partition_key};
+use super::{BROKER, PEER, image, partition_key, security};
 use crate::golden::check;
 use crate::ids::{BrokerId, ProducerId, Revision};
 use crate::metadata::testing::{CLUSTER, STORAGE, name, topic_id};
@@ -116,6 +116,7 @@ fn results_keep_their_bytes() {
     };
     let mut outcomes = Vec::from(results.map(|applied| encode_result(&Ok(applied))));
     outcomes.extend([encode_result(&Err(rejected)), encode_change()]);
+    outcomes.push(encode_result(&Ok(Applied::SecurityChanged)));
     let reencode = |bytes: &[u8]| pb::Outcome::decode(bytes).unwrap().encode_to_vec();
     check("metadata.Outcome", &outcomes, Vec::clone, reencode);
 }
@@ -149,6 +150,7 @@ fn rejections() -> Vec<Rejected> {
         Rejected::FeatureLevelTooLow { needed: 2, current: 1 },
         Rejected::FeatureLevelUnsupported { requested: 2, known: 1 },
         Rejected::NotRestoredFrom { cluster },
+        Rejected::NotOwner { what: "a".into(), remedy: "b".into() },
     ]
 }
 
@@ -177,8 +179,8 @@ fn an_unknown_rejection_keeps_its_message() {
     assert_eq!(rejection.read(), Rejected::Internal { message });
 }
 
-/// Five images, between which every entity is added, changed and removed.
-fn history() -> [Image; 5] {
+/// Images, between which every entity is added, changed and removed.
+fn history() -> [Image; 7] {
     let first = Image::decode(&image().encode()).unwrap();
     let mut last = first.clone();
     last.remove_topic(topic_id(1));
@@ -201,13 +203,22 @@ fn history() -> [Image; 5] {
     let partition = &mut Arc::make_mut(tiered.groups_topic.as_mut().unwrap()).partitions[0];
     partition.tier.as_mut().unwrap().record_epoch = Some(headwater_record::LeaderEpoch(20));
     let tiered = Image::decode(&tiered.encode()).unwrap();
-    [Image::empty_at(9), first, last, damaged, tiered]
+    let [closed, reopened] = security::images(&tiered);
+    [
+        Image::empty_at(9),
+        first,
+        last,
+        damaged,
+        tiered,
+        closed,
+        reopened,
+    ]
 }
 
 #[test]
 fn deltas_keep_their_bytes() {
     let images = history();
-    let deltas = [0, 1, 2, 3].map(|at| pb::Delta::between(&images[at], &images[at + 1]));
+    let deltas = [0, 1, 2, 3, 4, 5].map(|at| pb::Delta::between(&images[at], &images[at + 1]));
     let decode = |bytes: &[u8]| pb::Delta::decode(bytes).unwrap();
     check("metadata.Delta", &deltas, pb::Delta::encode_to_vec, decode);
     for (at, delta) in deltas.into_iter().enumerate() {
@@ -217,6 +228,7 @@ fn deltas_keep_their_bytes() {
 
 #[test]
 fn an_image_keeps_its_digest() {
-    let [_, image, ..] = history();
+    let [_, image, .., closed, _] = history();
     assert_eq!(image.digest().to_string(), "f69af50a97be5978");
+    assert_eq!(closed.digest().to_string(), "361765c418161189");
 }
