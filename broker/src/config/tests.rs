@@ -362,6 +362,27 @@ fn conflicting_values_are_rejected() {
 }
 
 #[test]
+fn a_security_setting_names_the_setting_that_it_needs() {
+    for (yaml, needed) in [
+        ("tls.client_ca_file: a", "tls.cert_file"),
+        ("tls.external_cert_file: a", "tls.external_key_file"),
+        ("listen.external: 0.0.0.0:1", "listen.external_advertised"),
+        (
+            "listen: {external: '0.0.0.0:1', external_advertised: 'a:1'}",
+            "tls.cert_file",
+        ),
+        ("security.login: required", "tls.cert_file"),
+        (
+            "security.login: required\ntls.terminated_elsewhere: true",
+            "internal.secret_file",
+        ),
+    ] {
+        let message = load(&layers(yaml, &[], &[])).expect_err(yaml).to_string();
+        assert!(message.contains(&format!("needs {needed}")), "{message}");
+    }
+}
+
+#[test]
 fn a_file_that_is_not_a_mapping_is_rejected() {
     let rejected = |yaml: &str| load(&layers(yaml, &[], &[])).expect_err(yaml).to_string();
     let prefix = "broker.yaml is not a valid configuration file: ";
@@ -458,6 +479,15 @@ fn every_key_changes_the_settings() {
         ("tls.cert_file", "/other"),
         ("tls.key_file", "/other"),
         ("tls.ca_file", "/other"),
+        ("tls.client_ca_file", "/other"),
+        ("tls.external_cert_file", "/other"),
+        ("tls.external_key_file", "/other"),
+        ("tls.terminated_elsewhere", "true"),
+        ("listen.external", "127.0.0.1:8"),
+        ("listen.external_advertised", "other:9"),
+        ("security.login", "required"),
+        ("security.metrics_login", "true"),
+        ("security.audit_log", "/other"),
         ("topics.durability", "replicated"),
         ("topics.compression", "lz4"),
         ("log.format", "json"),
@@ -479,10 +509,22 @@ fn every_key_changes_the_settings() {
         ("tier.credentials_dir", "/other"),
         ("tier.upload_concurrency", "7"),
     ];
+    let secured = [
+        ("tls.cert_file", "a"),
+        ("tls.key_file", "b"),
+        ("tls.external_cert_file", "c"),
+        ("tls.external_key_file", "d"),
+        ("listen.external", "127.0.0.1:7653"),
+        ("listen.external_advertised", "e:443"),
+        ("internal.secret_file", "f"),
+    ];
     for key in KEYS.iter() {
-        // Tier settings have no effect without `tier.url`, and TLS settings need a certificate.
+        let is_security = ["tls", "security", "external"]
+            .iter()
+            .any(|it| key.name.contains(it));
+        // Tier settings have no effect without `tier.url`, and security settings need each other.
         let base: &[(&str, &str)] = match key.name.strip_prefix("tier.") {
-            None if key.name.contains("tls") => &[("tls.cert_file", "a"), ("tls.key_file", "b")],
+            None if is_security => &secured,
             Some("url") | None => &[],
             Some(_) => &[("tier.url", "fs:")],
         };

@@ -14,6 +14,8 @@ listen:
   kafka: auto  # default
   kafka_advertised: auto  # default
   kafka_brokers: auto  # default
+  external: none  # default
+  external_advertised: none  # default
 internal:
   secret_file: none  # default
   accepted_secrets_file: none  # default
@@ -22,6 +24,15 @@ tls:
   cert_file: none  # default
   key_file: none  # default
   ca_file: none  # default
+  client_ca_file: none  # default
+  external_cert_file: none  # default
+  external_key_file: none  # default
+  terminated_elsewhere: false  # default
+security:
+  login: optional  # default
+  session_max: 0s  # default
+  metrics_login: false  # default
+  audit_log: auto  # default
 storage:
   shards: 4  # variable HEADWATER_STORAGE_SHARDS
   open_files_max: 1024  # default
