@@ -4,6 +4,8 @@ mod api_server;
 #[cfg(feature = "embedded")]
 mod broker;
 #[cfg(feature = "embedded")]
+mod closed_broker;
+#[cfg(feature = "embedded")]
 mod cluster;
 #[cfg(all(feature = "embedded", feature = "kubernetes"))]
 mod documents;
@@ -27,6 +29,8 @@ mod report;
 mod restore;
 #[cfg(feature = "embedded")]
 mod round_trip;
+#[cfg(feature = "embedded")]
+mod security;
 #[cfg(feature = "embedded")]
 mod several_pods;
 mod support;

@@ -15,7 +15,7 @@ pub(crate) struct Run {
 /// The CLI command, isolated from the user's settings and from any terminal.
 pub(crate) fn program() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
-    for name in ["ENDPOINT", "CONTEXT", "NAMESPACE", "LOG"] {
+    for name in "ENDPOINT CONTEXT NAMESPACE LOG CA_FILE USER PASSWORD_FILE TOKEN_FILE".split(' ') {
         command.env_remove(format!("HEADWATER_{name}"));
     }
     command.env("HEADWATER_CONTEXTS", "/nonexistent/headwater/config.yaml");
