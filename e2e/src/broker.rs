@@ -97,6 +97,16 @@ impl Broker {
         self.options.settings.push(setting.to_owned());
     }
 
+    /// Returns the value of a setting that the options give.
+    pub fn setting(&self, key: &str) -> &str {
+        let mut pairs = self
+            .options
+            .settings
+            .iter()
+            .filter_map(|it| it.split_once('='));
+        pairs.rfind(|it| it.0 == key).expect("it is set").1
+    }
+
     /// Returns the options that the next restart will use.
     pub fn options_mut(&mut self) -> &mut BrokerOptions {
         &mut self.options

@@ -21,6 +21,8 @@ const SEGMENT_BYTES: u64 = 1 << 20;
 pub(crate) struct Cluster {
     /// By broker id.
     pub(crate) brokers: BTreeMap<i32, Broker>,
+    /// The configuration of [`Cluster::client`], except for its endpoint.
+    pub(crate) client_config: ClientConfig,
     /// Holds the shared secret that the brokers authenticate with.
     _secret: TempDir,
 }
@@ -31,13 +33,24 @@ impl Cluster {
 
     /// Starts brokers, the first of which forms the cluster, and creates the topic.
     pub(crate) async fn start(brokers: usize) -> Cluster {
-        let options = BrokerOptions {
-            settings: vec![format!("topics.segment_bytes={SEGMENT_BYTES}")],
+        Cluster::start_with(vec![Vec::new(); brokers]).await
+    }
+
+    /// Like `start`, with further settings for each broker.
+    pub(crate) async fn start_with(settings: Vec<Vec<String>>) -> Cluster {
+        let options = |settings: Vec<String>| BrokerOptions {
+            settings: [
+                vec![format!("topics.segment_bytes={SEGMENT_BYTES}")],
+                settings,
+            ]
+            .concat(),
             ..BrokerOptions::default()
         };
-        let (started, secret) = start_cluster(vec![options; brokers]);
+        let (started, secret) = start_cluster(settings.into_iter().map(options));
+        let pause = Duration::from_millis(20);
         let mut cluster = Cluster {
             brokers: BTreeMap::new(),
+            client_config: ClientConfig::default().backoff(pause, pause * 5),
             _secret: secret,
         };
         for broker in started {
@@ -58,9 +71,13 @@ impl Cluster {
 
     /// A client that can bootstrap while any one broker is down.
     pub(crate) async fn client(&self) -> Client {
+        self.connect(self.client_config.clone()).await
+    }
+
+    /// Connects to all brokers, whatever the endpoint of `config` is.
+    pub(crate) async fn connect(&self, mut config: ClientConfig) -> Client {
         let endpoints: Vec<String> = self.brokers.values().map(Broker::endpoint).collect();
-        let pause = Duration::from_millis(20);
-        let config = ClientConfig::new(endpoints.join(",")).backoff(pause, pause * 5);
+        config.endpoint = endpoints.join(",");
         Client::connect(config).await.expect("a broker is ready")
     }
 

@@ -30,9 +30,19 @@ pub(crate) struct Load {
 impl Load {
     /// Starts the producers.
     pub(crate) fn start(client: &Client, topic: &str, rng: &mut StdRng) -> Load {
+        Load::start_generation(0, client, topic, rng)
+    }
+
+    /// Like `start`. Loads of different generations use different keys, and can share a topic.
+    pub(crate) fn start_generation(
+        generation: usize,
+        client: &Client,
+        topic: &str,
+        rng: &mut StdRng,
+    ) -> Load {
         let (stop, stopped) = watch::channel(false);
         let mut senders = JoinSet::new();
-        for sender in 0..SENDERS {
+        for sender in generation * SENDERS..(generation + 1) * SENDERS {
             let rng = StdRng::seed_from_u64(rng.random());
             let (client, topic, stopped) = (client.clone(), Arc::from(topic), stopped.clone());
             senders.spawn(send(client, topic, sender, rng, stopped));

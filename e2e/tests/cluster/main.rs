@@ -7,13 +7,16 @@
 
 mod admin;
 mod checker;
+mod closing;
 mod fault;
 mod findings;
 mod fixture;
 mod foreign;
 mod forwarding;
 mod harness;
+mod home;
 mod isolation;
+mod kcat;
 mod leadership;
 mod load;
 mod lost_disk;
@@ -21,6 +24,7 @@ mod metadata_cost;
 mod moves;
 mod no_loss;
 mod quorum;
+mod reader;
 mod recovery;
 mod rejections;
 mod replicas;

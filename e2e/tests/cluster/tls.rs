@@ -1,57 +1,18 @@
 //! TLS with real processes: the command line, kcat, and rotations under load.
 
-use std::path::Path;
 use std::process::Command;
 
 use headwater_client::{Client, ClientConfig};
-use headwater_e2e::{Broker, BrokerOptions, Tool, free_port, headwater_with_home, require, seed};
+use headwater_e2e::{Broker, BrokerOptions, Tool, free_port, read_all, require, seed};
 use headwater_wait::observe;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
-use tempfile::TempDir;
 
 use crate::harness::{Cluster, WAIT};
+use crate::home::Home;
+use crate::kcat::{self, KafkaLoad};
 use crate::load::Load;
-
-/// A home directory with generated certificates.
-struct Home(TempDir);
-
-impl Home {
-    fn new() -> Home {
-        let home = Home(tempfile::tempdir().unwrap());
-        home.generate("old", "365d");
-        home
-    }
-
-    fn path(&self, name: &str) -> String {
-        self.0.path().join(name).to_str().unwrap().to_owned()
-    }
-
-    /// Returns whether the command succeeded, and all of its output.
-    fn run(&self, arguments: &[&str]) -> (bool, String) {
-        let output = headwater_with_home(self.0.path(), arguments);
-        let text = String::from_utf8([output.stdout, output.stderr].concat());
-        (output.status.success(), text.unwrap())
-    }
-
-    fn generate(&self, dir: &str, lifetime: &str) {
-        let options = ["--dir", &self.path(dir), "--lifetime", lifetime];
-        let (is_ok, text) = self.run(&[&["tls", "generate", "127.0.0.1"], &options[..]].concat());
-        assert!(is_ok, "{text}");
-    }
-
-    /// Atomically replaces a file with the concatenation of others.
-    fn join(&self, name: &str, parts: &[&str]) {
-        let read = |part: &&str| std::fs::read_to_string(self.path(part)).unwrap();
-        replace(self.path(name), parts.iter().map(read).collect());
-    }
-}
-
-fn replace(path: impl AsRef<Path>, text: String) {
-    let temporary = path.as_ref().with_extension("new");
-    std::fs::write(&temporary, text).unwrap();
-    std::fs::rename(temporary, path).unwrap();
-}
+use crate::reader::Reader;
 
 fn start_broker(home: &Home, kafka_port: u16) -> Broker {
     Broker::start_with(BrokerOptions {
@@ -130,64 +91,82 @@ fn kcat_writes_and_reads_over_tls() {
     assert!(kcat(&["-C", "-e", "-q"]) == records.as_bytes());
 }
 
-async fn roll(cluster: &mut Cluster, settings: &[String]) {
-    for id in 1..=3 {
-        let broker = cluster.brokers.get_mut(&id).unwrap();
-        settings.iter().for_each(|it| broker.set(it));
-        tokio::task::block_in_place(|| crate::fixture::restart(broker));
-        cluster.wait_healthy().await;
-    }
-}
-
-async fn await_logs(cluster: &Cluster, message: &str) {
-    WAIT.until(message, async || {
-        let logs = cluster.brokers.values().map(Broker::log);
-        observe(logs.filter(|it| !it.contains(message)).count(), |missing| {
-            *missing == 0
+/// Installs a new certificate of the CA in `dir`, and waits until every broker serves it. Each call
+/// needs a longer lifetime than the one before, because the expiry identifies the certificate.
+async fn renew(home: &Home, cluster: &Cluster, dir: &str, days: i64) {
+    home.generate(dir, &format!("{days}d"));
+    home.join(
+        "tls.pem",
+        &[&format!("{dir}/tls.crt"), &format!("{dir}/tls.key")],
+    );
+    let earliest = jiff::Timestamp::now().as_second() + (days - 1) * 86_400;
+    let expiry = |broker: &Broker| -> Option<f64> {
+        let (metrics, name) = (
+            broker.http_get("/metrics")?,
+            "headwater_tls_certificate_expiry_timestamp_seconds ",
+        );
+        metrics
+            .lines()
+            .find_map(|it| it.strip_prefix(name))?
+            .parse()
+            .ok()
+    };
+    WAIT.until("every broker serves the new certificate", async || {
+        let expiries: Vec<_> = cluster.brokers.values().map(expiry).collect();
+        observe(expiries, |all| {
+            all.iter().all(|it| *it > Some(earliest as f64))
         })
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs three broker processes, and is slow"]
-async fn enabling_tls_and_rotating_the_ca_and_the_secret_fails_no_record() {
-    let (home, mut cluster) = (Home::new(), Cluster::start(3).await);
-    let (old_secret, new_secret) = ("5e".repeat(32), "7a".repeat(32));
-    home.generate("new", "30d");
+#[ignore = "needs three broker processes and kcat, and is slow"]
+async fn renewing_the_certificate_and_replacing_the_ca_needs_no_restart_and_fails_no_record() {
+    let home = Home::new();
+    home.generate("new", "1d");
     home.join("tls.pem", &["old/tls.crt", "old/tls.key"]);
-    home.join("ca.crt", &["old/ca.crt", "new/ca.crt"]);
-    replace(home.path("secret"), old_secret.clone());
-    replace(home.path("accepted"), format!("{old_secret}\n{new_secret}"));
-    let files = [
-        ("tls.cert_file", "tls.pem"),
-        ("tls.key_file", "tls.pem"),
-        ("tls.ca_file", "ca.crt"),
-        ("internal.secret_file", "secret"),
-        ("internal.accepted_secrets_file", "accepted"),
-    ];
-    let files = files.map(|(key, name)| format!("{key}={}", home.path(name)));
-    roll(&mut cluster, &files).await;
-
-    let endpoints: Vec<String> = cluster.brokers.values().map(Broker::endpoint).collect();
-    let config = ClientConfig::new(endpoints.join(",")).ca_file(home.path("ca.crt"));
-    let client = Client::connect(config).await.unwrap();
+    home.join("ca.crt", &["old/ca.crt"]);
+    home.join("both.crt", &["old/ca.crt", "new/ca.crt"]);
+    let settings = |_| {
+        let listeners = [kcat::listener(), vec!["internal.tls=require".to_owned()]];
+        [home.settings(), listeners.concat()].concat()
+    };
+    let mut cluster = Cluster::start_with((0..3).map(settings).collect()).await;
+    kcat::create_topic(&cluster).await;
+    home.create_user(&cluster, "admin", "--role admin --all");
+    home.run_as_root(&cluster, "security login required --yes");
+    cluster.client_config = home.login("admin", "both.crt");
+    let client = cluster.client().await;
     let load = Load::start(&client, Cluster::TOPIC, &mut StdRng::seed_from_u64(seed()));
-    roll(&mut cluster, &["internal.tls=prefer".to_owned()]).await;
-    home.join("tls.pem", &["new/tls.crt", "new/tls.key"]);
-    await_logs(&cluster, "loaded a new TLS certificate").await;
+    let kafka_load = KafkaLoad::start(&cluster, &home.kafka_login("admin", "both.crt"), 0);
+    let reader = Reader::standalone(&client).await;
+
+    // A broker loads its files together, so serving the renewed certificate shows that it trusts both CAs.
+    home.join("ca.crt", &["old/ca.crt", "new/ca.crt"]);
+    renew(&home, &cluster, "old", 400).await;
+    renew(&home, &cluster, "new", 500).await;
     home.join("ca.crt", &["new/ca.crt"]);
-    replace(home.path("secret"), new_secret);
-    roll(&mut cluster, &["internal.tls=require".to_owned()]).await;
-    std::fs::remove_file(home.path("accepted")).unwrap();
-    await_logs(&cluster, "a secret was revoked").await;
+    renew(&home, &cluster, "new", 600).await;
+    // Open connections outlive a reload. Revoking the secret makes the brokers connect again.
+    home.replace_secret(&cluster).await;
+    for broker in cluster.brokers.values() {
+        let trusting =
+            |ca| Client::connect(ClientConfig::new(broker.endpoint()).ca_file(home.path(ca)));
+        trusting("new/ca.crt").await.unwrap();
+        let error = trusting("old/ca.crt").await.unwrap_err();
+        assert!(error.to_string().contains("trusted CA"), "{error}");
+    }
     let end = cluster.wait_healthy().await[0].high_watermark;
     cluster.wait_committed(0, end as u64 + 100).await;
 
-    crate::assert_acks_honoured(&cluster, &client, load.finish().await, &[]).await;
-    for log in cluster.brokers.values().map(Broker::log) {
-        assert!(!log.contains(&old_secret) && !log.contains("PRIVATE KEY"));
-    }
+    let (checker, kafka_end) = (load.finish().await, kafka_load.finish());
+    crate::assert_acks_honoured(&cluster, &client, checker, &[]).await;
+    kcat::assert_stored_once(&client, kafka_end).await;
+    reader
+        .assert_reads(&read_all(&client, Cluster::TOPIC).await)
+        .await;
+    home.assert_logs_hold_no_secret(&cluster, &["admin"]);
 }
 
 #[test]
