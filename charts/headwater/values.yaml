@@ -33,8 +33,14 @@ imagePullSecrets: []
 brokerImage: ""
 
 # Namespaces in which the operator manages Clusters. They must exist. Empty: the release namespace.
-# Topics are watched in all namespaces.
+# Topics and Users are watched in all namespaces.
 clusterNamespaces: []
+
+# Further namespaces in which the operator may write the Secrets of Users. They must exist.
+userNamespaces: []
+
+# Rejects new Clusters without spec.security. Running ones are unaffected.
+requireSecurity: false
 
 # Number of operator pods. One is active. A second one shortens failover.
 replicas: 1

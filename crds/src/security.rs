@@ -28,8 +28,8 @@ pub struct SecuritySpec {
     /// rule denies, while applications move over. Changing it restarts no broker.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub login: Option<Login>,
-    /// Certificates. By default the operator runs a CA of its own. Changing the names of the Secrets
-    /// restarts the brokers; changing their contents does not.
+    /// Certificates. By default the operator runs a CA of its own. A new certificate restarts no
+    /// broker.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tls: Option<TlsSpec>,
     /// OpenID Connect providers whose tokens log in. ServiceAccount tokens need no entry.
@@ -64,6 +64,7 @@ pub struct TlsSpec {
     #[schemars(length(min = 1, max = 253))]
     pub secret: Option<String>,
     /// Secret whose `ca.crt` holds the CAs of client certificates. Turns on logins by certificate.
+    /// Changing the name restarts the brokers.
     #[serde(rename = "clientCASecret", skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub client_ca_secret: Option<String>,
@@ -111,7 +112,7 @@ pub enum Role {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ClusterGrant {
     /// Such as `shop/billing` for a User, `sa:shop/billing`, `oidc:corp/<sub>`, `group:corp/platform`,
-    /// `cert:<name>`, or `*` for every login.
+    /// `cert:<name>`, or `*` for every client.
     #[schemars(length(min = 1, max = 300))]
     pub principal: String,
     /// The role.

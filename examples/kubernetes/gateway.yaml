@@ -1,33 +1,34 @@
-# gRPC from outside Kubernetes to the Cluster of flights.yaml, through the Gateway API. Any broker serves
-# every topic, so one address is enough. A GRPCRoute cannot carry Kafka's protocol.
+# gRPC and Kafka clients from outside Kubernetes to the Cluster of flights.yaml, through a Gateway that
+# passes TLS through. Any broker serves every topic, so one address is enough. Add this to the Cluster:
 #
-#   headwater topic list --endpoint GATEWAY_ADDRESS:7650
+#   external: {type: ClusterIP, address: "events.example.com:443"}
 #
-# Brokers have no authentication. Anyone who reaches the Gateway can read and write every topic.
-# Streams stay open for hours: turn off the request timeout of your Gateway implementation.
-# If the Cluster sets spec.service.clientsFrom, add the Gateway's pods there.
+# Connections stay open for hours: raise the idle timeout of your Gateway implementation.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata:
   name: demo-gateway
 spec:
-  # Choose a class with a private address from `kubectl get gatewayclass`.
-  gatewayClassName: internal
+  # Choose a class from `kubectl get gatewayclass`.
+  gatewayClassName: example
   listeners:
-    # HTTP/2 without TLS, because the headwater command and the Rust SDK have no TLS.
-    - name: grpc
-      protocol: HTTP
-      port: 7650
+    - name: events
+      protocol: TLS
+      port: 443
+      hostname: events.example.com
+      tls:
+        mode: Passthrough
 ---
-apiVersion: gateway.networking.k8s.io/v1
-kind: GRPCRoute
+apiVersion: gateway.networking.k8s.io/v1alpha2
+kind: TLSRoute
 metadata:
   name: demo
 spec:
   parentRefs:
     - name: demo-gateway
-      sectionName: grpc
+      sectionName: events
+  hostnames: [events.example.com]
   rules:
     - backendRefs:
-        - name: demo
-          port: 7650
+        - name: demo-external
+          port: 443

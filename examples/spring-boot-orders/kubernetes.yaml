@@ -1,9 +1,10 @@
-# The order shop on Kubernetes: a broker, its topics and both services. Orders are in an H2 file on a volume of order-processor.
+# The order shop on Kubernetes: a broker, its topics, users and both services. Orders are in an H2 file on a volume of order-processor.
 apiVersion: headwater.dev/v1alpha1
 kind: Cluster
 metadata:
   name: orders
 spec:
+  security: {}
   storage:
     size: 10Gi
 ---
@@ -25,6 +26,42 @@ spec:
   clusterRef:
     name: orders
   partitions: 3
+---
+apiVersion: headwater.dev/v1alpha1
+kind: User
+metadata:
+  name: order-api
+spec:
+  clusterRef:
+    name: orders
+  allow:
+    - role: produce
+      topics: [orders]
+---
+apiVersion: headwater.dev/v1alpha1
+kind: User
+metadata:
+  name: order-processor
+spec:
+  clusterRef:
+    name: orders
+  allow:
+    - role: consume
+      topics: [orders]
+      groups: [order-processor]
+    - role: produce
+      topics: [orders-dlt]
+---
+# The client settings that both services share. The others are in the Secret of each User.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: order-shop
+data:
+  SPRING_KAFKA_SECURITY_PROTOCOL: SASL_SSL
+  SPRING_KAFKA_PROPERTIES_SASL_MECHANISM: SCRAM-SHA-512
+  SPRING_KAFKA_PROPERTIES_SSL_TRUSTSTORE_TYPE: PEM
+  SPRING_KAFKA_ADMIN_AUTOCREATE: "false"
 ---
 apiVersion: v1
 kind: Service
@@ -62,9 +99,18 @@ spec:
               memory: 512Mi
             limits:
               memory: 512Mi
+          envFrom:
+            - configMapRef: {name: order-shop}
           env:
             - name: SPRING_KAFKA_BOOTSTRAP_SERVERS
-              value: orders:9092
+              valueFrom:
+                secretKeyRef: {name: order-api, key: bootstrap-servers}
+            - name: SPRING_KAFKA_PROPERTIES_SASL_JAAS_CONFIG
+              valueFrom:
+                secretKeyRef: {name: order-api, key: sasl.jaas.config}
+            - name: SPRING_KAFKA_PROPERTIES_SSL_TRUSTSTORE_CERTIFICATES
+              valueFrom:
+                secretKeyRef: {name: order-api, key: ca.crt}
             - name: SHOP_PROCESSOR
               value: http://order-processor:8081
           readinessProbe:
@@ -127,9 +173,18 @@ spec:
               memory: 512Mi
             limits:
               memory: 512Mi
+          envFrom:
+            - configMapRef: {name: order-shop}
           env:
             - name: SPRING_KAFKA_BOOTSTRAP_SERVERS
-              value: orders:9092
+              valueFrom:
+                secretKeyRef: {name: order-processor, key: bootstrap-servers}
+            - name: SPRING_KAFKA_PROPERTIES_SASL_JAAS_CONFIG
+              valueFrom:
+                secretKeyRef: {name: order-processor, key: sasl.jaas.config}
+            - name: SPRING_KAFKA_PROPERTIES_SSL_TRUSTSTORE_CERTIFICATES
+              valueFrom:
+                secretKeyRef: {name: order-processor, key: ca.crt}
           readinessProbe:
             httpGet:
               path: /orders

@@ -51,7 +51,7 @@ where
     write(client, owner, child, true).await.map(drop)
 }
 
-async fn write<K>(
+pub(crate) async fn write<K>(
     client: &Client,
     owner: &K,
     child: &Value,

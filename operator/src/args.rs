@@ -6,7 +6,7 @@ use clap::{Parser, Subcommand, ValueEnum};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
-/// The Headwater operator: reconciles Cluster and Topic resources into brokers and topics.
+/// The Headwater operator: reconciles Cluster, Topic and User resources.
 ///
 /// Every flag can also be set as an environment variable: --http-listen is HEADWATER_HTTP_LISTEN.
 #[derive(Clone, Debug, Parser)]
@@ -28,6 +28,9 @@ pub struct Args {
         default_value = concat!("docker.io/headwater/headwater:", env!("CARGO_PKG_VERSION"))
     )]
     pub default_image: String,
+    /// Reject new Clusters without spec.security; running ones are unaffected
+    #[arg(long, env = "HEADWATER_REQUIRE_SECURITY")]
+    pub require_security: bool,
     /// Listen address for metrics and health checks
     #[arg(long, env = "HEADWATER_HTTP_LISTEN", default_value = "0.0.0.0:7680")]
     pub http_listen: SocketAddr,

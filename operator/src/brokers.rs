@@ -1,8 +1,8 @@
-//! The operator's gRPC client for brokers. All calls except the tier status use the internal
-//! listener.
+//! The operator's gRPC client for the brokers' internal listener.
 
-use std::collections::HashMap;
-use std::sync::Mutex;
+mod channels;
+
+use std::fmt;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -15,37 +15,42 @@ use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::member_service_client::MemberServiceClient;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
+use headwater_proto::v1::security_service_client::SecurityServiceClient;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 use tonic_types::StatusExt as _;
 use uuid::Uuid;
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+use self::channels::Channels;
+pub use self::channels::Trust;
+
 /// Timeout for one call. Long enough to create 10,000 partitions.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
-/// Interval between HTTP/2 pings on an idle connection.
-const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
-/// Timeout for a ping response. After it, the operator tries another broker.
-const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Maximum number of cached connections.
-const CHANNELS_MAX: usize = 256;
 /// Maximum response size. The metadata of 10,000 partitions is under 1 MiB.
 const RESPONSE_BYTES_MAX: usize = 64 << 20;
 /// Port of the client listener.
 const CLIENT_PORT: u16 = 7650;
 
 /// A broker's address and the credentials for it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct BrokerEndpoint {
     /// `ip:port` of the internal listener.
     pub address: String,
     /// The cluster's secret.
     pub secret: String,
+    /// `None` for a broker without TLS.
+    pub trust: Option<Trust>,
+}
+
+impl fmt::Debug for BrokerEndpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.address)
+    }
 }
 
 impl BrokerEndpoint {
@@ -169,11 +174,19 @@ pub trait Brokers: Send + Sync + 'static {
     /// Returns the broker's health findings.
     fn findings(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>>;
     /// Returns the broker's `tier.url` if it has reached its object store, which may then hold
-    /// records. Uses the client listener, because the internal one does not serve this call. The
-    /// default implementation reports no tier.
+    /// records. The default implementation reports no tier.
     fn tier_url_in_use(&self, _endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
         async { Ok(None) }.boxed()
     }
+    /// Returns the login switch, and the resources that own passwords, rules or quotas.
+    fn security(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<v1::GetSecurityResponse>;
+    /// Makes `changes` all that `owner` owns. Returns whether anything changed.
+    fn declare_security(
+        &self,
+        endpoint: &BrokerEndpoint,
+        owner: String,
+        changes: Vec<v1::SecurityChange>,
+    ) -> ResponseFuture<bool>;
     /// Streams the current metadata and every later change, until the connection closes.
     fn watch_metadata(
         &self,
@@ -187,7 +200,7 @@ pub type ResponseFuture<T> = BoxFuture<'static, Result<T, BrokerError>>;
 /// The gRPC implementation of [`Brokers`]. Connects lazily and caches connections.
 #[derive(Default)]
 pub struct GrpcBrokers {
-    channels: Mutex<HashMap<String, Channel>>,
+    channels: Channels,
 }
 
 /// Adds the cluster's secret to every request.
@@ -206,30 +219,6 @@ impl Interceptor for AuthInterceptor {
 type Connection = InterceptedService<Channel, AuthInterceptor>;
 
 impl GrpcBrokers {
-    fn channel(&self, address: &str) -> Result<Channel, BrokerError> {
-        let mut channels = self
-            .channels
-            .lock()
-            .unwrap_or_else(|poisoned| poisoned.into_inner());
-        if let Some(channel) = channels.get(address) {
-            return Ok(channel.clone());
-        }
-        // Clear the cache so that the addresses of deleted pods do not accumulate. Channels that
-        // are still needed are recreated on demand.
-        if channels.len() >= CHANNELS_MAX {
-            channels.clear();
-        }
-        let channel = Endpoint::from_shared(format!("http://{address}"))
-            .map_err(|error| BrokerError::Unreachable(format!("{address}: {error}")))?
-            .connect_timeout(CONNECT_TIMEOUT)
-            .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
-            .keep_alive_timeout(KEEPALIVE_TIMEOUT)
-            .keep_alive_while_idle(true)
-            .connect_lazy();
-        channels.insert(address.to_owned(), channel.clone());
-        Ok(channel)
-    }
-
     fn connection(&self, endpoint: &BrokerEndpoint) -> Result<Connection, BrokerError> {
         let secret = format!("Bearer {}", endpoint.secret).parse();
         let secret = secret.map_err(|_| {
@@ -239,7 +228,8 @@ impl GrpcBrokers {
             ))
         })?;
         Ok(InterceptedService::new(
-            self.channel(&endpoint.address)?,
+            self.channels
+                .get(&endpoint.address, endpoint.trust.as_ref())?,
             AuthInterceptor(secret),
         ))
     }
@@ -305,6 +295,15 @@ fn tier_in_use(status: v1::GetTierStatusResponse) -> Option<String> {
     let tier = status.tier?;
     let in_use = holds_records || tier.last_success_time_ms.is_some();
     in_use.then_some(tier.url)
+}
+
+/// Asks for the broker's own state only, because querying the others could delay the response.
+fn direct<T>(message: T) -> Request<T> {
+    let mut request = Request::new(message);
+    request
+        .metadata_mut()
+        .insert("headwater-direct", MetadataValue::from_static("1"));
+    request
 }
 
 fn topic_client(connection: Connection) -> TopicServiceClient<Connection> {
@@ -479,20 +478,49 @@ impl Brokers for GrpcBrokers {
     }
 
     fn tier_url_in_use(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
-        let address = endpoint.client_address();
-        let channel = self.channel(&address);
-        async move {
-            let client = TierServiceClient::new(channel?);
-            let mut client = client.max_decoding_message_size(RESPONSE_BYTES_MAX);
-            let mut request = Request::new(v1::GetTierStatusRequest { topics: Vec::new() });
-            // Request only this broker's own status, so that it does not query other brokers, which
-            // could delay the response.
-            let direct = tonic::metadata::MetadataValue::from_static("1");
-            request.metadata_mut().insert("headwater-direct", direct);
-            let status = with_deadline(&address, client.get_tier_status(request)).await?;
-            Ok(tier_in_use(status.into_inner()))
-        }
-        .boxed()
+        let client_channel = self.channels.get(&endpoint.client_address(), None);
+        let request = || direct(v1::GetTierStatusRequest { topics: Vec::new() });
+        self.call(endpoint, async move |connection| {
+            let mut client =
+                TierServiceClient::new(connection).max_decoding_message_size(RESPONSE_BYTES_MAX);
+            let status = match (client.get_tier_status(request()).await, client_channel) {
+                // Brokers before feature level 10 serve this call only to clients.
+                (Err(status), Ok(channel)) if status.code() == Code::Unimplemented => {
+                    let mut client = TierServiceClient::new(channel)
+                        .max_decoding_message_size(RESPONSE_BYTES_MAX);
+                    client.get_tier_status(request()).await
+                }
+                (status, _) => status,
+            };
+            Ok(tier_in_use(status?.into_inner()))
+        })
+    }
+
+    fn security(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<v1::GetSecurityResponse> {
+        self.call(endpoint, async |connection| {
+            let mut client = SecurityServiceClient::new(connection)
+                .max_decoding_message_size(RESPONSE_BYTES_MAX);
+            match client.get_security(direct(v1::GetSecurityRequest {})).await {
+                // Brokers before feature level 10 have no logins.
+                Err(status) if status.code() == Code::Unimplemented => {
+                    Ok(v1::GetSecurityResponse::default())
+                }
+                response => Ok(response?.into_inner()),
+            }
+        })
+    }
+
+    fn declare_security(
+        &self,
+        endpoint: &BrokerEndpoint,
+        owner: String,
+        changes: Vec<v1::SecurityChange>,
+    ) -> ResponseFuture<bool> {
+        let request = v1::ChangeSecurityRequest { changes, owner };
+        self.call(endpoint, async move |connection| {
+            let mut client = SecurityServiceClient::new(connection);
+            Ok(client.change_security(request).await?.into_inner().changed)
+        })
     }
 
     fn watch_metadata(
@@ -557,6 +585,7 @@ mod tests {
         let endpoint = |address: &str| BrokerEndpoint {
             address: address.to_owned(),
             secret: String::new(),
+            trust: None,
         };
         assert_eq!(endpoint("10.0.0.7:7651").client_address(), "10.0.0.7:7650");
         assert_eq!(

@@ -3,11 +3,12 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use headwater_crds::{Cluster, Topic};
+use headwater_crds::{Cluster, Topic, User};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::Api;
 use kube::runtime::events::{Recorder, Reporter};
 use kube::runtime::reflector::{ObjectRef, Store};
+use tokio::sync::Notify;
 
 use crate::brokers::Brokers;
 use crate::directory::Directory;
@@ -22,6 +23,8 @@ pub struct Settings {
     pub cluster_namespaces: Vec<String>,
     /// Broker image for Clusters that do not specify one.
     pub default_image: String,
+    /// Whether new Clusters need `spec.security`.
+    pub requires_security: bool,
 }
 
 impl Settings {
@@ -55,8 +58,12 @@ pub struct Context {
     pub metrics: Metrics,
     /// Cluster caches by managed namespace. Each is set after its initial list.
     pub clusters: HashMap<String, OnceLock<Store<Cluster>>>,
-    /// The Topic cache. Set when the Topic controller starts.
+    /// The Topic cache. Set after its initial list.
     pub topics: OnceLock<Store<Topic>>,
+    /// The User cache. Set after its initial list.
+    pub users: OnceLock<Store<User>>,
+    /// Notified when a resource may have lost the right to its password or rules.
+    pub access_changed: Notify,
 }
 
 impl Context {
@@ -83,6 +90,8 @@ impl Context {
             directory: Directory::default(),
             metrics,
             topics: OnceLock::new(),
+            users: OnceLock::new(),
+            access_changed: Notify::new(),
         })
     }
 

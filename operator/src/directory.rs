@@ -116,6 +116,7 @@ mod tests {
         BrokerEndpoint {
             address: address.to_owned(),
             secret: "s".to_owned(),
+            trust: None,
         }
     }
 

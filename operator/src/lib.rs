@@ -1,10 +1,11 @@
-//! The Headwater operator, which reconciles Cluster and Topic resources into brokers and topics.
+//! The Headwater operator, which reconciles Cluster, Topic and User resources.
 //!
 //! Each kind has one controller with the same stages: dereference (all reads), validate and build
 //! or plan (pure), apply, and update the status. [`run`] elects a leader through a Lease and starts
 //! the controllers. The operator holds only desired state. It queries the brokers' internal
 //! listener for the actual state.
 
+mod access;
 pub mod apply;
 pub mod args;
 pub mod brokers;
@@ -19,8 +20,10 @@ pub mod http;
 pub mod lease;
 pub mod metrics;
 pub mod program;
+mod secrets;
 pub mod topic;
 mod triggers;
+mod user;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -29,7 +32,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 pub use finalizers::remove_all_finalizers as release_finalizers;
 use futures::FutureExt as _;
-use futures::future::{BoxFuture, join, join_all};
+use futures::future::{BoxFuture, join_all, join3};
 use kube::client::ClientBuilder;
 use tokio::sync::watch;
 
@@ -85,6 +88,7 @@ async fn run_with_leader_election(
         namespace: args.namespace.clone(),
         cluster_namespaces: args.cluster_namespaces(),
         default_image: args.default_image.clone(),
+        requires_security: args.require_security,
     };
     let brokers = Arc::new(GrpcBrokers::default());
     let outcome = loop {
@@ -158,13 +162,15 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
         .map(|watch| cluster::run(context.clone(), watch, stopped.clone()));
     let clusters = join_all(clusters);
     let topics = topic::run(context.clone(), triggered_topics, stopped.clone());
+    let users = user::run(context.clone(), stopped.clone());
+    let remove_finalizers = finalizers::remove_in_unmanaged_namespaces(&context);
     let background_tasks = async {
         tokio::select! {
-            _ = join(trigger_loop, finalizers::remove_in_unmanaged_namespaces(&context)) => {}
+            _ = join3(trigger_loop, remove_finalizers, access::revoke_forever(&context)) => {}
             () = wait_for_stop(stopped) => {}
         }
     };
-    futures::join!(clusters, topics, background_tasks);
+    futures::join!(clusters, topics, users, background_tasks);
 }
 
 /// Completes when shutdown is signalled.

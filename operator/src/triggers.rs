@@ -98,6 +98,7 @@ impl Triggers {
                 // object.
                 triggers.trigger_cluster(key);
                 triggers.trigger_topics(key, |_| true);
+                triggers.context.access_changed.notify_one();
             }
             previous_versions = current_versions;
         });
@@ -120,6 +121,7 @@ impl Triggers {
                 Err(broadcast::error::RecvError::Closed) => break,
             };
             while tasks.try_join_next().is_some() {}
+            self.context.access_changed.notify_one();
             for cluster in clusters {
                 self.trigger_topics(&cluster, |_| true);
                 let task = tasks.spawn(self.clone().watch_metadata(cluster.clone()));

@@ -76,16 +76,22 @@ fn the_pod_monitor_finds_broker_pods_and_their_cluster() {
 }
 
 #[test]
-fn the_ingress_and_the_gateway_route_to_the_grpc_port() {
-    let service = demo_object(CHILDREN, "Service");
-    let grpc = (
+fn the_ingress_and_the_gateway_route_to_the_external_service() {
+    let children = std::fs::read_to_string("src/cluster/tests/secured-children.yaml").unwrap();
+    let mut children = children
+        .split("---\n")
+        .map(|it| serde_yaml::from_str::<Value>(it).unwrap());
+    let service = children
+        .find(|it| it["metadata"]["name"] == "demo-external")
+        .unwrap();
+    let external = (
         &service["metadata"]["name"],
-        &find_by_name(&service["spec"]["ports"], "grpc")["port"],
+        &service["spec"]["ports"][0]["port"],
     );
     let ingress = demo_object("examples/kubernetes/ingress.yaml", "Ingress");
     let backend = &ingress["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"];
-    assert_eq!((&backend["name"], &backend["port"]["number"]), grpc);
-    let route = demo_object("examples/kubernetes/gateway.yaml", "GRPCRoute");
+    assert_eq!((&backend["name"], &backend["port"]["number"]), external);
+    let route = demo_object("examples/kubernetes/gateway.yaml", "TLSRoute");
     let backend = &route["spec"]["rules"][0]["backendRefs"][0];
-    assert_eq!((&backend["name"], &backend["port"]), grpc);
+    assert_eq!((&backend["name"], &backend["port"]), external);
 }

@@ -14,6 +14,8 @@ image:
 imagePullSecrets:
   - name: registry-login
 brokerImage: registry.example.com/headwater/headwater:0.1.0
+userNamespaces: [shop]
+requireSecurity: true
 clusterNamespaces: [team-a, team-b, team-a-staging]
 replicas: 2
 logLevel: info,headwater_operator=debug

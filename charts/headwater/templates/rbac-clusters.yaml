@@ -16,7 +16,7 @@ rules:
     verbs: [patch]
   # For owner references that block the deletion of the owner.
   - apiGroups: [headwater.dev]
-    resources: [clusters/finalizers]
+    resources: [clusters/finalizers, users/finalizers]
     verbs: [update]
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -24,6 +24,10 @@ rules:
   - apiGroups: [""]
     resources: [services, configmaps, serviceaccounts]
     verbs: [get, list, watch, create, patch]
+  # For the Service of spec.external, when that field is removed.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [delete]
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list, watch, create, patch]
@@ -40,8 +44,8 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list, watch, patch, delete]
-  # Each Cluster's own Secret and the one in its spec.tier. They are fetched by name: the operator
-  # never lists Secrets.
+  # The Secrets of Clusters and Users, and those that their specs name. They are fetched by name: the
+  # operator never lists Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]

@@ -45,7 +45,7 @@ pub use self::forward::PortForward;
 pub use self::metrics::Counters;
 pub use self::outage::ApiOutage;
 pub use self::records::{expect_intact, produce};
-pub use self::resources::{SHARED_CLUSTER, cluster, topic};
+pub use self::resources::{SHARED_CLUSTER, cluster, topic, user};
 pub use self::storage::Expansion;
 pub use self::versitygw::ObjectStorage;
 

@@ -19,6 +19,10 @@ pub fn topic(name: &str, spec: &str) -> String {
     resource("Topic", name, spec)
 }
 
+pub fn user(name: &str, spec: &str) -> String {
+    resource("User", name, spec)
+}
+
 fn resource(kind: &str, name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: headwater.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\n\
@@ -49,7 +53,9 @@ impl Kubernetes {
             self.delete::<PersistentVolumeClaim>(NAMESPACE, &claim.name_any())
                 .await;
         }
-        self.delete::<Secret>(NAMESPACE, &secret).await;
+        for secret in [format!("{secret}-ca"), secret] {
+            self.delete::<Secret>(NAMESPACE, &secret).await;
+        }
     }
 
     /// Waits until a Cluster is ready and returns its UUID.

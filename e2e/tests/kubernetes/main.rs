@@ -17,6 +17,7 @@ mod operator_crashes;
 mod order_shop;
 mod other_namespaces;
 mod rbac;
+mod security;
 mod three_brokers;
 mod tier;
 mod topics;

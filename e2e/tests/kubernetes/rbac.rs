@@ -34,6 +34,8 @@ const ALLOWED: &[Permission] = &[
         "headwater.dev",
         ALL_NAMESPACES,
     ),
+    ("list watch", "users", "headwater.dev", ALL_NAMESPACES),
+    ("patch", "users/status", "headwater.dev", ALL_NAMESPACES),
     ("watch", "clusters", "headwater.dev", OWN_NAMESPACE),
     ("get list", "nodes", "", ALL_NAMESPACES),
     ("get", "persistentvolumes", "", ALL_NAMESPACES),
@@ -44,7 +46,12 @@ const ALLOWED: &[Permission] = &[
         "apps",
         OWN_NAMESPACE,
     ),
-    ("get list watch create patch", "services", "", OWN_NAMESPACE),
+    (
+        "get list watch create patch delete",
+        "services",
+        "",
+        OWN_NAMESPACE,
+    ),
     (
         "get list watch create patch",
         "configmaps",
@@ -93,6 +100,12 @@ const DENIED: &[Permission] = &[
     (
         "create update delete deletecollection",
         "clusters",
+        "headwater.dev",
+        ALL_NAMESPACES,
+    ),
+    (
+        "create update patch delete",
+        "users",
         "headwater.dev",
         ALL_NAMESPACES,
     ),

@@ -2,6 +2,7 @@
 
 use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Service;
 use kube::api::{Api, DeleteParams};
 
 use super::dereference::ObservedState;
@@ -23,6 +24,9 @@ pub(super) async fn ensure_all(
         if let Err(readiness) = ensure(context, cluster, &child).await? {
             return Ok(Err(readiness));
         }
+    }
+    if valid.security.is_some() && cluster.spec.external.is_none() {
+        delete_external_service(context, cluster, valid).await?;
     }
     let replacing = Readiness::Reconciling {
         reason: Reason::ResizingClaim,
@@ -56,6 +60,22 @@ pub(super) async fn ensure_all(
             Err(readiness) => Err(readiness),
         },
     )
+}
+
+async fn delete_external_service(
+    context: &Context,
+    cluster: &Cluster,
+    valid: &ValidCluster,
+) -> kube::Result<()> {
+    let api: Api<Service> = Api::namespaced(context.client.clone(), &valid.namespace);
+    let name = build::external_name(&valid.name);
+    match api.get_opt(&name).await? {
+        Some(service) if apply::ownership(&service, cluster) == apply::Ownership::Ours => {
+            let params = DeleteParams::default().preconditions(apply::uid_precondition(&service));
+            apply::ignore_not_found(api.delete(&name, &params).await)
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Applies one child. The inner error describes why it cannot be applied.

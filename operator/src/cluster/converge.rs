@@ -8,7 +8,9 @@ use super::dereference::{InternalSecret, ObservedState};
 use super::outcome::{Outcome, PinnedImage};
 use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
-use super::{Error, admission, children, claims, disk, disruption, form, members, observe, scale};
+use super::{
+    Error, admission, children, claims, disk, disruption, form, members, observe, scale, security,
+};
 use crate::apply::{self, Ownership};
 use crate::context::Context;
 
@@ -41,7 +43,11 @@ async fn apply_spec(
         return Ok(Outcome::from_readiness(validate::paused_readiness()));
     }
     let disk = disk::resize(context, cluster, observed).await?;
-    let outcome = match admission::admit(context, cluster, observed).await {
+    let admitted = match security::ensure_certificates(context, cluster, observed).await? {
+        Ok(()) => admission::admit(context, cluster, observed).await,
+        Err(rejection) => Err(rejection),
+    };
+    let outcome = match admitted {
         Ok(valid) => Outcome {
             valid_spec: Some(serde_json::to_string(&cluster.spec)?),
             ..enforce(context, cluster, valid, observed, &disk.template_size).await?
@@ -93,7 +99,7 @@ async fn enforce(
 ) -> Result<Outcome, Error> {
     let secret = match &observed.secret {
         Some(secret) => secret.clone(),
-        None => form::create_secret(context, &valid).await?,
+        None => form::create_secret(context, cluster, &valid).await?,
     };
     scale::delete_unused_claims(context, cluster, observed).await?;
     let set = match children::ensure_all(context, cluster, &valid, observed, claim_size).await? {
@@ -103,9 +109,14 @@ async fn enforce(
         }
         Err(readiness) => return Ok(Outcome::from_readiness(readiness)),
     };
-    let outcome = manage_brokers(context, cluster, &set, &secret, observed).await?;
+    let mut outcome = manage_brokers(context, cluster, &set, &secret, observed).await?;
+    let securing = security::advance(context, cluster, &valid, &secret, observed).await?;
+    let is_pinned = should_pin(cluster, &outcome.readiness);
+    if let (Readiness::Ready { .. }, Some(securing)) = (&outcome.readiness, securing) {
+        outcome.readiness = securing;
+    }
     Ok(Outcome {
-        pinned_image: should_pin(cluster, &outcome.readiness).then_some(PinnedImage {
+        pinned_image: is_pinned.then_some(PinnedImage {
             image: valid.image,
             version: valid.version,
         }),

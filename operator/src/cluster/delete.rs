@@ -1,6 +1,6 @@
 //! Deletion of a Cluster. With policy `Retain`, the resource has no finalizer, and Kubernetes
-//! garbage-collects its children while the claims and the Secret remain. With `Delete`, the
-//! operator also deletes the claims and the Secret, once the pods have stopped.
+//! garbage-collects its children while the claims and the Secrets remain. With `Delete`, the
+//! operator also deletes the claims and the Secrets, once the pods have stopped.
 
 use headwater_crds::{CLUSTER_FINALIZER, Cluster, DeletionPolicy, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -9,7 +9,7 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, ListParams};
 use kube::runtime::controller::Action;
 
-use super::{Error, REQUEUE_SHORT, build, status};
+use super::{Error, REQUEUE_SHORT, build, security, status};
 use crate::apply::Ownership;
 use crate::context::Context;
 use crate::{apply, events};
@@ -40,7 +40,7 @@ pub(super) async fn delete(
     Ok(Action::await_change())
 }
 
-/// Deletes the Cluster's StatefulSet, then its claims and Secret, which would otherwise outlive it.
+/// Deletes the Cluster's StatefulSet, then its claims and Secrets, which would otherwise outlive it.
 /// Objects that belong to anything else are not touched. Returns the name of a pod that must stop
 /// before the claims can be deleted, if any.
 async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<String>, Error> {
@@ -85,10 +85,15 @@ async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<Stri
         events::normal(context, cluster, "ClaimDeleted", note).await;
     }
     let secrets: Api<Secret> = Api::namespaced(client.clone(), &namespace);
-    let secret = secrets.get_opt(&status::secret_name(cluster)).await?;
-    if let Some(secret) = secret.filter(|secret| build::belongs_to_cluster(secret, &name)) {
-        let params = DeleteParams::default().preconditions(apply::uid_precondition(&secret));
-        apply::ignore_not_found(secrets.delete(&secret.name_any(), &params).await)?;
+    for secret_name in [
+        status::secret_name(cluster),
+        security::authority_secret_name(&name),
+    ] {
+        let secret = secrets.get_opt(&secret_name).await?;
+        if let Some(secret) = secret.filter(|secret| build::belongs_to_cluster(secret, &name)) {
+            let params = DeleteParams::default().preconditions(apply::uid_precondition(&secret));
+            apply::ignore_not_found(secrets.delete(&secret_name, &params).await)?;
+        }
     }
     Ok(None)
 }

@@ -5,17 +5,19 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use headwater_core::metadata::OPERATOR_LEVEL;
-use headwater_crds::{Cluster, ClusterStatus, Finding, internal_secret_name};
+use headwater_crds::{Cluster, ClusterStatus, Finding, Login, internal_secret_name};
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
+use super::security::rollout::InternalTls;
+use super::security::{self, Certificates, rotation};
 use super::slot::{Node, Slot};
 use super::volume::{self, StrandedVolume};
 use super::{build, findings, placement};
-use crate::brokers::{BrokerEndpoint, BrokerError};
+use crate::brokers::{BrokerEndpoint, BrokerError, Trust};
 use crate::context::Context;
 
 /// Port of the broker's internal listener.
@@ -44,9 +46,17 @@ pub(super) struct ObservedState {
     pub(super) placement_finding: Option<Finding>,
     /// The bucket that holds, or may hold, sealed segments.
     pub(super) bucket: Option<String>,
+    pub(super) certificates: Certificates,
+    /// The brokers' login switch, if they are serving.
+    pub(super) login: Option<Login>,
 }
 
 impl ObservedState {
+    /// Returns whether there is neither a StatefulSet nor a pod.
+    pub(super) fn is_stopped(&self) -> bool {
+        self.stateful_set.is_none() && self.slots.iter().all(|slot| slot.pod.is_none())
+    }
+
     /// Returns the self-descriptions of the brokers that responded.
     pub(super) fn brokers(&self) -> impl Iterator<Item = &GetBrokerResponse> {
         self.slots.iter().filter_map(|slot| slot.broker.as_ref())
@@ -100,7 +110,7 @@ impl ObservedState {
 
 /// The Secret `<cluster>-internal`: the cluster's identity, and the shared secret with which its
 /// brokers and operator authenticate.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub(super) struct InternalSecret {
     /// 64 hexadecimal digits.
     pub(super) secret: String,
@@ -110,10 +120,14 @@ pub(super) struct InternalSecret {
     pub(super) resource_version: Option<String>,
     /// Whether the cluster has been formed. From then on, an empty disk means data loss.
     pub(super) formed: bool,
+    /// A second secret that brokers accept during a rotation.
+    pub(super) accepted: Option<String>,
+    /// The progress of that rotation.
+    pub(super) rotation: Option<String>,
 }
 
 impl InternalSecret {
-    fn read(secret: &Secret) -> InternalSecret {
+    pub(super) fn read(secret: &Secret) -> InternalSecret {
         let text = |key: &str| {
             let value = secret.data.as_ref()?.get(key)?;
             let text = String::from_utf8_lossy(&value.0).trim().to_owned();
@@ -124,6 +138,8 @@ impl InternalSecret {
             secret: text("secret").unwrap_or_default(),
             cluster_id: text("clusterId"),
             formed: text("formed").as_deref() == Some("true"),
+            accepted: text(rotation::ACCEPTED_KEY),
+            rotation: text(rotation::PROGRESS_KEY),
         }
     }
 
@@ -156,14 +172,26 @@ pub(super) async fn dereference(
     )?;
     let secret = secret.as_ref().map(InternalSecret::read);
     let tier_keys = tier_secret.as_ref().map(keys_with_values);
+    let has_tls = pods
+        .iter()
+        .any(|pod| InternalTls::of(&pod.metadata).is_some());
+    let certificates = if has_tls || cluster.spec.security.is_some() {
+        security::read_certificates(&secrets, cluster).await?
+    } else {
+        Certificates::default()
+    };
     let slots = group_into_slots(cluster, pods.items, claims.items).into_iter();
     let is_single_broker = slots.len() == 1;
-    let slots = slots.map(|slot| inspect_slot(context, is_single_broker, secret.as_ref(), slot));
+    let slots = slots.map(|mut slot| {
+        slot.endpoint = endpoint(cluster, &slot, secret.as_ref(), &certificates);
+        inspect_slot(context, is_single_broker, slot)
+    });
     let mut observed = ObservedState {
         slots: try_join_all(slots).await?,
         secret,
         tier_keys,
         stateful_set,
+        certificates,
         bucket: cluster
             .status
             .as_ref()
@@ -176,6 +204,14 @@ pub(super) async fn dereference(
         observed.findings = findings::collect(context, &observed.serving, &cluster.spec.config)
             .await
             .ok();
+        let security = context.brokers.security(serving).await.ok();
+        observed.login = security.map(|it| {
+            if it.login_required {
+                Login::Required
+            } else {
+                Login::Optional
+            }
+        });
         if observed.bucket.is_none() && may_have_tier(cluster) {
             let url = context
                 .brokers
@@ -221,22 +257,40 @@ fn group_into_slots(
     slots
 }
 
+/// Returns the endpoint of a running pod. The secret never goes in plain text to one with TLS.
+fn endpoint(
+    cluster: &Cluster,
+    slot: &Slot,
+    secret: Option<&InternalSecret>,
+    certificates: &Certificates,
+) -> Option<BrokerEndpoint> {
+    let trust = match InternalTls::of(&slot.pod.as_ref()?.metadata) {
+        Some(_) => Some(Trust {
+            name: build::internal_address(cluster, &slot.name),
+            ca: certificates.ca()?.to_owned(),
+        }),
+        None => None,
+    };
+    Some(BrokerEndpoint {
+        address: internal_listener_address(slot.pod.as_ref())?,
+        secret: secret?.secret.clone(),
+        trust,
+    })
+}
+
 /// Fills in the node and broker state of a slot.
 async fn inspect_slot(
     context: &Context,
     is_single_broker: bool,
-    secret: Option<&InternalSecret>,
     mut slot: Slot,
 ) -> kube::Result<Slot> {
     if !is_single_broker {
         slot.node = look_up_node(context, &slot).await?;
         slot.stranded = classify_stranded_volume(context, &slot).await;
     }
-    let Some((address, secret)) = internal_listener_address(slot.pod.as_ref()).zip(secret) else {
+    let Some(endpoint) = slot.endpoint.take() else {
         return Ok(slot);
     };
-    let secret = secret.secret.clone();
-    let endpoint = BrokerEndpoint { address, secret };
     let described =
         tokio::time::timeout(DESCRIBE_TIMEOUT, context.brokers.describe_broker(&endpoint)).await;
     let timed_out = |_| {

@@ -233,6 +233,7 @@ mod tests {
             let broker = BrokerEndpoint {
                 address: address.clone(),
                 secret: "s".to_owned(),
+                trust: None,
             };
             context.directory.update(key.clone(), vec![broker]);
             poll_for_change(&context, key).await.is_some()

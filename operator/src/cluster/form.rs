@@ -4,34 +4,38 @@ use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use kube::api::{Api, Patch, PatchParams, PostParams};
-use rand::RngCore as _;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::dereference::InternalSecret;
+use super::security::rollout::InternalTls;
+use super::security::rotation;
 use super::slot::Slot;
 use super::validate::ValidCluster;
 use super::{Error, build, identity, status};
 use crate::brokers::BrokerError;
 use crate::context::Context;
-use crate::events;
+use crate::{events, secrets};
 
 pub(super) async fn create_secret(
     context: &Context,
+    cluster: &Cluster,
     valid: &ValidCluster,
 ) -> Result<InternalSecret, Error> {
-    let mut bytes = [0; 32];
-    rand::rng().fill_bytes(&mut bytes);
-    let secret: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-    let object = build::internal_secret(&valid.name, &valid.namespace, &secret);
+    // A secret that never travels in plain text needs no rotation.
+    let is_encrypted = valid
+        .security
+        .as_ref()
+        .is_some_and(|it| it.internal_tls == InternalTls::Require);
+    let progress = is_encrypted.then(|| (rotation::PROGRESS_KEY, rotation::DONE.to_owned()));
+    let values = [("secret", secrets::generate())]
+        .into_iter()
+        .chain(progress);
+    let object = build::retained_secret(cluster, &status::secret_name(cluster), values);
     let api: Api<Secret> = Api::namespaced(context.client.clone(), &valid.namespace);
     // Use create, not apply, so that a concurrently created Secret is not overwritten.
     let created = api.create(&PostParams::default(), &object).await?;
-    Ok(InternalSecret {
-        resource_version: created.resource_version(),
-        secret,
-        ..InternalSecret::default()
-    })
+    Ok(InternalSecret::read(&created))
 }
 
 /// Reconciles the cluster ID between the Secret and the disks. Returns a `Readiness` while they
@@ -127,7 +131,7 @@ pub(super) async fn reconcile_identity(
 }
 
 /// Patches the Secret and returns its new `resourceVersion`.
-async fn patch_secret(
+pub(super) async fn patch_secret(
     context: &Context,
     cluster: &Cluster,
     resource_version: Option<String>,

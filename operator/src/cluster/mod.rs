@@ -20,6 +20,7 @@ mod outcome;
 mod placement;
 mod restart;
 mod scale;
+mod security;
 mod slot;
 mod status;
 #[cfg(test)]
@@ -49,7 +50,7 @@ use self::dereference::ObservedState;
 use self::volume::StrandedVolume;
 use crate::context::Context;
 use crate::triggers::ClusterWatch;
-use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
+use crate::{RECONCILE_TIMEOUT, access, apply, events, wait_for_stop};
 
 /// Maximum number of Clusters reconciled concurrently.
 const CONCURRENCY: u16 = 4;
@@ -204,6 +205,13 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
     let readiness_values = [readiness].into_iter().chain(&outcome.running_readiness);
     let delay = readiness_values
         .filter_map(|readiness| requeue_delay(readiness, &observed))
+        .chain(
+            cluster
+                .spec
+                .security
+                .as_ref()
+                .map(|_| access::RESYNC_INTERVAL),
+        )
         .min();
     Ok(delay.map_or_else(Action::await_change, Action::requeue))
 }
@@ -235,7 +243,7 @@ fn requeue_delay(readiness: &Readiness, observed: &ObservedState) -> Option<Dura
         | Readiness::Stalled { .. } => Some(REQUEUE_LONG),
         // Secrets are not watched, so their changes trigger no event.
         Readiness::Reconciling {
-            reason: Reason::TierCredentialsMissing,
+            reason: Reason::TierCredentialsMissing | Reason::CertificateUnusable,
             ..
         } => Some(RETRY_AFTER),
         Readiness::Reconciling { .. } => Some(REQUEUE_SHORT),

@@ -39,6 +39,7 @@ pub(super) fn status(
         findings = findings::findings_to_publish(&findings, now.clone());
     }
     findings.extend(observed.placement_finding.clone());
+    let (ca_fingerprint, next_ca_fingerprint) = observed.certificates.ca_fingerprints();
     ClusterStatus {
         observed_generation: generation,
         conditions,
@@ -77,7 +78,10 @@ pub(super) fn status(
             (false, None) => old.rejected_generation,
         },
         findings,
-        ..old.clone()
+        login: observed.login.or(old.login),
+        ca: observed.certificates.ca().map(str::to_owned),
+        ca_fingerprint,
+        next_ca_fingerprint,
     }
 }
 

@@ -7,6 +7,7 @@ mod disk;
 mod members;
 mod pods;
 mod rejected;
+mod security;
 mod tier;
 mod world;
 
@@ -26,6 +27,7 @@ fn settings() -> Settings {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["headwater".to_owned()],
         default_image: "docker.io/headwater/headwater:0.1.0".to_owned(),
+        requires_security: false,
     }
 }
 
@@ -95,6 +97,15 @@ fn a_cluster_with_every_field_matches_its_golden_children() {
         EVERYTHING,
         "everything-children.yaml",
         include_str!("tests/everything-children.yaml"),
+    );
+}
+
+#[test]
+fn a_secured_cluster_matches_its_golden_children() {
+    assert_children_match_golden(
+        include_str!("tests/secured.yaml"),
+        "secured-children.yaml",
+        include_str!("tests/secured-children.yaml"),
     );
 }
 

@@ -7,6 +7,7 @@ use headwater_settings::Form;
 use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
+use super::security::rollout::{self, PodSecurity};
 use super::{build, immutable, members};
 use crate::context::Settings;
 
@@ -53,6 +54,8 @@ pub(super) struct ValidCluster {
     /// operator get it only with their next image change, because upgrading the operator must not
     /// restart brokers.
     pub(super) omits_anti_affinity: bool,
+    /// `None` without `spec.security`, and until the brokers can take its first step.
+    pub(super) security: Option<PodSecurity>,
 }
 
 impl ValidCluster {
@@ -128,6 +131,7 @@ pub(super) fn validate_spec(
     if let Some(message) = immutable::violation(cluster, observed) {
         return Err(invalid(message));
     }
+    check_security(cluster, observed, settings).map_err(invalid)?;
     let tier = spec.tier.as_ref();
     let tier_secret = tier.and_then(|tier| Some(tier.credentials_secret.as_ref()?.name.clone()));
     let grace_seconds = pod
@@ -150,7 +154,39 @@ pub(super) fn validate_spec(
         limits,
         tier_secret,
         operator_namespace: settings.namespace.clone(),
+        security: rollout::plan(cluster, observed),
     })
+}
+
+fn check_security(
+    cluster: &Cluster,
+    observed: &ObservedState,
+    settings: &Settings,
+) -> Result<(), String> {
+    let spec = &cluster.spec;
+    if let Some(external) = spec
+        .external
+        .as_ref()
+        .filter(|it| it.host_and_port().is_none())
+    {
+        return Err(format!(
+            "spec.external.address is {}; use a port from 1 to 65535",
+            external.address
+        ));
+    }
+    let is_new = observed.is_stopped() && observed.claims().next().is_none();
+    let problem = match spec.security {
+        None if rollout::current(observed).is_some() => {
+            "spec.security is missing, but the brokers run with it; restore it, and upgrade the CRDs \
+             if the API server drops the field"
+        }
+        None if settings.requires_security && is_new => {
+            "this operator forms only clusters with spec.security; delete this Cluster and create \
+             it with `security: {}`"
+        }
+        _ => return Ok(()),
+    };
+    Err(problem.to_owned())
 }
 
 fn runs_without_anti_affinity(cluster: &Cluster, observed: &ObservedState, image: &str) -> bool {

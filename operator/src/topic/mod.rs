@@ -3,6 +3,7 @@
 mod delete;
 mod dereference;
 mod effect;
+mod grants;
 mod plan;
 mod replicas;
 mod status;
@@ -23,14 +24,13 @@ use kube::ResourceExt as _;
 use kube::api::Api;
 use kube::runtime::controller::{Action, Config, Controller};
 use kube::runtime::reflector::ObjectRef;
-use kube::runtime::watcher;
 use tokio::sync::watch;
 
 use self::plan::Step;
 use self::validate::Rejection;
 use crate::brokers::BrokerError;
 use crate::context::{ClusterLookup, Context};
-use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
+use crate::{RECONCILE_TIMEOUT, access, apply, events, wait_for_stop};
 
 /// Maximum number of Topics reconciled concurrently.
 const CONCURRENCY: u16 = 16;
@@ -60,13 +60,11 @@ pub(crate) async fn run(
     triggered: UnboundedReceiver<ObjectRef<Topic>>,
     stopped: watch::Receiver<bool>,
 ) {
-    let all: Api<Topic> = Api::all(context.client.clone());
-    let controller = Controller::new(all, watcher::Config::default())
+    let (store, changes) = access::watch(context.clone(), |context| &context.topics);
+    Controller::for_stream(changes, store)
         .with_config(Config::default().concurrency(CONCURRENCY))
         .reconcile_on(triggered)
-        .graceful_shutdown_on(wait_for_stop(stopped));
-    drop(context.topics.set(controller.store()));
-    controller
+        .graceful_shutdown_on(wait_for_stop(stopped))
         .run(reconcile, error_policy, context)
         .for_each(async |outcome| {
             if let Err(error) = outcome {
@@ -142,10 +140,15 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
         && matches!(observed.cluster, ClusterLookup::Present(_));
     apply::set_finalizer(&api, topic, TOPIC_FINALIZER, deletes_data).await?;
 
+    // Before validation, so that an invalid setting cannot delay a revocation.
+    let granted = grants::declare(context, topic, &observed).await;
     let (readiness, state) = match validate::validate(topic, &observed) {
         Err(Rejection(readiness)) => (readiness, None),
         Ok(valid) => match converge(context, topic, &valid).await {
-            Ok(state) => (status::readiness(&state), Some(state)),
+            Ok(state) => match &granted {
+                Ok(()) => (status::readiness(&state), Some(state)),
+                Err(error) => (error_readiness(error), Some(state)),
+            },
             Err(error) => (error_readiness(&error), None),
         },
     };
@@ -164,11 +167,13 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
             reason: Reason::Conflict,
             ..
         } => Action::requeue(RETRY_AFTER),
+        _ if matches!(granted, Err(BrokerError::Unreachable(_))) => Action::requeue(RETRY_AFTER),
         // A full disk or an exceeded limit may clear without triggering an event.
         Readiness::Stalled {
             reason: Reason::Refused,
             ..
         } => Action::requeue(REJECTED_RETRY_AFTER),
+        _ if !topic.spec.allow.is_empty() => Action::requeue(access::RESYNC_INTERVAL),
         // Changes to the resource, its Cluster or the topic trigger a reconciliation.
         Readiness::Ready { .. } | Readiness::Stalled { .. } => Action::await_change(),
     })

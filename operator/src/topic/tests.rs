@@ -36,6 +36,7 @@ fn endpoint() -> BrokerEndpoint {
     BrokerEndpoint {
         address: "10.0.0.1:7651".to_owned(),
         secret: "s".to_owned(),
+        trust: None,
     }
 }
 

@@ -12,24 +12,40 @@ metadata:
     helm.sh/hook: test
     # The pod is kept until the next test, for `helm test --logs` and `kubectl logs`.
     helm.sh/hook-delete-policy: before-hook-creation
+    headwater.dev/contexts: |
+      current: test
+      contexts:
+        - name: test
+          namespace: {{ $namespace | quote }}
+          kubernetes:
+            cluster: {{ .Values.test.cluster | quote }}
+            namespace: {{ $namespace | quote }}
 spec:
   restartPolicy: Never
   activeDeadlineSeconds: 240
-  automountServiceAccountToken: false
+  serviceAccountName: {{ include "headwater.fullname" . }}-test
   {{- include "headwater.pod" . | nindent 2 }}
   containers:
     - name: doctor
       {{- include "headwater.container" . | nindent 6 }}
       command: [/usr/bin/headwater]
-      args:
-        - doctor
-        - --endpoint={{ .Values.test.cluster }}.{{ $namespace }}.svc:7650
-        - --namespace={{ $namespace }}
-        # kube-proxy can take up to a second after a Cluster is Ready to route its Service.
-        - --wait=15s
+      args: [doctor, --wait=15s]
+      env:
+        - name: HEADWATER_CONTEXTS
+          value: /etc/headwater/config.yaml
+      volumeMounts:
+        - name: contexts
+          mountPath: /etc/headwater
       resources:
         requests:
           cpu: 10m
           memory: 32Mi
         limits:
           memory: 128Mi
+  volumes:
+    - name: contexts
+      downwardAPI:
+        items:
+          - path: config.yaml
+            fieldRef:
+              fieldPath: metadata.annotations['headwater.dev/contexts']

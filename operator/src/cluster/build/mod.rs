@@ -2,13 +2,13 @@
 
 mod network;
 mod pod;
+mod security;
 mod spread;
 mod stateful_set;
 
 use std::collections::BTreeMap;
 
-use headwater_crds::{BROKERS_MAX, Cluster};
-use k8s_openapi::ByteString;
+use headwater_crds::{BROKERS_MAX, Cluster, admin_account_name};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, ServiceAccount};
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
@@ -17,10 +17,12 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::{Resource as _, ResourceExt as _};
 use serde_json::Value;
 
+pub(super) use self::network::external_name;
 pub(super) use self::pod::digest;
 pub(super) use self::spread::predates_anti_affinity;
 pub(super) use self::stateful_set::stateful_set;
 use super::validate::ValidCluster;
+use crate::secrets;
 
 /// Label with the name of the Cluster.
 pub(super) const INSTANCE_LABEL: &str = "app.kubernetes.io/instance";
@@ -36,10 +38,14 @@ const MANAGED_BY: &str = "headwater-operator";
 const DATA_VOLUME: &str = "data";
 /// Key of the configuration file in the ConfigMap.
 const CONFIGURATION_FILE: &str = "broker.yaml";
+/// Key of the value of `security.login` in the ConfigMap.
+const LOGIN_KEY: &str = "login";
 
 /// Port for gRPC clients.
 const CLIENT_PORT: i32 = 7650;
 const KAFKA_PORT: i32 = 9092;
+/// Port for gRPC and Kafka clients outside Kubernetes.
+const EXTERNAL_PORT: i32 = 7653;
 /// Port for the operator and other brokers.
 const INTERNAL_PORT: i32 = super::dereference::INTERNAL_PORT as i32;
 /// Port for metrics and health checks.
@@ -125,13 +131,31 @@ pub(super) fn supporting_resources(
     cluster: &Cluster,
     valid: &ValidCluster,
 ) -> serde_json::Result<Vec<Value>> {
-    Ok(vec![
+    let mut children = vec![
         serde_json::to_value(service_account(cluster, valid))?,
         serde_json::to_value(config_map(cluster, valid))?,
         serde_json::to_value(network::client_service(cluster, valid))?,
         serde_json::to_value(network::headless_service(cluster, valid))?,
         serde_json::to_value(network::policy(cluster, valid))?,
-    ])
+    ];
+    if valid.security.is_some() {
+        children.push(serde_json::to_value(admin_account(cluster, valid))?);
+        if let Some(external) = &cluster.spec.external {
+            children.push(serde_json::to_value(network::external_service(
+                cluster, external,
+            ))?);
+        }
+    }
+    Ok(children)
+}
+
+/// Builds the ServiceAccount whose tokens administer the cluster. It has no Kubernetes permissions.
+fn admin_account(cluster: &Cluster, valid: &ValidCluster) -> ServiceAccount {
+    ServiceAccount {
+        metadata: metadata(cluster, &admin_account_name(&valid.name)),
+        automount_service_account_token: Some(false),
+        ..ServiceAccount::default()
+    }
 }
 
 /// Builds the brokers' ServiceAccount. Brokers never call the API server, so it has no permissions
@@ -150,9 +174,17 @@ fn service_account(cluster: &Cluster, valid: &ValidCluster) -> ServiceAccount {
 
 fn config_map(cluster: &Cluster, valid: &ValidCluster) -> ConfigMap {
     let file = (CONFIGURATION_FILE.to_owned(), valid.configuration.clone());
+    let login = valid.security.as_ref().map(|it| {
+        if it.requires_login {
+            "required"
+        } else {
+            "optional"
+        }
+    });
+    let login = login.map(|it| (LOGIN_KEY.to_owned(), it.to_owned()));
     ConfigMap {
         metadata: metadata(cluster, &valid.name),
-        data: Some(BTreeMap::from([file])),
+        data: Some([file].into_iter().chain(login).collect()),
         ..ConfigMap::default()
     }
 }
@@ -173,20 +205,28 @@ pub(super) fn disruption_budget(cluster: &Cluster, max_unavailable: i32) -> PodD
     }
 }
 
-/// Builds a cluster's Secret. It has no owner, so it outlives the Cluster as the claims do.
-pub(super) fn internal_secret(cluster: &str, namespace: &str, secret: &str) -> Secret {
-    let value = ByteString(secret.as_bytes().to_vec());
+pub(super) fn owned_secret<'a>(
+    cluster: &Cluster,
+    name: &str,
+    values: impl IntoIterator<Item = (&'a str, String)>,
+) -> Secret {
     Secret {
-        metadata: ObjectMeta {
-            name: Some(headwater_crds::internal_secret_name(cluster)),
-            namespace: Some(namespace.to_owned()),
-            labels: Some(labels(cluster)),
-            ..ObjectMeta::default()
-        },
-        data: Some(BTreeMap::from([("secret".to_owned(), value)])),
+        metadata: metadata(cluster, name),
+        data: Some(secrets::data(values)),
         type_: Some("Opaque".to_owned()),
         ..Secret::default()
     }
+}
+
+/// Builds a Secret without an owner, which outlives the Cluster as the claims do.
+pub(super) fn retained_secret<'a>(
+    cluster: &Cluster,
+    name: &str,
+    values: impl IntoIterator<Item = (&'a str, String)>,
+) -> Secret {
+    let mut secret = owned_secret(cluster, name, values);
+    secret.metadata.owner_references = None;
+    secret
 }
 
 /// Returns the configuration digest in a StatefulSet's pod template.

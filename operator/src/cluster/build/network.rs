@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_crds::{Cluster, ServiceType};
+use headwater_crds::{Cluster, ExternalSpec, ServiceType};
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::api::networking::v1::{
     NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort,
@@ -10,8 +10,9 @@ use k8s_openapi::api::networking::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use kube::ResourceExt as _;
 
-use super::{CLIENT_PORT, HTTP_PORT, INTERNAL_PORT, KAFKA_PORT};
+use super::{CLIENT_PORT, EXTERNAL_PORT, HTTP_PORT, INTERNAL_PORT, KAFKA_PORT};
 use crate::cluster::validate::ValidCluster;
 
 fn port(name: &str, number: i32) -> ServicePort {
@@ -25,32 +26,45 @@ fn port(name: &str, number: i32) -> ServicePort {
             _ => IntOrString::String(name.to_owned()),
         }),
         protocol: Some("TCP".to_owned()),
-        // Tells service meshes and gateways that this is HTTP/2 without TLS.
-        app_protocol: (name == "grpc").then(|| "kubernetes.io/h2c".to_owned()),
         ..ServicePort::default()
     }
+}
+
+fn grpc_port(valid: &ValidCluster) -> ServicePort {
+    let is_tls_only = valid.security.as_ref().is_some_and(|it| it.requires_login);
+    ServicePort {
+        // Tells service meshes and gateways that this is HTTP/2 without TLS.
+        app_protocol: (!is_tls_only).then(|| "kubernetes.io/h2c".to_owned()),
+        ..port("grpc", CLIENT_PORT)
+    }
+}
+
+fn type_name(service_type: ServiceType) -> String {
+    match service_type {
+        ServiceType::ClusterIP => "ClusterIP",
+        ServiceType::NodePort => "NodePort",
+        ServiceType::LoadBalancer => "LoadBalancer",
+    }
+    .to_owned()
 }
 
 /// Builds the Service that clients connect to.
 pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service {
     let requested = cluster.spec.service.clone().unwrap_or_default();
-    let kind = match requested.service_type.unwrap_or_default() {
-        ServiceType::ClusterIP => "ClusterIP",
-        ServiceType::NodePort => "NodePort",
-        ServiceType::LoadBalancer => "LoadBalancer",
-    };
+    let kind = requested.service_type.unwrap_or_default();
+    let mut ports = vec![grpc_port(valid), port("kafka", KAFKA_PORT)];
+    // Metrics name topics and groups, and need no login.
+    if valid.security.is_none() || kind == ServiceType::ClusterIP {
+        ports.push(port("http", HTTP_PORT));
+    }
     Service {
         metadata: ObjectMeta {
             annotations: super::none_if_empty(requested.annotations),
             ..super::metadata(cluster, &valid.name)
         },
         spec: Some(ServiceSpec {
-            type_: Some(kind.to_owned()),
-            ports: Some(vec![
-                port("grpc", CLIENT_PORT),
-                port("kafka", KAFKA_PORT),
-                port("http", HTTP_PORT),
-            ]),
+            type_: Some(type_name(kind)),
+            ports: Some(ports),
             selector: Some(super::selector_labels(&valid.name)),
             ..ServiceSpec::default()
         }),
@@ -67,7 +81,7 @@ pub(super) fn headless_service(cluster: &Cluster, valid: &ValidCluster) -> Servi
             cluster_ip: Some("None".to_owned()),
             publish_not_ready_addresses: Some(true),
             ports: Some(vec![
-                port("grpc", CLIENT_PORT),
+                grpc_port(valid),
                 port("kafka", KAFKA_PORT),
                 port("internal", INTERNAL_PORT),
             ]),
@@ -82,8 +96,36 @@ pub(super) fn headless_name(cluster: &str) -> String {
     format!("{cluster}-brokers")
 }
 
-/// Builds the NetworkPolicy. The client ports are open to `clientsFrom`, the metrics port to all
-/// sources, and the internal port to the operator and the cluster's own brokers.
+pub(in crate::cluster) fn external_name(cluster: &str) -> String {
+    format!("{cluster}-external")
+}
+
+pub(super) fn external_service(cluster: &Cluster, external: &ExternalSpec) -> Service {
+    let name = cluster.name_any();
+    let number = external
+        .host_and_port()
+        .map_or(EXTERNAL_PORT, |(_, port)| port.into());
+    Service {
+        metadata: ObjectMeta {
+            annotations: super::none_if_empty(external.annotations.clone()),
+            ..super::metadata(cluster, &external_name(&name))
+        },
+        spec: Some(ServiceSpec {
+            type_: Some(type_name(external.service_type)),
+            ports: Some(vec![ServicePort {
+                port: number,
+                node_port: (external.service_type == ServiceType::NodePort).then_some(number),
+                ..port("external", EXTERNAL_PORT)
+            }]),
+            selector: Some(super::selector_labels(&name)),
+            ..ServiceSpec::default()
+        }),
+        ..Service::default()
+    }
+}
+
+/// Builds the NetworkPolicy. The client ports are open to `clientsFrom`, the metrics and external
+/// ports to all sources, and the internal port to the operator and the cluster's own brokers.
 pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
     let tcp_port = |number: i32| NetworkPolicyPort {
         port: Some(IntOrString::Int(number)),
@@ -115,9 +157,13 @@ pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
         .map(|service| service.clients_from.clone())
         .unwrap_or_default();
     if !clients.is_empty() {
-        // The operator queries the tier status on the client port.
+        // Older brokers serve the tier status only on the client port.
         clients.push(operator.clone());
     }
+    let external = cluster.spec.external.as_ref().and(valid.security.as_ref());
+    let open_ports = [HTTP_PORT]
+        .into_iter()
+        .chain(external.map(|_| EXTERNAL_PORT));
     NetworkPolicy {
         metadata: super::metadata(cluster, &valid.name),
         spec: Some(NetworkPolicySpec {
@@ -130,7 +176,7 @@ pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
                 },
                 NetworkPolicyIngressRule {
                     from: None,
-                    ports: Some(vec![tcp_port(HTTP_PORT)]),
+                    ports: Some(open_ports.map(tcp_port).collect()),
                 },
                 NetworkPolicyIngressRule {
                     from: Some(vec![operator, brokers]),

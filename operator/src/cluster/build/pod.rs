@@ -20,6 +20,8 @@ use crate::cluster::validate::{SECRET_DIR, TIER_CREDENTIALS_DIR, VOLUME_DIR, Val
 
 /// Mount path of the configuration.
 const CONFIGURATION_DIR: &str = "/etc/headwater/config";
+/// Name of the volume with the cluster's secret.
+pub(super) const INTERNAL_VOLUME: &str = "internal";
 /// Name of the volume with the tier's credentials.
 const TIER_CREDENTIALS_VOLUME: &str = "tier-credentials";
 /// UID and GID of the image's user.
@@ -46,7 +48,7 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
         requested.affinity
     };
     let constraints = constraints.unwrap_or_else(|| spread::constraints(&valid.name));
-    PodTemplateSpec {
+    let mut template = PodTemplateSpec {
         metadata: Some(ObjectMeta {
             labels: Some(labels),
             annotations: Some(annotations),
@@ -70,7 +72,11 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
             priority_class_name: requested.priority_class_name,
             ..PodSpec::default()
         }),
+    };
+    if let Some(security) = &valid.security {
+        super::security::add(&mut template, cluster, security);
     }
+    template
 }
 
 fn broker_container(valid: &ValidCluster, image: &ImageSpec) -> Container {
@@ -161,7 +167,7 @@ fn volume_mounts(valid: &ValidCluster) -> Vec<VolumeMount> {
     let mut mounts = vec![
         mount(DATA_VOLUME, VOLUME_DIR, false),
         mount("config", CONFIGURATION_DIR, true),
-        mount("internal", SECRET_DIR, true),
+        mount(INTERNAL_VOLUME, SECRET_DIR, true),
     ];
     if valid.tier_secret.is_some() {
         mounts.push(mount(TIER_CREDENTIALS_VOLUME, TIER_CREDENTIALS_DIR, true));
@@ -180,7 +186,7 @@ fn volumes(valid: &ValidCluster) -> Vec<Volume> {
             ..Volume::default()
         },
         Volume {
-            name: "internal".to_owned(),
+            name: INTERNAL_VOLUME.to_owned(),
             secret: Some(SecretVolumeSource {
                 secret_name: Some(headwater_crds::internal_secret_name(&valid.name)),
                 items: Some(vec![KeyToPath {
@@ -230,7 +236,7 @@ fn field_env_var(name: &str, path: &str) -> EnvVar {
     }
 }
 
-fn port(name: &str, number: i32) -> ContainerPort {
+pub(super) fn port(name: &str, number: i32) -> ContainerPort {
     ContainerPort {
         name: Some(name.to_owned()),
         container_port: number,
@@ -239,7 +245,7 @@ fn port(name: &str, number: i32) -> ContainerPort {
     }
 }
 
-fn mount(name: &str, path: &str, read_only: bool) -> VolumeMount {
+pub(super) fn mount(name: &str, path: &str, read_only: bool) -> VolumeMount {
     VolumeMount {
         name: name.to_owned(),
         mount_path: path.to_owned(),

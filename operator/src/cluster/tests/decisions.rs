@@ -16,9 +16,9 @@ const OTHER_CLUSTER_ID: &str = "99999999-2222-4333-8444-555555555555";
 fn secret(cluster_id: Option<&str>, formed: bool) -> InternalSecret {
     InternalSecret {
         secret: "a".repeat(64),
-        resource_version: None,
         cluster_id: cluster_id.map(str::to_owned),
         formed,
+        ..InternalSecret::default()
     }
 }
 

@@ -14,7 +14,7 @@ const CLAIM: &str = "/api/v1/namespaces/headwater/persistentvolumeclaims/data-de
 const SECRET: &str = "/api/v1/namespaces/headwater/secrets/demo-internal";
 
 fn object(name: &str, has_cluster_labels: bool, owner: Value) -> Value {
-    let secret = build::internal_secret("demo", "headwater", "x");
+    let secret = build::retained_secret(&crate::fake::deleted_cluster(), "demo-internal", []);
     let labels = if has_cluster_labels {
         json!(secret.metadata.labels)
     } else {

@@ -3,6 +3,7 @@
 
 mod brokers;
 mod kubernetes;
+mod security;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -10,11 +11,13 @@ use std::sync::{Arc, Mutex};
 use futures::future::{self, BoxFuture};
 use headwater_crds::{Cluster, ready_reason};
 use headwater_proto::internal::v1::GetMembersResponse;
+use headwater_proto::v1::SecurityChange;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
 use self::kubernetes::{BUDGET, merge};
 pub(super) use self::kubernetes::{CLUSTER, SET, claim_path, pod_path};
+pub(super) use self::security::secret_path;
 use super::{MINIMAL, cluster, settings};
 use crate::cluster::reconcile_once;
 use crate::context::Context;
@@ -23,7 +26,7 @@ use crate::metrics::Metrics;
 
 /// Maximum number of reconciliations. If the simulated state still changes after this many, the
 /// test fails as not converging.
-const ROUNDS_MAX: usize = 60;
+const ROUNDS_MAX: usize = 120;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct World {
@@ -42,6 +45,13 @@ pub(super) struct World {
     pub(super) is_replication_stuck: bool,
     /// Number of pods that can be scheduled, if limited.
     pub(super) schedulable_pod_limit: Option<u64>,
+    /// Whether the brokers are of a version without logins.
+    pub(super) has_old_brokers: bool,
+    pub(super) is_login_required: bool,
+    /// The security changes, by owner.
+    pub(super) declared: BTreeMap<String, Vec<SecurityChange>>,
+    /// The Secrets as each pod last saw them.
+    mounted: BTreeMap<String, security::Mounted>,
     cluster_id: Option<String>,
     /// UIDs of the claims whose volumes no node can mount.
     stranded_claim_uids: BTreeSet<String>,
@@ -134,6 +144,7 @@ impl World {
             };
             let mut world = connection.world.lock().unwrap();
             world.run_controllers();
+            world.run_kubelets();
             world.run_brokers();
             let is_settled = *world == *self;
             self.clone_from(&world);

@@ -51,6 +51,19 @@ fn respond<T: Send + 'static>(value: T) -> ResponseFuture<T> {
 }
 
 impl Brokers for FakeBrokers {
+    fn security(&self, _: &BrokerEndpoint) -> ResponseFuture<v1::GetSecurityResponse> {
+        unexpected_call()
+    }
+
+    fn declare_security(
+        &self,
+        _: &BrokerEndpoint,
+        _: String,
+        _: Vec<v1::SecurityChange>,
+    ) -> ResponseFuture<bool> {
+        unexpected_call()
+    }
+
     fn describe_broker(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse> {
         unexpected_call()
     }
@@ -152,6 +165,7 @@ async fn events_before_update(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["shop".to_owned()],
         default_image: "headwater".to_owned(),
+        requires_security: false,
     };
     let context = Context::new(client, settings, brokers.clone(), Metrics::default());
     let mut valid = valid(spec);

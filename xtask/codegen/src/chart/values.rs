@@ -38,12 +38,20 @@ pub(crate) struct Values {
     /// Default broker image of new Clusters, as a full reference. Empty: the operator's image.
     broker_image: String,
     /// Namespaces in which the operator manages Clusters. They must exist. Empty: the release
-    /// namespace. Topics are watched in all namespaces.
+    /// namespace. Topics and Users are watched in all namespaces.
     #[schemars(
         inner(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")),
         extend("uniqueItems" = true)
     )]
     cluster_namespaces: Vec<String>,
+    /// Further namespaces in which the operator may write the Secrets of Users. They must exist.
+    #[schemars(
+        inner(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")),
+        extend("uniqueItems" = true)
+    )]
+    user_namespaces: Vec<String>,
+    /// Rejects new Clusters without `spec.security`. Running ones are unaffected.
+    require_security: bool,
     /// Number of operator pods. One is active. A second one shortens failover.
     #[schemars(range(min = 0, max = 10))]
     replicas: i32,
@@ -95,6 +103,8 @@ impl Default for Values {
             image_pull_secrets: Vec::new(),
             broker_image: String::new(),
             cluster_namespaces: Vec::new(),
+            user_namespaces: Vec::new(),
+            require_security: false,
             replicas: 1,
             log_level: "info".to_owned(),
             log_format: LogFormat::Json,

@@ -55,7 +55,7 @@ pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -
         if *remote_port == KAFKA_PORT && forward.address().ip() != Ipv4Addr::LOCALHOST {
             session.ui.note("warning: brokers tell Kafka clients to connect to 127.0.0.1:9092, whatever --address is");
         }
-        if !forward.address().ip().is_loopback() {
+        if !forward.address().ip().is_loopback() && !pod.is_secured {
             let address = forward.address();
             session.ui.note(format!(
                 "warning: anyone who reaches {address} can read and write every topic"

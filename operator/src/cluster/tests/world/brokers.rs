@@ -1,7 +1,7 @@
 //! Fake brokers and their quorum. Replicas take two rounds to catch up.
 
 use futures::stream::BoxStream;
-use headwater_core::metadata::OPERATOR_LEVEL;
+use headwater_core::metadata::{OPERATOR_LEVEL, SECURITY_LEVEL};
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::{
     BrokerState, GetBrokerResponse, GetMembersResponse, JoinClusterRequest, Member,
@@ -79,7 +79,11 @@ impl World {
             state: state.into(),
             node_name: pod.to_owned(),
             version: String::new(),
-            feature_level_max: OPERATOR_LEVEL as i32,
+            feature_level_max: if self.has_old_brokers {
+                OPERATOR_LEVEL
+            } else {
+                SECURITY_LEVEL
+            } as i32,
             cluster_id: self
                 .cluster_id
                 .clone()
@@ -88,7 +92,7 @@ impl World {
             broker_id: member.map(|member| member.broker_id),
             storage_id,
             disk_empty,
-            ..Default::default()
+            ..self.describe_security(pod)
         }
     }
 
@@ -154,7 +158,24 @@ impl World {
 
 impl Brokers for Connection {
     fn describe_broker(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<GetBrokerResponse> {
-        self.call(false, |world| Ok(world.describe(pod_of(endpoint))))
+        self.call(false, |world| {
+            world.check_credentials(pod_of(endpoint), endpoint)?;
+            Ok(world.describe(pod_of(endpoint)))
+        })
+    }
+
+    fn security(&self, _: &BrokerEndpoint) -> ResponseFuture<v1::GetSecurityResponse> {
+        self.call(false, |world| Ok(world.get_security()))
+    }
+
+    fn declare_security(
+        &self,
+        _: &BrokerEndpoint,
+        owner: String,
+        changes: Vec<v1::SecurityChange>,
+    ) -> ResponseFuture<bool> {
+        // Repeated in every reconciliation, so not a crash point.
+        self.call(false, |world| Ok(world.declare(owner, changes)))
     }
 
     fn form_cluster(

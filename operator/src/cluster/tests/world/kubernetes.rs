@@ -41,6 +41,9 @@ impl World {
             // The operator lists nodes only to search for the label of a deleted node, so the list
             // is always empty.
             "GET" if path == "/api/v1/nodes" => return (200, json!({"metadata": {}, "items": []})),
+            "GET" if path.contains("openid") => {
+                return (200, json!({"issuer": "https://kubernetes.test"}));
+            }
             "GET" => return read(&self.objects, &path),
             "DELETE" => return self.delete_claim(&path, &body),
             _ if body["spec"]["template"]["metadata"]["labels"]["not a key"].is_string() => {
@@ -59,8 +62,11 @@ impl World {
                 return read(&self.objects, CLUSTER);
             }
             "POST" => drop(self.objects.insert(format!("{path}/{name}"), body.clone())),
-            _ if path.contains("/secrets/") => {
-                for (key, text) in body["stringData"].as_object().unwrap() {
+            _ if path.contains("/secrets/") && body["kind"].is_null() => {
+                if body["data"].is_object() {
+                    self.objects.get_mut(&path).unwrap()["data"] = body["data"].clone();
+                }
+                for (key, text) in body["stringData"].as_object().into_iter().flatten() {
                     let bytes = ByteString(text.as_str().unwrap().into());
                     self.objects.get_mut(&path).unwrap()["data"][key] = json!(bytes);
                 }
@@ -191,6 +197,7 @@ impl World {
         let image = &set["spec"]["template"]["spec"]["containers"][0]["image"];
         let labels = json!({"controller-revision-hash": set["status"]["updateRevision"]});
         let mut pod = json!({"metadata": {"name": name, "uid": uid, "labels": labels}});
+        pod["metadata"]["annotations"] = set["spec"]["template"]["metadata"]["annotations"].clone();
         if self
             .stranded_claim_uids
             .contains(claim["metadata"]["uid"].as_str().unwrap())

@@ -1,0 +1,93 @@
+//! Renders the client configuration in a User's Secret.
+
+use std::collections::BTreeMap;
+
+use headwater_crds::User;
+use kube::ResourceExt as _;
+use serde_json::json;
+
+use super::validate::ValidUser;
+
+pub(super) const PASSWORD_KEY: &str = "password";
+/// librdkafka's file cannot hold a certificate, so it expects the Secret at this mount path.
+const MOUNT_PATH: &str = "/etc/headwater/user";
+/// The path at which the pod of a ServiceAccount projects its token.
+const TOKEN_PATH: &str = "/var/run/secrets/headwater/token";
+const JAVA_PACKAGE: &str = "org.apache.kafka.common.security";
+
+/// Returns the keys of the Secret. Without a password, the user logs in with a token.
+pub(super) fn files(
+    user: &User,
+    valid: &ValidUser<'_>,
+    password: Option<&str>,
+) -> BTreeMap<&'static str, String> {
+    let (cluster_namespace, cluster) = user.cluster();
+    let (host, name) = (
+        format!("{cluster}.{cluster_namespace}.svc"),
+        user.principal(),
+    );
+    let bootstrap = format!("{host}:9092");
+    let mechanism = password.map_or("OAUTHBEARER", |_| "SCRAM-SHA-512");
+    let common = format!(
+        "bootstrap.servers={bootstrap}\nsecurity.protocol=SASL_SSL\nsasl.mechanism={mechanism}\n"
+    );
+    let mut java = format!(
+        "{common}ssl.truststore.type=PEM\nssl.truststore.certificates={}\n",
+        escape_property(valid.ca)
+    );
+    let mut librdkafka = format!("{common}ssl.ca.location={MOUNT_PATH}/ca.crt\n");
+    let mut files = BTreeMap::new();
+    let login = if let Some(password) = password {
+        let quoted = password.replace('\\', "\\\\").replace('"', "\\\"");
+        let jaas = format!(
+            "{JAVA_PACKAGE}.scram.ScramLoginModule required username=\"{name}\" password=\"{quoted}\";"
+        );
+        java += &format!("sasl.jaas.config={}\n", escape_property(&jaas));
+        librdkafka += &format!("sasl.username={name}\nsasl.password={password}\n");
+        files.extend([
+            ("username", name.clone()),
+            (PASSWORD_KEY, password.to_owned()),
+            ("sasl.jaas.config", jaas),
+        ]);
+        json!({"user": name, "password_file": PASSWORD_KEY})
+    } else {
+        java += &format!(
+            "sasl.jaas.config={JAVA_PACKAGE}.oauthbearer.OAuthBearerLoginModule required;\n\
+             sasl.login.callback.handler.class={JAVA_PACKAGE}.oauthbearer.OAuthBearerLoginCallbackHandler\n\
+             sasl.oauthbearer.token.endpoint.url=file://{TOKEN_PATH}\n"
+        );
+        json!({"token_file": TOKEN_PATH})
+    };
+    let context = json!({
+        "name": cluster,
+        "endpoint": format!("{host}:7650"),
+        "namespace": user.namespace(),
+        "ca_file": "ca.crt",
+        "login": login,
+    });
+    let contexts = json!({"current": cluster, "contexts": [context]});
+    files.extend([
+        ("ca.crt", valid.ca.to_owned()),
+        ("bootstrap-servers", bootstrap),
+        ("client.properties", java),
+        ("librdkafka.properties", librdkafka),
+        (
+            "context.yaml",
+            serde_yaml::to_string(&contexts).unwrap_or_default(),
+        ),
+    ]);
+    let external = valid.cluster.spec.external.as_ref();
+    files.extend(external.map(|it| ("external-address", it.address.clone())));
+    files
+}
+
+/// Escapes a value for a Java properties file, which is read as ISO 8859-1.
+fn escape_property(value: &str) -> String {
+    let escape = |unit: u16| match char::from_u32(unit.into()) {
+        Some('\\') => "\\\\".to_owned(),
+        Some('\n') => "\\n".to_owned(),
+        Some(printable @ ' '..='~') => printable.to_string(),
+        _ => format!("\\u{unit:04x}"),
+    };
+    value.encode_utf16().map(escape).collect()
+}
