@@ -894,7 +894,7 @@ spec:
                         principal:
                           description: |-
                             Such as `shop/billing` for a User, `sa:shop/billing`, `oidc:corp/<sub>`, `group:corp/platform`,
-                            `cert:<name>`, or `*` for every login.
+                            `cert:<name>`, or `*` for every client.
                           maxLength: 300
                           minLength: 1
                           type: string
@@ -1028,12 +1028,14 @@ spec:
                     type: array
                   tls:
                     description: |-
-                      Certificates. By default the operator runs a CA of its own. Changing the names of the Secrets
-                      restarts the brokers; changing their contents does not.
+                      Certificates. By default the operator runs a CA of its own. A new certificate restarts no
+                      broker.
                     nullable: true
                     properties:
                       clientCASecret:
-                        description: Secret whose `ca.crt` holds the CAs of client certificates. Turns on logins by certificate.
+                        description: |-
+                          Secret whose `ca.crt` holds the CAs of client certificates. Turns on logins by certificate.
+                          Changing the name restarts the brokers.
                         maxLength: 253
                         minLength: 1
                         nullable: true
