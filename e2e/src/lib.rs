@@ -8,6 +8,7 @@
 
 mod apache_kafka;
 mod broker;
+mod closed_cluster;
 mod cluster;
 mod history;
 pub mod kubernetes;
@@ -22,6 +23,7 @@ mod versitygw;
 
 pub use apache_kafka::ApacheKafka;
 pub use broker::{Broker, BrokerOptions};
+pub use closed_cluster::ClosedCluster;
 pub use cluster::start_cluster;
 pub use history::{History, read_all};
 pub use load::Load;

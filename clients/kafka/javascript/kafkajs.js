@@ -1,6 +1,7 @@
 // The steps of ../README.md with KafkaJS.
 
 import { randomUUID } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 
 import zstd from '@mongodb-js/zstd'
 import kafkajs from 'kafkajs'
@@ -33,7 +34,31 @@ const CODECS = {
 const COMMIT_INTERVAL_MS = 200
 
 const [bootstrap, step, topic, ...args] = process.argv.slice(2)
-const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.ERROR, logCreator: () => toStandardError })
+const kafka = new Kafka({
+  brokers: bootstrap.split(','),
+  logLevel: logLevel.ERROR,
+  logCreator: () => toStandardError,
+  ...loginSettings(),
+})
+
+/** @returns {Pick<kafkajs.KafkaConfig, 'ssl' | 'sasl'>} */
+function loginSettings() {
+  if (!process.env.LOGIN_CA_FILE) {
+    return {}
+  }
+  const readFile = (/** @type {string} */ variable) => readFileSync(process.env[variable] ?? '', 'utf8')
+  const ca = readFile('LOGIN_CA_FILE')
+  const mechanism = process.env.LOGIN_MECHANISM?.toLowerCase()
+  if (!mechanism) {
+    return { ssl: { ca, cert: readFile('LOGIN_CERT_FILE'), key: readFile('LOGIN_KEY_FILE') } }
+  }
+  const secret = readFile('LOGIN_SECRET_FILE')
+  const sasl =
+    mechanism === 'oauthbearer'
+      ? { mechanism, oauthBearerProvider: async () => ({ value: secret }) }
+      : { mechanism, username: process.env.LOGIN_USER, password: secret }
+  return { ssl: { ca }, sasl: /** @type {kafkajs.SASLOptions} */ (sasl) }
+}
 
 /** @param {kafkajs.LogEntry} entry */
 function toStandardError(entry) {

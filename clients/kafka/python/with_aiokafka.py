@@ -5,11 +5,21 @@ import sys
 from asyncio import Future
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+from aiokafka.abc import AbstractTokenProvider
 from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 from aiokafka.structs import RecordMetadata
 
+import login
 from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
+
+
+class TokenProvider(AbstractTokenProvider):
+    async def token(self) -> str:
+        return login.secret()
+
+
+LOGIN = login.keyword_settings(TokenProvider())
 
 
 async def produce(bootstrap: str, topic: str, codec: str) -> None:
@@ -24,6 +34,7 @@ async def produce(bootstrap: str, topic: str, codec: str) -> None:
         compression_type=None if codec == "none" else codec,
         enable_idempotence=True,
         max_request_size=REQUEST_BYTES_MAX,
+        **LOGIN,
     ) as producer:
         records = input_records()
         while record := await asyncio.to_thread(next, records, None):
@@ -49,6 +60,7 @@ def consumer(
         auto_offset_reset="earliest",
         enable_auto_commit=auto_commit,
         auto_commit_interval_ms=COMMIT_INTERVAL_MS,
+        **LOGIN,
     )
 
 
@@ -90,7 +102,7 @@ async def print_records(reader: AIOKafkaConsumer, count: int) -> None:
 
 
 async def administer(bootstrap: str, topic: str) -> None:
-    admin = AIOKafkaAdminClient(bootstrap_servers=bootstrap)
+    admin = AIOKafkaAdminClient(bootstrap_servers=bootstrap, **LOGIN)
     await admin.start()
     try:
         configs = {"max.message.bytes": "2000000"}
@@ -120,7 +132,7 @@ async def print_topic(admin: AIOKafkaAdminClient, topic: str) -> None:
 
 
 async def transact(bootstrap: str, topic: str) -> None:
-    producer = AIOKafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic)
+    producer = AIOKafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **LOGIN)
     async with producer, producer.transaction():
         await producer.send_and_wait(topic, b"x")
 

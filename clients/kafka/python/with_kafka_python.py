@@ -1,13 +1,30 @@
 """The steps of ../README.md with kafka-python."""
 
+import logging
 import sys
 from functools import partial
+from importlib import import_module
 
-from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
+from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition, __version__
 from kafka.admin import ConfigResource, ConfigResourceType
 from kafka.producer.future import RecordMetadata
 
+import login
 from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
+
+# A rejected login appears only in the log.
+logging.basicConfig(level=logging.ERROR)
+
+# Its module differs between the versions.
+OAUTH = import_module("kafka.oauth" if __version__.startswith("2.0.") else "kafka.net.sasl.oauth")
+
+
+class TokenProvider(OAUTH.AbstractTokenProvider):  # type: ignore[misc, name-defined]
+    def token(self) -> str:
+        return login.secret()
+
+
+LOGIN = login.keyword_settings(TokenProvider())
 
 
 def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> None:
@@ -15,6 +32,7 @@ def produce(bootstrap: str, topic: str, codec: str, **settings: int | str) -> No
         bootstrap_servers=bootstrap,
         compression_type=None if codec == "none" else codec,
         max_request_size=REQUEST_BYTES_MAX,
+        **LOGIN,
         **settings,
     )
 
@@ -46,6 +64,7 @@ def consumer(bootstrap: str, group: str | None, auto_commit: bool = False) -> Ka
         auto_offset_reset="earliest",
         enable_auto_commit=auto_commit,
         auto_commit_interval_ms=COMMIT_INTERVAL_MS,
+        **LOGIN,
     )
 
 
@@ -90,7 +109,7 @@ def print_records(reader: KafkaConsumer, count: int) -> None:
 
 
 def administer(bootstrap: str, topic: str) -> None:
-    admin = KafkaAdminClient(bootstrap_servers=bootstrap)
+    admin = KafkaAdminClient(bootstrap_servers=bootstrap, **LOGIN)
     configs = {"max.message.bytes": "2000000"}
     admin.create_topics({topic: {"num_partitions": 2, "configs": configs}})
     print_topic(admin, topic)
@@ -114,7 +133,7 @@ def print_topic(admin: KafkaAdminClient, topic: str) -> None:
 
 
 def transact(bootstrap: str, topic: str) -> None:
-    producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic)
+    producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **LOGIN)
     producer.init_transactions()
     producer.begin_transaction()
     producer.send(topic, b"x")

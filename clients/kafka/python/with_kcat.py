@@ -8,8 +8,12 @@ from collections import deque
 from threading import Thread
 from typing import NamedTuple
 
+import login
 from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, InputRecord, input_records, print_json, run
 
+# Without setpriv, kcat would keep running when this process is killed.
+KCAT = ["setpriv", "--pdeathsig", "KILL", "kcat"]
+KCAT += [f"-X{key}={value}" for key, value in login.librdkafka_settings().items()]
 DELIVERED = re.compile(r"% Message delivered to partition (\d+) \(offset (\d+)\)")
 
 
@@ -26,7 +30,7 @@ class Sender:
     def __init__(self, bootstrap: str, topic: str, codec: str, sender_key: SenderKey) -> None:
         # -E survives a lost connection, -Z sends empty values as null, -vvv reports deliveries.
         partition = str(sender_key.partition)
-        command = ["kcat", "-P", "-b", bootstrap, "-t", topic, "-p", partition, "-z", codec]
+        command = [*KCAT, "-P", "-b", bootstrap, "-t", topic, "-p", partition, "-z", codec]
         command += ["-E", "-K", "\t", "-Z", "-vvv", "-X", "topic.produce.offset.report=true"]
         command += ["-X", f"message.max.bytes={REQUEST_BYTES_MAX}", "-X", "enable.idempotence=true"]
         for name, value in sender_key.headers:
@@ -91,8 +95,7 @@ def follow(bootstrap: str, topic: str, group: str) -> None:
 
 
 def print_records(arguments: list[str]) -> None:
-    # Without setpriv, kcat would keep running when this process is killed.
-    command = ["setpriv", "--pdeathsig", "KILL", "kcat", "-E", "-J", "-u", "-q", *arguments]
+    command = [*KCAT, "-E", "-J", "-u", "-q", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, encoding="utf-8") as kcat:
         assert kcat.stdout
         for line in kcat.stdout:
@@ -111,7 +114,7 @@ def print_records(arguments: list[str]) -> None:
 
 
 def transact(bootstrap: str, topic: str) -> None:
-    command = ["kcat", "-P", "-b", bootstrap, "-t", topic, "-X", f"transactional.id={topic}"]
+    command = [*KCAT, "-P", "-b", bootstrap, "-t", topic, "-X", f"transactional.id={topic}"]
     kcat = subprocess.run(command, input="x\n", capture_output=True, encoding="utf-8")
     if kcat.returncode:
         raise RuntimeError(kcat.stderr)

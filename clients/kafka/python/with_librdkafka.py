@@ -1,6 +1,7 @@
 """The steps of ../README.md with librdkafka, through confluent-kafka."""
 
 import sys
+import time
 from threading import Event, Thread
 from typing import cast
 
@@ -21,12 +22,21 @@ from confluent_kafka.admin import (
     NewTopic,
 )
 
+import login
 from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
+
+# The time after which librdkafka needs a new token.
+TOKEN_SECONDS = 600
+
+LOGIN = login.librdkafka_settings()
+if login.MECHANISM == "OAUTHBEARER":
+    LOGIN["oauth_cb"] = lambda _: (login.secret(), time.time() + TOKEN_SECONDS)
 
 
 def produce(bootstrap: str, topic: str, codec: str) -> None:
     producer = Producer(
         {
+            **LOGIN,
             "bootstrap.servers": bootstrap,
             "enable.idempotence": True,
             "compression.type": codec,
@@ -68,6 +78,7 @@ def produce(bootstrap: str, topic: str, codec: str) -> None:
 def consumer(bootstrap: str, group: str, auto_commit: bool = False) -> Consumer:
     return Consumer(
         {
+            **LOGIN,
             "bootstrap.servers": bootstrap,
             "group.id": group,
             "auto.offset.reset": "earliest",
@@ -129,7 +140,7 @@ def print_records(reader: Consumer, count: int) -> None:
 
 
 def administer(bootstrap: str, topic: str) -> None:
-    admin = AdminClient({"bootstrap.servers": bootstrap})
+    admin = AdminClient({**LOGIN, "bootstrap.servers": bootstrap})
     config = {"max.message.bytes": "2000000"}
     admin.create_topics([NewTopic(topic, 2, 1, config=config)])[topic].result()
     print_topic(admin, topic)
@@ -153,7 +164,7 @@ def print_topic(admin: AdminClient, topic: str) -> None:
 
 
 def transact(bootstrap: str, topic: str) -> None:
-    producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": topic})
+    producer = Producer({**LOGIN, "bootstrap.servers": bootstrap, "transactional.id": topic})
     producer.init_transactions()
     producer.begin_transaction()
     producer.produce(topic, b"x")

@@ -9,11 +9,13 @@ use std::process::{ChildStdin, Command, Stdio};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use headwater_e2e::{Process, kafka_clients, repository};
+use headwater_wait::Wait;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 use crate::fixture::PARTITIONS;
+use crate::login::Login;
 
 /// Maximum time that a client may produce no output.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
@@ -25,6 +27,10 @@ pub(crate) struct KafkaClient {
     pub(crate) supports_timestamps: bool,
     /// Without idempotence, a retry may duplicate or reorder records.
     pub(crate) is_idempotent: bool,
+    /// Whether the client can log in with a given token.
+    pub(crate) supports_tokens: bool,
+    /// After `SaslHandshake` v0, a rejected login only closes the connection.
+    pub(crate) has_login_errors: bool,
 }
 
 /// A record that is passed to a client to produce.
@@ -71,6 +77,8 @@ impl KafkaClient {
             name,
             supports_timestamps: true,
             is_idempotent: true,
+            supports_tokens: true,
+            has_login_errors: true,
         }
     }
 
@@ -94,11 +102,21 @@ impl KafkaClient {
 
     /// Starts the client process for one test step, such as producing or consuming.
     pub(crate) fn start(&self, bootstrap: &str, args: &[&str]) -> ClientProcess {
+        self.start_with(&Login::new(), bootstrap, args)
+    }
+
+    pub(crate) fn start_with(
+        &self,
+        login: &Login,
+        bootstrap: &str,
+        args: &[&str],
+    ) -> ClientProcess {
         let scratch = tempfile::tempdir().unwrap();
         let stderr = File::create(scratch.path().join(STDERR_FILE)).unwrap();
         let mut command = Command::new(repository().join("clients/kafka/run"));
         command
             .env("HEADWATER_KAFKA_CLIENTS", kafka_clients())
+            .envs(login.clone())
             .args([self.name, bootstrap])
             .args(args)
             .stdin(Stdio::piped())
@@ -153,6 +171,26 @@ impl ClientProcess {
         }
     }
 
+    pub(crate) fn close_input(&mut self) {
+        self.input = None;
+    }
+
+    /// Waits until the client reports an error with this text, in its output or its log.
+    pub(crate) async fn wait_for_error(&mut self, text: &str) {
+        let mut output = String::new();
+        let awaited = format!("{} reports: {text}", self.name);
+        let has_reported = async || {
+            output.extend(self.lines.try_recv());
+            output.contains(text) || self.log().contains(text)
+        };
+        Wait::up_to(TIMEOUT).until(&awaited, has_reported).await;
+    }
+
+    fn log(&self) -> String {
+        let log = std::fs::read(self.scratch.path().join(STDERR_FILE)).unwrap_or_default();
+        String::from_utf8_lossy(&log).into_owned()
+    }
+
     /// Returns the next output line, or `None` once the client has exited.
     pub(crate) async fn next<T: DeserializeOwned>(&mut self) -> Option<T> {
         let line = match tokio::time::timeout(TIMEOUT, self.lines.recv()).await {
@@ -189,7 +227,7 @@ impl ClientProcess {
 
     /// Closes the client's stdin and returns its remaining output. It must exit successfully.
     pub(crate) async fn finish<T: DeserializeOwned>(mut self) -> Vec<T> {
-        self.input = None;
+        self.close_input();
         let output = self.remaining().await;
         match self.process.wait(TIMEOUT) {
             Some(status) if status.success() => output,
@@ -207,8 +245,7 @@ impl Drop for ClientProcess {
     #[expect(clippy::print_stderr, reason = "a failed test shows the client's log")]
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let log = std::fs::read(self.scratch.path().join(STDERR_FILE)).unwrap_or_default();
-            eprintln!("log of {}:\n{}", self.name, String::from_utf8_lossy(&log));
+            eprintln!("log of {}:\n{}", self.name, self.log());
         }
     }
 }

@@ -3,9 +3,11 @@
 
 mod client;
 mod cluster;
+mod external;
 mod failover;
 mod fixture;
 mod kafkajs_offsets;
+mod login;
 mod long;
 mod proxy;
 mod scenarios;
@@ -30,6 +32,8 @@ macro_rules! matrix {
                 a_killed_broker_loses_nothing
                 $($more)*
             );
+
+            matrix!(@tests login: logs_in_with_each_mechanism);
 
             mod failover {
                 use super::CLIENT;
@@ -67,14 +71,14 @@ matrix! {
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
-    kafka_go: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-go") }, [
+    kafka_go: KafkaClient { is_idempotent: false, supports_tokens: false, ..KafkaClient::named("kafka-go") }, [
         topics_can_be_administered a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafka_python: KafkaClient::named("kafka-python"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
-    kafka_python_2_0: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-python-2.0") }, [
+    kafka_python_2_0: KafkaClient { is_idempotent: false, has_login_errors: false, ..KafkaClient::named("kafka-python-2.0") }, [
         topics_can_be_administered a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafkajs: KafkaClient::named("kafkajs"), [
@@ -82,7 +86,7 @@ matrix! {
         a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     // kcat reports deliveries only when its input ends or its buffer is full.
-    kcat: KafkaClient { supports_timestamps: false, ..KafkaClient::named("kcat") }, [
+    kcat: KafkaClient { supports_timestamps: false, supports_tokens: false, ..KafkaClient::named("kcat") }, [
         a_lost_response_causes_no_duplicate a_transaction_is_rejected
     ], [];
     librdkafka: KafkaClient::named("librdkafka"), [
@@ -93,7 +97,7 @@ matrix! {
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
-    sarama_1_38: KafkaClient { is_idempotent: false, ..KafkaClient::named("sarama-1.38") }, [
+    sarama_1_38: KafkaClient { is_idempotent: false, has_login_errors: false, ..KafkaClient::named("sarama-1.38") }, [
         topics_can_be_administered a_transaction_is_rejected
         a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];

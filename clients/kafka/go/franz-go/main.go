@@ -5,10 +5,14 @@ import (
 	"context"
 	"iter"
 	"log"
+	"os"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"headwater/clients/kafka/steps"
 )
@@ -28,7 +32,20 @@ func main() {
 }
 
 func (c client) connect(options ...kgo.Opt) *kgo.Client {
-	return steps.Must(kgo.NewClient(append(options, kgo.SeedBrokers(c.bootstrap...))...))
+	// A producer retries a rejected login forever, and only logs it.
+	options = append(options, kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)))
+	login := steps.ReadLogin()
+	switch login.Mechanism {
+	case "SCRAM-SHA-256":
+		options = append(options, kgo.SASL(scram.Auth{User: login.User, Pass: login.Secret}.AsSha256Mechanism()))
+	case "SCRAM-SHA-512":
+		options = append(options, kgo.SASL(scram.Auth{User: login.User, Pass: login.Secret}.AsSha512Mechanism()))
+	case "PLAIN":
+		options = append(options, kgo.SASL(plain.Auth{User: login.User, Pass: login.Secret}.AsMechanism()))
+	case "OAUTHBEARER":
+		options = append(options, kgo.SASL(oauth.Auth{Token: login.Secret}.AsMechanism()))
+	}
+	return steps.Must(kgo.NewClient(append(options, kgo.SeedBrokers(c.bootstrap...), kgo.DialTLSConfig(login.TLS))...))
 }
 
 func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {

@@ -10,20 +10,40 @@ import (
 	"time"
 
 	"github.com/segmentio/kafka-go"
+	"github.com/segmentio/kafka-go/sasl/plain"
+	"github.com/segmentio/kafka-go/sasl/scram"
 
 	"headwater/clients/kafka/steps"
 )
 
-type client struct{ bootstrap []string }
+type client struct {
+	bootstrap []string
+	dialer    *kafka.Dialer
+}
 
 func main() {
-	steps.Run(func(bootstrap []string) steps.Client { return client{bootstrap} })
+	login, dialer := steps.ReadLogin(), *kafka.DefaultDialer
+	dialer.TLS = login.TLS
+	switch login.Mechanism {
+	case "SCRAM-SHA-256":
+		dialer.SASLMechanism = steps.Must(scram.Mechanism(scram.SHA256, login.User, login.Secret))
+	case "SCRAM-SHA-512":
+		dialer.SASLMechanism = steps.Must(scram.Mechanism(scram.SHA512, login.User, login.Secret))
+	case "PLAIN":
+		dialer.SASLMechanism = plain.Mechanism{Username: login.User, Password: login.Secret}
+	}
+	steps.Run(func(bootstrap []string) steps.Client { return client{bootstrap, &dialer} })
+}
+
+func (c client) transport() *kafka.Transport {
+	return &kafka.Transport{TLS: c.dialer.TLS, SASL: c.dialer.SASLMechanism}
 }
 
 func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 	writer := &kafka.Writer{
-		Addr:  kafka.TCP(c.bootstrap...),
-		Topic: topic,
+		Addr:      kafka.TCP(c.bootstrap...),
+		Transport: c.transport(),
+		Topic:     topic,
 		Balancer: kafka.BalancerFunc(func(message kafka.Message, _ ...int) int {
 			return message.WriterData.(int)
 		}),
@@ -62,7 +82,7 @@ func printResults(messages []kafka.Message, err error) {
 }
 
 func (c client) reader(topic string, config kafka.ReaderConfig) *kafka.Reader {
-	config.Brokers, config.Topic = c.bootstrap, topic
+	config.Brokers, config.Dialer, config.Topic = c.bootstrap, c.dialer, topic
 	// Close waits for the pending fetch, by default for ten seconds.
 	config.MaxWait = time.Second
 	config.ErrorLogger = log.Default()
@@ -71,7 +91,7 @@ func (c client) reader(topic string, config kafka.ReaderConfig) *kafka.Reader {
 
 func (c client) Read(topic string, count int, since time.Time) {
 	ctx, messages := context.Background(), make(chan kafka.Message)
-	for _, partition := range steps.Must(kafka.LookupPartitions(ctx, "tcp", c.bootstrap[0], topic)) {
+	for _, partition := range steps.Must(c.dialer.LookupPartitions(ctx, "tcp", c.bootstrap[0], topic)) {
 		reader := c.reader(topic, kafka.ReaderConfig{Partition: partition.ID})
 		steps.Check(reader.SetOffsetAt(ctx, since))
 		go func() {
@@ -125,7 +145,7 @@ func printRecord(message kafka.Message) {
 
 // admin returns a client with an empty metadata cache.
 func (c client) admin() *kafka.Client {
-	return &kafka.Client{Addr: kafka.TCP(c.bootstrap...), Transport: &kafka.Transport{}, Timeout: time.Minute}
+	return &kafka.Client{Addr: kafka.TCP(c.bootstrap...), Transport: c.transport(), Timeout: time.Minute}
 }
 
 func (c client) Admin(topic string) {

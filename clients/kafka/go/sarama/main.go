@@ -27,6 +27,7 @@ func main() {
 		config.Consumer.Offsets.AutoCommit.Enable = false
 		// Without a retention, sarama 1.38 sends OffsetCommit v1, which Kafka 4 has removed.
 		config.Consumer.Offsets.Retention = 7 * 24 * time.Hour
+		configureLogin(config, steps.ReadLogin())
 		return client{bootstrap, config}
 	})
 }

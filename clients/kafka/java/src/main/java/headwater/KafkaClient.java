@@ -50,8 +50,9 @@ public final class KafkaClient {
 
     private final Map<String, Object> settings;
 
-    private KafkaClient(String bootstrap) {
-        settings = Map.of("bootstrap.servers", bootstrap);
+    private KafkaClient(String bootstrap) throws IOException {
+        settings = Login.settings();
+        settings.put("bootstrap.servers", bootstrap);
     }
 
     public static void main(String[] arguments) throws Exception {

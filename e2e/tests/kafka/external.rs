@@ -1,0 +1,59 @@
+//! A client that reaches three brokers through one address, as behind a load balancer.
+
+use std::net::Ipv4Addr;
+
+use headwater_e2e::{ClosedCluster, free_port};
+use tokio::io::copy_bidirectional;
+use tokio::net::{TcpListener, TcpStream};
+
+use crate::client::KafkaClient;
+use crate::fixture::{PARTITIONS, TOPIC};
+use crate::login::{PASSWORD, USER, allow_write_and_read, sasl, write_and_read};
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the clients that clients/kafka/install installs"]
+async fn java_writes_and_reads_through_one_address_before_and_after_a_broker_is_killed() {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, free_port())).await;
+    let listener = listener.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let ports = [(); 3].map(|()| free_port());
+    let mut cluster = ClosedCluster::start(ports.map(|port| {
+        vec![
+            format!("listen.external=127.0.0.1:{port}"),
+            format!("listen.external_advertised={address}"),
+            "groups.first_rebalance_delay=0s".to_owned(),
+        ]
+    }));
+    tokio::spawn(balance(listener, ports));
+    cluster.administer(&format!("topic create {TOPIC} --partitions {PARTITIONS}"));
+    allow_write_and_read(&cluster, USER);
+    cluster.create_user(USER, PASSWORD, "");
+    let (client, login) = (
+        KafkaClient::named("java"),
+        sasl(&cluster, "SCRAM-SHA-512", PASSWORD),
+    );
+
+    write_and_read(&client, &address, &login, 0).await;
+    for broker in &cluster.brokers {
+        let log = broker.log();
+        assert!(
+            log.contains(r#""action":"SCRAM-SHA-512","allowed":true"#),
+            "{log}"
+        );
+    }
+    cluster.brokers[0].kill();
+    write_and_read(&client, &address, &login, 1).await;
+}
+
+/// Passes each connection to the next broker that accepts it.
+async fn balance(listener: TcpListener, ports: [u16; 3]) {
+    for port in ports.into_iter().cycle() {
+        let (mut client, _) = listener.accept().await.unwrap();
+        for port in [port].into_iter().chain(ports) {
+            if let Ok(mut broker) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await {
+                tokio::spawn(async move { copy_bidirectional(&mut client, &mut broker).await });
+                break;
+            }
+        }
+    }
+}
