@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use headwater_core::security::{PrincipalName, QuotaKind};
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_wait::{Wait, observe};
 
@@ -165,6 +166,68 @@ async fn a_killed_broker_of_level_3_opens_with_its_groups() {
             .collect();
         assert_eq!(lags, [Some(0), Some(0)], "{response:?}");
     }
+    harness.broker.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_closed_broker_of_level_10_opens_with_its_users_rules_quotas_and_issuers() {
+    let dir = fixture("data-0.1-level-10");
+    let mut harness = Harness::start_on(dir, &[("form", "false")]).await;
+    let anonymous = harness.fetch("kept", 0, earliest()).await.unwrap_err();
+    assert_eq!(reason(&anonymous), "LOGIN_REQUIRED");
+    let partitions = [0, 1].map(|partition: i32| {
+        message!(FetchPartition {
+            topic: "kept",
+            partition,
+            position: earliest()
+        })
+    });
+    let mut request = tonic::Request::new(message!(FetchRequest { partitions }));
+    // `reader:second-test-password`
+    let login = "Basic cmVhZGVyOnNlY29uZC10ZXN0LXBhc3N3b3Jk"
+        .parse()
+        .unwrap();
+    request.metadata_mut().insert("authorization", login);
+    let response = harness.consumer.fetch(request).await.unwrap().into_inner();
+    let counts = response.partitions.iter().map(|it| it.records.len());
+    assert_eq!(Vec::from_iter(counts), [16, 24]);
+
+    let image = harness.broker.image();
+    let security = image.security();
+    let mut rules = Vec::new();
+    for (name, account) in security.accounts() {
+        rules.extend(account.rules.iter().map(|it| format!("{name}: {}", it.0)));
+    }
+    let expected = [
+        "group:corp/platform: allow describe on cluster",
+        "group:corp/platform: allow describe-configs on cluster",
+        "reader: allow read on topic default/*",
+        "reader: allow describe on topic default/*",
+        "reader: allow describe-configs on topic default/*",
+        "reader: deny read on topic secret*",
+    ];
+    assert_eq!(rules, expected);
+    let [reader, namespace] =
+        ["reader", "namespace:default"].map(|it| PrincipalName::parse(it).unwrap());
+    let password = security
+        .account(&reader)
+        .unwrap()
+        .password
+        .as_ref()
+        .unwrap();
+    assert!(password.previous[0].matches(b"first-test-password"));
+    assert_eq!(
+        security.quota(&reader, QuotaKind::ConsumeBytes),
+        Some(10 << 20)
+    );
+    assert_eq!(security.quota(&namespace, QuotaKind::Partitions), Some(3));
+    let issuers = security
+        .issuers()
+        .map(|it| (&*it.name, &*it.url, &*it.keys[0].id));
+    assert_eq!(
+        Vec::from_iter(issuers),
+        [("corp", "https://id.example.com", "one")]
+    );
     harness.broker.stop().await.unwrap();
 }
 
