@@ -1,7 +1,9 @@
 //! Changes users, rules, quotas, issuers and the login switch.
 
+use headwater_core::ids::Revision;
 use headwater_core::metadata::{Applied, Command, SECURITY_LEVEL};
 use headwater_core::security::{ChangeSecurity, Owner, PrincipalChange, SecurityChange};
+use tokio::sync::watch;
 
 use super::Broker;
 use super::admin::preview;
@@ -9,6 +11,11 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 
 impl Broker {
+    /// Subscribes to changes of users and rules.
+    pub(crate) fn watch_security(&self) -> watch::Receiver<Revision> {
+        self.metadata.watch_security()
+    }
+
     /// Applies changes atomically. Returns whether anything changed.
     pub async fn change_security(
         &self,

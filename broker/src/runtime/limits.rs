@@ -74,7 +74,12 @@ pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
 /// nothing until the server has, and waits a second for that.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
 /// Bytes that are read from a connection before it has logged in. They hold the largest token.
+/// A TLS handshake has the same limit.
 pub const ADMISSION_BYTES_MAX: usize = 24 << 10;
+/// Concurrent gRPC calls of a connection that has not logged in. Further ones wait unread.
+pub const ADMISSION_CALLS_MAX: usize = 2;
+/// Maximum size of a health check's request, which needs no login.
+pub const HEALTH_REQUEST_BYTES_MAX: usize = 1 << 10;
 /// Minimum time until a wrong credential is rejected, as in Kafka.
 pub const LOGIN_FAILURE_DELAY: Duration = Duration::from_millis(100);
 /// Maximum concurrent password checks. Each takes milliseconds of a core.

@@ -4,11 +4,14 @@
 mod accept;
 mod admission;
 mod connection;
+mod frames;
 mod listeners;
 mod transport;
 
 pub(crate) use accept::{ConnectionLimit, Incoming};
-pub(crate) use admission::{Admission, ConnectionStatus, LoginGate, OpenConnections};
+pub(crate) use admission::{
+    Admission, ConnectionStatus, LoginGate, OpenConnections, UnadmittedCall,
+};
 pub use connection::CloseHandle;
 pub(crate) use connection::Connection;
 pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};

@@ -92,15 +92,19 @@ impl ClusterService for Service {
         check_topics(&topics)?;
         let mut changes = self.broker.watch_topology();
         changes.mark_changed();
+        let changes = (changes, self.broker.watch_security());
         let state = (self.broker.clone(), changes, self.broker.draining());
         let stream = futures::stream::unfold(state, move |(broker, mut changes, mut draining)| {
             let (principal, topics) = (principal.clone(), topics.clone());
             async move {
                 tokio::select! {
-                    changed = changes.changed() => changed.ok()?,
+                    changed = changes.0.changed() => changed.ok()?,
+                    changed = changes.1.changed() => changed.ok()?,
                     _ = draining.wait_for(|draining| *draining) => return None,
                 }
-                let response = metadata(&broker, &principal, &topics)
+                let session = broker.check_session(&principal).map_err(BrokerError::from);
+                let response = session
+                    .and_then(|()| metadata(&broker, &principal, &topics))
                     .map(|metadata| v1::WatchMetadataResponse {
                         metadata: Some(metadata),
                     })

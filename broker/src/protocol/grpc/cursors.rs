@@ -167,6 +167,11 @@ impl CursorReader {
     ) -> Option<FetchedPartition> {
         let waiter = cursors.waiter.clone();
         let cursor = cursors.get_mut(cursor_id);
+        // The login layer ends the stream of an ended session as soon as the stream waits.
+        if broker.check_session(&self.principal).is_err() {
+            cursor.wake_task = Some(wake_after(THROTTLE_STEP, waiter, cursor_id));
+            return None;
+        }
         // Waiting here would also hold back the stream's heartbeats and assignments.
         let debt = broker.charge(&self.principal, QuotaKind::ConsumeBytes, 0);
         if !debt.is_zero() {

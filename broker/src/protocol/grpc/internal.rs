@@ -163,6 +163,7 @@ pub(crate) async fn serve(
             status: connection,
             ..
         } = ConnectionInfo::of(&request);
+        let _call = connection.start_call();
         if tls_mode == Some(InternalTls::Require) && !connection.is_encrypted() {
             let message =
                 "this broker has internal.tls require; set the caller's to prefer or require";

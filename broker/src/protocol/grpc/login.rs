@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use headwater_core::security::{LoginError, QuotaKind};
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderValue, Request, Response};
-use http_body::Frame;
+use http_body::{Frame, SizeHint};
 use subtle::ConstantTimeEq as _;
 use tonic::Status;
 use tonic::body::Body;
@@ -76,11 +76,19 @@ where
             broker.observe_caller(&principal, client_id(request.headers()));
             broker.throttle(&principal, QuotaKind::Requests, 1).await;
             request.extensions_mut().insert(principal.clone());
-            let response = inner.call(request).await?;
             // An anonymous session ends with its connection.
             if principal.identity().is_anonymous() {
-                return Ok(response);
+                return inner.call(request).await;
             }
+            let request = request.map(|inner| {
+                let (broker, principal) = (broker.clone(), principal.clone());
+                Body::new(RequestBody {
+                    inner,
+                    broker,
+                    principal,
+                })
+            });
+            let response = inner.call(request).await?;
             let ended = async move { broker.wait_for_session_end(&principal).await }.boxed();
             Ok(response.map(|inner| Body::new(SessionBody(Some((inner, ended))))))
         }
@@ -127,6 +135,40 @@ async fn authenticate(
         principal: principal.clone(),
     });
     Ok(principal)
+}
+
+/// A request body that fails if it continues after the end of its session. A client can send a
+/// call's message long after its headers, and need not read the response.
+struct RequestBody {
+    inner: Body,
+    broker: Arc<Broker>,
+    principal: Principal,
+}
+
+impl http_body::Body for RequestBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let frame = ready!(Pin::new(&mut self.inner).poll_frame(context));
+        let session = self.broker.check_session(&self.principal);
+        Poll::Ready(frame.map(|frame| {
+            session
+                .map_err(|error| BrokerError::from(error).into())
+                .and(frame)
+        }))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.inner.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.inner.size_hint()
+    }
 }
 
 /// A response body with the end of its session. `None` once that has ended it.

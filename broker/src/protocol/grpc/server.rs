@@ -21,8 +21,8 @@ use crate::facade::Broker;
 use crate::peer::contact::QuorumConnectivity;
 use crate::protocol::external::Connections;
 use crate::runtime::limits::{
-    HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN, HTTP2_FRAME_BYTES,
-    HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
+    HEALTH_REQUEST_BYTES_MAX, HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN,
+    HTTP2_FRAME_BYTES, HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
 };
 use crate::runtime::metrics::Metrics;
 
@@ -112,7 +112,7 @@ pub(crate) async fn serve(
             inner,
             broker: broker.clone(),
         }))
-        .add_service(health)
+        .add_service(health.max_decoding_message_size(HEALTH_REQUEST_BYTES_MAX))
         .add_service(reflection_v1)
         .add_service(reflection_v1alpha)
         .add_service(ZeroCopyRoutes {

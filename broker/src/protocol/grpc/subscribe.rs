@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::Stream;
+use headwater_core::ids::Revision;
 use headwater_proto::v1;
 use headwater_proto::v1::subscribe_response::Message;
 use headwater_record::Offset;
@@ -34,6 +35,7 @@ struct Subscription {
     /// Topics subscribed to without a partition list. Their new partitions join the subscription.
     topics: Vec<String>,
     topology: watch::Receiver<u64>,
+    security: watch::Receiver<Revision>,
     records_remaining: Option<i64>,
     heartbeat_interval: Duration,
     /// Whether to skip unreadable records instead of failing.
@@ -87,7 +89,7 @@ impl Subscription {
                 return Err(BrokerError::invalid("max_records", message));
             }
         };
-        let topology = broker.watch_topology();
+        let (topology, security) = (broker.watch_topology(), broker.watch_security());
         let mut topics = Vec::new();
         let mut queries = Vec::new();
         for subscription in request.subscriptions {
@@ -138,6 +140,7 @@ impl Subscription {
             principal,
             cursors,
             topology,
+            security,
             records_remaining,
             skip_unreadable: request.skip_unreadable,
             heartbeat_interval: heartbeat,
@@ -171,9 +174,23 @@ impl Subscription {
                     return Some(message(Message::Heartbeat(self.heartbeat_message())));
                 }
                 _ = self.topology.changed() => self.join_new_partitions(),
+                Ok(()) = self.security.changed() => {
+                    if let Err(error) = self.reauthorize() {
+                        return Some(self.fail(error).map_err(|error| status::status(&error)));
+                    }
+                }
                 _ = draining.changed() => {}
             }
         }
+    }
+
+    /// Heartbeats report offsets, so a stream needs its permissions even while it has no records.
+    fn reauthorize(&self) -> Result<(), BrokerError> {
+        self.broker.check_session(&self.principal)?;
+        self.cursors.iter().try_for_each(|cursor| {
+            self.broker
+                .reauthorize(&self.principal, Action::Read, cursor.partition.key())
+        })
     }
 
     fn is_done(&self) -> bool {

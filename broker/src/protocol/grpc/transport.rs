@@ -18,7 +18,7 @@ use super::status;
 use crate::runtime::limits::DEADLINE_MARGIN;
 use crate::runtime::memory::HeldMemory;
 use crate::runtime::metrics::Metrics;
-use crate::runtime::net::{CloseHandle, Connection, ConnectionStatus};
+use crate::runtime::net::{CloseHandle, Connection, ConnectionStatus, UnadmittedCall};
 
 /// The unary methods, for which the time until the response starts is measured.
 const TIMED_METHODS: [&str; 29] = [
@@ -145,6 +145,8 @@ where
             .iter()
             .find(|method| request.uri().path().ends_with(*method));
         let (metrics, started) = (self.metrics.clone(), Instant::now());
+        let connection = request.extensions().get::<ConnectionInfo>();
+        let _call = connection.and_then(|it| it.status.start_call());
         let response = self.inner.call(request);
         Box::pin(async move {
             let mut response = response.await?;
@@ -161,7 +163,7 @@ where
                     .headers;
             }
             let held = response.extensions_mut().remove::<HeldMemory>();
-            Ok(response.map(|inner| HoldBody { inner, held }))
+            Ok(response.map(|inner| HoldBody { inner, held, _call }))
         })
     }
 }
@@ -171,6 +173,7 @@ where
 pub(super) struct HoldBody<B> {
     inner: B,
     held: Option<HeldMemory>,
+    _call: Option<UnadmittedCall>,
 }
 
 impl<B: Body<Data = Bytes> + Unpin> Body for HoldBody<B> {
@@ -229,6 +232,7 @@ mod tests {
         let mut body = HoldBody {
             inner: Sending::answer(responses),
             held: Some(held.clone()),
+            _call: None,
         };
         let mut next = || {
             let frame = future::poll_fn(|context| Pin::new(&mut body).poll_frame(context));

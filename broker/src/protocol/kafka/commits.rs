@@ -27,7 +27,7 @@ use super::error::{code, coordinator_code};
 use super::fetch::parse_epoch;
 use super::group_ids::member;
 use super::{Caller, distinct, names};
-use crate::runtime::auth::Action;
+use crate::runtime::auth::{Action, Resource};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
 
@@ -45,6 +45,14 @@ pub(super) async fn commit(
     request: OffsetCommitRequest,
 ) -> OffsetCommitResponse {
     let image = caller.broker.image();
+    // In Kafka, a denied group takes precedence over the errors of the partitions.
+    let denied = caller.group(&request.group_id).ok().and_then(|group| {
+        let allowed =
+            caller
+                .broker
+                .authorize(&caller.principal, Action::Read, Resource::Group(&group));
+        allowed.err().map(|error| coordinator_code(caller, &error))
+    });
     let mut checked = CheckedPartitions::default();
     for requested in &request.topics {
         for partition in &requested.partitions {
@@ -60,7 +68,7 @@ pub(super) async fn commit(
     }
     let offsets = std::mem::take(&mut checked.accepted);
     // Kafka does not call the coordinator if none of the partitions exists.
-    let results = if offsets.is_empty() {
+    let results = if offsets.is_empty() || denied.is_some() {
         Ok(Vec::new())
     } else {
         commit_to_coordinator(caller, version, &request, offsets).await
@@ -77,7 +85,7 @@ pub(super) async fn commit(
                     .iter()
                     .map(|partition| OffsetCommitResponsePartition {
                         partition_index: partition.partition_index,
-                        error_code: codes.next().unwrap_or_default(),
+                        error_code: denied.or(codes.next()).unwrap_or_default(),
                     });
             OffsetCommitResponseTopic {
                 partitions: partitions.collect(),

@@ -10,7 +10,7 @@ use headwater_kafka::{ErrorCode, Str};
 
 use super::error::{Failure, failure, to_failure};
 use super::{Caller, names};
-use crate::runtime::auth::{Action, Resource};
+use crate::runtime::auth::Resource;
 
 const PREFERRED: i8 = 0;
 const UNCLEAN: i8 = 1;
@@ -71,7 +71,7 @@ async fn results(
     };
     let mut keys = Vec::new();
     for entry in topics {
-        let topic = names::topic(caller, image, Action::Describe, &entry.topic).ok();
+        let topic = names::any_topic(caller, image, &entry.topic);
         keys.extend(
             entry
                 .partitions

@@ -104,3 +104,55 @@ async fn exchange_bare_messages(
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use headwater_core::reason::Reason;
+    use headwater_kafka::messages::SaslHandshakeRequest;
+
+    use super::*;
+    use crate::config::Settings;
+    use crate::protocol::authorization_header;
+    use crate::runtime::auth::ClientInfo;
+
+    #[tokio::test]
+    async fn plain_text_credentials_need_loopback_or_a_proxy_that_terminates_tls() {
+        for (is_terminated, peer, is_accepted) in [
+            ("false", "192.0.2.1:1", false),
+            ("false", "[::ffff:127.0.0.1]:1", true),
+            ("true", "192.0.2.1:1", true),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            let settings = Settings::embedded(&[
+                ("data_dir", dir.path().to_str().unwrap()),
+                ("form", "true"),
+                ("listen.client", "127.0.0.1:0"),
+                ("listen.http", "127.0.0.1:0"),
+                ("disk_guard.reserve_bytes", "1MiB"),
+                ("tls.terminated_elsewhere", is_terminated),
+            ]);
+            let running = crate::start(settings.unwrap()).await.unwrap();
+            let client = ClientInfo {
+                address: Some(peer.parse().unwrap()),
+                protocol: "test",
+                status: Default::default(),
+            };
+            let mechanism = "PLAIN".to_owned().into();
+            let handshake = Request::SaslHandshake(SaslHandshakeRequest { mechanism });
+            let reply = Sasl::new(client.clone())
+                .handle(running.facade(), &handshake)
+                .await;
+            assert_eq!(reply.unwrap().is_failure, !is_accepted, "{peer}");
+
+            let header = http::HeaderValue::from_static("Basic YTpi");
+            let login = authorization_header::log_in(running.facade(), client, Some(&header)).await;
+            let expected = if is_accepted {
+                Reason::LoginFailed
+            } else {
+                Reason::TlsRequired
+            };
+            assert_eq!(login.err().map(|it| it.reason()), Some(expected), "{peer}");
+            running.stop().await.unwrap();
+        }
+    }
+}

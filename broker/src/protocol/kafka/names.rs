@@ -126,3 +126,9 @@ pub(super) fn topic<'a>(
         .broker
         .topic(image, &caller.principal, action, name.as_str())
 }
+
+/// Looks up a topic for a request that needs a permission on the cluster and, as in Kafka, none on
+/// the topic.
+pub(super) fn any_topic<'a>(caller: &Caller, image: &'a Image, name: &str) -> Option<&'a Topic> {
+    image.topic(&from_kafka(caller, image, name).ok()?)
+}

@@ -64,7 +64,7 @@ async fn apply_reassignments(
     let image = caller.broker.image();
     let mut entries = Vec::new();
     for entry in topics {
-        let topic = names::topic(caller, &image, Action::Describe, &entry.name).ok();
+        let topic = names::any_topic(caller, &image, &entry.name);
         let parse = |partition| parse_move(caller, &image, topic, partition, may_resize);
         entries.extend(entry.partitions.iter().map(parse));
     }
@@ -137,7 +137,7 @@ pub(super) fn list(
         Some(entries) => {
             let mut topics = Vec::new();
             for entry in entries {
-                let topic = names::topic(caller, &image, Action::Describe, &entry.name).ok();
+                let topic = names::any_topic(caller, &image, &entry.name);
                 let indexes = BTreeSet::from_iter(entry.partition_indexes);
                 topics
                     .extend(topic.and_then(|topic| ongoing_reassignments(caller, topic, indexes)));

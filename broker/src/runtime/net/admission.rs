@@ -1,6 +1,6 @@
 //! Keeps connections that never become useful from holding a listener's slots.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -36,6 +36,8 @@ pub(crate) struct ConnectionStatus {
     is_admitted: AtomicBool,
     has_logged_in: AtomicBool,
     is_external: AtomicBool,
+    /// The gRPC calls that started before the admission and have ended.
+    finished_calls: AtomicUsize,
     /// Set once the TLS handshake is complete.
     handshake: OnceLock<Option<ClientCertificate>>,
     /// The reader that waits for admission.
@@ -58,6 +60,15 @@ impl ConnectionStatus {
         self.is_admitted.load(Ordering::Acquire)
     }
 
+    /// Returns a guard for the duration of a gRPC call, unless the connection is admitted.
+    pub(crate) fn start_call(self: &Arc<ConnectionStatus>) -> Option<UnadmittedCall> {
+        (!self.is_admitted()).then(|| UnadmittedCall(self.clone()))
+    }
+
+    pub(super) fn finished_calls(&self) -> usize {
+        self.finished_calls.load(Ordering::Acquire)
+    }
+
     pub(crate) fn set_external(&self) {
         self.is_external.store(true, Ordering::Relaxed);
     }
@@ -77,6 +88,16 @@ impl ConnectionStatus {
     /// Returns the client's certificate, which the handshake has verified.
     pub(crate) fn certificate(&self) -> Option<&ClientCertificate> {
         self.handshake.get()?.as_ref()
+    }
+}
+
+/// Lets its connection start another call when it is dropped.
+pub(crate) struct UnadmittedCall(Arc<ConnectionStatus>);
+
+impl Drop for UnadmittedCall {
+    fn drop(&mut self) {
+        self.0.finished_calls.fetch_add(1, Ordering::Release);
+        self.0.reader.wake();
     }
 }
 

@@ -11,16 +11,15 @@ use futures::FutureExt as _;
 use futures::task::AtomicWaker;
 use headwater_tls::Stream;
 use prometheus_client::metrics::gauge::Gauge;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Sleep, sleep};
 
 use super::admission::{Admission, ConnectionStatus};
+use super::frames::{FrameGate, HTTP2_PREFACE_BYTES};
 use super::transport::{TlsOffer, Transport};
 use crate::runtime::limits::ADMISSION_BYTES_MAX;
-
-const HTTP2_PREFACE_BYTES: usize = 24;
 
 /// A handle that closes a connection.
 #[derive(Clone, Default)]
@@ -73,8 +72,9 @@ pub(crate) struct Connection {
     preface_bytes: Option<usize>,
     /// The bytes that may be read until the connection is admitted.
     admission_bytes: usize,
-    /// A byte that was read, and that the next read returns again.
-    peeked: Option<u8>,
+    frames: FrameGate,
+    /// Bytes that were read ahead, and that the next read returns.
+    peeked: Vec<u8>,
     _slot: ConnectionSlot,
 }
 
@@ -128,15 +128,38 @@ impl Connection {
             admission_deadline: timeout.map(|it| Box::pin(sleep(it))),
             preface_bytes,
             admission_bytes: ADMISSION_BYTES_MAX,
-            peeked: None,
+            frames: FrameGate::default(),
+            peeked: Vec::new(),
             _slot: slot,
         })
     }
 
     /// Returns the next byte without consuming it.
     pub(crate) async fn peek(&mut self) -> io::Result<u8> {
-        let byte = self.read_u8().await?;
-        Ok(*self.peeked.insert(byte))
+        std::future::poll_fn(|context| self.poll_peek(context, 1)).await?;
+        let first = self.peeked.first().copied();
+        first.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+    }
+
+    /// Reads ahead until there are `count` bytes or the stream ends.
+    fn poll_peek(&mut self, context: &mut Context<'_>, count: usize) -> Poll<io::Result<()>> {
+        while self.peeked.len() < count {
+            let mut bytes = vec![0; count - self.peeked.len()];
+            let mut buffer = ReadBuf::new(&mut bytes);
+            ready!(self.poll_read_limited(context, &mut buffer, count))?;
+            if buffer.filled().is_empty() {
+                break;
+            }
+            self.peeked.extend(buffer.filled());
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    /// Returns the number of bytes that it has moved to `buffer`.
+    fn take_peeked(&mut self, buffer: &mut ReadBuf<'_>) -> usize {
+        let count = self.peeked.len().min(buffer.remaining());
+        buffer.put_slice(self.peeked.drain(..count).as_slice());
+        count
     }
 
     /// Polls an operation. Instead of waiting, it fails if the connection was closed through its
@@ -167,7 +190,37 @@ impl Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let (status, limit) = (self.status.clone(), self.admission_bytes);
+        if self.frames.open_bytes == 0 {
+            let count = self.frames.header_bytes();
+            ready!(self.poll_peek(context, count))?;
+            if self.peeked.len() < count {
+                return Poll::Ready(Ok(()));
+            }
+            self.status.reader.register(context.waker());
+            if !self
+                .frames
+                .open(&self.peeked, self.admission_bytes, &self.status)
+            {
+                return self.poll_read_limited(context, buffer, 0);
+            }
+        }
+        let filled = buffer.filled().len();
+        if self.take_peeked(buffer) == 0 {
+            ready!(self.poll_read_limited(context, buffer, self.frames.open_bytes))?;
+        }
+        self.frames.open_bytes -= buffer.filled().len() - filled;
+        Poll::Ready(Ok(()))
+    }
+
+    /// Reads up to `limit` of the bytes that are allowed before the admission. If that is none, waits
+    /// for the admission.
+    fn poll_read_limited(
+        &mut self,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+        limit: usize,
+    ) -> Poll<io::Result<()>> {
+        let (status, limit) = (self.status.clone(), limit.min(self.admission_bytes));
         let mut limited =
             ReadBuf::new(buffer.initialize_unfilled_to(limit.min(buffer.remaining())));
         ready!(self.poll_io(context, |stream, context| {
@@ -205,12 +258,11 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if let Some(byte) = self.peeked.take_if(|_| buffer.remaining() > 0) {
-            buffer.put_slice(&[byte]);
-            return Poll::Ready(Ok(()));
-        }
         if !self.status.is_admitted() {
             return self.poll_read_unadmitted(context, buffer);
+        }
+        if self.take_peeked(buffer) > 0 {
+            return Poll::Ready(Ok(()));
         }
         self.poll_io(context, |stream, context| stream.poll_read(context, buffer))
     }

@@ -10,12 +10,13 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use headwater_tls::{ClientCertificate, Stream};
 use prometheus_client::metrics::counter::Counter;
+use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::ConnectionStatus;
-use crate::runtime::limits::ADMISSION_TIMEOUT;
+use crate::runtime::limits::{ADMISSION_BYTES_MAX, ADMISSION_TIMEOUT};
 
 /// The content type of a TLS handshake record. No HTTP request and no Kafka request of an allowed
 /// size starts with it.
@@ -86,12 +87,16 @@ async fn negotiate(
         return Ok(Transport::Plain(tcp));
     }
     let client = tcp.peer_addr()?;
+    // Without a limit, rustls would buffer up to 64 KiB of a handshake message.
+    let (read, write) = tcp.into_split();
+    let tcp = tokio::io::join(read.take(ADMISSION_BYTES_MAX as u64), write);
     let handshake = timeout(ADMISSION_TIMEOUT, (offer.acceptor)().accept(tcp)).await;
     let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));
-    let stream = handshake.inspect_err(|error| {
+    let mut stream = handshake.inspect_err(|error| {
         offer.failed_handshakes.inc();
         tracing::debug!(%client, %error, "a TLS handshake failed");
     })?;
+    stream.get_mut().0.reader_mut().set_limit(u64::MAX);
     let certificate = stream
         .get_ref()
         .1

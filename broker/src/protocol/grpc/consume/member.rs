@@ -22,7 +22,7 @@ use super::event::MemberEvent;
 use crate::facade::Broker;
 use crate::group::AssignmentWatch;
 use crate::peer::forward::ASSIGNMENT_POLL_INTERVAL;
-use crate::runtime::auth::{Action, Principal};
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
 
@@ -39,6 +39,8 @@ pub(super) struct Member {
     /// Epoch of the latest assignment sent to the client.
     sent_epoch: GroupEpoch,
     assigned: BTreeSet<PartitionKey>,
+    /// The assigned partitions that the member was allowed to read. A pattern can match others.
+    authorized: BTreeSet<PartitionKey>,
     events: mpsc::Sender<MemberEvent>,
 }
 
@@ -89,6 +91,7 @@ impl Member {
             assignment_watch,
             sent_epoch: GroupEpoch::default(),
             assigned: BTreeSet::new(),
+            authorized: BTreeSet::new(),
             events,
         };
         let first = InitialAssignment {
@@ -114,6 +117,8 @@ impl Member {
         initial: InitialAssignment,
         mut requests: Receiving<v1::ConsumeRequest>,
     ) -> Result<(), BrokerError> {
+        let mut security = self.broker.watch_security();
+        security.mark_changed();
         self.apply_assignment(initial.assignment, &initial.positions)
             .await?;
         loop {
@@ -127,11 +132,15 @@ impl Member {
                     self.heartbeat().await?;
                     continue;
                 }
+                Ok(()) = security.changed() => {
+                    self.reauthorize()?;
+                    continue;
+                }
                 () = self.events.closed() => return Ok(()),
             };
             // A broken stream does not make the member leave the group.
             let Ok(Some(request)) = request else {
-                return Ok(());
+                return Ok(self.broker.check_session(&self.principal)?);
             };
             match request.message {
                 Some(ClientMessage::Heartbeat(heartbeat)) => {
@@ -166,6 +175,15 @@ impl Member {
                 }
             }
         }
+    }
+
+    /// Fails if a rule no longer allows the group or a partition, which another member can then take.
+    fn reauthorize(&self) -> Result<(), BrokerError> {
+        let (broker, principal) = (&self.broker, &self.principal);
+        broker.check_session(principal)?;
+        broker.authorize(principal, Action::Read, Resource::Group(&self.group))?;
+        let mut partitions = self.authorized.iter();
+        partitions.try_for_each(|key| broker.reauthorize(principal, Action::Read, *key))
     }
 
     /// Whether another broker coordinates the group. If so, this broker is not notified of new
@@ -255,6 +273,10 @@ impl Member {
         }
         self.sent_epoch = epoch;
         self.assigned.clone_from(&partitions);
+        self.authorized.retain(|key| partitions.contains(key));
+        let proxied = start_positions.proxied.iter().map(|(it, _)| it.key());
+        let remote = start_positions.remote.iter().map(|it| it.key);
+        self.authorized.extend(proxied.chain(remote));
         self.emit(MemberEvent::Assigned {
             epoch,
             partitions,
