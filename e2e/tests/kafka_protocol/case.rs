@@ -109,6 +109,12 @@ fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Mutation> 
                 ("unknown", json!(UNKNOWN_NUMBER)),
             ]);
         }
+        Type::Float => direct.extend([
+            ("zero", json!(0.0)),
+            ("negative", json!(-1.0)),
+            ("fraction", json!(1_000.5)),
+            ("maximum", json!(f64::MAX)),
+        ]),
         Type::String => direct.extend([
             ("empty", json!("")),
             ("maximum", json!("$length:32767")),

@@ -100,6 +100,34 @@ impl Client {
         created["Topics"][0]["TopicId"].clone()
     }
 
+    /// Gives a user a password, a quota and an ACL, and waits until [`LEADER`] knows them.
+    pub(crate) fn create_user(&mut self, name: &str, topic: &str) {
+        let password = json!({"Name": name, "Mechanism": 1, "Iterations": 4_096, "Salt": "0102",
+            "SaltedPassword": "ab".repeat(32)});
+        let quota = json!({"Entity": [{"EntityType": "user", "EntityName": name}],
+            "Ops": [{"Key": "producer_byte_rate", "Value": 1_000_000.0}]});
+        let acl = json!({"ResourceType": 2, "ResourceName": topic, "ResourcePatternType": 3,
+            "Principal": format!("User:{name}"), "Host": "*", "Operation": 3, "PermissionType": 3});
+        for (api, version, body) in [
+            (
+                "AlterUserScramCredentials",
+                0,
+                json!({"Upsertions": [password]}),
+            ),
+            ("AlterClientQuotas", 1, json!({"Entries": [quota]})),
+            ("CreateAcls", 3, json!({"Creations": [acl]})),
+        ] {
+            self.call_until_success(LEADER, api, version, &body);
+        }
+        // Brokers apply changes in order.
+        let filter = json!({"ResourceTypeFilter": 2, "ResourceNameFilter": topic,
+            "PrincipalFilter": null, "HostFilter": null, "Operation": 1, "PermissionType": 1});
+        wait().until_blocking("the ACL is known", || {
+            let response = self.call(LEADER, "DescribeAcls", 3, &filter);
+            observe(response, |it| it["Resources"] != json!([]))
+        });
+    }
+
     /// Waits until every broker is ready to coordinate.
     pub(crate) fn load_coordinators(&mut self) {
         // Headwater creates the groups topic on the first request that writes.

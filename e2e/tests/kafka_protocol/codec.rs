@@ -53,6 +53,7 @@ impl Codec {
         match field.kind() {
             Type::Bool => out.put_u8(value.as_bool().unwrap().into()),
             Type::Integer { bytes, .. } => out.put_int(value.as_i64().unwrap(), bytes),
+            Type::Float => out.put_f64(value.as_f64().unwrap()),
             Type::Uuid => out.extend(from_hex(value.as_str().unwrap())),
             Type::String => {
                 put_length(value.as_str().map(str::len), 2);
@@ -113,6 +114,7 @@ impl Codec {
             Type::Bool => json!(input.get_u8() != 0),
             Type::Integer { bytes, is_signed } if is_signed => json!(input.get_int(bytes)),
             Type::Integer { bytes, .. } => json!(input.get_uint(bytes)),
+            Type::Float => json!(input.get_f64()),
             Type::Uuid => json!(to_hex(input.split_off(..16).unwrap())),
             Type::Array(element) => get_length(input, 4).map_or(Value::Null, |length| {
                 (0..length).map(|_| self.decode(&element, input)).collect()

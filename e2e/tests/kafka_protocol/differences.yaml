@@ -23,7 +23,30 @@
       field: "*ErrorCode"
       kafka: "*ErrorCode=-1"
     - {api: JoinGroup, case: "*GroupInstanceId maximum", field: ErrorCode|then.State, kafka: ErrorCode=-1}
-    - {api: DescribeAcls|CreateAcls|DeleteAcls, case: "* zero", headwater: "*ErrorCode=54", kafka: outcome=connection closed}
+    - {api: DescribeAcls|CreateAcls|DeleteAcls, case: "* zero", kafka: outcome=connection closed}
+    - {api: CreateAcls|AlterUserScramCredentials|AlterClientQuotas, field: "*ErrorCode", kafka: "*ErrorCode=-1"}
+    - {api: DescribeUserScramCredentials, case: "*Name maximum", headwater: "*ErrorCode=91", kafka: ErrorCode=-1}
+    - {api: SaslAuthenticate, case: "new-connection: *", headwater: ErrorCode=34, kafka: outcome=connection closed}
+
+- reason: Before its login, a connection gets no memory for a large request.
+  matches:
+    - {api: SaslHandshake, case: "*Mechanism maximum", headwater: outcome=connection closed}
+
+- reason: Headwater rejects an ACL that it would not enforce, or that no request could match.
+  matches:
+    - api: CreateAcls
+      case: "*.Host *|*Operation = 13|*ResourceType = 6|*ResourceType unknown|*= Group:a|*= User:|*= a b|*= a/b|*ResourceName maximum"
+      field: "*ErrorCode"
+      headwater: "*ErrorCode=42"
+
+- reason: A user's name is bounded, because every broker keeps it in memory, and a password needs a salt.
+  matches:
+    - {api: AlterUserScramCredentials, case: "*Name maximum|*Salt empty", field: "*ErrorCode|*.User", headwater: "*ErrorCode=93"}
+    - {api: AlterClientQuotas, case: "*EntityName maximum", field: "*ErrorCode", headwater: "*ErrorCode=42"}
+
+- reason: A quota applies to one user, because a client chooses its own id. Headwater counts requests, and does not measure their share of a thread.
+  matches:
+    - {api: AlterClientQuotas, case: "*= client-id|*Entity repeated|*= request_percentage", field: "*ErrorCode|*.Entity*", headwater: "*ErrorCode=42"}
 
 - reason: Kafka stores a batch whose offset deltas are wrong, and drops bytes after a batch. Consumers would miss acknowledged records.
   matches:
@@ -38,11 +61,12 @@
     - {api: Produce, case: "*Records = *", field: "*.LogStartOffset|*.RecordErrors*", headwater: "*.BaseOffset=-1"}
     - {api: Produce, case: "wrong-broker: *Records empty|wrong-broker: *Records unknown", headwater: "*ErrorCode=6"}
 
-- reason: A repeated group, partition or resource is described once, so that a small request cannot cause a huge response.
+- reason: A repeated group, partition, resource or ACL is described once, so that a small request cannot cause a huge response.
   matches:
     - api: DescribeGroups|OffsetFetch|DescribeConfigs
       case: "*Groups repeated|*Topics repeated|*PartitionIndexes repeated|*Resources repeated"
       field: "*.length|*[1].*"
+    - {api: DeleteAcls, case: "own-user: Filters repeated", field: "*.MatchingAcls*"}
 
 - reason: A group id has at most 1,024 bytes, because every stored record of the group repeats it.
   matches:

@@ -3,7 +3,7 @@
 //!
 //! `requests.yaml` has a valid request for each API, from which `case.rs` generates the cases.
 //! `recorded/` has Kafka's responses, and `differences.yaml` the permitted differences.
-//! `HEADWATER_APIS=Fetch,Produce` runs only these APIs. `HEADWATER_BLESS=1` makes the test in
+//! `HEADWATER_APIS=Fetch,Produce` runs only these APIs. `HEADWATER_BLESS=1` makes the tests in
 //! `long` record Kafka's responses again.
 #![allow(clippy::print_stderr, reason = "tests print their progress")]
 
@@ -24,7 +24,9 @@ mod state;
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use headwater_e2e::{ApacheKafka, BrokerOptions, free_port, repository, start_cluster};
+use headwater_e2e::{
+    ApacheKafka, BrokerOptions, ClosedCluster, free_port, repository, start_cluster,
+};
 use serde_json::json;
 
 use crate::api::{APIS, Api};
@@ -60,7 +62,10 @@ fn headwater_responds_as_kafka_did() {
         ],
         ..Default::default()
     }));
-    let (mut runner, permitted) = (Runner::new(ports.clone()), permitted());
+    let closed = ClosedCluster::start([Vec::new()]);
+    closed.create_user("alice", "tea", "");
+    let login_port = closed.bootstrap.split_once(':').unwrap().1.parse().unwrap();
+    let (mut runner, permitted) = (Runner::new(ports.clone(), login_port), permitted());
     let mut comparison = Comparison::default();
     for api in selected() {
         let actual = run(&mut runner, api);
@@ -103,18 +108,46 @@ fn assert_every_advertised_version_has_cases(ports: &[u16]) {
 
 mod long {
     use super::*;
+    use crate::state::State;
+
+    const JVM_OPTIONS: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
+    const SASL_PROPERTIES: &str = r#"
+        listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT
+        inter.broker.listener.name=PLAINTEXT
+        sasl.mechanism.inter.broker.protocol=PLAIN
+        sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256,PLAIN,OAUTHBEARER
+        listener.name.plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule \
+            required username="alice" password="tea" user_alice="tea";
+        listener.name.plaintext.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+        listener.name.plaintext.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+        listener.name.plaintext.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule \
+            required unsecuredLoginStringClaim_sub="alice";"#;
 
     #[test]
     #[ignore = "needs Java and clients/kafka/install-proofs"]
     fn kafka_responds_as_recorded() {
-        let kafka = ApacheKafka::start(
-            BROKERS as usize,
-            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
-            "auto.create.topics.enable=false\noffsets.topic.num.partitions=6",
+        compare("", |state| !state.is_for_security());
+    }
+
+    #[test]
+    #[ignore = "needs Java and clients/kafka/install-proofs"]
+    fn kafka_with_an_authorizer_responds_as_recorded() {
+        let properties = "super.users=User:ANONYMOUS
+            authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+        compare(properties, State::is_for_security);
+    }
+
+    fn compare(properties: &str, is_included: fn(State) -> bool) {
+        let mut apis = selected();
+        apis.retain(|api| is_included(api.spec.requests[0].states[0]));
+        let properties = format!(
+            "auto.create.topics.enable=false\noffsets.topic.num.partitions=6\n{properties}"
         );
-        let mut runner = Runner::new(kafka.ports().to_vec());
+        let kafka = ApacheKafka::start(BROKERS as usize, JVM_OPTIONS, &properties);
+        let closed = ApacheKafka::start(1, JVM_OPTIONS, SASL_PROPERTIES);
+        let mut runner = Runner::new(kafka.ports().to_vec(), closed.ports()[0]);
         let mut comparison = Comparison::default();
-        for api in selected() {
+        for api in apis {
             let actual = run(&mut runner, api);
             if std::env::var_os("HEADWATER_BLESS").is_some() {
                 recorded::write(api, &actual);

@@ -86,11 +86,18 @@ impl Normalizer<'_> {
         observation
     }
 
+    fn is_foreign_user(&self, name: &Value) -> bool {
+        name.as_str().is_some_and(|it| it.starts_with("user-"))
+            && self.fixture.placeholder_of(name).is_none()
+    }
+
     fn belongs_to_case(&self, item: &Value) -> bool {
         match self.api.name.as_str() {
             "ListGroups" => self.fixture.placeholder_of(&item["GroupId"]).is_some(),
             // Omit settings that have their default value. The DescribeConfigs cases compare those.
             "CreateTopics" => item["ConfigSource"] != DEFAULT_CONFIG,
+            "DescribeUserScramCredentials" => !self.is_foreign_user(&item["User"]),
+            "DescribeClientQuotas" => !self.is_foreign_user(&item["Entity"][0]["EntityName"]),
             _ => true,
         }
     }

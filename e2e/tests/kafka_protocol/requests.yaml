@@ -286,23 +286,104 @@
     - states: *all-groups
       body: {GroupsNames: [$group]}
 
+- api: SaslHandshake
+  versions: 0-1
+  varies: [Mechanisms]
+  requests:
+    - states: [new-connection, plain-handshake]
+      body: {Mechanism: PLAIN}
+      values:
+        /Mechanism: [SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, GSSAPI, plain]
+
+# In $text, | stands for a zero byte.
+- api: SaslAuthenticate
+  versions: 0-2
+  requests:
+    - states: [plain-handshake, scram-handshake, new-connection]
+      body: {AuthBytes: "$text:|alice|tea"}
+      values:
+        /AuthBytes: ["$text:alice|alice|tea", "$text:bob|alice|tea", "$text:|alice|milk", "$text:|alice|", "$text:||tea",
+          "$text:|bob|tea", "$text:alice|tea", "$text:|alice|tea|"]
+
 - api: DescribeAcls
   versions: 1-3
   requests:
-    - states: [shared-topic]
-      body: &filter {ResourceTypeFilter: 2, ResourceNameFilter: $topic, PrincipalFilter: null, HostFilter: null, Operation: 1, PermissionType: 1}
-
-- api: CreateAcls
-  versions: 1-3
-  requests:
-    - states: [shared-topic]
-      body: {Creations: [{ResourceType: 2, ResourceName: $topic, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3}]}
+    - states: [own-user, missing-user]
+      body: &filter
+        {ResourceTypeFilter: 2, ResourceNameFilter: $topic, PrincipalFilter: $principal, HostFilter: null, Operation: 1, PermissionType: 1}
+      values:
+        /ResourceTypeFilter: [1, 3]
+        /PatternTypeFilter: [1, 2, 4]
+        /PrincipalFilter: ["User:*"]
+        /HostFilter: ["*"]
+        /Operation: [2, 3, 8]
+        /PermissionType: [2, 3]
 
 - api: DeleteAcls
   versions: 1-3
   requests:
-    - states: [shared-topic]
+    - states: [own-user, missing-user]
       body: {Filters: [*filter]}
+      values:
+        /Filters/0/PatternTypeFilter: [1, 2, 4]
+        /Filters/0/Operation: [2, 3]
+
+- api: CreateAcls
+  versions: 1-3
+  requests:
+    - states: [missing-user, own-user]
+      body: {Creations: [{ResourceType: 2, ResourceName: $topic, Principal: $principal, Host: "*", Operation: 3, PermissionType: 3}]}
+      values:
+        /Creations/0/ResourceType: [1, 3, 4, 5, 6]
+        /Creations/0/ResourceName: ["*", a b, a/b]
+        /Creations/0/ResourcePatternType: [1, 2, 4]
+        /Creations/0/Principal: ["User:*", "User:", "Group:a", "User:CN=a,O=b"]
+        /Creations/0/Host: [192.0.2.1]
+        /Creations/0/Operation: [1, 2, 12, 13]
+        /Creations/0/PermissionType: [1, 2]
+
+- api: DescribeUserScramCredentials
+  versions: "0"
+  requests:
+    - states: [own-user, missing-user]
+      body: {Users: [{Name: $user}]}
+
+- api: AlterUserScramCredentials
+  versions: "0"
+  requests:
+    - name: set
+      states: [missing-user, own-user]
+      body:
+        Upsertions:
+          - {Name: $user, Mechanism: 1, Iterations: 4096, Salt: "0102", SaltedPassword: "$text:0123456789abcdef0123456789abcdef"}
+      values:
+        /Upsertions/0/Iterations: [4095, 16384, 16385]
+    - name: delete
+      states: [own-user, missing-user]
+      body: {Deletions: [{Name: $user, Mechanism: 1}]}
+      values:
+        /Deletions/0/Mechanism: [2]
+
+- api: DescribeClientQuotas
+  versions: 0-1
+  requests:
+    - states: [own-user, missing-user]
+      body: {Components: [{EntityType: user, MatchType: 0, Match: $user}]}
+      values:
+        /Components/0/EntityType: [client-id, ip]
+        /Components/0/MatchType: [1, 2]
+        /Components/0: [{EntityType: user, MatchType: 1, Match: null}, {EntityType: user, MatchType: 2, Match: null}]
+      # Kafka never responds.
+      skip: [Components.EntityType maximum]
+
+- api: AlterClientQuotas
+  versions: 0-1
+  requests:
+    - states: [own-user, missing-user]
+      body: {Entries: [{Entity: [{EntityType: user, EntityName: $user}], Ops: [{Key: producer_byte_rate, Value: 1.0e+12}]}]}
+      values:
+        /Entries/0/Entity/0/EntityType: [client-id]
+        /Entries/0/Ops/0/Key: [consumer_byte_rate, request_percentage]
 
 - api: DeleteRecords
   versions: 0-2

@@ -16,6 +16,7 @@ use crate::observation::{Normalizer, Observation, prefixed};
 use crate::state::{Fixture, State};
 
 const THREADS: u64 = 8;
+const CLOSED: &str = "connection closed";
 /// The outcome of a case that timed out or could not be prepared. It always fails the test, even if
 /// `differences.yaml` permits a difference for the case.
 pub(crate) const PANICKED: &str = "the test panicked";
@@ -25,13 +26,15 @@ pub(crate) type Observations = BTreeMap<(String, i16), Observation>;
 
 pub(crate) struct Runner {
     ports: Vec<u16>,
+    login_port: u16,
     next_number: AtomicUsize,
     has_coordinators: bool,
 }
 
 impl Runner {
-    /// `ports` are the ports of a new cluster's brokers, ordered by broker id.
-    pub(crate) fn new(ports: Vec<u16>) -> Runner {
+    /// `ports` are the ports of a new cluster's brokers, ordered by broker id. `login_port` belongs to
+    /// another broker, which has the user `alice` with the password `tea`.
+    pub(crate) fn new(ports: Vec<u16>, login_port: u16) -> Runner {
         let mut client = Client::new(&ports);
         for broker in 1..=BROKERS {
             wait().until_blocking("all brokers are known", || {
@@ -52,6 +55,7 @@ impl Runner {
         client.create_topic(WRITTEN_TOPIC);
         Runner {
             ports,
+            login_port,
             next_number: AtomicUsize::new(1),
             has_coordinators: false,
         }
@@ -78,7 +82,8 @@ impl Runner {
             let mut client = Client::new(&self.ports);
             let run = |case: &Case| {
                 let number = self.next_number.fetch_add(1, Ordering::Relaxed);
-                let run = AssertUnwindSafe(|| run_case(&mut client, api, case, number));
+                let run =
+                    AssertUnwindSafe(|| run_case(&mut client, self.login_port, api, case, number));
                 let observation = catch_unwind(run).unwrap_or_else(|_| {
                     eprintln!("in {} v{}, {}", api.name, case.version, case.name);
                     Observation::from([("outcome".to_owned(), json!(PANICKED))])
@@ -100,7 +105,13 @@ impl Runner {
     }
 }
 
-fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Observation {
+fn run_case(
+    client: &mut Client,
+    login_port: u16,
+    api: &Api,
+    case: &Case,
+    number: usize,
+) -> Observation {
     let mut fixture = Fixture::prepare(client, case.state, number);
     let body = fixture.resolve(&case.body);
     let group = case.state.has_group().then(|| {
@@ -120,7 +131,11 @@ fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Obser
         State::WrongBroker | State::WrongCoordinator => owner % BROKERS + 1,
         _ => owner,
     };
-    let outcome = exchange(client, &mut fixture, broker, api, case.version, &body);
+    let outcome = if case.state.is_before_login() {
+        exchange_before_login(login_port, api, case, &body)
+    } else {
+        exchange(client, &mut fixture, broker, api, case.version, &body)
+    };
     let ports = client.ports.clone();
     let normalize = |api, version, response: &Value| {
         let normalizer = Normalizer {
@@ -156,7 +171,6 @@ fn exchange(
     version: i16,
     body: &Value,
 ) -> Result<Value, &'static str> {
-    const CLOSED: &str = "connection closed";
     let joined_group = body["GroupId"].as_str().filter(|_| api.name == "JoinGroup");
     let before = joined_group.map(|group| member_count(&client.describe_group(broker, group)));
     let mut connection = client.take(broker);
@@ -177,6 +191,26 @@ fn exchange(
     let response = connection.receive(api, version).ok_or(CLOSED)?;
     client.put_back(broker, connection);
     Ok(response)
+}
+
+fn exchange_before_login(
+    port: u16,
+    api: &Api,
+    case: &Case,
+    body: &Value,
+) -> Result<Value, &'static str> {
+    let mut connection = Connection::open(port);
+    let mechanism = match case.state {
+        State::PlainHandshake => Some("PLAIN"),
+        State::ScramHandshake => Some("SCRAM-SHA-256"),
+        _ => None,
+    };
+    if let Some(mechanism) = mechanism {
+        let response = connection.call("SaslHandshake", 1, &json!({"Mechanism": mechanism}));
+        assert_eq!(response["ErrorCode"], 0);
+    }
+    connection.send(api, case.version, body);
+    connection.receive(api, case.version).ok_or(CLOSED)
 }
 
 /// Whether a JoinGroup request has added a member and is still waiting for its response.

@@ -68,6 +68,7 @@ pub(crate) struct Field {
 pub(crate) enum Type {
     Bool,
     Integer { bytes: usize, is_signed: bool },
+    Float,
     String,
     Bytes,
     Uuid,
@@ -112,6 +113,7 @@ impl Field {
             "uint16" => integer(2, false),
             "int32" => integer(4, true),
             "int64" => integer(8, true),
+            "float64" => Type::Float,
             "string" => Type::String,
             "bytes" | "records" => Type::Bytes,
             "uuid" => Type::Uuid,
@@ -140,6 +142,7 @@ impl Field {
                 Some(digits) => i64::from_str_radix(digits, 16).unwrap(),
                 None => text.parse().unwrap_or(0),
             }),
+            Type::Float => json!(0.0),
             Type::String | Type::Bytes => json!(""),
             Type::Uuid => json!(NIL_UUID),
             Type::Array(_) => json!([]),

@@ -28,6 +28,15 @@ pub(crate) enum State {
     MissingTopic,
     /// The request goes to a broker that does not lead the written topic.
     WrongBroker,
+    /// A user that only this case uses, with a password, a quota and an ACL on a missing topic.
+    OwnUser,
+    MissingUser,
+    /// A new connection to a broker that requires a login.
+    NewConnection,
+    /// The same after a handshake for PLAIN.
+    PlainHandshake,
+    /// The same after a handshake for SCRAM-SHA-256.
+    ScramHandshake,
     MissingGroup,
     /// A group that has never had a member. Like all the group states below, it has a committed
     /// offset.
@@ -54,10 +63,20 @@ impl fmt::Display for State {
 impl State {
     pub(crate) fn has_group(self) -> bool {
         use State::*;
-        !matches!(
+        let is_topic = matches!(
             self,
             SharedTopic | WrittenTopic | OwnTopic | MissingTopic | WrongBroker
-        )
+        );
+        !is_topic && !self.is_for_security()
+    }
+
+    pub(crate) fn is_for_security(self) -> bool {
+        matches!(self, State::OwnUser | State::MissingUser) || self.is_before_login()
+    }
+
+    pub(crate) fn is_before_login(self) -> bool {
+        use State::*;
+        matches!(self, NewConnection | PlainHandshake | ScramHandshake)
     }
 }
 
@@ -87,7 +106,9 @@ impl Fixture {
         };
         let (topic, id) = match state {
             State::OwnTopic => (own_topic.clone(), client.create_topic(&own_topic)),
-            State::MissingTopic => (own_topic, json!(format!("{:032x}", 1 << 40 | number))),
+            State::MissingTopic | State::OwnUser | State::MissingUser => {
+                (own_topic, json!(format!("{:032x}", 1 << 40 | number)))
+            }
             State::WrittenTopic | State::WrongBroker => existing(WRITTEN_TOPIC),
             State::SharedTopic => existing(SHARED_TOPIC),
             _ => (SHARED_TOPIC.to_owned(), Value::Null),
@@ -98,6 +119,11 @@ impl Fixture {
         fixture.bind("$member", json!("absent-member"));
         fixture.bind("$generation", json!(1));
         fixture.bind("$instance", json!(null));
+        fixture.bind("$user", json!(format!("user-{number}")));
+        fixture.bind("$principal", json!(format!("User:user-{number}")));
+        if state == State::OwnUser {
+            client.create_user(&format!("user-{number}"), &topic);
+        }
         fixture.prepare_group(client, state);
         fixture
     }
@@ -176,6 +202,7 @@ impl Fixture {
         let text = match placeholder.split_once(':').unwrap_or((placeholder, "")) {
             ("$subscription", _) => SUBSCRIPTION.to_owned(),
             ("$assignment", _) => ASSIGNMENT.to_owned(),
+            ("$text", text) => to_hex(text.replace('|', "\0").as_bytes()),
             ("$batch", name) => to_hex(&batch::build_named(name, 1 << 40 | number as i64)),
             ("$unknown", _) => format!("unknown-{number}"),
             ("$unknown_id", _) => format!("{:032x}", 1 << 41 | number),

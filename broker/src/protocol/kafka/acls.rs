@@ -27,6 +27,8 @@ const LITERAL: i8 = 3;
 const PREFIXED: i8 = 4;
 const DENY: i8 = 2;
 const ALLOW: i8 = 3;
+const LAST_RESOURCE_TYPE: i8 = 7;
+const LAST_OPERATION: i8 = 15;
 const CLUSTER_NAME: &str = "kafka-cluster";
 const WILDCARD: &str = "*";
 
@@ -226,6 +228,18 @@ fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> 
     ))
 }
 
+/// Rejects numbers that Kafka does not define. A filter with one matches nothing.
+fn validate(filter: &DeleteAclsFilter) -> Result<(), Failure> {
+    let is_defined = (ANY..=LAST_RESOURCE_TYPE).contains(&filter.resource_type_filter)
+        && (ANY..=PREFIXED).contains(&filter.pattern_type_filter)
+        && (ANY..=LAST_OPERATION).contains(&filter.operation)
+        && (ANY..=ALLOW).contains(&filter.permission_type);
+    let message = "the filter has an unknown resource type, pattern type, operation or permission";
+    is_defined
+        .then_some(())
+        .ok_or_else(|| failure(ErrorCode::InvalidRequest, message))
+}
+
 pub(super) async fn delete(caller: &Caller, request: DeleteAclsRequest) -> DeleteAclsResponse {
     let image = caller.broker.image();
     let may_alter = caller
@@ -247,7 +261,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteAclsRequest) -> Delet
             ));
             acls.insert(acl);
         }
-        entries.push(Ok(changes));
+        entries.push(validate(filter).map(|()| changes));
         matches.push(acls);
     }
     let matching = |acl: Acl| DeleteAclsMatchingAcl {

@@ -15,9 +15,9 @@ use headwater_kafka::messages::{
 };
 use headwater_kafka::{ErrorCode, Str};
 
-use super::Caller;
 use super::error::{Failure, failure, to_failure};
 use super::security::{self, Entry};
+use super::{Caller, distinct, duplicate_keys};
 use crate::runtime::auth::Action;
 
 const USER: &str = "user";
@@ -29,12 +29,14 @@ const KEYS: [(&str, QuotaKind); 2] = [
 /// The match types of a filter.
 const EXACT: i8 = 0;
 const DEFAULT: i8 = 1;
+const ANY_NAME: i8 = 2;
 
 pub(super) fn describe(
     caller: &Caller,
     request: &DescribeClientQuotasRequest,
 ) -> DescribeClientQuotasResponse {
-    if let Err((error_code, error_message)) = security::authorize(caller, Action::DescribeConfigs) {
+    let allowed = security::authorize(caller, Action::DescribeConfigs);
+    if let Err((error_code, error_message)) = allowed.and_then(|()| validate(&request.components)) {
         return DescribeClientQuotasResponse {
             error_code,
             error_message,
@@ -75,14 +77,44 @@ pub(super) fn describe(
     }
 }
 
+fn validate(components: &[ComponentData]) -> Result<(), Failure> {
+    let invalid = |message: &'static str| Err(failure(ErrorCode::InvalidRequest, message));
+    if !duplicate_keys(components.iter().map(|it| it.entity_type.clone())).is_empty() {
+        return invalid("name each entity type once");
+    }
+    let types = "the entity types are user, client-id and ip";
+    components
+        .iter()
+        .try_for_each(|it| match (&*it.entity_type, it.match_type, &it._match) {
+            ("", ..) => invalid(types),
+            (USER | "client-id" | "ip", EXACT, Some(_))
+            | (USER | "client-id" | "ip", DEFAULT | ANY_NAME, None) => Ok(()),
+            (USER | "client-id" | "ip", ..) => {
+                invalid("match type 0 needs a name, and 1 and 2 take none")
+            }
+            _ => Err(failure(ErrorCode::UnsupportedVersion, types)),
+        })
+}
+
 pub(super) async fn alter(
     caller: &Caller,
-    request: AlterClientQuotasRequest,
+    mut request: AlterClientQuotasRequest,
 ) -> AlterClientQuotasResponse {
+    let key = |entry: &RequestedEntryData| -> Vec<(Str, Option<Str>)> {
+        let parts = entry.entity.iter();
+        parts
+            .map(|it| (it.entity_type.clone(), it.entity_name.clone()))
+            .collect()
+    };
+    let repeated = duplicate_keys(request.entries.iter().map(key));
+    request.entries = distinct(request.entries, key);
     let entries = request
         .entries
         .iter()
         .map(|entry| match parse(caller, entry) {
+            _ if repeated.contains(&key(entry)) => {
+                Err(failure(ErrorCode::InvalidRequest, "name each entity once"))
+            }
             Ok(changes) if request.validate_only && !changes.is_empty() => {
                 let validated = caller.broker.validate_security(&caller.principal, changes);
                 validated
@@ -125,15 +157,18 @@ fn parse(caller: &Caller, entry: &RequestedEntryData) -> Entry {
         }
     };
     let name = PrincipalName::parse(name).map_err(|error| to_failure(caller, &error.into()))?;
+    if !duplicate_keys(entry.ops.iter().map(|it| it.key.clone())).is_empty() {
+        return Err(invalid("change each quota once"));
+    }
     let change = |op: &OpData| {
         let Some((_, kind)) = KEYS.into_iter().find(|(key, _)| *key == &*op.key) else {
             return Err(invalid(
                 "use producer_byte_rate or consumer_byte_rate; `headwater user quota` sets the other limits",
             ));
         };
-        let is_rate = op.value >= 1.0 && op.value.fract() == 0.0;
+        let is_rate = (1.0..=i64::MAX as f64).contains(&op.value) && op.value.fract() == 0.0;
         if !op.remove && !is_rate {
-            return Err(invalid("a rate is a whole number of at least 1"));
+            return Err(invalid("a rate is a whole number from 1 to 2^63"));
         }
         let limit = (!op.remove).then_some(op.value as u64);
         Ok(SecurityChange::Principal(

@@ -81,12 +81,11 @@ impl Sasl {
     pub(super) async fn handle(&mut self, broker: &Broker, request: &Request) -> Option<SaslReply> {
         let (response, error_code) = match request {
             Request::SaslHandshake(request) => {
-                let error_code = self
-                    .handshake(broker, &request.mechanism)
-                    .err()
-                    .map_or(0, i16::from);
+                let error = self.handshake(broker, &request.mechanism).err();
+                let error_code = error.map_or(0, i16::from);
                 let offered = MECHANISM_NAMES
                     .into_iter()
+                    .filter(|_| error != Some(ErrorCode::IllegalSaslState))
                     .filter(|_| broker.accepts_credentials(&self.client));
                 let mechanisms = offered.map(Str::from_static).collect();
                 (
@@ -111,11 +110,14 @@ impl Sasl {
     }
 
     fn handshake(&mut self, broker: &Broker, name: &str) -> Result<(), ErrorCode> {
+        if self.is_in_progress() {
+            return Err(ErrorCode::IllegalSaslState);
+        }
         let index = MECHANISM_NAMES.iter().position(|it| *it == name);
         // Offering none keeps a client from sending its password in plain text.
         let index = index.filter(|_| broker.accepts_credentials(&self.client));
         let mechanism = MECHANISMS[index.ok_or(ErrorCode::UnsupportedSaslMechanism)?];
-        if self.is_in_progress() || (self.session.is_some() && self.mechanism != Some(mechanism)) {
+        if self.session.is_some() && self.mechanism != Some(mechanism) {
             return Err(ErrorCode::IllegalSaslState);
         }
         (self.mechanism, self.expected) = (Some(mechanism), Expected::First(mechanism));

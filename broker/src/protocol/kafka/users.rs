@@ -105,6 +105,7 @@ pub(super) async fn alter(
             .ok()
             .filter(PrincipalName::is_user);
         let entry = match name {
+            _ if entries.get(user).is_some_and(Result::is_err) => continue,
             _ if entries.contains_key(user) => Err(failure(
                 ErrorCode::DuplicateResource,
                 "change each user once per request",
