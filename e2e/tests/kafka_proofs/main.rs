@@ -10,6 +10,7 @@ mod differences;
 mod job;
 mod mariadb;
 mod mirror;
+mod security_tools;
 mod servers;
 mod streams;
 mod suites;

@@ -10,7 +10,9 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use headwater_e2e::{BrokerOptions, free_port, kafka_clients, repository, start_cluster};
+use headwater_e2e::{
+    BrokerOptions, ClosedCluster, free_port, kafka_clients, repository, start_cluster,
+};
 
 use crate::job::{Job, properties};
 
@@ -19,37 +21,73 @@ const PARALLEL: usize = 8;
 /// librdkafka's test of cooperative rebalancing takes over ten minutes.
 const TEST_TIME_MAX: Duration = Duration::from_secs(1200);
 
+/// librdkafka's tests of ACLs. They run `kafka-acls.sh`, and skip their checks if the client logs in.
+const ACL_TESTS: [&str; 3] = ["0109", "0115", "0119"];
+
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn franz_go() {
-    crate::require_installed();
-    let command = |bootstrap: &str, argument: &str| {
-        let mut command = Command::new(kafka_clients().join("kgo/tests"));
+    with_cluster(&[], |bootstrap| {
+        // These need a user.
+        let tests = franz_go_tests().filter(|it| !it.starts_with("TestSCRAMAuth"));
+        run_franz_go(tests.collect(), bootstrap, |_, _| {});
+    });
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn franz_go_over_tls_with_scram() {
+    let cluster = ClosedCluster::start(vec![Vec::new(); 3]);
+    cluster.create_user("admin", "tea", "--role admin --all");
+    let bootstrap = &cluster.bootstrap;
+    run_franz_go(franz_go_tests().collect(), bootstrap, |test, command| {
         command
-            .current_dir(kafka_clients().join("kgo/sources"))
-            .args(["-test.v", "-test.timeout=5m", argument])
-            .env("KGO_SEEDS", bootstrap)
-            .env("KGO_TEST_RECORDS", "10000")
-            .env("KGO_LOG_LEVEL", "none");
+            .env("KGO_TEST_SCRAM", "admin:tea:512")
+            .env("KGO_TEST_SCRAM_SEEDS", bootstrap);
+        // The client rejects this test's own dialer together with TLS.
+        if test != "TestIssue769" {
+            command.env("KGO_TEST_TLS", format!("ca:{}", cluster.path("tls/ca.crt")));
+        }
+    });
+}
+
+fn franz_go_command(argument: &str) -> Command {
+    crate::require_installed();
+    let mut command = Command::new(kafka_clients().join("kgo/tests"));
+    command
+        // One test reads the sources of its package.
+        .current_dir(kafka_clients().join("kgo/module/pkg/kgo"))
+        .args(["-test.v", "-test.timeout=15m", argument])
+        .env("KGO_TEST_RECORDS", "10000")
+        .env("KGO_LOG_LEVEL", "none");
+    command
+}
+
+fn franz_go_tests() -> impl Iterator<Item = String> {
+    let list = Job::start(&mut franz_go_command("-test.list=^Test"), "").finish();
+    Vec::from_iter(list.lines().map(str::to_owned)).into_iter()
+}
+
+fn run_franz_go(
+    tests: BTreeSet<String>,
+    bootstrap: &str,
+    configure: impl Fn(&str, &mut Command) + Sync,
+) {
+    let command = |test: &str| {
+        let mut command = franz_go_command(&format!("-test.run=^{test}$"));
+        configure(test, command.env("KGO_SEEDS", bootstrap));
         command
     };
-    with_cluster(&[], |bootstrap| {
-        let list = Job::start(&mut command(bootstrap, "-test.list=^Test"), "").finish();
-        run(
-            list.lines().map(str::to_owned).collect(),
-            |test| command(bootstrap, &format!("-test.run=^{test}$")),
-            |output| output.contains("\n--- PASS"),
-        );
-    });
+    let skipped = run(tests, command, |output| output.contains("\n--- PASS"));
+    assert_eq!(skipped, 0, "a skipped test counts as failed");
 }
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka() {
     crate::require_installed();
-    let directory = kafka_clients().join("librdkafka/tests");
     // Tests are numbered by their files. Those from 0155 on are for share groups or a mock broker.
-    let names = fs::read_dir(&directory)
+    let names = fs::read_dir(kafka_clients().join("librdkafka/tests"))
         .unwrap()
         .map(|entry| entry.unwrap().file_name());
     let mut tests: BTreeSet<String> = names
@@ -57,6 +95,7 @@ fn librdkafka() {
             let (number, subject) = name.to_str()?.split_once('-')?;
             (number < "0155" && !subject.contains("mock")).then(|| number.to_owned())
         })
+        .filter(|number| !ACL_TESTS.contains(&number.as_str()))
         .collect();
     // The admin test stops at its first failure, so each API runs alone.
     tests.remove("0081");
@@ -65,6 +104,26 @@ fn librdkafka() {
             .split_whitespace()
             .map(|api| format!("0081/{api}")),
     );
+    run_librdkafka(tests, librdkafka_has_passed);
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn librdkafka_with_acls() {
+    crate::require_installed();
+    let skipped = run_librdkafka(ACL_TESTS.map(str::to_owned).into(), |output| {
+        librdkafka_has_passed(output) && output.contains("Adding ACLs for resource")
+    });
+    assert_eq!(skipped, 0, "a skipped test counts as failed");
+}
+
+fn librdkafka_has_passed(output: &str) -> bool {
+    let mut lines = output.lines();
+    lines.any(|line| line.contains("PASSED |") && !line.contains("<MAIN>"))
+}
+
+fn run_librdkafka(tests: BTreeSet<String>, has_run: fn(&str) -> bool) -> usize {
+    let directory = kafka_clients().join("librdkafka/tests");
     with_cluster(
         &["topics.auto_create=true", "topics.partitions=4"],
         |bootstrap| {
@@ -88,26 +147,26 @@ fn librdkafka() {
                 if test == "0038" {
                     command.arg("-Q");
                 }
+                if ACL_TESTS.contains(&test) {
+                    command.env("KAFKA_PATH", repository().join("clients/kafka/apache"));
+                }
                 if let Some((_, api)) = test.split_once('/') {
                     command.env("SUBTESTS", format!("do_test_{api}:"));
                 }
                 command
             };
-            run(tests, command, |output| {
-                output
-                    .lines()
-                    .any(|line| line.contains("PASSED |") && !line.contains("<MAIN>"))
-            });
+            run(tests, command, has_run)
         },
-    );
+    )
 }
 
-/// The parts of librdkafka's admin test, without those for ACLs and SCRAM.
+/// The parts of librdkafka's admin test.
 const ADMIN_APIS: &str = "CreateTopics DeleteTopics CreatePartitions AlterConfigs IncrementalAlterConfigs \
     DescribeConfigs DeleteRecords ListConsumerGroups DescribeConsumerGroups DescribeTopics DescribeCluster DeleteGroups \
-    DeleteConsumerGroupOffsets ListOffsets AlterConsumerGroupOffsets ListConsumerGroupOffsets";
+    DeleteConsumerGroupOffsets ListOffsets AlterConsumerGroupOffsets ListConsumerGroupOffsets CreateAcls DescribeAcls \
+    DeleteAcls UserScramCredentials";
 
-fn with_cluster(settings: &[&str], work: impl FnOnce(&str)) {
+fn with_cluster<T>(settings: &[&str], work: impl FnOnce(&str) -> T) -> T {
     let listeners = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));
     let _cluster = start_cluster(listeners.iter().map(|listener| {
         let shared = settings.iter().map(|setting| (*setting).to_owned());
@@ -116,16 +175,17 @@ fn with_cluster(settings: &[&str], work: impl FnOnce(&str)) {
             ..BrokerOptions::default()
         }
     }));
-    work(&listeners.join(","));
+    work(&listeners.join(","))
 }
 
 /// Runs the tests concurrently, and asserts that none fails and at least one passes. `has_run` gets
-/// the output of a successful test, and returns `false` if the test skipped itself.
+/// the output of a successful test, and returns `false` if the test skipped itself. Returns the
+/// number of such tests.
 fn run(
     mut tests: BTreeSet<String>,
     command: impl Fn(&str) -> Command + Sync,
     has_run: fn(&str) -> bool,
-) {
+) -> usize {
     let listed = fs::read_to_string(repository().join("clients/kafka/suites.md")).unwrap();
     match std::env::var("HEADWATER_SUITE_TESTS") {
         Ok(named) => tests.retain(|test| named.split(',').any(|name| name == test)),
@@ -159,4 +219,5 @@ fn run(
         .map(|kind| outcomes.iter().filter(|it| **it == kind).count());
     eprintln!("{passed} passed, {skipped} skipped themselves, {failed} failed");
     assert!(failed == 0 && passed > 0);
+    skipped
 }

@@ -97,9 +97,15 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             vec![tests]
         }
         Proof::KafkaClients => {
-            // The runs against three brokers skip these modules, because they start three brokers
-            // in any case and the default run covers them.
-            let tests = || e2e("kafka", 4, "--skip failover:: --skip long:: --skip tour::");
+            // The runs against three brokers skip these modules, because they start their own
+            // brokers and the default run covers them.
+            let tests = || {
+                e2e(
+                    "kafka",
+                    4,
+                    "--skip failover:: --skip long:: --skip tour:: --skip logs_in_ --skip external::",
+                )
+            };
             let on_three_brokers = |brokers| with_env(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
             vec![
                 script("clients/kafka/install"),

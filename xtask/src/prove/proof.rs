@@ -67,7 +67,7 @@ pub(super) enum Proof {
     KafkaDifferences,
     /// Sends generated raw requests to Apache Kafka and to Headwater, and compares both with the recorded responses.
     KafkaProtocol,
-    /// Runs the test suites of franz-go and librdkafka.
+    /// Runs the test suites of franz-go and librdkafka, also with TLS, SCRAM and ACLs.
     KafkaSuites,
     /// Measures CPU and memory beside Apache Kafka, with Kafka's performance tools.
     KafkaCost,
