@@ -34,6 +34,7 @@ mod restore;
 #[path = "../s3_server/mod.rs"]
 mod s3_server;
 mod scrub;
+mod security;
 mod tier;
 mod tls;
 mod topics;

@@ -306,18 +306,41 @@ async fn kafkas_internal_topics_are_never_created_automatically() {
 }
 
 #[tokio::test]
-async fn the_acl_apis_report_that_security_is_disabled() {
-    let (_harness, mut kafka) = start(&[]).await;
-    let describe = DescribeAclsRequest::default();
-    let create = CreateAclsRequest::default().with_creations(vec![AclCreation::default()]);
-    let delete = DeleteAclsRequest::default().with_filters(vec![DeleteAclsFilter::default()]);
+async fn an_acl_is_created_described_and_deleted_in_every_version() {
+    let (_harness, mut kafka) = start(&[("security.audit_log", "none")]).await;
+    let (any, topic, read, allow) = (1, 2, 3, 3);
+    let acl = AclCreation::default()
+        .with_resource_type(topic)
+        .with_resource_name("orders".into())
+        .with_principal("User:alice".into())
+        .with_host("*".into())
+        .with_operation(read)
+        .with_permission_type(allow);
+    let create = CreateAclsRequest::default().with_creations(vec![acl, AclCreation::default()]);
+    let describe = DescribeAclsRequest::default()
+        .with_resource_type_filter(any)
+        .with_resource_name_filter(None)
+        .with_principal_filter(None)
+        .with_host_filter(None)
+        .with_operation(any)
+        .with_permission_type(any);
+    let filter = DeleteAclsFilter::default()
+        .with_resource_type_filter(any)
+        .with_resource_name_filter(None)
+        .with_principal_filter(None)
+        .with_host_filter(None)
+        .with_operation(any)
+        .with_permission_type(any);
+    let delete = DeleteAclsRequest::default().with_filters(vec![filter]);
     for version in 1..=3 {
-        let codes = [
-            kafka.call(version, &describe).await.error_code,
-            kafka.call(version, &create).await.results[0].error_code,
-            kafka.call(version, &delete).await.filter_results[0].error_code,
-        ];
-        assert_eq!(codes, [Code::SecurityDisabled.code(); 3]);
+        let created = kafka.call(version, &create).await.results;
+        let codes = [created[0].error_code, created[1].error_code];
+        assert_eq!(codes, [0, Code::InvalidRequest.code()]);
+        let described = kafka.call(version, &describe).await.resources;
+        assert_eq!(&*described[0].acls[0].principal, "User:alice");
+        let deleted = kafka.call(version, &delete).await.filter_results;
+        assert_eq!(deleted[0].matching_acls.len(), 1);
+        assert_eq!(kafka.call(version, &describe).await.resources, []);
     }
 }
 

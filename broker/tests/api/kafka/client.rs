@@ -1,16 +1,18 @@
 //! A minimal Kafka client.
 
+use std::io;
+
 use bytes::{Buf as _, Bytes, BytesMut};
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kafka_protocol::messages::{ApiKey, ProduceRequest, RequestHeader, ResponseHeader, TopicName};
 use kafka_protocol::protocol::{Decodable as _, Encodable as _, Request, StrBytes};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use crate::Harness;
 
-pub(in super::super) struct Client {
-    pub(super) stream: TcpStream,
+pub(in super::super) struct Client<S = TcpStream> {
+    pub(in super::super) stream: S,
     pub(super) client_id: Option<StrBytes>,
     next_id: i32,
 }
@@ -22,8 +24,14 @@ pub(in super::super) fn topic_name(name: &str) -> TopicName {
 impl Client {
     pub(in super::super) async fn connect(harness: &Harness) -> Client {
         let address = harness.broker.kafka_address().unwrap();
+        Client::new(TcpStream::connect(address).await.unwrap())
+    }
+}
+
+impl<S: AsyncRead + AsyncWrite + Unpin> Client<S> {
+    pub(in super::super) fn new(stream: S) -> Client<S> {
         Client {
-            stream: TcpStream::connect(address).await.unwrap(),
+            stream,
             client_id: None,
             next_id: 1,
         }
@@ -31,6 +39,10 @@ impl Client {
 
     /// Sends a request without waiting for the response, and returns its correlation id.
     pub(super) async fn send<R: Request>(&mut self, version: i16, request: &R) -> i32 {
+        self.try_send(version, request).await.unwrap()
+    }
+
+    async fn try_send<R: Request>(&mut self, version: i16, request: &R) -> io::Result<i32> {
         let api = ApiKey::try_from(R::KEY).unwrap();
         let id = self.next_id;
         self.next_id += 1;
@@ -44,23 +56,28 @@ impl Client {
             .encode(&mut bytes, api.request_header_version(version))
             .unwrap();
         request.encode(&mut bytes, version).unwrap();
-        self.stream.write_i32(bytes.len() as i32).await.unwrap();
-        self.stream.write_all(&bytes).await.unwrap();
-        id
+        self.stream.write_i32(bytes.len() as i32).await?;
+        self.stream.write_all(&bytes).await?;
+        self.stream.flush().await?;
+        Ok(id)
     }
 
     /// Receives the next response, which must have the correlation id `id`.
     pub(super) async fn receive<R: Request>(&mut self, version: i16, id: i32) -> R::Response {
+        self.try_receive::<R>(version, id).await.unwrap()
+    }
+
+    async fn try_receive<R: Request>(&mut self, version: i16, id: i32) -> io::Result<R::Response> {
         let api = ApiKey::try_from(R::KEY).unwrap();
-        let length = self.stream.read_i32().await.unwrap();
+        let length = self.stream.read_i32().await?;
         let mut frame = vec![0; length as usize];
-        self.stream.read_exact(&mut frame).await.unwrap();
+        self.stream.read_exact(&mut frame).await?;
         let mut frame = Bytes::from(frame);
         let header = ResponseHeader::decode(&mut frame, api.response_header_version(version));
         assert_eq!(header.unwrap().correlation_id, id);
         let response = R::Response::decode(&mut frame, version).unwrap();
         assert!(!frame.has_remaining());
-        response
+        Ok(response)
     }
 
     pub(in super::super) async fn call<R: Request>(
@@ -68,8 +85,17 @@ impl Client {
         version: i16,
         request: &R,
     ) -> R::Response {
-        let id = self.send(version, request).await;
-        self.receive::<R>(version, id).await
+        self.try_call(version, request).await.unwrap()
+    }
+
+    /// Fails if the broker closes the connection.
+    pub(in super::super) async fn try_call<R: Request>(
+        &mut self,
+        version: i16,
+        request: &R,
+    ) -> io::Result<R::Response> {
+        let id = self.try_send(version, request).await?;
+        self.try_receive::<R>(version, id).await
     }
 }
 

@@ -1,0 +1,37 @@
+//! Logins, permissions, quotas and the audit log, on both protocols.
+
+mod admission;
+mod audit;
+mod clients;
+mod closing;
+mod external;
+mod fixture;
+mod logins;
+mod process;
+mod quotas;
+mod revocation;
+mod secrets;
+mod table;
+mod tokens;
+mod visibility;
+
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+use futures::future::join_all;
+use headwater_core::security::ResourceKind::{Cluster, Group, Producer, Topic};
+use headwater_core::security::{Action, PrincipalChange, ResourceKind, SecurityChange};
+use headwater_proto::v1::group_service_client::GroupServiceClient;
+use headwater_proto::v1::security_service_client::SecurityServiceClient;
+use headwater_wait::{Wait, observe};
+use kafka_protocol::messages as kafka;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use self::clients::*;
+use self::fixture::*;
+use super::kafka::topic_name;
+use super::*;
+
+const WAIT: Wait = Wait::seconds(60).every_ms(10);

@@ -1,0 +1,233 @@
+//! Rates delay a client and never fail it. Counts reject what exceeds them.
+
+use headwater_core::security::QuotaKind;
+
+use super::*;
+
+const BOB: &str = "oidc:corp/bob";
+const RATE: usize = 20_000;
+
+fn quota(principal: &str, kind: QuotaKind, limit: usize) -> SecurityChange {
+    change(
+        principal,
+        PrincipalChange::SetQuota(kind, Some(limit as u64)),
+    )
+}
+
+async fn start(kind: QuotaKind, limit: usize) -> (TestCluster, Login) {
+    let mut cluster = TestCluster::closed(1, &[]).await;
+    cluster.create("t").await;
+    cluster
+        .change(allow_all(BOB).into_iter().chain([quota(BOB, kind, limit)]))
+        .await;
+    let login = cluster.token("bob");
+    (cluster, login)
+}
+
+/// Three times a second's worth take a second: the first is the burst, and the last is a debt.
+fn assert_delayed(started: Instant) {
+    assert!(
+        started.elapsed() > Duration::from_millis(900),
+        "{:?}",
+        started.elapsed()
+    );
+}
+
+#[tokio::test]
+async fn a_produce_quota_delays_every_way_to_write() {
+    let value = "x".repeat(RATE);
+    let unary = async {
+        let (cluster, login) = start(QuotaKind::ProduceBytes, RATE).await;
+        let (mut producer, started) = (
+            ProducerServiceClient::new(cluster.grpc(0).await),
+            Instant::now(),
+        );
+        for _ in 0..3 {
+            let request = message!(ProduceRequest {
+                topic: "t",
+                records: [record(&value)]
+            });
+            assert_eq!(
+                grpc_errors(producer.produce(login.request(request)).await),
+                ""
+            );
+        }
+        assert_delayed(started);
+    };
+    let streamed = async {
+        let (cluster, login) = start(QuotaKind::ProduceBytes, RATE).await;
+        let mut stream = ProduceStream::open(&cluster.grpc(0).await, &login, "t")
+            .await
+            .unwrap();
+        let started = Instant::now();
+        for sequence in 0..3 {
+            assert_eq!(stream.produce(sequence, &value).await, "");
+        }
+        assert_delayed(started);
+    };
+    let kafka = async {
+        let (cluster, login) = start(QuotaKind::ProduceBytes, RATE).await;
+        let (mut throttle_time_ms, started) = (0, Instant::now());
+        // Reconnecting does not cancel a debt.
+        for _ in 0..3 {
+            let response = cluster
+                .kafka(0, &login)
+                .await
+                .call(12, &kafka_produce("t", &value))
+                .await;
+            assert_eq!(kafka_errors(&response), "");
+            throttle_time_ms += response.throttle_time_ms;
+        }
+        assert_delayed(started);
+        assert!(throttle_time_ms > 0);
+    };
+    tokio::join!(Box::pin(unary), Box::pin(streamed), Box::pin(kafka));
+}
+
+#[tokio::test]
+async fn a_consume_quota_delays_every_way_to_read() {
+    join_all(["Fetch", "Subscribe", "Kafka"].map(async |way| {
+        let (mut cluster, login) = start(QuotaKind::ConsumeBytes, RATE).await;
+        cluster.brokers[0]
+            .produce("t", 0, &[&"x".repeat(RATE)])
+            .await;
+        let mut consumer = ConsumerServiceClient::new(cluster.grpc(0).await);
+        let (mut kafka, started) = (cluster.kafka(0, &login).await, Instant::now());
+        for _ in 0..3 {
+            let response = match way {
+                "Fetch" => format!(
+                    "{:?}",
+                    consumer
+                        .fetch(login.request(fetch_request("t", offset(1))))
+                        .await
+                ),
+                "Subscribe" => {
+                    let subscriptions = [message!(Subscription {
+                        topic: "t",
+                        start: offset(1)
+                    })];
+                    let stream = consumer
+                        .subscribe(login.request(message!(SubscribeRequest { subscriptions })))
+                        .await;
+                    format!("{:?}", stream.unwrap().into_inner().message().await)
+                }
+                _ => format!("{:?}", kafka.call(12, &kafka_fetch("t", 1)).await),
+            };
+            assert!(response.len() > RATE, "{response}");
+        }
+        assert_delayed(started);
+    }))
+    .await;
+}
+
+#[tokio::test]
+async fn both_protocols_share_a_request_quota() {
+    let (cluster, login) = start(QuotaKind::Requests, 10).await;
+    let (channel, mut kafka) = (cluster.grpc(0).await, cluster.kafka(0, &login).await);
+    let started = Instant::now();
+    for _ in 0..11 {
+        assert_eq!(login.principal(&channel).await, BOB);
+        assert_eq!(kafka.topics().await.unwrap(), ["t"]);
+    }
+    assert_delayed(started);
+}
+
+#[tokio::test]
+async fn a_connection_over_the_quota_is_rejected_until_another_closes() {
+    let (cluster, login) = start(QuotaKind::Connections, 2).await;
+    let (first, kafka, third) = (
+        cluster.grpc(0).await,
+        cluster.kafka(0, &login).await,
+        cluster.grpc(0).await,
+    );
+    assert_eq!(login.principal(&first).await, BOB);
+    assert_eq!(login.principal(&third).await, "TOO_MANY_CONNECTIONS");
+    let mut rejected = connect_kafka(cluster.brokers[0].broker.kafka_address().unwrap()).await;
+    assert!(
+        rejected
+            .log_in(&login)
+            .await
+            .unwrap_err()
+            .1
+            .contains("quota of 2 connections")
+    );
+    let renewed = Login::Token(cluster.key.sign(&{
+        let mut claims = claims("bob");
+        claims["jti"] = "second".into();
+        claims
+    }));
+    assert_eq!(renewed.principal(&first).await, BOB);
+    drop(kafka);
+    WAIT.until("the connection is accepted", async || {
+        login.principal(&third).await == BOB
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_users_of_a_namespace_share_its_ceiling() {
+    let mut cluster = TestCluster::closed(1, &[]).await;
+    cluster.create("t").await;
+    let users = ["shop/a", "shop/b", "shop/c"];
+    let changes = users.iter().flat_map(|it| {
+        [
+            set_password(it, "password"),
+            allow(it, Action::Write, Topic, "t"),
+        ]
+    });
+    cluster
+        .change(changes.chain([quota("namespace:shop", QuotaKind::ProduceBytes, RATE)]))
+        .await;
+    let logins = users.map(|it| Login::Plain(it, "password"));
+    let clients = join_all(logins.iter().map(|it| cluster.kafka(0, it))).await;
+    let started = Instant::now();
+    for mut client in clients {
+        assert_eq!(
+            kafka_errors(
+                &client
+                    .call(12, &kafka_produce("t", &"x".repeat(RATE)))
+                    .await
+            ),
+            ""
+        );
+    }
+    assert_delayed(started);
+}
+
+#[tokio::test]
+async fn a_namespace_cannot_exceed_its_partitions() {
+    const POLICY_VIOLATION: &str = "44";
+    let mut cluster = TestCluster::closed(1, &[]).await;
+    cluster
+        .change([
+            allow(BOB, Action::All, Topic, "shop/"),
+            quota("namespace:shop", QuotaKind::Partitions, 3),
+        ])
+        .await;
+    let mut kafka = cluster.kafka(0, &cluster.token("bob")).await;
+    assert_eq!(
+        kafka_errors(&kafka.call(7, &kafka_create("shop.a", 2)).await),
+        ""
+    );
+    assert_eq!(
+        kafka_errors(&kafka.call(7, &kafka_create("shop.b", 2)).await),
+        POLICY_VIOLATION
+    );
+    let admin = &mut cluster.brokers[0];
+    admin.create("bank/a", 4).await;
+    for (partitions, errors) in [(4, "LIMIT_EXCEEDED"), (3, "")] {
+        let request = message!(UpdateTopicRequest {
+            topic: message!(Topic {
+                name: "shop/a",
+                partitions
+            }),
+            update_mask: prost_types::FieldMask {
+                paths: vec!["partitions".to_owned()]
+            }
+        });
+        assert_eq!(
+            grpc_errors(admin.topics.update_topic(request).await),
+            errors
+        );
+    }
+}

@@ -1,0 +1,267 @@
+//! A revoked user loses its open streams and connections on every broker.
+
+use futures::FutureExt as _;
+use prost::Message as _;
+
+use super::*;
+
+const REVOCATION_MAX: Duration = Duration::from_secs(5);
+const ALICE: Login = Login::Plain("alice", "first password");
+
+/// One broker's idle streams and connections.
+struct Streams {
+    produce: ProduceStream,
+    subscribe: tonic::Streaming<v1::SubscribeResponse>,
+    consume: ConsumeStream,
+    watch: tonic::Streaming<v1::WatchMetadataResponse>,
+    kafka: Kafka,
+}
+
+async fn start(brokers: usize) -> TestCluster {
+    let mut cluster = TestCluster::closed(brokers, &[]).await;
+    cluster.create("t").await;
+    cluster.commit("other", "t").await;
+    cluster
+        .change([
+            set_password("alice", "first password"),
+            allow("alice", Action::All, Topic, "t"),
+            allow("alice", Action::Read, Group, ""),
+        ])
+        .await;
+    cluster
+}
+
+async fn open_streams(cluster: &TestCluster, login: &Login) -> Vec<Streams> {
+    let open = async |broker: usize| {
+        let group = format!("group-{broker}");
+        cluster.commit(&group, "t").await;
+        let channel = cluster.grpc(broker).await;
+        let join = async || {
+            let stream = ConsumeStream::open(&channel, login, &group, "t").await;
+            stream.map_err(|status| status.to_string())
+        };
+        let consume = WAIT.until("the coordinator accepts the member", join).await;
+        let mut consumer = ConsumerServiceClient::new(channel.clone());
+        let subscribe = consumer
+            .subscribe(login.request(subscribe_request("t")))
+            .await;
+        let request = login.request(message!(WatchMetadataRequest {
+            topics: ["t".to_owned()]
+        }));
+        let watch = ClusterServiceClient::new(channel.clone())
+            .watch_metadata(request)
+            .await;
+        let mut streams = Streams {
+            produce: ProduceStream::open(&channel, login, "t").await.unwrap(),
+            subscribe: subscribe.unwrap().into_inner(),
+            consume,
+            watch: watch.unwrap().into_inner(),
+            kafka: cluster.kafka(broker, login).await,
+        };
+        assert_eq!(streams.produce.produce(0, "before").await, "");
+        assert_eq!(grpc_errors(streams.subscribe.message().await), "");
+        assert_eq!(grpc_errors(streams.watch.message().await), "");
+        assert_eq!(streams.kafka.topics().await.unwrap(), ["t"]);
+        streams
+    };
+    join_all((0..cluster.brokers.len()).map(open)).await
+}
+
+/// Returns the first error of a stream, or "open" if it has none by the deadline.
+async fn error_by<R: std::fmt::Debug>(
+    deadline: Instant,
+    stream: &mut tonic::Streaming<R>,
+) -> String {
+    let error = tokio::time::timeout_at(deadline.into(), first_error(stream)).await;
+    error.unwrap_or_else(|_| "open".to_owned())
+}
+
+async fn check_session_ends(cluster: TestCluster, login: Login, revocation: SecurityChange) {
+    let streams = open_streams(&cluster, &login).await;
+    let deadline = Instant::now() + REVOCATION_MAX;
+    cluster.change([revocation]).await;
+    for (broker, mut streams) in streams.into_iter().enumerate() {
+        let errors = [
+            error_by(deadline, &mut streams.produce.responses).await,
+            error_by(deadline, &mut streams.subscribe).await,
+            error_by(deadline, &mut streams.consume.responses).await,
+            error_by(deadline, &mut streams.watch).await,
+        ];
+        assert_eq!(errors, ["SESSION_ENDED"; 4]);
+        tokio::time::timeout_at(deadline.into(), closed(&mut streams.kafka.stream))
+            .await
+            .unwrap();
+        assert_eq!(
+            login.principal(&cluster.grpc(broker).await).await,
+            "LOGIN_FAILED"
+        );
+    }
+}
+
+#[tokio::test]
+async fn deleting_a_user_ends_its_sessions() {
+    check_session_ends(
+        start(3).await,
+        ALICE,
+        change("alice", PrincipalChange::Delete),
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn changing_a_password_ends_its_sessions() {
+    check_session_ends(
+        start(3).await,
+        ALICE,
+        set_password("alice", "second password"),
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn deleting_an_issuer_ends_the_sessions_of_its_tokens() {
+    let cluster = start(1).await;
+    cluster.change(allow_all("oidc:corp/bob")).await;
+    let login = cluster.token("bob");
+    check_session_ends(cluster, login, SecurityChange::DeleteIssuer("corp".into())).await;
+}
+
+#[tokio::test]
+async fn removing_a_topic_rule_ends_the_access_of_open_streams() {
+    let cluster = start(3).await;
+    let streams = open_streams(&cluster, &ALICE).await;
+    let deadline = Instant::now() + REVOCATION_MAX;
+    cluster
+        .change([change(
+            "alice",
+            PrincipalChange::RemoveRule(rule(Action::All, Topic, "t")),
+        )])
+        .await;
+    for mut streams in streams {
+        let errors = [
+            streams.produce.produce(1, "after").await,
+            error_by(deadline, &mut streams.subscribe).await,
+            error_by(deadline, &mut streams.consume.responses).await,
+            error_by(deadline, &mut streams.watch).await,
+        ];
+        assert_eq!(errors, ["DENIED"; 4]);
+        let produced = streams.kafka.call(12, &kafka_produce("t", "after")).await;
+        assert_eq!(kafka_errors(&produced), TOPIC_AUTHORIZATION_FAILED);
+        let fetched = streams.kafka.call(12, &kafka_fetch("t", 0)).await;
+        assert_eq!(kafka_errors(&fetched), TOPIC_AUTHORIZATION_FAILED);
+    }
+}
+
+#[tokio::test]
+async fn removing_a_group_rule_ends_its_members() {
+    let cluster = start(3).await;
+    let streams = open_streams(&cluster, &ALICE).await;
+    let deadline = Instant::now() + REVOCATION_MAX;
+    cluster
+        .change([change(
+            "alice",
+            PrincipalChange::RemoveRule(rule(Action::Read, Group, "")),
+        )])
+        .await;
+    for mut streams in streams {
+        assert_eq!(
+            error_by(deadline, &mut streams.consume.responses).await,
+            "DENIED"
+        );
+        assert_eq!(streams.produce.produce(1, "after").await, "");
+    }
+}
+
+#[tokio::test]
+async fn a_waiting_fetch_gets_no_records_that_arrive_after_the_revocation() {
+    for (revocation, expected) in [
+        (set_password("alice", "second password"), "SESSION_ENDED"),
+        (deny("alice", Action::Read, Topic, "t"), "DENIED"),
+    ] {
+        let mut cluster = start(1).await;
+        let channel = cluster.grpc(0).await;
+        let mut consumer = ConsumerServiceClient::new(channel.clone());
+        let request = v1::FetchRequest {
+            max_wait_ms: 30_000,
+            min_bytes: 1,
+            ..fetch_request("t", offset(1))
+        };
+        let mut fetch = consumer.fetch(ALICE.request(request)).boxed();
+        // The calls of a connection log in one after the other.
+        tokio::select! {
+            biased;
+            fetched = &mut fetch => panic!("{fetched:?}"),
+            principal = ALICE.principal(&channel) => assert_eq!(principal, "alice"),
+        }
+        cluster.change([revocation]).await;
+        cluster.brokers[0].produce("t", 0, &["after"]).await;
+        assert_eq!(grpc_errors(fetch.await), expected);
+    }
+}
+
+#[tokio::test]
+async fn a_call_whose_message_arrives_after_the_revocation_fails() {
+    use tower::ServiceExt as _;
+    let cluster = start(1).await;
+    let channel = cluster.grpc(0).await;
+    let (sender, message) = tokio::sync::oneshot::channel::<Bytes>();
+    let frames = message
+        .map(|it| it.map(http_body::Frame::data))
+        .into_stream();
+    let request = http::Request::post("/headwater.v1.TopicService/DeleteTopic")
+        .header("content-type", "application/grpc")
+        .header("authorization", ALICE.header().unwrap())
+        .body(tonic::body::Body::new(http_body_util::StreamBody::new(
+            frames,
+        )));
+    let mut call = channel.clone().oneshot(request.unwrap()).boxed();
+    tokio::select! {
+        biased;
+        response = &mut call => panic!("{response:?}"),
+        principal = ALICE.principal(&channel) => assert_eq!(principal, "alice"),
+    }
+    cluster
+        .change([set_password("alice", "second password")])
+        .await;
+    let message = message!(DeleteTopicRequest { name: "t" }).encode_to_vec();
+    sender
+        .send(
+            [&[0, 0, 0, 0, message.len() as u8], &*message]
+                .concat()
+                .into(),
+        )
+        .unwrap();
+    let status = Status::from_header_map(call.await.unwrap().headers());
+    assert_eq!(
+        status.map(|it| reason(&it)).as_deref(),
+        Some("SESSION_ENDED")
+    );
+    assert!(cluster.leader("t").is_some());
+}
+
+#[tokio::test]
+async fn a_subscription_with_a_backlog_ends_without_delivering_it() {
+    const RECORDS: usize = 200;
+    let mut cluster = start(1).await;
+    let value = "x".repeat(50_000);
+    for _ in 0..RECORDS {
+        cluster.brokers[0].produce("t", 0, &[&value]).await;
+    }
+    let request = v1::SubscribeRequest {
+        max_bytes: 1,
+        encoding: v1::Encoding::Batches.into(),
+        until_latest: true,
+        ..subscribe_request("t")
+    };
+    let mut consumer = ConsumerServiceClient::new(cluster.grpc(0).await);
+    let mut stream = consumer
+        .subscribe(ALICE.request(request))
+        .await
+        .unwrap()
+        .into_inner();
+    stream.message().await.unwrap();
+    cluster
+        .change([set_password("alice", "second password")])
+        .await;
+    assert_eq!(first_error(&mut stream).await, "SESSION_ENDED");
+}

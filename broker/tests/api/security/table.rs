@@ -1,0 +1,435 @@
+//! The permissions that each public call needs. A call without a row fails to compile (Kafka) or
+//! fails every test of this module (gRPC).
+
+mod grpc_calls;
+mod kafka_calls;
+
+use headwater_core::security::Action::{
+    Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, IdempotentWrite, Read, Write,
+};
+use headwater_kafka::ApiKey;
+use prost::Message as _;
+
+use super::*;
+
+/// The result of a listing that omits the row's topic or group.
+const OMITTED: &str = "omitted";
+
+type Need = (Action, ResourceKind);
+
+/// A call, and the least permissions for it. A call that has none still needs a login.
+struct Row {
+    call: Call,
+    needs: &'static [Need],
+}
+
+#[derive(Debug)]
+enum Call {
+    Grpc(String, Form),
+    Kafka(ApiKey, Form),
+}
+
+/// Distinguishes the uses of one call that need different permissions.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Form {
+    Plain,
+    /// Names no topic or group, and returns those that are visible.
+    Listing,
+    Settings,
+    Quotas,
+    /// Names a producer, a broker or another principal.
+    Named,
+    /// Creates a topic on first use.
+    FirstUse,
+}
+
+use Form::{FirstUse, Listing, Named, Plain, Quotas, Settings};
+
+type Forms = &'static [(Form, &'static [Need])];
+
+fn grpc_needs(method: &str) -> Forms {
+    match method {
+        "GetCluster" | "ListBrokers" | "GetIdentity" => &[(Plain, &[])],
+        "CheckPermission" => &[(Plain, &[]), (Named, &[(Describe, Cluster)])],
+        "InitProducer" => &[(Plain, &[(Write, Topic)]), (Named, &[(Write, Producer)])],
+        "Produce" | "ProduceStream" => &[(Plain, &[(Write, Topic)])],
+        "Fetch" | "Subscribe" => &[(Plain, &[(Read, Topic)])],
+        "Consume" | "CommitOffsets" | "ResetOffsets" => &[(Plain, &[(Read, Group), (Read, Topic)])],
+        "GetTopic" => &[
+            (Plain, &[(Describe, Topic)]),
+            (Settings, &[(Describe, Topic), (DescribeConfigs, Topic)]),
+        ],
+        "ListPartitions" | "ListOffsets" => &[(Plain, &[(Describe, Topic)])],
+        "GetMetadata" | "WatchMetadata" | "GetTierStatus" => &[
+            (Plain, &[(Describe, Topic)]),
+            (Listing, &[(Describe, Topic)]),
+        ],
+        "ListTopics" => &[(Listing, &[(Describe, Topic)])],
+        "ListGroups" => &[(Listing, &[(Describe, Group)])],
+        "GetGroup" => &[(Plain, &[(Describe, Group)])],
+        "FetchOffsets" => &[(Plain, &[(Describe, Group), (Describe, Topic)])],
+        "CreateTopic" => &[(Plain, &[(Create, Topic)])],
+        "UpdateTopic" => &[
+            (Plain, &[(Alter, Topic)]),
+            (Settings, &[(AlterConfigs, Topic)]),
+        ],
+        "VerifyTier" => &[(Plain, &[(Alter, Topic)])],
+        "DeleteTopic" | "DeleteRecords" => &[(Plain, &[(Delete, Topic)])],
+        "DeleteGroup" => &[(Plain, &[(Delete, Group)])],
+        "DeleteOffsets" => &[(Plain, &[(Delete, Group), (Read, Topic)])],
+        "GetHealth" | "GetQuorum" | "GetSecurity" | "ListPrincipals" => {
+            &[(Plain, &[(Describe, Cluster)])]
+        }
+        "DrainBroker"
+        | "UndrainBroker"
+        | "DecommissionBroker"
+        | "ReplaceBroker"
+        | "RebalancePartitions"
+        | "MovePartition"
+        | "ElectLeader" => &[(Plain, &[(Alter, Cluster)])],
+        "ChangeSecurity" => &[
+            (Plain, &[(Alter, Cluster)]),
+            (Quotas, &[(AlterConfigs, Cluster)]),
+        ],
+        other => panic!("the table of permissions has no row for {other}"),
+    }
+}
+
+fn kafka_needs(api: ApiKey) -> Forms {
+    use ApiKey::*;
+    match api {
+        // These precede the login, and every other row uses them.
+        SaslHandshake | SaslAuthenticate => &[],
+        ApiVersions | DescribeCluster => &[(Plain, &[])],
+        Produce | InitProducerId => &[(Plain, &[(Write, Topic)])],
+        Fetch | DescribeProducers => &[(Plain, &[(Read, Topic)])],
+        OffsetCommit => &[(Plain, &[(Read, Group), (Read, Topic)])],
+        JoinGroup | SyncGroup | Heartbeat | LeaveGroup => &[(Plain, &[(Read, Group)])],
+        Metadata => &[
+            (Plain, &[(Describe, Topic)]),
+            (Listing, &[(Describe, Topic)]),
+            (FirstUse, &[(Describe, Topic), (Create, Topic)]),
+        ],
+        ListOffsets | OffsetForLeaderEpoch => &[(Plain, &[(Describe, Topic)])],
+        FindCoordinator | DescribeGroups => &[(Plain, &[(Describe, Group)])],
+        ListGroups => &[(Listing, &[(Describe, Group)])],
+        OffsetFetch => &[(Plain, &[(Describe, Group), (Describe, Topic)])],
+        DescribeConfigs => &[
+            (Plain, &[(Action::DescribeConfigs, Topic)]),
+            (Named, &[(Action::DescribeConfigs, Cluster)]),
+        ],
+        AlterConfigs | IncrementalAlterConfigs => &[
+            (Plain, &[(Action::AlterConfigs, Topic)]),
+            (Named, &[(Action::AlterConfigs, Cluster)]),
+        ],
+        CreateTopics => &[(Plain, &[(Create, Topic)])],
+        CreatePartitions => &[(Plain, &[(Alter, Topic)])],
+        DeleteTopics | DeleteRecords => &[(Plain, &[(Delete, Topic)])],
+        DeleteGroups => &[(Plain, &[(Delete, Group)])],
+        OffsetDelete => &[(Plain, &[(Delete, Group), (Read, Topic)])],
+        DescribeLogDirs
+        | DescribeQuorum
+        | ListPartitionReassignments
+        | DescribeAcls
+        | DescribeUserScramCredentials => &[(Plain, &[(Describe, Cluster)])],
+        ElectLeaders
+        | AlterPartitionReassignments
+        | CreateAcls
+        | DeleteAcls
+        | AlterUserScramCredentials => &[(Plain, &[(Alter, Cluster)])],
+        DescribeClientQuotas => &[(Plain, &[(Action::DescribeConfigs, Cluster)])],
+        AlterClientQuotas => &[(Plain, &[(Action::AlterConfigs, Cluster)])],
+    }
+}
+
+fn rows() -> Vec<Row> {
+    let files = prost_types::FileDescriptorSet::decode(headwater_proto::FILE_DESCRIPTOR_SET);
+    let files = files.unwrap().file;
+    let public = files.iter().filter(|file| file.package() == "headwater.v1");
+    let mut rows = Vec::new();
+    for method in public
+        .flat_map(|file| &file.service)
+        .flat_map(|it| &it.method)
+    {
+        for &(form, needs) in grpc_needs(method.name()) {
+            rows.push(Row {
+                call: Call::Grpc(method.name().to_owned(), form),
+                needs,
+            });
+        }
+    }
+    for api in ApiKey::ALL {
+        for &(form, needs) in kafka_needs(api) {
+            rows.push(Row {
+                call: Call::Kafka(api, form),
+                needs,
+            });
+        }
+    }
+    rows
+}
+
+/// The resources of a row's call.
+struct Names {
+    topic: String,
+    group: String,
+    /// The id of the topic's leader.
+    leader: i32,
+}
+
+impl Row {
+    fn uses(&self, kind: ResourceKind) -> bool {
+        self.needs.iter().any(|it| it.1 == kind)
+    }
+
+    /// A call that creates or changes a topic has its own.
+    fn topic(&self, index: usize) -> String {
+        let changes = |it: &Need| matches!(it, (Create | Delete | Alter, Topic));
+        if self.needs.iter().any(changes) {
+            format!("topic-{index}")
+        } else {
+            "shared".to_owned()
+        }
+    }
+
+    /// Returns the errors that an allowed call may have. They all arise after the authorisation,
+    /// because the call has nothing to do or would be unsafe.
+    fn allowed_errors(&self) -> &'static [&'static str] {
+        const UNKNOWN_MEMBER_ID: &str = "25";
+        const MEMBER_ID_REQUIRED: &str = "79";
+        const ELECTION_NOT_NEEDED: &str = "84";
+        match &self.call {
+            Call::Kafka(ApiKey::JoinGroup, _) => &[MEMBER_ID_REQUIRED],
+            Call::Kafka(ApiKey::SyncGroup | ApiKey::Heartbeat | ApiKey::LeaveGroup, _) => {
+                &[UNKNOWN_MEMBER_ID]
+            }
+            Call::Kafka(ApiKey::ElectLeaders, _) => &[ELECTION_NOT_NEEDED],
+            Call::Grpc(method, _) => match &**method {
+                "DrainBroker" | "DecommissionBroker" => {
+                    &["", "LAST_COPY", "INVALID_FIELD", "DISRUPTION_UNSAFE"]
+                }
+                "ReplaceBroker" => &["INVALID_FIELD"],
+                _ => &[""],
+            },
+            Call::Kafka(..) => &[""],
+        }
+    }
+
+    fn denied_error(&self, missing: Need) -> &'static str {
+        match (&self.call, missing) {
+            (Call::Grpc(_, Listing) | Call::Kafka(_, Listing), _)
+            | (Call::Grpc(_, Settings), (DescribeConfigs, _)) => OMITTED,
+            (Call::Grpc(..), _) => "DENIED",
+            (Call::Kafka(ApiKey::InitProducerId, _), _) | (_, (_, Cluster)) => {
+                CLUSTER_AUTHORIZATION_FAILED
+            }
+            (_, (_, Group)) => GROUP_AUTHORIZATION_FAILED,
+            _ => TOPIC_AUTHORIZATION_FAILED,
+        }
+    }
+
+    /// Returns the subjects of the callers with the permission that each lacks. The one that lacks
+    /// none comes last, so its success shows that the others have changed nothing.
+    fn callers(
+        &self,
+        index: usize,
+        changes: &mut Vec<SecurityChange>,
+    ) -> Vec<(String, Option<Need>)> {
+        let mut callers = Vec::new();
+        for missing in self.needs.iter().copied().map(Some).chain([None]) {
+            let subject = format!(
+                "row-{index}-{}",
+                missing.map_or("complete".to_owned(), label)
+            );
+            for &(action, kind) in self.needs.iter().filter(|it| Some(**it) != missing) {
+                let name = match kind {
+                    Topic => self.topic(index),
+                    Group | Producer => format!("group-{index}"),
+                    Cluster => String::new(),
+                };
+                changes.push(allow(&format!("oidc:corp/{subject}"), action, kind, &name));
+            }
+            callers.push((subject, missing));
+            if let Some(need) = missing {
+                callers.push((format!("all-but-{}", label(need)), missing));
+                callers.push((format!("denied-{}", label(need)), missing));
+            }
+        }
+        callers
+    }
+}
+
+fn label((action, kind): Need) -> String {
+    format!("{}-{}", action.name(), kind.name())
+}
+
+/// Returns the rules of two principals: one has every permission that does not imply `need`, and
+/// the other has all permissions and a deny rule.
+fn strongest_without(need: Need) -> Vec<SecurityChange> {
+    let implies = |other: Need| match (other, need) {
+        ((Read | Write | Delete | Alter, kind), (Describe, _))
+        | ((AlterConfigs, kind), (DescribeConfigs, _)) => kind == need.1,
+        ((Create, Cluster), (Create, Topic)) | ((IdempotentWrite, Cluster), (Write, Topic)) => true,
+        _ => other == need,
+    };
+    let [all_but, denied] =
+        ["all-but", "denied"].map(|it| format!("oidc:corp/{it}-{}", label(need)));
+    let mut changes = Vec::from(allow_all(&denied));
+    changes.push(deny(&denied, need.0, need.1, ""));
+    if need == (Write, Topic) {
+        changes.push(deny(&denied, IdempotentWrite, Cluster, ""));
+    }
+    for kind in [Cluster, Topic, Group, Producer] {
+        let actions = (Read as i32..).map_while(Action::from_number);
+        changes.extend(
+            actions
+                .filter(|it| !implies((*it, kind)))
+                .map(|it| allow(&all_but, it, kind, "")),
+        );
+    }
+    changes
+}
+
+/// The broker that the callers dial.
+#[derive(Clone, Copy)]
+enum Dial {
+    /// The group's coordinator, or else the topic's leader.
+    Responsible,
+    /// A broker that is neither.
+    Other,
+}
+
+async fn check_table(brokers: usize, dial: Dial) {
+    let bucket = tempfile::tempdir().unwrap();
+    let kafka_brokers = match dial {
+        Dial::Responsible => "all",
+        Dial::Other => "one",
+    };
+    let settings = [
+        ("tier.url", &*format!("fs://{}", bucket.path().display())),
+        ("topics.auto_create", "true"),
+        ("listen.kafka_brokers", kafka_brokers),
+    ];
+    let mut cluster = TestCluster::closed(brokers, &settings).await;
+    let (rows, mut changes) = (rows(), Vec::new());
+    let callers = rows
+        .iter()
+        .enumerate()
+        .map(|(index, row)| row.callers(index, &mut changes));
+    let callers: Vec<_> = callers.collect();
+    let needs: std::collections::BTreeSet<Need> =
+        rows.iter().flat_map(|it| it.needs).copied().collect();
+    changes.extend(needs.into_iter().flat_map(strongest_without));
+    cluster.change(changes).await;
+    cluster.create("shared").await;
+
+    let mut failures = Vec::new();
+    for (index, (row, callers)) in rows.iter().zip(callers).enumerate() {
+        let (topic, group) = (row.topic(index), format!("group-{index}"));
+        if cluster.leader(&topic).is_none() && !row.needs.contains(&(Create, Topic)) {
+            cluster.create(&topic).await;
+        }
+        if row.uses(Group) {
+            cluster.commit(&group, &topic).await;
+        }
+        let leader = cluster.leader(&topic).unwrap_or_default();
+        let coordinator = cluster.coordinator(&group).filter(|_| row.uses(Group));
+        let dialled = match dial {
+            Dial::Responsible => coordinator.unwrap_or(leader),
+            Dial::Other => (0..brokers)
+                .find(|it| *it != leader && Some(*it) != coordinator)
+                .unwrap(),
+        };
+        let leader = crate::cluster::broker_id(&cluster.brokers[leader]).0 as i32;
+        let names = Names {
+            topic,
+            group,
+            leader,
+        };
+        for (subject, missing) in callers {
+            let errors = call(&cluster, dialled, &cluster.token(&subject), row, &names).await;
+            let is_expected = match missing {
+                Some(missing) => errors == row.denied_error(missing),
+                None => row.allowed_errors().contains(&&*errors),
+            };
+            if !is_expected {
+                failures.push(format!("{:?} as {subject}: [{errors}]", row.call));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
+}
+
+/// Returns the errors of a row's call.
+async fn call(
+    cluster: &TestCluster,
+    broker: usize,
+    login: &Login,
+    row: &Row,
+    names: &Names,
+) -> String {
+    let errors = async {
+        match &row.call {
+            Call::Grpc(method, form) => {
+                let channel = cluster.grpc(broker).await;
+                let errors = Box::pin(grpc_calls::call(channel, login, method, *form, names)).await;
+                errors.unwrap_or_else(|status| status_reason(&status))
+            }
+            Call::Kafka(api, form) => {
+                let client = cluster.kafka(broker, login).await;
+                let errors = Box::pin(kafka_calls::call(client, *api, *form, names)).await;
+                errors.unwrap_or_else(|_| "closed".to_owned())
+            }
+        }
+    };
+    let errors = timeout(Duration::from_secs(60), errors).await;
+    errors.unwrap_or_else(|_| panic!("{:?} does not finish", row.call))
+}
+
+/// Returns `errors`, or [`OMITTED`] if there are none and the response lacks `text`.
+fn expect_text(errors: String, response: &dyn std::fmt::Debug, text: &str) -> String {
+    if errors.is_empty() && !format!("{response:?}").contains(text) {
+        OMITTED.to_owned()
+    } else {
+        errors
+    }
+}
+
+#[tokio::test]
+async fn each_call_needs_exactly_its_permissions_on_one_broker() {
+    check_table(1, Dial::Responsible).await;
+}
+
+#[tokio::test]
+async fn each_call_needs_exactly_its_permissions_on_three_brokers() {
+    check_table(3, Dial::Responsible).await;
+}
+
+#[tokio::test]
+async fn each_call_needs_exactly_its_permissions_when_it_is_forwarded() {
+    check_table(3, Dial::Other).await;
+}
+
+#[tokio::test]
+async fn each_call_but_api_versions_needs_a_login() {
+    let cluster = TestCluster::closed(1, &[]).await;
+    let names = Names {
+        topic: "t".into(),
+        group: "g".into(),
+        leader: 1,
+    };
+    join_all(rows().iter().map(async |row| {
+        let expected = match row.call {
+            Call::Grpc(..) => "LOGIN_REQUIRED",
+            Call::Kafka(ApiKey::ApiVersions, _) => "",
+            Call::Kafka(..) => "closed",
+        };
+        assert_eq!(
+            call(&cluster, 0, &Login::None, row, &names).await,
+            expected,
+            "{:?}",
+            row.call
+        );
+    }))
+    .await;
+}

@@ -1,0 +1,317 @@
+//! A valid request for each gRPC method.
+
+use v1::security_change::Change;
+
+use super::*;
+
+/// Returns the errors in the response. Of a stream, it reads the first messages.
+pub(super) async fn call(
+    channel: Channel,
+    login: &Login,
+    method: &str,
+    form: Form,
+    names: &Names,
+) -> Result<String, Status> {
+    let (topic, group, broker_id) = (&*names.topic, &*names.group, names.leader);
+    macro_rules! send {
+        ($client:ident.$method:ident, $request:expr) => {
+            $client::new(channel)
+                .$method(login.request($request))
+                .await?
+                .into_inner()
+        };
+    }
+    let errors = |response: &dyn std::fmt::Debug| grpc_errors(Ok(response));
+    let showing =
+        |response: &dyn std::fmt::Debug, text| expect_text(errors(response), response, text);
+    let topics = Vec::from_iter((form != Listing).then(|| topic.to_owned()));
+    let partitions = [message!(TopicPartitions {
+        topic,
+        partitions: [0]
+    })];
+    let validate_only = true;
+    Ok(match method {
+        "GetCluster" => errors(&send!(
+            ClusterServiceClient.get_cluster,
+            v1::GetClusterRequest {}
+        )),
+        "ListBrokers" => errors(&send!(
+            ClusterServiceClient.list_brokers,
+            v1::ListBrokersRequest {}
+        )),
+        "GetMetadata" => showing(
+            &send!(
+                ClusterServiceClient.get_metadata,
+                v1::GetMetadataRequest { topics }
+            ),
+            topic,
+        ),
+        "WatchMetadata" => {
+            let mut stream = send!(
+                ClusterServiceClient.watch_metadata,
+                v1::WatchMetadataRequest { topics }
+            );
+            showing(&stream.message().await?, topic)
+        }
+        "GetHealth" => {
+            errors(&send!(ClusterServiceClient.get_health, v1::GetHealthRequest {}).unanswered)
+        }
+        "GetQuorum" => errors(&send!(
+            ClusterServiceClient.get_quorum,
+            v1::GetQuorumRequest {}
+        )),
+        "DrainBroker" => {
+            let request = message!(DrainBrokerRequest {
+                broker_id,
+                validate_only
+            });
+            errors(&send!(ClusterServiceClient.drain_broker, request))
+        }
+        "UndrainBroker" => {
+            let request = message!(UndrainBrokerRequest {
+                broker_id,
+                validate_only
+            });
+            errors(&send!(ClusterServiceClient.undrain_broker, request))
+        }
+        "DecommissionBroker" => {
+            let request = message!(DecommissionBrokerRequest {
+                broker_id,
+                validate_only
+            });
+            errors(&send!(ClusterServiceClient.decommission_broker, request))
+        }
+        "ReplaceBroker" => {
+            let request = message!(ReplaceBrokerRequest {
+                broker_id,
+                validate_only
+            });
+            errors(&send!(ClusterServiceClient.replace_broker, request))
+        }
+        "RebalancePartitions" => {
+            let request = v1::RebalancePartitionsRequest { validate_only };
+            errors(&send!(ClusterServiceClient.rebalance_partitions, request))
+        }
+        "MovePartition" => {
+            let request = message!(MovePartitionRequest {
+                topic,
+                replicas: [broker_id]
+            });
+            errors(&send!(ClusterServiceClient.move_partition, request))
+        }
+        "ElectLeader" => {
+            let request = message!(ElectLeaderRequest {
+                topic,
+                broker_id,
+                accept_loss: true
+            });
+            errors(&send!(ClusterServiceClient.elect_leader, request))
+        }
+        "Fetch" => showing(
+            &send!(
+                ConsumerServiceClient.fetch,
+                fetch_request(topic, earliest())
+            ),
+            "first",
+        ),
+        "Subscribe" => {
+            let mut stream = send!(ConsumerServiceClient.subscribe, subscribe_request(topic));
+            showing(&stream.message().await?, "first")
+        }
+        "Consume" => ConsumeStream::open(&channel, login, group, topic)
+            .await
+            .map(|_| String::new())?,
+        "ListGroups" => showing(
+            &send!(
+                GroupServiceClient.list_groups,
+                v1::ListGroupsRequest::default()
+            ),
+            group,
+        ),
+        "GetGroup" => errors(&send!(
+            GroupServiceClient.get_group,
+            message!(GetGroupRequest { group })
+        )),
+        "DeleteGroup" => errors(&send!(
+            GroupServiceClient.delete_group,
+            message!(DeleteGroupRequest { group })
+        )),
+        "FetchOffsets" => {
+            let request = message!(FetchOffsetsRequest { group, partitions });
+            showing(&send!(GroupServiceClient.fetch_offsets, request), topic)
+        }
+        "CommitOffsets" => errors(&send!(
+            GroupServiceClient.commit_offsets,
+            commit_request(group, topic)
+        )),
+        "DeleteOffsets" => {
+            let request = message!(DeleteOffsetsRequest { group, partitions });
+            errors(&send!(GroupServiceClient.delete_offsets, request))
+        }
+        "ResetOffsets" => {
+            let to = v1::reset_offsets_request::To::Position(earliest());
+            let request = message!(ResetOffsetsRequest {
+                group,
+                partitions,
+                to
+            });
+            errors(&send!(GroupServiceClient.reset_offsets, request))
+        }
+        "Produce" => {
+            let request = message!(ProduceRequest {
+                topic,
+                records: [record("x")]
+            });
+            errors(&send!(ProducerServiceClient.produce, request))
+        }
+        "ProduceStream" => {
+            ProduceStream::open(&channel, login, topic)
+                .await?
+                .produce(0, "x")
+                .await
+        }
+        "InitProducer" => {
+            let producer_name = if form == Named { group } else { "" };
+            let request = message!(InitProducerRequest { producer_name });
+            errors(&send!(ProducerServiceClient.init_producer, request))
+        }
+        "GetIdentity" => errors(&send!(
+            SecurityServiceClient.get_identity,
+            v1::GetIdentityRequest {}
+        )),
+        "CheckPermission" => {
+            let request = message!(CheckPermissionRequest {
+                principal: if form == Named { "other" } else { "" },
+                action: v1::Action::Read,
+                kind: v1::ResourceKind::Topic,
+                name: topic
+            });
+            errors(&send!(SecurityServiceClient.check_permission, request))
+        }
+        "GetSecurity" => showing(
+            &send!(
+                SecurityServiceClient.get_security,
+                v1::GetSecurityRequest {}
+            ),
+            "unanswered: []",
+        ),
+        "ListPrincipals" => {
+            let request = message!(ListPrincipalsRequest { name: "cert:admin" });
+            showing(
+                &send!(SecurityServiceClient.list_principals, request),
+                "cert:admin",
+            )
+        }
+        "ChangeSecurity" => {
+            let change = match form {
+                Quotas => Change::SetQuota(message!(Quota {
+                    kind: v1::QuotaKind::Requests,
+                    limit: 5_i64
+                })),
+                _ => Change::DeletePrincipal(true),
+            };
+            let changes = [message!(SecurityChange {
+                principal: "other",
+                change
+            })];
+            errors(&send!(
+                SecurityServiceClient.change_security,
+                message!(ChangeSecurityRequest { changes })
+            ))
+        }
+        "GetTierStatus" => showing(
+            &send!(
+                TierServiceClient.get_tier_status,
+                v1::GetTierStatusRequest { topics }
+            ),
+            topic,
+        ),
+        "VerifyTier" => {
+            first_error(&mut send!(
+                TierServiceClient.verify_tier,
+                message!(VerifyTierRequest { topics })
+            ))
+            .await
+        }
+        "CreateTopic" => {
+            let topic = message!(Topic {
+                name: topic,
+                partitions: 1
+            });
+            errors(&send!(
+                TopicServiceClient.create_topic,
+                message!(CreateTopicRequest { topic })
+            ))
+        }
+        "GetTopic" => {
+            let response = send!(
+                TopicServiceClient.get_topic,
+                message!(GetTopicRequest { name: topic })
+            );
+            showing(
+                &response,
+                if form == Settings {
+                    "retention_ms: Some"
+                } else {
+                    topic
+                },
+            )
+        }
+        "ListTopics" => showing(
+            &send!(
+                TopicServiceClient.list_topics,
+                v1::ListTopicsRequest::default()
+            ),
+            topic,
+        ),
+        "UpdateTopic" => {
+            let path = if form == Settings {
+                "config.retention_ms"
+            } else {
+                "partitions"
+            };
+            let config = message!(TopicConfig {
+                retention_ms: 86_400_000_i64
+            });
+            let request = message!(UpdateTopicRequest {
+                topic: message!(Topic {
+                    name: topic,
+                    partitions: 2,
+                    config
+                }),
+                update_mask: prost_types::FieldMask {
+                    paths: vec![path.to_owned()]
+                }
+            });
+            errors(&send!(TopicServiceClient.update_topic, request))
+        }
+        "DeleteTopic" => errors(&send!(
+            TopicServiceClient.delete_topic,
+            message!(DeleteTopicRequest { name: topic })
+        )),
+        "ListPartitions" => {
+            let request = message!(ListPartitionsRequest { topic });
+            showing(
+                &send!(TopicServiceClient.list_partitions, request),
+                "unreported: false",
+            )
+        }
+        "ListOffsets" => {
+            let partitions = [message!(ListOffsetsPartition {
+                position: earliest()
+            })];
+            errors(&send!(
+                TopicServiceClient.list_offsets,
+                message!(ListOffsetsRequest { topic, partitions })
+            ))
+        }
+        "DeleteRecords" => {
+            let partitions = [message!(DeleteRecordsPartition { before_offset: 1 })];
+            errors(&send!(
+                TopicServiceClient.delete_records,
+                message!(DeleteRecordsRequest { topic, partitions })
+            ))
+        }
+        other => panic!("there is no request for {other}"),
+    })
+}
