@@ -43,7 +43,7 @@ use crate::tier::TierSpec;
     doc = "A Headwater cluster: brokers that serve topics on the Service of the same name, by gRPC on port 7650 and to Kafka clients on port 9092. Deleting the resource stops the brokers and keeps their volumes unless spec.deletionPolicy is Delete.",
     validation = Rule::new("self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 44").message("metadata.name must be a DNS label of at most 44 characters that begins with a letter: Services and pods are named after it"),
     validation = Rule::new("!has(oldSelf.spec.security) || has(self.spec.security)").message("spec.security cannot be removed; to serve clients without a login, set spec.security.login to Optional"),
-    validation = Rule::new("has(oldSelf.spec.security) || !has(self.spec.security) || (has(self.spec.security.login) && self.spec.security.login == 'Optional')").message("requiring logins at once would disconnect every client; add spec.security with login: Optional first, and move the applications over"),
+    validation = Rule::new("has(oldSelf.spec.security) || !has(self.spec.security) || (has(self.spec.security.login) && self.spec.security.login == 'Optional')").message("spec.security: requiring logins at once would disconnect every client; add it with login: Optional first, and move the applications over"),
     validation = Rule::new("!has(self.spec.external) || has(self.spec.security)").message("spec.external needs spec.security"),
     printcolumn(name = "Brokers", type_ = "integer", json_path = ".spec.replicas"),
     printcolumn(name = "Up", type_ = "integer", json_path = ".status.readyReplicas"),

@@ -166,8 +166,8 @@ pub struct Quota {
 /// The quota of a principal, or the one that all Users of a namespace share.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
-    validation = Rule::new("has(self.principal) != has(self.__namespace__)").message("set either principal or namespace"),
-    validation = Rule::new("!has(self.partitions) || has(self.__namespace__)").message("partitions needs namespace")
+    validation = Rule::new("has(self.principal) != has(self.__namespace__)").message("spec.security.quotas: set either principal or namespace"),
+    validation = Rule::new("!has(self.partitions) || has(self.__namespace__)").message("spec.security.quotas: partitions needs namespace")
 )]
 pub struct ClusterQuota {
     /// A principal, or `*` for each one that has no quota of its own.

@@ -90,10 +90,10 @@ fn every_rule_has_a_message() {
             _ => {}
         }
     }
-    for definition in [Cluster::crd(), Topic::crd()] {
+    for definition in [Cluster::crd(), Topic::crd(), crate::User::crd()] {
         let mut found = Vec::new();
         collect_rules(&schema(&definition), &mut found);
-        assert!(found.len() >= 5, "{found:?}");
+        assert!(found.len() >= 2, "{found:?}");
         for rule in found {
             let message = rule["message"].as_str().unwrap_or_default();
             assert!(

@@ -61,7 +61,7 @@ use crate::topic::ClusterRef;
 )]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("!has(self.serviceAccount) || !has(self.passwordSecret)").message("set spec.serviceAccount or spec.passwordSecret, not both")
+    validation = Rule::new("!has(self.serviceAccount) || !has(self.passwordSecret)").message("spec.serviceAccount and spec.passwordSecret exclude each other; remove one")
 )]
 pub struct UserSpec {
     /// The Cluster to log in to. It must have `spec.security`.
@@ -118,7 +118,7 @@ impl User {
 /// A role on topics and groups of the user's namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
-    validation = Rule::new("has(self.topics) || has(self.groups) || has(self.producers)").message("name topics, groups or producers; * stands for all in the namespace")
+    validation = Rule::new("has(self.topics) || has(self.groups) || has(self.producers)").message("spec.allow: name topics, groups or producers; * stands for all in the namespace")
 )]
 pub struct UserGrant {
     /// The role.

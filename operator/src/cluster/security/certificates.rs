@@ -41,7 +41,7 @@ impl Certificates {
 }
 
 /// A Secret in cert-manager's form.
-#[derive(Clone, PartialEq)]
+#[derive(Clone)]
 pub(super) struct Bundle {
     pub(super) certificate: Pem,
     pub(super) key: Pem,
@@ -159,7 +159,7 @@ pub(super) fn next_bundle(
     let all =
         |check: &dyn Fn(&GetBrokerResponse) -> bool| brokers.iter().all(|it| it.is_some_and(check));
     let (cas, certificate) = (desired.ca.fingerprints()?, desired.server()?.fingerprint());
-    if published.certificate == desired.certificate
+    if published.certificate.text() == desired.certificate.text()
         && all(&|it| it.certificate_fingerprint == certificate)
     {
         Ok(desired)

@@ -91,7 +91,9 @@ impl World {
 
     fn evict(&mut self, pod: &str) {
         let mut members = self.quorum.members.iter();
-        if let Some(member) = members.find(|member| member.node_name == pod && !member.fenced) {
+        if members.len() > 1
+            && let Some(member) = members.find(|member| member.node_name == pod && !member.fenced)
+        {
             assert_eq!(
                 self.quorum.token_holder,
                 Some(member.broker_id),

@@ -1,17 +1,14 @@
 {{- $namespace := include "headwater.exampleNamespace" . }}
 {{- $name := printf "%s-test" (include "headwater.fullname" .) }}
-{{- $hook := dict
-  "helm.sh/hook" "test"
-  "helm.sh/hook-weight" "-1"
-  "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
-# Lets the test reach the Cluster as `headwater context import` does, whether or not it needs a login.
+# Lets `helm test` reach the Cluster as `headwater context import` does, whether or not it needs a login.
+# These are not hooks, because `helm test --logs` takes every hook for a pod.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "headwater.labels" (list . "test") | nindent 4 }}
-  annotations: {{- toYaml $hook | nindent 4 }}
+{{- if .Values.rbac.create }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -19,7 +16,6 @@ metadata:
   name: {{ $name }}
   namespace: {{ $namespace }}
   labels: {{- include "headwater.labels" (list . "test") | nindent 4 }}
-  annotations: {{- toYaml $hook | nindent 4 }}
 rules:
   - apiGroups: [headwater.dev]
     resources: [clusters]
@@ -41,7 +37,6 @@ metadata:
   name: {{ $name }}
   namespace: {{ $namespace }}
   labels: {{- include "headwater.labels" (list . "test") | nindent 4 }}
-  annotations: {{- toYaml $hook | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -50,3 +45,4 @@ subjects:
   - kind: ServiceAccount
     name: {{ $name }}
     namespace: {{ .Release.Namespace }}
+{{- end }}
