@@ -79,6 +79,11 @@ impl Failure {
             .is_some_and(|broker| broker.code == Code::AlreadyExists)
     }
 
+    /// Whether the SDK has withheld credentials from a plain-text connection.
+    pub(crate) fn needs_tls(error: &Error) -> bool {
+        matches!(error, Error::Connect { cause, .. } if cause.contains("only over TLS"))
+    }
+
     /// Whether stdout was closed by its reader (`| head`), which is not an error.
     pub(crate) fn is_broken_pipe(&self) -> bool {
         self.exit == Exit::Error && self.summary == BROKEN_PIPE
@@ -144,6 +149,9 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         _ => reason,
     };
     let fix = match reason {
+        "CONNECT" if Failure::needs_tls(error) => {
+            "add --ca-file FILE with the CA of the brokers' certificate".to_owned()
+        }
         "CONNECT" | "DELIVERY_TIMEOUT" | "QUORUM_LOST" => {
             "`headwater cluster health` says what is wrong, and what to do".to_owned()
         }
@@ -277,6 +285,16 @@ mod tests {
         let failure = Failure::from_client("send records", &error);
         assert_eq!(failure.exit, Exit::Timeout);
         assert!(failure.fix.unwrap().starts_with("free space"));
+    }
+
+    #[test]
+    fn a_login_in_plain_text_suggests_a_ca_file() {
+        let error = Error::Connect {
+            endpoint: "h:1".into(),
+            cause: "credentials are sent only over TLS; name a CA file".into(),
+        };
+        let fix = Failure::from_client("log in", &error).fix.unwrap();
+        assert!(fix.starts_with("add --ca-file"), "{fix}");
     }
 
     #[test]

@@ -152,7 +152,7 @@ impl Session {
                 Error::Connect { .. } if uses_tls => failure.fix(
                     "check --endpoint and --ca-file; `headwater doctor` names the step that fails",
                 ),
-                Error::Connect { .. } => failure.fix(
+                Error::Connect { .. } if !Failure::needs_tls(&error) => failure.fix(
                     "start a broker with `headwater quickstart`, or name another address with \
                      --endpoint HOST:PORT; `headwater doctor` diagnoses the connection",
                 ),
