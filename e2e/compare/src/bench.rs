@@ -104,9 +104,8 @@ impl Server {
 }
 
 impl Bench {
-    /// Starts the single-node servers. One that fails to start is retried when it is measured.
-    pub(crate) fn start(effort: Effort, floors: Option<PathBuf>) -> Result<Bench> {
-        let mut bench = Bench {
+    pub(crate) fn new(effort: Effort, floors: Option<PathBuf>) -> Result<Bench> {
+        Ok(Bench {
             effort,
             floor_program: floors,
             servers: vec![
@@ -125,21 +124,25 @@ impl Bench {
             ],
             topic_count: 0,
             tools: Tools::fetch()?,
-        };
+        })
+    }
+
+    /// Starts the single-node servers. One that fails to start is retried when it is measured.
+    pub(crate) fn start_servers(&mut self) -> Result<()> {
         // Clusters start on demand, so that they do not disturb other measurements.
         let is_single_node = |server: &&mut Server| server.classes != [DurabilityClass::Replicated];
-        for server in bench.servers.iter_mut().filter(is_single_node) {
-            if let Err(error) = catch_panic(|| server.ensure_started(&bench.tools).map(drop)) {
+        for server in self.servers.iter_mut().filter(is_single_node) {
+            if let Err(error) = catch_panic(|| server.ensure_started(&self.tools).map(drop)) {
                 log_progress(format_args!("{:?} failed to start: {error:#}", server.kind));
             }
         }
         std::thread::sleep(SETTLE_TIME);
-        for server in &mut bench.servers {
+        for server in &mut self.servers {
             if let Some(system) = &server.system {
                 server.idle_mib = Some(usage(&system.pids())?.resident_mib);
             }
         }
-        Ok(bench)
+        Ok(())
     }
 
     /// Returns a running, warmed-up system. A JVM needs gigabytes of traffic to JIT-compile its hot
@@ -183,7 +186,7 @@ impl Bench {
         server(&mut self.servers, kind, class)
     }
 
-    fn next_topic(&mut self) -> String {
+    pub(crate) fn next_topic(&mut self) -> String {
         self.topic_count += 1;
         format!("compare-{}", self.topic_count)
     }

@@ -29,7 +29,7 @@ use clap::Parser;
 use bench::{Bench, Effort};
 use document::Results;
 use progress::{format_duration, log_progress};
-use scenario::Scenario;
+use scenario::{Scenario, Workload};
 
 /// Benchmarks Headwater, Apache Kafka and NATS JetStream in interleaved runs.
 #[derive(Parser)]
@@ -94,7 +94,11 @@ fn main() -> Result<()> {
     let mut results = Results::read(&output)?;
     announce(&selected, effort, &results);
     let floors = arguments.floors.filter(|_| !arguments.no_floors);
-    let mut bench = Bench::start(effort, floors)?;
+    let mut bench = Bench::new(effort, floors)?;
+    let is_dedicated = |it: &&Scenario| matches!(it.work, Workload::Dedicated(_));
+    if !selected.iter().all(is_dedicated) {
+        bench.start_servers()?;
+    }
     let mut failures = Vec::new();
     for &scenario in &selected {
         let started = Instant::now();

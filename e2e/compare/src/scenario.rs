@@ -14,7 +14,7 @@ pub(crate) struct Scenario {
     /// Describes the workload and any ways in which it is unfair to a system.
     pub(crate) description: &'static str,
     pub(crate) work: Workload,
-    /// The durability classes in which each system is measured. Unused for `Workload::Special`.
+    /// The durability classes in which each system is measured. Only for `Workload::Load`.
     pub(crate) classes: &'static [DurabilityClass],
     /// Whether to do only one run, because the scenario is slow or varies little.
     pub(crate) is_single_run: bool,
@@ -30,7 +30,7 @@ impl Scenario {
     pub(crate) fn run(&self, bench: &mut Bench) -> Vec<Row> {
         let touched_bytes = match self.work {
             Workload::Load(work) => bench.scaled(work).stored().total_bytes(),
-            Workload::Special(_) => BULK.records.total_bytes(),
+            Workload::Special(_) | Workload::Dedicated(_) => BULK.records.total_bytes(),
         };
         let mut rounds = Rounds::new(self.id, self.runs(bench.effort.runs), 2 * touched_bytes);
         match self.work {
@@ -40,6 +40,7 @@ impl Scenario {
                     special(bench, &mut rounds);
                 }
             }
+            Workload::Dedicated(all_runs) => all_runs(bench, &mut rounds),
         }
         rounds.into_rows()
     }
@@ -61,6 +62,8 @@ pub(crate) enum Workload {
     /// The same load for every system, one after another.
     Load(Work),
     Special(ScenarioFn),
+    /// Does all runs itself, on servers that it starts once.
+    Dedicated(fn(&mut Bench, &mut Rounds)),
 }
 
 /// A performance target on the medians.

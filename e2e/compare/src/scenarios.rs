@@ -744,6 +744,7 @@ pub(crate) const ALL: &[Scenario] = &[
         floors: &[],
         targets: &[],
     },
+    special::TLS,
 ];
 
 #[cfg(test)]

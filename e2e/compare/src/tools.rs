@@ -22,14 +22,17 @@ const TIMEOUT: Duration = Duration::from_secs(1_800);
 pub(crate) struct Tools {
     /// Class path with Kafka's jars and the custom load generator.
     pub(crate) kafka_class_path: String,
-    pub(crate) nats_server: PathBuf,
-    pub(crate) nats: PathBuf,
-    /// The custom load generator for NATS.
-    pub(crate) nats_load: PathBuf,
+}
+
+pub(crate) struct NatsTools {
+    pub(crate) server: PathBuf,
+    pub(crate) command: PathBuf,
+    /// The custom load generator.
+    pub(crate) load: PathBuf,
 }
 
 impl Tools {
-    /// Fetches missing tools and compiles the two load generators.
+    /// Fetches Kafka if it is missing, and compiles its load generator.
     pub(crate) fn fetch() -> Result<Tools> {
         let cache = cache()?;
         let jars = cache.join(format!("kafka-{KAFKA_VERSION}"));
@@ -49,30 +52,36 @@ impl Tools {
             .arg(&classes)
             .arg(peers().join("kafka/Load.java"));
         output_within(TIMEOUT, &mut javac)?;
+        Ok(Tools {
+            kafka_class_path: format!("{}/*:{}", jars.display(), classes.display()),
+        })
+    }
 
-        let nats_load = cache.join("nats-load");
+    /// Fetches NATS if it is missing, and compiles its load generator.
+    pub(crate) fn nats() -> Result<NatsTools> {
+        let cache = cache()?;
+        let load = cache.join("nats-load");
         let mut build = Command::new("go");
         build
             .args(["build", "-o"])
-            .arg(&nats_load)
+            .arg(&load)
             .arg(".")
             .current_dir(peers().join("nats"));
         output_within(TIMEOUT, &mut build)?;
-        Ok(Tools {
-            kafka_class_path: format!("{}/*:{}", jars.display(), classes.display()),
-            nats_server: go_install(
+        Ok(NatsTools {
+            server: go_install(
                 &cache,
                 "nats-server",
                 "github.com/nats-io/nats-server/v2",
                 NATS_SERVER_VERSION,
             )?,
-            nats: go_install(
+            command: go_install(
                 &cache,
                 "nats",
                 "github.com/nats-io/natscli/nats",
                 NATS_CLI_VERSION,
             )?,
-            nats_load,
+            load,
         })
     }
 

@@ -1,3 +1,5 @@
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,7 +28,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * Workloads that Apache Kafka's tools lack: an open-loop load with several tailing consumers, synchronous sends with
  * latency percentiles, and a read-back that checks for missing records. Prints one line of JSON.
  *
- * <p>Arguments: a command, then pairs of name and value.
+ * <p>Arguments: a command, then pairs of name and value. Without arguments, it runs each line of its standard input
+ * as tab-separated arguments, and then prints "done", or "failed: " and the cause.
  */
 public final class Load {
   /** Sequence number and scheduled send time. */
@@ -44,14 +47,32 @@ public final class Load {
   }
 
   public static void main(String[] args) throws Exception {
+    if (0 < args.length) {
+      run(args);
+      return;
+    }
+    BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
+    for (String line = input.readLine(); line != null; line = input.readLine()) {
+      try {
+        run(line.split("\t"));
+        System.out.println("done");
+      } catch (Exception error) {
+        System.out.println("failed: " + error);
+      }
+    }
+  }
+
+  private static void run(String[] args) throws Exception {
     Map<String, String> arguments = new HashMap<>();
     for (int i = 1; i + 1 < args.length; i += 2) {
       arguments.put(args[i], args[i + 1]);
     }
     Load load = new Load(arguments);
     switch (args[0]) {
+      case "bulk" -> load.bulk();
       case "count" -> load.count();
       case "create" -> load.create();
+      case "delete" -> load.delete();
       case "one-at-a-time" -> load.oneAtATime();
       case "paced" -> load.paced();
       case "probe" -> load.probe();
@@ -72,6 +93,11 @@ public final class Load {
     Properties properties = new Properties();
     properties.put("bootstrap.servers", arguments.get("server"));
     properties.put("reconnect.backoff.max.ms", "50");
+    if (arguments.containsKey("ca-file")) {
+      properties.put("security.protocol", "SSL");
+      properties.put("ssl.truststore.type", "PEM");
+      properties.put("ssl.truststore.location", arguments.get("ca-file"));
+    }
     return properties;
   }
 
@@ -128,6 +154,26 @@ public final class Load {
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(true)) {
       long count = consumer.endOffsets(consumer.assignment()).values().stream().mapToLong(Long::longValue).sum();
       System.out.println("{\"records\":" + count + ",\"seconds\":0}");
+    }
+  }
+
+  /** Sends the same value as fast as possible, and fails unless every record is acknowledged. */
+  private void bulk() {
+    byte[] value = value(1, 0, number("record-bytes"));
+    AtomicReference<Exception> failure = new AtomicReference<>();
+    try (KafkaProducer<byte[], byte[]> producer = producer()) {
+      for (int i = number("records"); 0 < i; i--) {
+        producer.send(new ProducerRecord<>(topic(), value), (metadata, error) -> failure.compareAndSet(null, error));
+      }
+    }
+    if (failure.get() != null) {
+      throw new IllegalStateException(failure.get());
+    }
+  }
+
+  private void delete() throws Exception {
+    try (Admin admin = Admin.create(common())) {
+      admin.deleteTopics(List.of(topic())).all().get();
     }
   }
 
@@ -242,6 +288,7 @@ public final class Load {
   /** Reads the whole topic, and deletes it if requested. The client checks the CRC of each batch. */
   private void verify() throws Exception {
     long expected = Long.parseLong(arguments.get("records"));
+    int recordBytes = number("record-bytes");
     long count = 0;
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(true)) {
       Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
@@ -256,7 +303,7 @@ public final class Load {
           if (record.offset() != next.getOrDefault(record.partition(), 0L)) {
             throw new IllegalStateException("offset " + record.offset() + " is out of order");
           }
-          if (record.serializedValueSize() != number("record-bytes")) {
+          if (record.serializedValueSize() != recordBytes) {
             throw new IllegalStateException("offset " + record.offset() + " has the wrong size");
           }
           next.put(record.partition(), record.offset() + 1);
@@ -269,9 +316,7 @@ public final class Load {
       }
     }
     if (arguments.containsKey("delete")) {
-      try (Admin admin = Admin.create(common())) {
-        admin.deleteTopics(List.of(topic())).all().get();
-      }
+      delete();
     }
     System.out.println("{\"records\":" + count + "}");
   }

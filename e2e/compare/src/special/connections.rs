@@ -39,7 +39,7 @@ pub(crate) fn connections(bench: &mut Bench, rounds: &mut Rounds) {
         measure_idle_connections(&kafka, kafka.port(), KAFKA_HANDSHAKE, count)
     });
     rounds.measure(subject(SystemKind::Nats), || {
-        let nats = Nats::start(bench.tools(), DurabilityClass::Unsynced)?;
+        let nats = Nats::start(DurabilityClass::Unsynced)?;
         measure_idle_connections(&nats, nats.port(), NATS_HANDSHAKE, count)
     });
 }

@@ -5,6 +5,7 @@ mod memory;
 mod partitions;
 mod restart;
 mod tier;
+mod tls;
 
 use crate::bench::Bench;
 use crate::rounds::Rounds;
@@ -14,6 +15,7 @@ pub(crate) use memory::memory;
 pub(crate) use partitions::partitions;
 pub(crate) use restart::restart;
 pub(crate) use tier::{isolation, requests, tier, tier_s3};
+pub(crate) use tls::TLS;
 
 /// A function that measures all subjects of a scenario once.
 pub(crate) type ScenarioFn = fn(&mut Bench, &mut Rounds);

@@ -25,7 +25,7 @@ pub(crate) fn partitions(bench: &mut Bench, rounds: &mut Rounds) {
         measure_idle_partitions(&mut Kafka::start(bench.tools(), 1)?, fewer)
     });
     rounds.measure(&format!("NATS, {fewer} streams"), || {
-        let mut nats = Nats::start(bench.tools(), DurabilityClass::Unsynced)?;
+        let mut nats = Nats::start(DurabilityClass::Unsynced)?;
         nats.streams_for_partitions = true;
         measure_idle_partitions(&mut nats, fewer)
     });

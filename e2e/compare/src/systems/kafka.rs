@@ -2,7 +2,7 @@
 //! `Load` program where those do not suffice.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -42,6 +42,8 @@ struct Node {
     id: usize,
     port: u16,
     controller_port: u16,
+    /// Further properties, which override the others.
+    overrides: String,
     directory: TempDir,
 }
 
@@ -58,6 +60,7 @@ impl Node {
             id,
             port: free_port(),
             controller_port: free_port(),
+            overrides: String::new(),
             directory: tempfile::tempdir()?,
         })
     }
@@ -81,6 +84,7 @@ impl Node {
             id,
             port,
             controller_port,
+            overrides,
             ..
         } = self;
         let data = self.data();
@@ -105,7 +109,8 @@ impl Node {
                  share.coordinator.state.topic.min.isr=1\n\
                  group.initial.rebalance.delay.ms=0\n\
                  # Deleted topics must not stay on the disk for the rest of the run.\n\
-                 log.segment.delete.delay.ms=1000\n"
+                 log.segment.delete.delay.ms=1000\n\
+                 {overrides}"
             ),
         )?;
         let mut format = Command::new("java");
@@ -127,8 +132,30 @@ impl Node {
 
 impl Kafka {
     pub(crate) fn start(tools: &Tools, nodes: usize) -> Result<Kafka> {
+        Kafka::start_nodes(tools, (1..=nodes).map(Node::new).collect::<Result<_>>()?)
+    }
+
+    /// Starts one node that also listens for TLS. `key_store` holds its key and certificate as PEM.
+    pub(crate) fn start_with_tls(tools: &Tools, tls_port: u16, key_store: &Path) -> Result<Kafka> {
+        let mut node = Node::new(1)?;
+        let listeners = format!(
+            "PLAINTEXT://127.0.0.1:{},SSL://127.0.0.1:{tls_port}",
+            node.port
+        );
+        node.overrides = format!(
+            "listeners={listeners},CONTROLLER://127.0.0.1:{}\n\
+             advertised.listeners={listeners}\n\
+             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT\n\
+             ssl.keystore.type=PEM\n\
+             ssl.keystore.location={}\n",
+            node.controller_port,
+            key_store.display()
+        );
+        Kafka::start_nodes(tools, vec![node])
+    }
+
+    fn start_nodes(tools: &Tools, nodes: Vec<Node>) -> Result<Kafka> {
         let class_path = tools.kafka_class_path.clone();
-        let nodes = (1..=nodes).map(Node::new).collect::<Result<Vec<_>>>()?;
         let voter = |node: &Node| format!("{}@127.0.0.1:{}", node.id, node.controller_port);
         let voters = nodes.iter().map(voter).collect::<Vec<_>>().join(",");
         for node in &nodes {

@@ -78,7 +78,7 @@ impl SystemKind {
                 DurabilityClass::Replicated => Kafka::start(tools, BROKERS)?,
                 _ => Kafka::start(tools, 1)?,
             }),
-            SystemKind::Nats => Box::new(Nats::start(tools, class)?),
+            SystemKind::Nats => Box::new(Nats::start(class)?),
         })
     }
 }

@@ -30,7 +30,8 @@ pub(crate) struct Nats {
 }
 
 impl Nats {
-    pub(crate) fn start(tools: &Tools, class: DurabilityClass) -> Result<Nats> {
+    pub(crate) fn start(class: DurabilityClass) -> Result<Nats> {
+        let tools = Tools::nats()?;
         let directory = tempfile::tempdir()?;
         let port = free_port();
         let sync_interval = match class {
@@ -47,16 +48,16 @@ impl Nats {
                 store.display()
             ),
         )?;
-        let mut command = server(&tools.nats_server, directory.path());
+        let mut command = server(&tools.server, directory.path());
         let process = serve(&mut command, &directory.path().join("log"), port)?;
         Ok(Nats {
             process,
             class,
             port,
             directory,
-            server: tools.nats_server.clone(),
-            command: tools.nats.clone(),
-            load: tools.nats_load.clone(),
+            server: tools.server,
+            command: tools.command,
+            load: tools.load,
             streams_for_partitions: false,
         })
     }
