@@ -21,6 +21,8 @@ type client struct {
 
 func main() {
 	steps.Run(func(bootstrap []string) steps.Client {
+		// A rejected login is otherwise reported only after all retries.
+		sarama.Logger = log.Default()
 		config := sarama.NewConfig()
 		config.Version = sarama.MaxVersion
 		config.Consumer.Offsets.Initial = sarama.OffsetOldest
