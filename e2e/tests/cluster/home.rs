@@ -81,20 +81,37 @@ impl Home {
         text
     }
 
-    /// Creates a user whose password is in the file of its name, and waits until every broker knows it.
+    /// Creates a user whose password is in the file of its name.
     pub(crate) fn create_user(&self, cluster: &Cluster, name: &str, grant: &str) {
-        let password = self.run_as_root(cluster, &format!("user create {name} --quiet {grant}"));
-        replace(self.path(name), &password);
+        self.set_password(cluster, name, &format!("user create {name} {grant}"));
+    }
+
+    /// Runs a command that prints a password, and stores that once every broker accepts it.
+    pub(crate) fn set_password(&self, cluster: &Cluster, user: &str, line: &str) {
+        let password = self.run_as_root(cluster, &format!("{line} --quiet"));
+        replace(self.path("pending"), &password);
         for broker in cluster.brokers.values() {
-            WAIT.until_blocking("the broker knows the user", || {
-                self.run_as(broker, name, "user whoami").0
+            WAIT.until_blocking("the broker accepts the password", || {
+                self.run_with_password(broker, user, "pending", "user whoami")
+                    .0
             });
         }
+        replace(self.path(user), &password);
     }
 
     pub(crate) fn run_as(&self, broker: &Broker, user: &str, line: &str) -> (bool, String) {
+        self.run_with_password(broker, user, user, line)
+    }
+
+    fn run_with_password(
+        &self,
+        broker: &Broker,
+        user: &str,
+        file: &str,
+        line: &str,
+    ) -> (bool, String) {
         let (endpoint, ca_file, password) =
-            (broker.endpoint(), self.path("ca.crt"), self.path(user));
+            (broker.endpoint(), self.path("ca.crt"), self.path(file));
         let mut arguments = vec!["--endpoint", &endpoint, "--ca-file", &ca_file];
         arguments.extend(["--user", user, "--password-file", &password]);
         arguments.extend(line.split(' '));

@@ -29,6 +29,7 @@ mod recovery;
 mod rejections;
 mod replicas;
 mod reports;
+mod sessions;
 mod tier_owners;
 mod tls;
 mod topic_defaults;
