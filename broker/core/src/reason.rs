@@ -228,6 +228,9 @@ reasons! {
         "the password, the token or the client certificate is rejected", "";
     SessionEnded "SESSION_ENDED" Unauthenticated Soon,
         "the credential of an open stream has expired or was revoked", "log in again";
+    Throttled "THROTTLED" Limit Soon,
+        "too many Produce calls of one principal are waiting for its quota",
+        "send fewer calls at a time, or use a produce stream";
     TooManyConnections "TOO_MANY_CONNECTIONS" Limit Later,
         "the principal or its namespace has reached its quota of connections",
         "close others, or raise the quota";

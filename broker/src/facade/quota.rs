@@ -1,4 +1,4 @@
-//! Enforces quotas. A request over a rate is delayed before it reserves memory, and never fails.
+//! Enforces quotas. A request over a rate is delayed before it reserves memory.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use headwater_core::security::QuotaKind;
 use super::{Broker, FetchRequest, FetchedPartition, Payload};
 use crate::runtime::auth::{Action, ConnectionPermit, Principal};
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::THROTTLE_STEP;
+use crate::runtime::limits::{FETCH_QUOTA_SECONDS, THROTTLE_STEP, THROTTLED_BYTES_MAX};
 use crate::runtime::memory::ResponseMemory;
 
 impl Broker {
@@ -38,6 +38,31 @@ impl Broker {
                 return self.charge(principal, kind, amount);
             }
             tokio::time::sleep(debt.min(THROTTLE_STEP)).await;
+        }
+    }
+
+    /// Throttles a produce call that is already in memory. Waiting before it is read would let the
+    /// unread calls fill their connection's window, and starve the one whose turn it is.
+    pub(crate) async fn throttle_received(
+        &self,
+        principal: &Principal,
+        bytes: usize,
+    ) -> Result<(), BrokerError> {
+        let kind = QuotaKind::ProduceBytes;
+        let own = principal
+            .usage()
+            .first()
+            .filter(|_| self.quota(principal, kind).is_some());
+        let Some((_, usage)) = own else {
+            return Ok(());
+        };
+        let _held = usage.hold_throttled(bytes).ok_or(BrokerError::Throttled {
+            limit: THROTTLED_BYTES_MAX,
+        })?;
+        tokio::select! {
+            biased;
+            revoked = self.wait_for_revocation(principal) => Err(revoked.into()),
+            _ = self.throttle(principal, kind, bytes) => Ok(()),
         }
     }
 
@@ -72,8 +97,14 @@ impl Broker {
     pub(crate) async fn fetch_for(
         &self,
         principal: &Principal,
-        request: FetchRequest,
+        mut request: FetchRequest,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
+        if let Some(rate) = self.quota(principal, QuotaKind::ConsumeBytes) {
+            let bytes_max =
+                usize::try_from(rate.saturating_mul(FETCH_QUOTA_SECONDS)).unwrap_or(usize::MAX);
+            request.bytes_max = request.bytes_max.min(bytes_max);
+            request.bytes_min = request.bytes_min.min(bytes_max);
+        }
         let entries = request.entries.iter();
         let keys: Vec<_> = entries
             .map(|it| Some(it.as_ref().ok()?.partition.key()))

@@ -197,6 +197,8 @@ pub enum BrokerError {
     Login(#[from] LoginError),
     #[error("{subject} has reached its quota of {limit} connections on this broker")]
     TooManyConnections { subject: String, limit: u64 },
+    #[error("{limit} bytes of this principal's calls are already waiting for its quota")]
+    Throttled { limit: usize },
     #[error("{principal} has no {action} permission on {resource}")]
     Denied {
         principal: String,
@@ -276,6 +278,7 @@ impl BrokerError {
             BrokerError::Denied { .. } => Reason::Denied,
             BrokerError::Login(error) => error.reason(),
             BrokerError::TooManyConnections { .. } => Reason::TooManyConnections,
+            BrokerError::Throttled { .. } => Reason::Throttled,
         }
     }
 

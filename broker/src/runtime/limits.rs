@@ -93,6 +93,10 @@ pub const ISSUER_FETCH_INTERVAL: Duration = Duration::from_secs(60);
 pub const ISSUER_FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum time for which a throttled request waits before it reads its quota again.
 pub const THROTTLE_STEP: Duration = Duration::from_secs(1);
+/// Maximum size of the received `Produce` calls of one principal that wait for its quota.
+pub const THROTTLED_BYTES_MAX: usize = 16 << 20;
+/// A fetch returns at most this many seconds of a quota, so that its debt ends before a client times out.
+pub const FETCH_QUOTA_SECONDS: u64 = 2;
 /// Interval at which the counts of repeated audit events are written.
 pub const AUDIT_FLUSH_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum distinct audit events whose repeats are counted in one interval.

@@ -167,11 +167,10 @@ pub(crate) fn of_topic(topic: &Topic) -> Vec<SecurityChange> {
         .collect()
 }
 
-pub(crate) fn of_user(user: &User, password: Option<&str>) -> Result<Vec<SecurityChange>, String> {
+pub(crate) fn of_user(user: &User) -> Result<Vec<SecurityChange>, String> {
     let (principal, namespace) = (user.principal(), user.namespace().unwrap_or_default());
     let quota = user.spec.quota.clone().unwrap_or_default();
     let mut changes = of_quota("spec.quota", &principal, &quota, None)?;
-    changes.extend(password.map(|it| change(&principal, set_password(user, it))));
     for grant in &user.spec.allow {
         for (kind, patterns) in [
             (ResourceKind::Topic, &grant.topics),
@@ -190,7 +189,7 @@ pub(crate) fn of_user(user: &User, password: Option<&str>) -> Result<Vec<Securit
 
 /// The salt derives from the UID. A repeated declaration thus changes nothing, the previous password
 /// can stay valid, and a recreated User inherits no password.
-fn set_password(user: &User, password: &str) -> Change {
+pub(crate) fn of_password(user: &User, password: &str) -> SecurityChange {
     let digest = Sha256::digest(user.uid().unwrap_or_default());
     let (salt, iterations) = (&digest[..SALT_BYTES], *ITERATIONS.start());
     let verifier = |mechanism: Mechanism| {
@@ -203,8 +202,9 @@ fn set_password(user: &User, password: &str) -> Change {
             server_key: derived.server_key.into(),
         }
     };
-    Change::SetPassword(v1::SetPassword {
+    let set = v1::SetPassword {
         verifiers: Mechanism::ALL.map(verifier).into(),
         keep_previous_ms: KEEP_PREVIOUS_MS,
-    })
+    };
+    change(&user.principal(), Change::SetPassword(set))
 }

@@ -20,6 +20,8 @@ use crate::directory::ClusterKey;
 
 /// Interval at which declarations are repeated. Secrets and token keys are not watched.
 pub(crate) const RESYNC_INTERVAL: Duration = Duration::from_secs(60);
+/// Ends the owner of a User's password, which is declared apart from its rules.
+pub(crate) const PASSWORD_OWNER_SUFFIX: &str = " (password)";
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// Limits the cost of a burst of changes.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
@@ -153,6 +155,7 @@ pub(crate) async fn revoke(context: &Context, key: &ClusterKey) -> Result<(), Br
 
 /// Returns false for an owner of another kind, and until the cache has its first list.
 fn is_revoked<K: Declarer>(store: Option<&Store<K>>, owner: &str, cluster: &Cluster) -> bool {
+    let owner = owner.trim_end_matches(PASSWORD_OWNER_SUFFIX);
     let name = owner.strip_prefix(&format!("{} ", K::kind(&())));
     let Some((store, (namespace, name))) = store.zip(name.and_then(|it| it.split_once('/'))) else {
         return false;

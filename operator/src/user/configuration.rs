@@ -54,6 +54,7 @@ pub(super) fn files(
         java += &format!(
             "sasl.jaas.config={JAVA_PACKAGE}.oauthbearer.OAuthBearerLoginModule required;\n\
              sasl.login.callback.handler.class={JAVA_PACKAGE}.oauthbearer.OAuthBearerLoginCallbackHandler\n\
+             sasl.oauthbearer.jwt.validator.class={JAVA_PACKAGE}.oauthbearer.ClientJwtValidator\n\
              sasl.oauthbearer.token.endpoint.url=file://{TOKEN_PATH}\n"
         );
         json!({"token_file": TOKEN_PATH})

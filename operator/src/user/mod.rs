@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 use headwater_crds::{Readiness, Reason, User, UserStatus, ready_reason, set_conditions};
+use headwater_proto::v1::SecurityChange;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -18,7 +19,7 @@ use kube::api::Api;
 use kube::runtime::controller::{Action, Config, Controller};
 use tokio::sync::watch;
 
-use crate::access::{self, Declarer as _, RESYNC_INTERVAL, changes};
+use crate::access::{self, Declarer as _, PASSWORD_OWNER_SUFFIX, RESYNC_INTERVAL, changes};
 use crate::brokers::BrokerError;
 use crate::context::{ClusterLookup, Context};
 use crate::directory::Endpoints;
@@ -101,23 +102,29 @@ async fn converge(
     user: &User,
     valid: &validate::ValidUser<'_>,
 ) -> Result<Readiness, Readiness> {
+    let declare = async |owner: String, changes: Vec<SecurityChange>| {
+        let declared = context
+            .brokers
+            .declare_security(valid.endpoint, owner, changes);
+        if declared.await.map_err(error_readiness)? {
+            // The User may have been deleted in the meantime.
+            context.access_changed.notify_one();
+        }
+        Ok(())
+    };
+    // The rules come first, so that a problem with a Secret cannot delay a revocation.
+    let rules = changes::of_user(user).map_err(|message| Readiness::Stalled {
+        reason: Reason::InvalidSpec,
+        message,
+    })?;
+    declare(user.owner(), rules).await?;
     let password = secret::password(context, user).await?;
-    let changes =
-        changes::of_user(user, password.as_deref()).map_err(|message| Readiness::Stalled {
-            reason: Reason::InvalidSpec,
-            message,
-        })?;
     let secret = secret::build(user, configuration::files(user, valid, password.as_deref()));
     // An application may start as soon as its Secret exists, so the login must work before that.
     // The dry run keeps a Secret that cannot be written from causing a new password each time.
     secret::write(context, user, &secret, true).await?;
-    let declared = context
-        .brokers
-        .declare_security(valid.endpoint, user.owner(), changes);
-    if declared.await.map_err(error_readiness)? {
-        // The User may have been deleted in the meantime.
-        context.access_changed.notify_one();
-    }
+    let set_password = password.iter().map(|it| changes::of_password(user, it));
+    declare(user.owner() + PASSWORD_OWNER_SUFFIX, set_password.collect()).await?;
     secret::write(context, user, &secret, false).await?;
     let message = format!(
         "{} can log in with Secret {}",

@@ -92,7 +92,7 @@ fn a_user_grants_nothing_outside_its_namespace() {
         {"role": "produce", "producers": ["bank*"]},
     ]}));
     assert_eq!(
-        rules(changes::of_user(&user, None).unwrap()),
+        rules(changes::of_user(&user).unwrap()),
         [
             "shop/billing Consume Topic shop/*",
             "shop/billing Consume Topic shop/bank.payroll",
@@ -126,7 +126,12 @@ fn a_topic_grants_only_itself_and_a_cluster_grants_anything() {
 
 #[test]
 fn a_repeated_declaration_is_identical_and_has_no_password() {
-    let declare = |user: &User| changes::of_user(user, Some("correct horse")).unwrap();
+    let declare = |user: &User| {
+        (
+            changes::of_user(user).unwrap(),
+            changes::of_password(user, "correct horse"),
+        )
+    };
     let mut user = user(json!({"quota": {"produceBytesPerSecond": "1Mi"}}));
     let first = declare(&user);
     assert_eq!(first, declare(&user));

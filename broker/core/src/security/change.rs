@@ -83,11 +83,20 @@ impl Security {
         for change in &command.changes {
             after.apply(change, command, &mut drafts)?;
         }
+        // The rules of resources count separately, so that tenants cannot keep an administrator
+        // from denying them.
+        let is_resource = |owner: &Owner| matches!(owner, Owner::Resource(_));
+        let rule_count = |account: &Account| {
+            let rules = account.rules.iter();
+            rules
+                .filter(|(_, owner)| is_resource(owner) == is_resource(&command.owner))
+                .count()
+        };
         let mut has_grown = false;
         for (name, account) in drafts {
-            let (count, max) = (account.rules.len(), RULES_PER_PRINCIPAL_MAX);
+            let (count, max) = (rule_count(&account), RULES_PER_PRINCIPAL_MAX);
             check_limit("rules of one principal", count, max, "use prefixes")?;
-            has_grown |= count > self.account(&name).map_or(0, |it| it.rules.len());
+            has_grown |= count > self.account(&name).map_or(0, rule_count);
             if account == Account::default() {
                 after.accounts.remove(&name);
             } else if after.account(&name) != Some(&account) {
@@ -95,7 +104,7 @@ impl Security {
             }
         }
         if has_grown {
-            let count = after.accounts().map(|(_, it)| it.rules.len()).sum();
+            let count = after.accounts().map(|(_, it)| rule_count(it)).sum();
             check_limit("rules", count, RULES_MAX, "use prefixes")?;
         }
         check_limit(

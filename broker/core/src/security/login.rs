@@ -148,10 +148,11 @@ impl Security {
         Ok(name)
     }
 
-    /// Any pod can obtain a token for any audience. A ServiceAccount without rules of its own thus
+    /// Any pod can obtain a token for any audience. A ServiceAccount without allow rules of its own thus
     /// cannot log in, or it would get those of `*`.
     fn has_rules(&self, name: &PrincipalName) -> bool {
-        self.account(name).is_some_and(|it| !it.rules.is_empty())
+        self.account(name)
+            .is_some_and(|it| it.rules.iter().any(|(rule, _)| !rule.is_deny))
     }
 
     /// Checks that an identity may still make requests.

@@ -2,7 +2,6 @@
 
 use futures::stream::Empty;
 use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition};
-use headwater_core::security::QuotaKind;
 use headwater_proto::v1;
 use headwater_proto::v1::producer_service_server::ProducerService;
 use prost::Message as _;
@@ -23,8 +22,8 @@ impl ProducerService for Service {
         let request = request.into_inner();
         let acks = convert::acks(request.acks)?;
         self.broker
-            .throttle(&principal, QuotaKind::ProduceBytes, request.encoded_len())
-            .await;
+            .throttle_received(&principal, request.encoded_len())
+            .await?;
         let produced = if request.batch.is_empty() {
             let request = convert::records_request(request)?;
             self.broker.produce_records(&principal, request).await?

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use bytes_utils::SegmentedBuf;
-use headwater_core::security::QuotaKind;
+use headwater_core::security::{LoginError, QuotaKind};
 use headwater_kafka::messages::ProduceRequest;
 use headwater_kafka::{
     ApiKey, CodecError, FrameError, HEAD_BYTES, Request, RequestError, RequestHeader, frame_bytes,
@@ -186,7 +186,12 @@ async fn receive(
             frame = next_frame(caller, first_head.take(), &mut read) => frame?,
             _ = draining.wait_for(|draining| *draining) => None,
         };
-        let Some((Frame { bytes, memory }, delay)) = frame else {
+        let Some(Arrival {
+            frame: Frame { bytes, memory },
+            delay,
+            is_expired,
+        }) = frame
+        else {
             return Ok(());
         };
         let frame_bytes = bytes.len();
@@ -206,7 +211,11 @@ async fn receive(
             return Err(ConnectionError::Sasl);
         }
         // As in Kafka, an expired session lasts until a request other than a login arrives.
-        if broker.check_session(principal).is_err() {
+        let is_revoked = !matches!(
+            broker.check_session(principal),
+            Ok(()) | Err(LoginError::Expired)
+        );
+        if is_expired || is_revoked {
             return Ok(());
         }
         broker.observe_caller(principal, header.client_id.as_deref().unwrap_or_default());
@@ -259,14 +268,23 @@ fn copy_strings(header: &mut RequestHeader, request: &mut ProduceRequest) {
     }
 }
 
-/// Waits until the client is within its quotas, and reads the next request. Returns it with the
-/// time for which the client should pause afterwards, or `None` if the client has disconnected or
+/// A request that is within its quotas.
+struct Arrival {
+    frame: Frame,
+    /// The time for which the client should pause afterwards.
+    delay: Duration,
+    /// Whether the session had expired before the request waited for the quotas. If the wait counted,
+    /// a debt that outlasts sessions would drop every retry.
+    is_expired: bool,
+}
+
+/// Reads the next request and waits for the quotas. Returns `None` if the client has disconnected or
 /// has been idle too long.
 async fn next_frame(
     caller: &Caller,
     known_head: Option<Head>,
     read: &mut Reader,
-) -> Result<Option<(Frame, Duration)>, ConnectionError> {
+) -> Result<Option<Arrival>, ConnectionError> {
     let mut head = known_head.unwrap_or_default();
     if known_head.is_none() {
         match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
@@ -276,14 +294,35 @@ async fn next_frame(
         };
     }
     let bytes = frame_bytes(head, caller.settings.memory.kafka_produce_bytes_max())?;
-    let throttle = |kind, amount| caller.broker.throttle(&caller.principal, kind, amount);
-    let delay = throttle(QuotaKind::Requests, 1).await;
-    let delay = delay.max(match i16::from_be_bytes([head[4], head[5]]) {
-        key if key == ApiKey::Produce as i16 => throttle(QuotaKind::ProduceBytes, bytes).await,
-        key if key == ApiKey::Fetch as i16 => throttle(QuotaKind::ConsumeBytes, 0).await,
-        _ => Duration::ZERO,
-    });
-    Ok(Some((read_frame(caller, head, bytes, read).await?, delay)))
+    let is_expired = caller.broker.check_session(&caller.principal).is_err();
+    let api = i16::from_be_bytes([head[4], head[5]]);
+    let throttled = async {
+        let throttle = |kind, amount| caller.broker.throttle(&caller.principal, kind, amount);
+        let delay = throttle(QuotaKind::Requests, 1).await;
+        delay.max(match api {
+            _ if is_expired => Duration::ZERO,
+            _ if api == ApiKey::Produce as i16 => throttle(QuotaKind::ProduceBytes, bytes).await,
+            _ if api == ApiKey::Fetch as i16 => throttle(QuotaKind::ConsumeBytes, 0).await,
+            _ => Duration::ZERO,
+        })
+    };
+    let (frame, delay) = if api == ApiKey::Produce as i16 || bytes > KAFKA_UNRESERVED_BYTES {
+        let delay = throttled.await;
+        (read_frame(caller, head, bytes, read).await?, delay)
+    } else {
+        // Read first, so that a client that gives up stops counting as a connection.
+        let frame = read_frame(caller, head, bytes, read).await?;
+        tokio::select! {
+            biased;
+            delay = throttled => (frame, delay),
+            () = wait_for_close(read) => return Ok(None),
+        }
+    };
+    Ok(Some(Arrival {
+        frame,
+        delay,
+        is_expired,
+    }))
 }
 
 async fn read_frame(

@@ -89,6 +89,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::SessionEnded
         | Reason::TooManyConnections => Code::SaslAuthenticationFailed,
         Reason::OffsetMismatch
+        | Reason::Throttled
         | Reason::TierNotConfigured
         | Reason::ClusterNotFormed
         | Reason::ClusterAlreadyFormed

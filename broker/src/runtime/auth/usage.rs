@@ -6,6 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use headwater_core::security::{PrincipalName, QuotaKind, TokenBucket};
 use parking_lot::Mutex;
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+use crate::runtime::limits::THROTTLED_BYTES_MAX;
 
 /// The usage of one principal or namespace. It outlives connections, so that reconnecting does not
 /// cancel a debt.
@@ -15,6 +18,15 @@ pub(crate) struct Usage {
     connections: AtomicU64,
     /// The time at which the last debt is paid, on the monotonic clock.
     paid_at_ms: AtomicU64,
+    throttled_bytes: ThrottledBytes,
+}
+
+struct ThrottledBytes(Semaphore);
+
+impl Default for ThrottledBytes {
+    fn default() -> ThrottledBytes {
+        ThrottledBytes(Semaphore::new(THROTTLED_BYTES_MAX))
+    }
 }
 
 impl Usage {
@@ -28,6 +40,14 @@ impl Usage {
         let paid_at_ms = now_ms.saturating_add(delay_ms);
         self.paid_at_ms.fetch_max(paid_at_ms, Ordering::Relaxed);
         delay_ms
+    }
+
+    /// Counts a request that waits in memory, unless too many do.
+    pub(crate) fn hold_throttled(&self, bytes: usize) -> Option<SemaphorePermit<'_>> {
+        self.throttled_bytes
+            .0
+            .try_acquire_many(bytes.min(THROTTLED_BYTES_MAX) as u32)
+            .ok()
     }
 
     /// Counts a connection, unless that would exceed `limit`.

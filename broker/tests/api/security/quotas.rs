@@ -121,6 +121,55 @@ async fn a_consume_quota_delays_every_way_to_read() {
 }
 
 #[tokio::test]
+async fn a_kafka_request_that_waits_beyond_its_session_is_served() {
+    let mut cluster = TestCluster::closed(1, &[("security.session_max", "5s")]).await;
+    cluster.create("t").await;
+    let limit = quota(BOB, QuotaKind::ProduceBytes, RATE);
+    cluster
+        .change(allow_all(BOB).into_iter().chain([limit]))
+        .await;
+    for value in ["x".repeat(8 * RATE), "x".to_owned()] {
+        let mut kafka = cluster.kafka(0, &cluster.token("bob")).await;
+        assert_eq!(
+            kafka_errors(&kafka.call(12, &kafka_produce("t", &value)).await),
+            ""
+        );
+    }
+}
+
+#[tokio::test]
+async fn waiting_produce_calls_are_bounded_and_end_with_their_session() {
+    let (cluster, login) = start(QuotaKind::ProduceBytes, 1).await;
+    let (channel, value) = (cluster.grpc(0).await, "x".repeat(900_000));
+    let produce = async |_| {
+        let request = message!(ProduceRequest {
+            topic: "t",
+            records: [record(&value)]
+        });
+        grpc_errors(
+            ProducerServiceClient::new(channel.clone())
+                .produce(login.request(request))
+                .await,
+        )
+    };
+    assert_eq!(produce(0).await, "");
+    // 18 calls fit into 16 MiB.
+    let mut calls: futures::stream::FuturesUnordered<_> = (0..19).map(produce).collect();
+    assert!(
+        futures::StreamExt::next(&mut calls)
+            .await
+            .unwrap()
+            .contains("THROTTLED")
+    );
+    cluster
+        .change([SecurityChange::DeleteIssuer("corp".to_owned())])
+        .await;
+    for error in futures::StreamExt::collect::<Vec<_>>(calls).await {
+        assert!(error.contains("SESSION_ENDED"), "{error}");
+    }
+}
+
+#[tokio::test]
 async fn both_protocols_share_a_request_quota() {
     let (cluster, login) = start(QuotaKind::Requests, 10).await;
     let (channel, mut kafka) = (cluster.grpc(0).await, cluster.kafka(0, &login).await);

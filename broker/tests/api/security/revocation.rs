@@ -127,6 +127,44 @@ async fn deleting_an_issuer_ends_the_sessions_of_its_tokens() {
 }
 
 #[tokio::test]
+async fn a_new_rule_gives_a_pattern_consumer_the_topic() {
+    use v1::consume_response::Message;
+
+    let mut cluster = start(1).await;
+    cluster.create("u").await;
+    let open = v1::ConsumeOpen {
+        pattern: ".*".to_owned(),
+        ..crate::groups::open("g", &[])
+    };
+    let message = Some(v1::consume_request::Message::Open(open));
+    let requests = tokio_stream::once(v1::ConsumeRequest { message });
+    let requests = futures::StreamExt::chain(requests, futures::stream::pending());
+    let mut consumer = ConsumerServiceClient::new(cluster.grpc(0).await);
+    let mut responses = consumer
+        .consume(ALICE.request(requests))
+        .await
+        .unwrap()
+        .into_inner();
+    let mut next_assignment = async || loop {
+        let response = tokio::time::timeout(Duration::from_secs(60), responses.message()).await;
+        if let Some(Message::Assignment(it)) = response.unwrap().unwrap().unwrap().message
+            && !it.partitions.is_empty()
+        {
+            return it
+                .partitions
+                .into_iter()
+                .map(|it| it.topic)
+                .collect::<Vec<_>>();
+        }
+    };
+    assert_eq!(next_assignment().await, ["default/t"]);
+    cluster
+        .change([allow("alice", Action::Read, Topic, "u")])
+        .await;
+    assert_eq!(next_assignment().await, ["default/t", "default/u"]);
+}
+
+#[tokio::test]
 async fn removing_a_topic_rule_ends_the_access_of_open_streams() {
     let cluster = start(3).await;
     let streams = open_streams(&cluster, &ALICE).await;

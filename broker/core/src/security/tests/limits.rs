@@ -150,6 +150,24 @@ fn the_most_rules_of_the_longest_names_fit_into_one_command() {
 }
 
 #[test]
+fn the_rules_of_resources_leave_room_for_an_administrator() {
+    let mut image = cluster(1);
+    let rule = |number: usize| add("u", allow(Read, &format!("t{number}")));
+    apply(
+        &mut image,
+        "User shop/u",
+        (0..RULES_PER_PRINCIPAL_MAX).map(rule),
+    )
+    .unwrap();
+    let last = rule(RULES_PER_PRINCIPAL_MAX);
+    assert_exceeds(
+        apply(&mut image, "Topic shop/t", [last.clone()]),
+        RULES_PER_PRINCIPAL_MAX,
+    );
+    apply(&mut image, ADMINISTRATOR, [last]).unwrap();
+}
+
+#[test]
 fn the_number_of_rules_is_limited_for_a_principal_and_for_all() {
     let mut image = cluster(1);
     let rule = |number: usize| allow(Read, &format!("t{number:06}"));

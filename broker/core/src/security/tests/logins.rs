@@ -139,6 +139,13 @@ fn a_service_account_needs_its_own_rules_and_a_token_of_at_most_a_day() {
     let issued_at = |seconds: i64| format!(r#"{subject},"iat":{seconds}"#);
     assert_rejected(log_in(&image, &issued_at(3_600)), "declare a User");
 
+    let denied = Rule {
+        is_deny: true,
+        ..allow(Read, "payroll")
+    };
+    apply(&mut image, ADMINISTRATOR, [add("sa:shop/a", denied)]).unwrap();
+    assert_rejected(log_in(&image, &issued_at(3_600)), "declare a User");
+
     let rule = add("sa:shop/a", allow(Read, "orders"));
     apply(&mut image, ADMINISTRATOR, [rule]).unwrap();
     let identity = log_in(&image, &issued_at(3_600)).unwrap();

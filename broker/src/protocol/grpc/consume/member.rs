@@ -134,6 +134,7 @@ impl Member {
                 }
                 Ok(()) = security.changed() => {
                     self.reauthorize()?;
+                    self.start_granted_partitions().await?;
                     continue;
                 }
                 () = self.events.closed() => return Ok(()),
@@ -184,6 +185,23 @@ impl Member {
         broker.authorize(principal, Action::Read, Resource::Group(&self.group))?;
         let mut partitions = self.authorized.iter();
         partitions.try_for_each(|key| broker.reauthorize(principal, Action::Read, *key))
+    }
+
+    /// Repeats the assignment if a new rule allows partitions that it has omitted.
+    async fn start_granted_partitions(&mut self) -> Result<(), BrokerError> {
+        let is_readable = |key: &PartitionKey| {
+            self.broker
+                .reauthorize(&self.principal, Action::Read, *key)
+                .is_ok()
+        };
+        if !self.assigned.difference(&self.authorized).any(is_readable) {
+            return Ok(());
+        }
+        let assignment = Assignment {
+            epoch: self.sent_epoch,
+            partitions: self.assigned.iter().copied().collect(),
+        };
+        self.apply_assignment(assignment, &HashMap::new()).await
     }
 
     /// Whether another broker coordinates the group. If so, this broker is not notified of new
@@ -246,7 +264,7 @@ impl Member {
     ) -> Result<(), BrokerError> {
         let Assignment { epoch, partitions } = assignment;
         let partitions: BTreeSet<_> = partitions.into_iter().collect();
-        let added_partitions: Vec<_> = partitions.difference(&self.assigned).copied().collect();
+        let added_partitions: Vec<_> = partitions.difference(&self.authorized).copied().collect();
         let (broker, principal) = (&self.broker, &self.principal);
         let member = Caller {
             epoch,
