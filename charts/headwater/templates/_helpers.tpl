@@ -84,7 +84,7 @@ rejects duplicate keys. The chart's labels take precedence, because selectors re
   (dict "name" "HEADWATER_LEASE_NAME" "value" (include "headwater.operator" .))
   (dict "name" "HEADWATER_CLUSTER_NAMESPACES" "value" (include "headwater.clusterNamespaces" . | fromJsonArray | join ","))
   (dict "name" "HEADWATER_DEFAULT_IMAGE" "value" (.Values.brokerImage | default (include "headwater.image" .)))
-  (dict "name" "HEADWATER_REQUIRE_SECURITY" "value" (toString .Values.requireSecurity))
+  (dict "name" "HEADWATER_REQUIRE_SECURITY" "value" (.Values.requireSecurity | default false | toString))
   (dict "name" "HEADWATER_LOG_LEVEL" "value" .Values.logLevel)
   (dict "name" "HEADWATER_LOG_FORMAT" "value" .Values.logFormat) }}
 {{- $names := list }}

@@ -61,7 +61,7 @@ impl Credentials {
         std::fs::write(self.path("kcat.conf"), moved).unwrap();
         let mut command = Command::new("timeout");
         command
-            .args(["240", "kcat", "-E", "-F", &self.path("kcat.conf")])
+            .args(["240", "kcat", "-q", "-E", "-F", &self.path("kcat.conf")])
             .args(arguments);
         command
             .stdin(Stdio::piped())
@@ -173,7 +173,7 @@ async fn a_kafka_client_writes_and_reads_through_one_node_port_while_a_broker_is
     consumer.wait().unwrap();
     kube.await_ready::<Cluster>(NAMESPACE, "edge").await;
     let stored = app
-        .with_password(&["consume", "edge-events", "-o", "raw"])
+        .with_password(&["consume", "edge-events", "-o", "template={value}"])
         .expect_success();
     assert_eq!(stored.lines().count(), RECORDS, "records stored");
 

@@ -1026,9 +1026,9 @@ spec:
                           type: integer
                       type: object
                       x-kubernetes-validations:
-                      - message: set either principal or namespace
+                      - message: 'spec.security.quotas: set either principal or namespace'
                         rule: has(self.principal) != has(self.__namespace__)
-                      - message: partitions needs namespace
+                      - message: 'spec.security.quotas: partitions needs namespace'
                         rule: '!has(self.partitions) || has(self.__namespace__)'
                     maxItems: 256
                     type: array
@@ -1622,7 +1622,7 @@ spec:
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 44
         - message: spec.security cannot be removed; to serve clients without a login, set spec.security.login to Optional
           rule: '!has(oldSelf.spec.security) || has(self.spec.security)'
-        - message: 'requiring logins at once would disconnect every client; add spec.security with login: Optional first, and move the applications over'
+        - message: 'spec.security: requiring logins at once would disconnect every client; add it with login: Optional first, and move the applications over'
           rule: has(oldSelf.spec.security) || !has(self.spec.security) || (has(self.spec.security.login) && self.spec.security.login == 'Optional')
         - message: spec.external needs spec.security
           rule: '!has(self.spec.external) || has(self.spec.security)'

@@ -97,7 +97,7 @@ spec:
                   - role
                   type: object
                   x-kubernetes-validations:
-                  - message: name topics, groups or producers; * stands for all in the namespace
+                  - message: 'spec.allow: name topics, groups or producers; * stands for all in the namespace'
                     rule: has(self.topics) || has(self.groups) || has(self.producers)
                 maxItems: 64
                 type: array
@@ -188,7 +188,7 @@ spec:
             - clusterRef
             type: object
             x-kubernetes-validations:
-            - message: set spec.serviceAccount or spec.passwordSecret, not both
+            - message: spec.serviceAccount and spec.passwordSecret exclude each other; remove one
               rule: '!has(self.serviceAccount) || !has(self.passwordSecret)'
           status:
             description: The most recently observed state of a user.
