@@ -122,6 +122,8 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                     member.lose_partitions(&error.to_string());
                 } else if coordinator_changed {
                     tracing::debug!(?coordinator, "another broker coordinates the group");
+                } else if error.reason() == "SESSION_ENDED" {
+                    tracing::debug!("the session has ended; logging in again");
                 } else if member.is_new() || member.is_leaving() || !error.is_transient() {
                     member.end(Some(error));
                     continue;

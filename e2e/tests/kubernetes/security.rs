@@ -180,7 +180,7 @@ async fn a_kafka_client_writes_and_reads_through_one_node_port_while_a_broker_is
     let denied = app
         .with_password(&["topic", "delete", "edge-events", "--yes"])
         .expect_failure();
-    assert!(denied.contains("may not"), "{denied}");
+    assert!(denied.contains("no delete permission"), "{denied}");
     app.headwater(&[], &["topic", "list"]).expect_failure();
     let tested = kube.helm_test("edge");
     assert!(tested.contains("Succeeded"), "{tested}");
