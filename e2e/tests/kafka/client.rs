@@ -29,7 +29,7 @@ pub(crate) struct KafkaClient {
     pub(crate) is_idempotent: bool,
     /// Whether the client can log in with a given token.
     pub(crate) supports_tokens: bool,
-    /// After `SaslHandshake` v0, a rejected login only closes the connection.
+    /// Whether the client always reports why its login was rejected, and not just a closed connection.
     pub(crate) has_login_errors: bool,
 }
 

@@ -74,7 +74,7 @@ matrix! {
     kafka_go: KafkaClient { is_idempotent: false, supports_tokens: false, ..KafkaClient::named("kafka-go") }, [
         topics_can_be_administered a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
-    kafka_python: KafkaClient::named("kafka-python"), [
+    kafka_python: KafkaClient { has_login_errors: false, ..KafkaClient::named("kafka-python") }, [
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
