@@ -127,7 +127,7 @@ pub(crate) async fn revoke_forever(context: &Context) {
 }
 
 /// Ignores `spec.paused`, because a revocation must not wait.
-pub(crate) async fn revoke(context: &Context, key: &ClusterKey) -> Result<(), BrokerError> {
+async fn revoke(context: &Context, key: &ClusterKey) -> Result<(), BrokerError> {
     let (ClusterLookup::Present(cluster), brokers) =
         (context.cluster(&key.0, &key.1), context.directory.get(key))
     else {

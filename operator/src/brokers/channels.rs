@@ -20,7 +20,7 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 const CHANNELS_MAX: usize = 256;
 
-/// What a broker's certificate is verified against.
+/// The name and the CAs against which a broker's certificate is verified.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Trust {
     /// The pod's DNS name and port. The operator connects to its IP address.

@@ -17,7 +17,7 @@ const PEM_END: &str = "-----END CERTIFICATE-----\n";
 /// The observed Secrets of the operator.
 #[derive(Default)]
 pub(in crate::cluster) struct Certificates {
-    /// What the brokers mount. `None` if it is missing or damaged.
+    /// The bundle that the brokers mount. `None` if it is missing or damaged.
     pub(super) published: Option<Bundle>,
     pub(super) authority_secret: Option<Secret>,
 }
