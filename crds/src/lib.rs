@@ -37,7 +37,8 @@ pub use security::{
     TlsSpec, TopicGrant,
 };
 pub use settings::{
-    Compression, DeletionPolicy, Durability, LocalRetention, Retention, specified_settings,
+    CleanupPolicy, Compaction, Compression, DeletionPolicy, Durability, LocalRetention, Retention,
+    TimestampType, specified_settings,
 };
 pub use tier::{CredentialsSecret, TierBackend, TierSpec, bucket_of};
 pub use topic::{

@@ -43,6 +43,28 @@ pub enum Compression {
     Zstd,
 }
 
+/// Determines how a topic loses old records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum CleanupPolicy {
+    /// Retention deletes old records.
+    Delete,
+    /// Compaction keeps the latest record of each key. Retention does not apply.
+    Compact,
+    /// Both retention and compaction apply.
+    CompactAndDelete,
+}
+
+/// The source of record timestamps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum TimestampType {
+    /// The producer.
+    CreateTime,
+    /// The leader's clock at the append.
+    AppendTime,
+}
+
 /// Schema pattern for sizes. It matches everything that `headwater_settings::size` parses, and
 /// little else.
 pub(crate) const SIZE: &str = r"^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$";
@@ -51,6 +73,7 @@ const SIZE_OR_UNLIMITED: &str =
 /// Schema pattern for durations, analogous to `SIZE`.
 const TIME_OR_FOREVER: &str =
     r"^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$";
+const TIME: &str = r"^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$";
 /// Maximum length of a size or duration string.
 pub(crate) const AMOUNT_MAX: usize = 24;
 
@@ -90,13 +113,40 @@ pub struct LocalRetention {
     pub size: Option<ConfigText>,
 }
 
+/// The settings of compaction. Times have the same format as in `retention`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Compaction {
+    /// Time for which a tombstone is kept after compaction has removed the older records of its
+    /// key. A consumer that reads the topic from its start must finish within this time. Defaults
+    /// to `1d`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = AMOUNT_MAX), regex(pattern = TIME))]
+    pub delete_retention: Option<String>,
+    /// Time after the append for which compaction leaves a record alone. Cannot exceed `maxLag`.
+    /// Defaults to `0s`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = AMOUNT_MAX), regex(pattern = TIME))]
+    pub min_lag: Option<String>,
+    /// Age of the oldest uncompacted record at which compaction starts. Defaults to `forever`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = AMOUNT_MAX), regex(pattern = TIME_OR_FOREVER))]
+    pub max_lag: Option<String>,
+    /// Percentage of uncompacted bytes in a partition at which compaction starts. Defaults to 50.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 100))]
+    pub min_dirty_percent: Option<i32>,
+}
+
 /// Returns the topic settings specified in a Topic's `spec` or a Cluster's `topicDefaults`, with
 /// their unparsed values.
 pub fn specified_settings(spec: &impl Serialize) -> Vec<(&'static Setting, String)> {
     let spec = serde_json::to_value(spec).expect("a resource is plain data");
     let specified_value = |setting: &'static Setting| {
         let pointer = format!("/{}", setting.field.replace('.', "/"));
-        match spec.pointer(&pointer)? {
+        // `config.cleanup_policy` is the older spelling of `cleanupPolicy`.
+        let in_config = || spec.get("config")?.get(setting.name);
+        match spec.pointer(&pointer).or_else(in_config)? {
             Value::String(specified_value) => Some((setting, specified_value.clone())),
             value => Some((setting, value.to_string())),
         }
@@ -128,6 +178,8 @@ mod tests {
             true,
         );
         check(TIME_OR_FOREVER, time, ",7,d,-7d,7M,1h30,7 days,ever", false);
+        check(TIME, Form::Time(0, 1), "0,7d,1h 30m", true);
+        check(TIME, Form::Time(0, 1), ",7,forever,-1", false);
         let size = "0,1048576,64Ki,64KiB,1.5 GiB,10G,10MB,512b,64k";
         let invalid_sizes = ",Ki,10X,-2,10iB,1e9,7d";
         check(SIZE, Form::Size(0, 1), size, true);

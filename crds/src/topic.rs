@@ -21,7 +21,8 @@ use crate::limits::{CONFIG_KEYS_MAX, PARTITIONS_MAX};
 use crate::quantity::ConfigText;
 use crate::security::TopicGrant;
 use crate::settings::{
-    AMOUNT_MAX, Compression, DeletionPolicy, Durability, LocalRetention, Retention, SIZE,
+    AMOUNT_MAX, CleanupPolicy, Compaction, Compression, DeletionPolicy, Durability, LocalRetention,
+    Retention, SIZE, TimestampType,
 };
 
 /// The desired state of a topic.
@@ -99,7 +100,9 @@ use crate::settings::{
 )]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("!has(self.replicationFactor) || !has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor").message("spec.minInSyncReplicas cannot exceed spec.replicationFactor: no batch could be stored")
+    validation = Rule::new("!has(self.replicationFactor) || !has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor").message("spec.minInSyncReplicas cannot exceed spec.replicationFactor: no batch could be stored"),
+    validation = Rule::new("!has(self.cleanupPolicy) || !has(self.config) || !('cleanup_policy' in self.config)").message("spec.cleanupPolicy and spec.config.cleanup_policy are the same setting: remove spec.config.cleanup_policy"),
+    validation = Rule::new("!has(self.compaction) || (has(self.cleanupPolicy) ? self.cleanupPolicy != 'delete' : has(self.config) && 'cleanup_policy' in self.config)").message("spec.compaction has no effect unless spec.cleanupPolicy is compact or compact_and_delete")
 )]
 pub struct TopicSpec {
     /// The Cluster that hosts the topic. Cannot be changed once the topic exists.
@@ -137,6 +140,22 @@ pub struct TopicSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub retention: Option<Retention>,
 
+    /// Determines how the topic loses old records: `delete` (the default) applies `retention`,
+    /// `compact` keeps only the latest record of each key, and `compact_and_delete` does both.
+    /// Records that compaction has removed do not come back if the policy is changed again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cleanup_policy: Option<CleanupPolicy>,
+
+    /// The settings of compaction. If unset, the topic keeps the settings that it has, such as
+    /// those from Kafka clients; `{}` resets them to the defaults.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub compaction: Option<Compaction>,
+
+    /// The source of record timestamps: `create_time` (the default) keeps the producer's, and
+    /// `append_time` replaces them with the leader's time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timestamp_type: Option<TimestampType>,
+
     /// Whether sealed segments are uploaded to the Cluster's tier. Disabling it stops further
     /// uploads; data already in the tier remains readable until retention deletes it. Has no effect
     /// unless the Cluster sets `spec.tier`. If unset, the cluster default applies. Changes take
@@ -167,9 +186,9 @@ pub struct TopicSpec {
     #[schemars(extend("maxLength" = AMOUNT_MAX, "pattern" = SIZE))]
     pub max_message_bytes: Option<ConfigText>,
 
-    /// Additional topic settings: `segment_bytes`, `segment_time`, `timestamp_ahead_max` and
-    /// `cleanup_policy`. Values use the syntax of the broker configuration, such as `64MiB` and
-    /// `1d`.
+    /// Additional topic settings: `segment_bytes`, `segment_time` and `timestamp_ahead_max`. Values
+    /// use the syntax of the broker configuration, such as `64MiB` and `1d`. `cleanup_policy` is the
+    /// older spelling of `spec.cleanupPolicy`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX))]
     #[x_kube(validation = Rule::new("self.all(k, k in ['segment_bytes', 'segment_time', 'timestamp_ahead_max', 'cleanup_policy'])").message("spec.config knows segment_bytes, segment_time, timestamp_ahead_max and cleanup_policy; everything else has a field of its own in spec"))]

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use headwater_core::metadata::EffectiveConfig;
+use headwater_core::metadata::{EffectiveConfig, TopicConfig};
 use headwater_core::scrub::ScrubConfig;
 use headwater_log::GuardLimits;
 
@@ -158,6 +158,8 @@ pub struct Storage {
     pub retention_check_interval: Duration,
     /// `None` turns the background scrub off.
     pub scrub: Option<ScrubConfig>,
+    pub compaction_bytes_per_second: u64,
+    pub compaction_check_interval_ms: u64,
     /// Journal block size on a large disk. Always [`crate::runtime::limits::JOURNAL_BLOCK_BYTES_MAX`],
     /// except in tests.
     pub journal_block_bytes_max: u64,
@@ -212,7 +214,7 @@ impl TopicDefaults {
     pub(crate) fn for_cluster(&self) -> headwater_core::metadata::TopicDefaults {
         headwater_core::metadata::TopicDefaults {
             partition_count: self.partitions,
-            config: self.effective().into(),
+            config: TopicConfig::from_defaults(self.effective()),
         }
     }
 }

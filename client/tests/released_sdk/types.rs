@@ -406,6 +406,7 @@ fn topic_config() {
         local_retention_ms: any::<Option<i64>>(),
         local_retention_bytes: any::<Option<i64>>(),
         cleanup_policy: any::<Option<i32>>(),
+        ..Default::default()
     };
     let _: i64 = any::<&TopicConfig>().retention_ms();
     let _: i64 = any::<&TopicConfig>().retention_bytes();

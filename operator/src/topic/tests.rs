@@ -67,6 +67,8 @@ fn every_setting_is_converted_to_its_protobuf_field() {
   maxMessageBytes: 2097152
   tiering: true
   localRetention: {time: 0s, size: -1}
+  compaction: {deleteRetention: 0s, minLag: 1m, maxLag: forever, minDirtyPercent: 10}
+  timestampType: append_time
   config: {segment_bytes: 10MB, segment_time: 1h30m, timestamp_ahead_max: 5m, cleanup_policy: compact}
 ",
     );
@@ -85,6 +87,11 @@ fn every_setting_is_converted_to_its_protobuf_field() {
         tiering: Some(true),
         local_retention_ms: Some(0),
         local_retention_bytes: Some(-1),
+        delete_retention_ms: Some(0),
+        min_compaction_lag_ms: Some(60_000),
+        max_compaction_lag_ms: Some(-1),
+        min_dirty_percent: Some(10),
+        timestamp_type: Some(v1::TimestampType::AppendTime.into()),
     };
     assert_eq!(valid.config, expected);
 }

@@ -158,14 +158,59 @@ macro_rules! topic_settings {
                 kafka: Some("local.retention.bytes"),
                 level: 2,
             }
-            cleanup_policy: CleanupPolicy = 13, "delete and compact_and_delete apply retention. compact keeps all records, because compaction is not implemented." {
+            cleanup_policy: CleanupPolicy = 13, "delete applies retention, compact keeps the latest record of each key, and compact_and_delete does both." {
                 form: Form::Choice(&["delete", "compact", "compact_and_delete"]),
                 key: None,
                 default: "delete",
                 flags: &["cleanup-policy"],
-                field: "config.cleanup_policy",
+                field: "cleanupPolicy",
                 kafka: Some("cleanup.policy"),
                 level: 3,
+            }
+            delete_retention_ms: u64 = 14, "Compaction keeps a tombstone this long after it has removed the key's older records." {
+                form: Form::Time(0, TIME_MS_MAX),
+                key: None,
+                default: "1d",
+                flags: &["delete-retention"],
+                field: "compaction.deleteRetention",
+                kafka: Some("delete.retention.ms"),
+                level: 11,
+            }
+            min_compaction_lag_ms: u64 = 15, "Compaction leaves records alone for this long after they were appended." {
+                form: Form::Time(0, TIME_MS_MAX),
+                key: None,
+                default: "0s",
+                flags: &["min-compaction-lag"],
+                field: "compaction.minLag",
+                kafka: Some("min.compaction.lag.ms"),
+                level: 11,
+            }
+            max_compaction_lag_ms: Retention = 16, "Compaction starts once a record has waited this long for it." {
+                form: Form::TimeOrForever(1, TIME_MS_MAX),
+                key: None,
+                default: "forever",
+                flags: &["max-compaction-lag"],
+                field: "compaction.maxLag",
+                kafka: Some("max.compaction.lag.ms"),
+                level: 11,
+            }
+            min_dirty_percent: u32 = 17, "Compaction starts once this percentage of a partition's bytes has not been compacted." {
+                form: Form::Count(0, 100),
+                key: None,
+                default: "50",
+                flags: &["min-dirty-percent"],
+                field: "compaction.minDirtyPercent",
+                kafka: Some("min.cleanable.dirty.ratio"),
+                level: 11,
+            }
+            timestamp_type: TimestampType = 18, "create_time keeps the producer's timestamps, append_time replaces them with the leader's time." {
+                form: Form::Choice(&["create_time", "append_time"]),
+                key: None,
+                default: "create_time",
+                flags: &["timestamp-type"],
+                field: "timestampType",
+                kafka: Some("message.timestamp.type"),
+                level: 11,
             }
         }
     };

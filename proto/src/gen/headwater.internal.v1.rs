@@ -1084,6 +1084,9 @@ pub mod append_success {
         /// An earlier attempt had stored the batch.
         #[prost(bool, tag = "2")]
         pub duplicate: bool,
+        /// The append time has replaced the timestamps of the records. Set from feature level 11 on.
+        #[prost(bool, tag = "3")]
+        pub has_append_time: bool,
     }
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Kind {
@@ -4549,6 +4552,10 @@ pub struct ReplicateFetch {
     /// update, and the follower then deletes its log.
     #[prost(bool, tag = "10")]
     pub leaving: bool,
+    /// The follower lets tombstones below this offset be removed, because it has held none of the
+    /// values that they delete for the topic's delete retention time.
+    #[prost(int64, tag = "11")]
+    pub aged_end: i64,
 }
 /// A message from the leader's broker.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4586,6 +4593,9 @@ pub struct ReplicateAnswer {
     /// leader's log. If this is empty and `divergence` is unset, the fetch is still pending.
     #[prost(bytes = "bytes", tag = "8")]
     pub batches: ::prost::bytes::Bytes,
+    /// Tombstones below this offset may be removed, and may be missing from `batches`.
+    #[prost(int64, tag = "9")]
+    pub erase_end: i64,
 }
 /// Reports that the follower's log differs from the leader's below the fetch offset, or that the
 /// requested records are no longer on the leader's disk.

@@ -64,7 +64,8 @@ pub mod position {
         /// The start or the end of the partition.
         #[prost(enumeration = "super::Bound", tag = "3")]
         Bound(i32),
-        /// This many offsets before the high watermark, but not before the log start offset.
+        /// The oldest of the last `last_n` records, or of all records if there are fewer. In a compacted
+        /// topic the broker reads at most 128 MiB to count them, and may then select fewer records.
         #[prost(int64, tag = "4")]
         LastN(i64),
     }
@@ -231,8 +232,8 @@ pub enum CleanupPolicy {
     Unspecified = 0,
     /// Retention deletes old records.
     Delete = 1,
-    /// Retention does not apply, and the latest record of each key is kept. Compaction is not
-    /// implemented yet, so older records are currently kept too.
+    /// Retention does not apply, and the latest record of each key is kept. Compaction removes the
+    /// older ones.
     Compact = 2,
     /// Retention deletes old records. Within the retention limits, the latest record of each key is
     /// kept.
@@ -258,6 +259,39 @@ impl CleanupPolicy {
             "CLEANUP_POLICY_DELETE" => Some(Self::Delete),
             "CLEANUP_POLICY_COMPACT" => Some(Self::Compact),
             "CLEANUP_POLICY_COMPACT_AND_DELETE" => Some(Self::CompactAndDelete),
+            _ => None,
+        }
+    }
+}
+/// The source of a topic's record timestamps, like Kafka's `message.timestamp.type`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum TimestampType {
+    /// Same as `TIMESTAMP_TYPE_CREATE_TIME`.
+    Unspecified = 0,
+    /// Records keep the timestamps that the producer gave them.
+    CreateTime = 1,
+    /// Records get the time at which the leader appended them.
+    AppendTime = 2,
+}
+impl TimestampType {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "TIMESTAMP_TYPE_UNSPECIFIED",
+            Self::CreateTime => "TIMESTAMP_TYPE_CREATE_TIME",
+            Self::AppendTime => "TIMESTAMP_TYPE_APPEND_TIME",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "TIMESTAMP_TYPE_UNSPECIFIED" => Some(Self::Unspecified),
+            "TIMESTAMP_TYPE_CREATE_TIME" => Some(Self::CreateTime),
+            "TIMESTAMP_TYPE_APPEND_TIME" => Some(Self::AppendTime),
             _ => None,
         }
     }
@@ -3360,6 +3394,10 @@ pub struct FetchRequest {
     /// The format of the returned records.
     #[prost(enumeration = "Encoding", tag = "5")]
     pub encoding: i32,
+    /// With `ENCODING_BATCHES`, whether the client accepts compacted batches, which have fewer records
+    /// than offsets. It must then take each record's offset from its offset delta.
+    #[prost(bool, tag = "6")]
+    pub accepts_gaps: bool,
 }
 /// A partition to fetch from.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3407,7 +3445,8 @@ pub struct PartitionData {
     /// The offset after the last committed record.
     #[prost(int64, tag = "4")]
     pub high_watermark: i64,
-    /// The offset to read from next.
+    /// The offset to read from next. In a compacted topic it can lie after the last returned record,
+    /// and can advance in a response without records.
     #[prost(int64, tag = "5")]
     pub next_offset: i64,
     /// The current leader epoch.
@@ -3455,6 +3494,10 @@ pub struct SubscribeRequest {
     /// with the offset at which reading resumes. If false, they end the stream.
     #[prost(bool, tag = "7")]
     pub skip_unreadable: bool,
+    /// With `ENCODING_BATCHES`, whether the client accepts compacted batches, which have fewer records
+    /// than offsets. It must then take each record's offset from its offset delta.
+    #[prost(bool, tag = "8")]
+    pub accepts_gaps: bool,
 }
 /// A topic to read, and the start positions in its partitions.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -3623,6 +3666,10 @@ pub struct ConsumeOpen {
     /// since `epoch` resume there. All others resume at the committed offset.
     #[prost(message, repeated, tag = "16")]
     pub positions: ::prost::alloc::vec::Vec<GroupOffset>,
+    /// With `ENCODING_BATCHES`, whether the client accepts compacted batches, which have fewer records
+    /// than offsets. It must then take each record's offset from its offset delta.
+    #[prost(bool, tag = "17")]
+    pub accepts_gaps: bool,
 }
 /// Keeps the member's session alive and acknowledges an assignment.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3802,8 +3849,12 @@ pub enum Encoding {
     Unspecified = 0,
     /// Plain `Record` messages. The broker decodes the batches.
     Records = 1,
-    /// Complete Kafka record batches, exactly as stored, including control batches. The first batch
-    /// may start before the requested position, and the client must skip those records.
+    /// Complete Kafka record batches, including control batches. The first batch may start before the
+    /// requested position, and the client must skip those records.
+    ///
+    /// With `accepts_gaps` in the request, the batches are exactly as stored. Without it, every batch
+    /// has one record for each of its offsets: the broker splits a compacted batch into runs of
+    /// consecutive records, and leaves out the removed offsets between them.
     Batches = 2,
 }
 impl Encoding {
@@ -6911,9 +6962,27 @@ pub struct TopicConfig {
     /// deleted, in bytes. If 0, copies are deleted right after the upload. If -1, there is no limit.
     #[prost(int64, optional, tag = "12")]
     pub local_retention_bytes: ::core::option::Option<i64>,
-    /// The cleanup policy, which determines whether retention deletes records.
+    /// The cleanup policy, which determines whether retention and compaction remove records.
     #[prost(enumeration = "CleanupPolicy", optional, tag = "13")]
     pub cleanup_policy: ::core::option::Option<i32>,
+    /// The time for which compaction keeps a tombstone (a record with a null value), in milliseconds
+    /// from the pass that removed the older records of its key.
+    #[prost(int64, optional, tag = "14")]
+    pub delete_retention_ms: ::core::option::Option<i64>,
+    /// The time for which compaction leaves a record alone, in milliseconds from the append time. At
+    /// most `max_compaction_lag_ms`.
+    #[prost(int64, optional, tag = "15")]
+    pub min_compaction_lag_ms: ::core::option::Option<i64>,
+    /// The age of the oldest uncompacted record at which compaction starts, in milliseconds, or -1 for
+    /// no limit.
+    #[prost(int64, optional, tag = "16")]
+    pub max_compaction_lag_ms: ::core::option::Option<i64>,
+    /// The percentage of uncompacted bytes in a partition at which compaction starts, from 0 to 100.
+    #[prost(int32, optional, tag = "17")]
+    pub min_dirty_percent: ::core::option::Option<i32>,
+    /// The source of the timestamps of new records.
+    #[prost(enumeration = "TimestampType", optional, tag = "18")]
+    pub timestamp_type: ::core::option::Option<i32>,
 }
 /// Request for `CreateTopic`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

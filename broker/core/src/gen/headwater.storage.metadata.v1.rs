@@ -231,6 +231,17 @@ pub struct TopicConfig {
     /// The number of `headwater.v1.CleanupPolicy`.
     #[prost(int64, optional, tag = "13")]
     pub cleanup_policy: ::core::option::Option<i64>,
+    #[prost(int64, optional, tag = "14")]
+    pub delete_retention_ms: ::core::option::Option<i64>,
+    #[prost(int64, optional, tag = "15")]
+    pub min_compaction_lag_ms: ::core::option::Option<i64>,
+    #[prost(int64, optional, tag = "16")]
+    pub max_compaction_lag_ms: ::core::option::Option<i64>,
+    #[prost(int64, optional, tag = "17")]
+    pub min_dirty_percent: ::core::option::Option<i64>,
+    /// The number of `headwater.v1.TimestampType`.
+    #[prost(int64, optional, tag = "18")]
+    pub timestamp_type: ::core::option::Option<i64>,
     /// Kafka settings that the other fields cannot hold exactly, sorted by key and formatted as Kafka prints them. Level 8.
     #[prost(btree_map = "string, string", tag = "100")]
     pub kafka: ::prost::alloc::collections::BTreeMap<
@@ -263,6 +274,9 @@ pub struct TierHead {
     /// The leader epoch of the last record. Absent if the tier is empty, or if the head was committed below feature level 9.
     #[prost(uint32, optional, tag = "5")]
     pub record_epoch: ::core::option::Option<u32>,
+    /// The tier is compacted below this offset, and replicas drop their copies there. 0 below feature level 11.
+    #[prost(uint64, tag = "6")]
+    pub compacted_end: u64,
 }
 /// The end of a replica's log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -24,7 +24,7 @@ use super::topic_config::TopicConfig;
 /// The highest feature level that this build supports. Raise it with each new command and each
 /// change of a persisted format. Below [`OUTCOMES_LEVEL`] every broker runs every command, so the
 /// behaviour of commands at those levels must never change.
-pub const FEATURE_LEVEL: u32 = 10;
+pub const FEATURE_LEVEL: u32 = 11;
 /// The feature level of tiered storage.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level that adds consumer groups, and the broker details that a multi-broker cluster
@@ -48,6 +48,9 @@ pub const KAFKA_LEVEL: u32 = 8;
 pub const OUTCOMES_LEVEL: u32 = 9;
 /// The feature level of users, rules, quotas and token issuers.
 pub const SECURITY_LEVEL: u32 = 10;
+/// The feature level of compaction and of append timestamps. Reaching it starts to remove records
+/// from the topics that already have a compacting policy, so a cluster never moves to it automatically.
+pub const COMPACTION_LEVEL: u32 = 11;
 
 /// A change to the metadata. Each command is validated separately and applied atomically.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -195,9 +198,14 @@ impl Command {
             }
             Command::RegisterBroker(register) if !register.addresses.is_empty() => GROUPS_LEVEL,
             Command::InitNamedProducer(init) if init.time_ms != 0 => GROUPS_LEVEL,
-            Command::CreateTopic(create) if create.name.exceeds_legacy_length() => KAFKA_LEVEL,
-            Command::CreateTopic(create) if !create.assignments.is_empty() => KAFKA_LEVEL,
-            Command::UpdateTopic(update) if !update.assignments.is_empty() => KAFKA_LEVEL,
+            Command::CreateTopic(create)
+                if create.name.exceeds_legacy_length() || !create.assignments.is_empty() =>
+            {
+                create.config.feature_level().max(KAFKA_LEVEL)
+            }
+            Command::UpdateTopic(update) if !update.assignments.is_empty() => {
+                update.config.feature_level().max(KAFKA_LEVEL)
+            }
             Command::ReassignPartitions(_) | Command::ElectLeaders(_) => KAFKA_LEVEL,
             Command::CreateTopic(create) => create.config.feature_level(),
             Command::UpdateTopic(update) if update.replication_factor.is_some() => {

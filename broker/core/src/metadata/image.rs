@@ -3,6 +3,7 @@
 mod admin_state;
 mod assignments;
 mod brokers;
+mod compaction;
 mod diff;
 mod disruption;
 mod elections;

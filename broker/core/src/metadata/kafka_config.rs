@@ -4,12 +4,16 @@
 //! that every client can write back what it has read. If a native setting cannot hold a Kafka value
 //! exactly, the setting gets the nearest valid value and the original is kept in [`KafkaValues`].
 //! `KafkaValues` also holds the values of Kafka keys that have no native setting.
+//!
+//! A setting of [`COMPACTION_LEVEL`] that is given below that level is *deferred*: it is stored only
+//! as a Kafka value, which older brokers keep without effect.
 
 mod keys;
 mod syntax;
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -17,28 +21,24 @@ use headwater_settings::{Form, MESSAGE_BYTES_MAX, Setting, TOPIC_SETTINGS};
 
 pub use self::keys::{KAFKA_KEYS, KafkaKey};
 pub use self::syntax::Syntax;
+use super::command::COMPACTION_LEVEL;
 use super::topic_config::{
-    CleanupPolicy, Durability, EffectiveConfig, TopicConfig, Value as _, allowed_range,
+    CleanupPolicy, Durability, EffectiveConfig, TimestampType, TopicConfig, Value as _,
+    allowed_range, compaction_level_settings,
 };
 use crate::limits::{KAFKA_VALUE_BYTES_MAX, KAFKA_VALUE_BYTES_SHORT};
 
 const MIN_IN_SYNC: &str = "min.insync.replicas";
+const LOG_APPEND_TIME: &str = "LogAppendTime";
 
 /// Values that are rejected because they would break one of Headwater's guarantees, as
 /// `(key, value, reason and remedy)`.
-const UNSUPPORTED_VALUES: [(&str, &str, &str); 2] = [
-    (
-        "message.timestamp.type",
-        "LogAppendTime",
-        "batches are stored as sent; use CreateTime",
-    ),
-    (
-        "unclean.leader.election.enable",
-        "true",
-        "acknowledged records are never discarded automatically; request an unclean election \
+const UNSUPPORTED_VALUES: [(&str, &str, &str); 1] = [(
+    "unclean.leader.election.enable",
+    "true",
+    "acknowledged records are never discarded automatically; request an unclean election \
          for a partition that needs one",
-    ),
-];
+)];
 
 /// A rejected Kafka setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -110,6 +110,11 @@ impl KafkaValues {
     /// allowed to exceed the replication factor.
     pub(super) fn caps_min_in_sync(&self) -> bool {
         self.0.contains_key(MIN_IN_SYNC)
+    }
+
+    /// Whether `cleanup.policy` is the empty list, which removes no records at all.
+    pub fn has_empty_policy(&self) -> bool {
+        self.0.get("cleanup.policy").is_some_and(|it| it.is_empty())
     }
 
     /// Whether the topic sets `flush.messages` or `flush.ms`. These are implemented by syncing
@@ -187,9 +192,7 @@ impl TopicConfig {
         }
         let mut is_exact = false;
         if let Some(setting) = key.setting() {
-            let number = clamp(setting, &value);
-            self.set(setting, number)
-                .expect("a clamped number is a value of its setting");
+            let number = self.set_clamped(setting, &value);
             // A `min.insync.replicas` above 1 is always kept as a Kafka value too. It may later
             // exceed the replication factor, and the Kafka value is what causes it to be capped.
             is_exact =
@@ -256,7 +259,8 @@ impl TopicConfig {
     /// If they conflict.
     pub fn check_kafka(&self) -> Result<(), KafkaConfigError> {
         let (min, max) = ("min.compaction.lag.ms", "max.compaction.lag.ms");
-        match (self.kafka.number(min), self.kafka.number(max)) {
+        let number = |name| self.kafka_value(KafkaKey::find(name)?)?.parse::<u64>().ok();
+        match (number(min), number(max)) {
             (Some(min_lag), Some(max_lag)) if min_lag > max_lag => {
                 let problem = format!("is {min_lag}; give at most {max}, which is {max_lag}");
                 Err(KafkaConfigError::new(min, problem))
@@ -265,13 +269,48 @@ impl TopicConfig {
         }
     }
 
+    /// Returns this configuration with the deferred settings in their native fields.
+    pub fn with_deferred_settings(&self) -> Cow<'_, TopicConfig> {
+        let mut config = Cow::Borrowed(self);
+        for setting in compaction_level_settings().filter(|it| self.get(it).is_none()) {
+            if let Some(value) = setting.kafka.and_then(|name| self.kafka.0.get(name)) {
+                config.to_mut().set_clamped(setting, value);
+            }
+        }
+        config
+    }
+
+    /// Stores the settings of [`COMPACTION_LEVEL`] as Kafka values. Append timestamps stay as they
+    /// are: accepting them without effect would store wrong timestamps.
+    pub(super) fn defer_settings(&mut self) {
+        let has_append_time = self.timestamp_type == Some(TimestampType::AppendTime);
+        for key in KAFKA_KEYS {
+            if let Some(setting) = key.setting().filter(|it| it.level == COMPACTION_LEVEL)
+                && !(has_append_time && setting.name == "timestamp_type")
+                && let Some(value) = self.kafka_value(key)
+            {
+                self.delete_kafka(key.name);
+                self.kafka.0.insert(key.name, value.into());
+            }
+        }
+    }
+
+    /// Sets the valid value that is nearest to a normalized Kafka value, and returns its number.
+    fn set_clamped(&mut self, setting: &Setting, value: &str) -> i64 {
+        let number = clamp(setting, value);
+        self.set(setting, number)
+            .expect("a clamped number is a value of its setting");
+        number
+    }
+
     /// Drops the Kafka values that brokers below feature level 8 accept but do not store. Storing
     /// them would require level 8, so dropping them lets clients that set only such values keep
     /// working during an upgrade.
     pub fn drop_redundant_kafka_values(&mut self) {
+        self.defer_settings();
         self.kafka.0.retain(|name, value| {
             let key = KafkaKey::find(name).expect("only known keys are kept");
-            let is_redundant = match key.setting() {
+            let is_redundant = match key.setting().filter(|it| it.level < COMPACTION_LEVEL) {
                 None => key.default == Some(value),
                 Some(setting) => match value.parse::<i64>() {
                     Ok(number) => clamp(setting, value) == number,
@@ -293,6 +332,15 @@ fn split(items: &str) -> impl Iterator<Item = &str> {
 fn clamp(setting: &Setting, value: &str) -> i64 {
     let (min, max, _) = allowed_range(setting, u32::MAX);
     match (setting.form, value.parse::<u64>()) {
+        _ if setting.name == "min_dirty_percent" => {
+            // No ratio is reached if the limit is NaN, which Kafka accepts.
+            let ratio = value.parse().ok().filter(|it: &f64| !it.is_nan());
+            (ratio.unwrap_or(1.0) * 100.0).round() as i64
+        }
+        _ if setting.name == "timestamp_type" => match value {
+            LOG_APPEND_TIME => TimestampType::AppendTime.number(),
+            _ => TimestampType::CreateTime.number(),
+        },
         (Form::Switch, _) => i64::from(value == "true"),
         (Form::Choice(_), _) => match (value.contains("compact"), value.contains("delete")) {
             (false, true) => CleanupPolicy::Delete.number(),
@@ -309,6 +357,12 @@ fn clamp(setting: &Setting, value: &str) -> i64 {
 /// Formats the value of a native setting as Kafka formats it.
 fn format_as_kafka(setting: &Setting, number: i64) -> String {
     match setting.form {
+        _ if setting.name == "min_dirty_percent" => format!("{:?}", number as f64 / 100.0),
+        _ if setting.name == "timestamp_type" => match TimestampType::from_number(number) {
+            Some(TimestampType::AppendTime) => LOG_APPEND_TIME.to_owned(),
+            _ => "CreateTime".to_owned(),
+        },
+        _ if number == -1 && setting.name == "max_compaction_lag_ms" => i64::MAX.to_string(),
         Form::Choice(_) => setting.form.format_plain(number).replace("_and_", ","),
         // In Kafka, -2 means that local retention is the same as the topic's overall retention.
         _ if number == -1 && setting.name.starts_with("local_retention") => "-2".to_owned(),

@@ -33,10 +33,10 @@ mod wire;
 
 pub use applied::{Applied, BrokerRegistration};
 pub use command::{
-    AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
-    FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer, KAFKA_LEVEL, LostWrites,
-    OPERATOR_LEVEL, OUTCOMES_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL,
-    SECURITY_LEVEL, TIER_LEVEL, UpdateTopic,
+    AllocateProducerIds, COMPACTION_LEVEL, Command, ConfirmIncarnation, CreateGroupsTopic,
+    CreateTopic, DeleteTopic, FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer,
+    KAFKA_LEVEL, LostWrites, OPERATOR_LEVEL, OUTCOMES_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL,
+    RegisterBroker, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL, UpdateTopic,
 };
 pub(crate) use decision::Decision;
 pub use election::{ElectLeaders, ElectionKind, ElectionOutcome};
@@ -65,7 +65,7 @@ pub use tier::{
     CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
 };
 pub use topic_config::{
-    CleanupPolicy, ConfigError, Durability, EffectiveConfig, Retention, TopicConfig,
+    CleanupPolicy, ConfigError, Durability, EffectiveConfig, Retention, TimestampType, TopicConfig,
 };
 pub use typed_command::TypedCommand;
 pub use wire::{Digest, WireError};

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use headwater_record::Compression;
 use headwater_settings::{Setting, TOPIC_SETTINGS, topic_settings};
 
-use super::command::KAFKA_LEVEL;
+use super::command::{COMPACTION_LEVEL, KAFKA_LEVEL};
 use super::kafka_config::KafkaValues;
 use crate::limits::REPLICATION_FACTOR_MAX;
 
@@ -20,18 +20,26 @@ pub enum Durability {
     Replicated,
 }
 
-/// The effect of retention on a topic.
+/// The ways in which a topic loses old records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum CleanupPolicy {
     /// Retention removes old records.
     #[default]
     Delete,
-    /// Retention removes nothing, because the newest record of each key must be kept regardless of
-    /// its age.
+    /// Compaction removes all but the newest record of each key. Retention removes nothing.
     Compact,
-    /// Retention removes old records. Of the remaining records, only the newest of each key needs
-    /// to be kept.
+    /// Both retention and compaction remove records.
     CompactAndDelete,
+}
+
+/// The source of a topic's record timestamps.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum TimestampType {
+    /// The producer.
+    #[default]
+    CreateTime,
+    /// The leader's clock at the append.
+    AppendTime,
 }
 
 /// A retention limit.
@@ -110,7 +118,8 @@ macro_rules! configs {
 
             /// Applies these overrides to `defaults`.
             pub fn effective(&self, defaults: &EffectiveConfig) -> EffectiveConfig {
-                let mut config = EffectiveConfig { $($name: self.$name.unwrap_or(defaults.$name),)* };
+                let given = self.with_deferred_settings();
+                let mut config = EffectiveConfig { $($name: given.$name.unwrap_or(defaults.$name),)* };
                 self.kafka.apply(&mut config);
                 config
             }
@@ -225,6 +234,20 @@ impl Value for CleanupPolicy {
     }
 }
 
+impl Value for TimestampType {
+    fn from_number(number: i64) -> Option<TimestampType> {
+        let all = [TimestampType::CreateTime, TimestampType::AppendTime];
+        all.into_iter().find(|value| value.number() == number)
+    }
+
+    fn number(self) -> i64 {
+        match self {
+            TimestampType::CreateTime => 1,
+            TimestampType::AppendTime => 2,
+        }
+    }
+}
+
 impl Value for Compression {
     fn from_number(number: i64) -> Option<Compression> {
         use Compression::{Gzip, Lz4, None, Snappy, Zstd};
@@ -283,6 +306,7 @@ pub(super) fn allowed_range(setting: &Setting, replicas: u32) -> (u64, u64, &'st
             NUMBER_MAX,
             ", or -1 to keep local copies as long as the records",
         ),
+        "max_compaction_lag_ms" => (min, max, ", or -1 for no limit"),
         "min_in_sync_replicas" => (min, max.min(replicas.into()), " (the replication factor)"),
         _ => (min, max, ""),
     }
@@ -313,21 +337,62 @@ impl TopicConfig {
                 return Err(out_of_range_error(setting, given, replication_factor));
             }
         }
-        Ok(())
+        self.check_compaction_lags()
+    }
+
+    /// Commands below [`COMPACTION_LEVEL`] set neither lag, and so are never rejected here.
+    fn check_compaction_lags(&self) -> Result<(), ConfigError> {
+        if self.min_compaction_lag_ms.is_none() && self.max_compaction_lag_ms.is_none() {
+            return Ok(());
+        }
+        let given = self.with_deferred_settings();
+        let max_lag = given.max_compaction_lag_ms.and_then(Retention::bound);
+        match (given.min_compaction_lag_ms, max_lag) {
+            (Some(min_lag), Some(max_lag)) if min_lag > max_lag => Err(ConfigError {
+                field: "min_compaction_lag_ms".into(),
+                given: min_lag.into(),
+                allowed: format!("give at most max_compaction_lag_ms, which is {max_lag}"),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether the policy asks for compaction. Kafka's empty policy does not, although it is stored
+    /// as `compact`.
+    pub fn has_compacting_policy(&self) -> bool {
+        self.cleanup_policy
+            .is_some_and(|policy| policy != CleanupPolicy::Delete)
+            && !self.kafka.has_empty_policy()
+    }
+
+    /// Returns the settings that a cluster stores as its topic defaults. Those of
+    /// [`COMPACTION_LEVEL`] have no configurable default, and storing them would raise the level.
+    pub fn from_defaults(defaults: EffectiveConfig) -> TopicConfig {
+        let mut config = TopicConfig::from(defaults);
+        let names: Vec<_> = compaction_level_settings().map(|it| it.name).collect();
+        config.copy_settings(&names, &TopicConfig::default());
+        config
     }
 
     /// The feature level that these settings need.
     pub(super) fn feature_level(&self) -> u32 {
-        if !self.kafka.is_empty() {
-            return KAFKA_LEVEL;
-        }
+        let kafka_level = if self.kafka.is_empty() {
+            1
+        } else {
+            KAFKA_LEVEL
+        };
         TOPIC_SETTINGS
             .iter()
             .filter(|setting| self.get(setting).is_some())
             .map(|setting| setting.level)
-            .max()
-            .unwrap_or(1)
+            .fold(kafka_level, u32::max)
     }
+}
+
+pub(super) fn compaction_level_settings() -> impl Iterator<Item = &'static Setting> {
+    TOPIC_SETTINGS
+        .iter()
+        .filter(|setting| setting.level == COMPACTION_LEVEL)
 }
 
 #[cfg(test)]

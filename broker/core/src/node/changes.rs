@@ -3,7 +3,7 @@
 use headwater_log::PartitionKey;
 
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
-use crate::metadata::{Broker, Image, KAFKA_LEVEL, Partition, Topic};
+use crate::metadata::{Broker, COMPACTION_LEVEL, Image, KAFKA_LEVEL, Partition, Topic};
 use crate::role::Role;
 
 /// The difference between two images, as it affects one broker.
@@ -51,9 +51,11 @@ impl Changes {
             have_peers_changed: peers(before) != peers(after)
                 || before.feature_level() != after.feature_level(),
         };
-        // The feature level determines the producer limit.
+        // The feature level determines the producer limit, and whether topics are compacted.
         let same_defaults = before.topic_defaults() == after.topic_defaults()
-            && (before.feature_level() >= KAFKA_LEVEL) == (after.feature_level() >= KAFKA_LEVEL);
+            && [KAFKA_LEVEL, COMPACTION_LEVEL].iter().all(|level| {
+                (before.feature_level() >= *level) == (after.feature_level() >= *level)
+            });
         // Other defaults or peers can affect any topic.
         let topics: Vec<(Option<&Topic>, &Topic)> = if same_defaults && !images.have_peers_changed {
             let changed = after.changed_topics(before);
@@ -330,6 +332,7 @@ mod tests {
                 start: Offset::ZERO,
                 end: Offset::new(5),
                 record_epoch: None,
+                compacted_end: Offset::ZERO,
             },
         };
         let commit = CommitTierHeads {

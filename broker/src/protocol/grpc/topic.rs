@@ -376,9 +376,10 @@ fn parse_change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChang
 /// Removes the settings that a client merely writes back with their current value. Changing a
 /// setting would discard the value that was set for it through the Kafka API.
 fn without_unchanged(mut change: TopicChange, paths: &[String], topic: &Topic) -> TopicChange {
+    let current = topic.config.with_deferred_settings();
     for setting in TOPIC_SETTINGS {
         let is_named = paths.iter().any(|path| path == setting.path);
-        if !is_named && change.config.get(setting) == topic.config.get(setting) {
+        if !is_named && change.config.get(setting) == current.get(setting) {
             change.settings.retain(|name| *name != setting.name);
         }
     }
@@ -411,7 +412,7 @@ fn to_wire(broker: &Broker, principal: &Principal, topic: &Topic) -> v1::Topic {
         topic_id: topic.id.to_string(),
         partitions: topic.partitions.len() as i32,
         replication_factor: topic.final_replica_count() as i32,
-        config: shows_config.then(|| config_to_wire(&topic.config)),
+        config: shows_config.then(|| config_to_wire(&topic.config.with_deferred_settings())),
         effective_config: shows_config
             .then(|| config_to_wire(&broker.effective_config(topic).into())),
         revision: topic.revision.0 as i64,

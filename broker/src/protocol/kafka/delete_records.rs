@@ -11,7 +11,7 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_record::Offset;
 
 use super::error::to_failure_or_unknown_topic;
-use super::{Caller, names, settings};
+use super::{Caller, names};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 
@@ -63,8 +63,7 @@ async fn delete_one(
         .map_err(code)?;
     // As in Kafka, records cannot be deleted from a compacted topic. Kafka Connect and Kafka
     // Streams keep their state in such topics.
-    let has_no_policy =
-        settings::override_value(&topic.config, "cleanup.policy").is_some_and(|it| it.is_empty());
+    let has_no_policy = topic.config.kafka.has_empty_policy();
     if broker.effective_config(topic).cleanup_policy == CleanupPolicy::Compact && !has_no_policy {
         return Err(ErrorCode::PolicyViolation.into());
     }

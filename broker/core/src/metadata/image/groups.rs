@@ -11,7 +11,6 @@ use crate::limits::{GROUPS_TOPIC_PARTITIONS, GROUPS_TOPIC_SEGMENT_BYTES};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{CreateGroupsTopic, REPLICAS_LEVEL};
 use crate::metadata::entities::Topic;
-use crate::metadata::kafka_config::KafkaValues;
 use crate::metadata::rejected::Rejected;
 use crate::metadata::topic_config::{CleanupPolicy, Durability, Retention, TopicConfig};
 use crate::names::TopicName;
@@ -77,8 +76,8 @@ impl Image {
 }
 
 /// Returns the configuration of the groups topic. Every setting is explicit, so that changes to the
-/// topic defaults do not affect it. Only the minimum ISR may stay unset, because the topic defaults
-/// do not include it.
+/// topic defaults do not affect it. Only the minimum ISR and the settings of level 11 may stay unset,
+/// because they have no configurable default.
 fn groups_topic_config(min_in_sync_replicas: Option<u32>) -> TopicConfig {
     const HOUR_MS: u64 = 60 * 60 * 1_000;
     TopicConfig {
@@ -97,6 +96,6 @@ fn groups_topic_config(min_in_sync_replicas: Option<u32>) -> TopicConfig {
         tiering: Some(false),
         local_retention_ms: Some(Retention::Unbounded),
         local_retention_bytes: Some(Retention::Unbounded),
-        kafka: KafkaValues::default(),
+        ..TopicConfig::default()
     }
 }

@@ -157,6 +157,7 @@ fn no_setting_of_the_groups_topic_follows_the_defaults() {
             1 => CleanupPolicy::Delete,
             _ => CleanupPolicy::Compact,
         },
+        ..EffectiveConfig::default()
     };
     let config = &image.topic_by_id(topic_id(ID)).unwrap().config;
     let effective = config.effective(&defaults(1));
