@@ -69,6 +69,20 @@
 //! # }
 //! ```
 //!
+//! # Tables
+//!
+//! A [`Table`] holds the latest record of each key of a topic, usually a compacted one.
+//!
+//! ```no_run
+//! # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
+//! let prices = client.table("prices").build().await?; // reads to the current end
+//! if let Some(record) = prices.get("apples") {
+//!     println!("{:?}", record.value);
+//! }
+//! # Ok(())
+//! # }
+//! ```
+//!
 //! # Consumer groups
 //!
 //! Each [`GroupConsumer`] in a group is assigned a share of the subscribed partitions. The cluster
@@ -131,6 +145,7 @@ mod limits;
 mod producer;
 mod record;
 mod status;
+mod table;
 mod task;
 mod transport;
 mod wire;
@@ -150,6 +165,7 @@ pub use group::{GroupBuilder, GroupConsumer, GroupEvent, GroupPartition};
 pub use headwater_record::{Batch, BatchBuilder, Compression, Header, Record, RecordError};
 pub use producer::{Acks, BatchDelivery, Delivery, Producer, ProducerConfig};
 pub use record::{BatchAck, ConsumerRecord, Position, ProducerRecord, RecordMetadata};
+pub use table::{Table, TableBuilder};
 
 /// Protobuf messages used by [`Admin`]: topics, partitions, groups, health findings and tiered
 /// storage.
@@ -170,14 +186,14 @@ pub mod types {
     pub use headwater_proto::v1::{
         Broker, BrokerDuty, BrokerState, CleanupPolicy, DeletedRecords, Durability,
         Error as EntryError, Finding, GetClusterResponse, GetHealthResponse, GetQuorumResponse,
-        GetTierStatusResponse, Metadata, Partition, PartitionMetadata, PartitionMove,
-        PartitionOffset, PartitionTierStatus, Plan, ReplaceBrokerResponse, Severity, TierInfo,
-        TierProblem, TierProblemKind, Topic, TopicConfig, TopicMetadata, VerifyTierProgress,
-        VerifyTierSummary,
+        GetTierStatusResponse, Metadata, OutdatedBroker, Partition, PartitionMetadata,
+        PartitionMove, PartitionOffset, PartitionTierStatus, Plan, ReplaceBrokerResponse, Severity,
+        TierInfo, TierProblem, TierProblemKind, TimestampType, Topic, TopicConfig, TopicMetadata,
+        UpgradePlan, VerifyTierProgress, VerifyTierSummary,
     };
     pub use headwater_proto::v1::{
         GetGroupResponse, Group, GroupKind, GroupMember, GroupOffset, GroupPartition, GroupState,
         ResetOffset, TopicPartitions,
     };
-    pub use headwater_proto::v1::{ListPartitionsResponse, UnansweredBroker, VoterProgress};
+    pub use headwater_proto::v1::{ListPartitionsResponse, PartitionCompaction, UnansweredBroker, VoterProgress};
 }

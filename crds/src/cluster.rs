@@ -77,6 +77,14 @@ pub struct ClusterSpec {
     )]
     pub version: Option<String>,
 
+    /// Minimum feature level. The operator raises the level once all brokers are ready with a version
+    /// that supports it; `status.pendingUpgrade` shows the effect beforehand. At level 11, topics with a
+    /// compacting policy start to remove records. A level is never lowered, and versions without it
+    /// can no longer run. A new cluster starts at the highest level of its version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 11))]
+    pub feature_level: Option<i32>,
+
     /// Overrides the broker image, which defaults to the operator's image. Changing it restarts the
     /// brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -382,6 +390,12 @@ pub struct ClusterStatus {
     /// creation, and afterwards is the last requested image that ran successfully.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
+    /// The cluster's feature level. Unset until the brokers run a version that supports level 11.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub feature_level: Option<i32>,
+    /// The effect of raising `spec.featureLevel`, if the brokers' version offers a higher level.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pending_upgrade: Option<PendingUpgrade>,
     /// Bucket that holds the sealed segments, such as `s3://acme-logs/headwater/prod`. It is set
     /// once a broker has reached the bucket. From then on, `spec.tier` must refer to it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -417,6 +431,22 @@ pub struct ClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub findings: Vec<Finding>,
+}
+
+/// A feature level that the cluster has not reached yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct PendingUpgrade {
+    /// The value to set in `spec.featureLevel`.
+    pub feature_level: i32,
+    /// The pods whose version lacks the level.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outdated_brokers: Vec<String>,
+    /// Number of topics that start compacting, which deletes all but the latest record of each key.
+    pub compacted_topic_count: i32,
+    /// The first 16 of those topics. `headwater cluster upgrade --dry-run` lists all, with their sizes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub compacted_topics: Vec<String>,
 }
 
 /// A health problem reported by a broker.

@@ -37,6 +37,8 @@ pub enum Reason {
     Forming,
     /// The broker is being restarted to apply a change.
     Restarting,
+    /// The feature level is being raised.
+    Upgrading,
     /// A disruption budget blocks the eviction that a restart requires.
     EvictionRefused,
     /// A broker would reject this configuration.

@@ -19,8 +19,8 @@ mod topic;
 mod user;
 
 pub use cluster::{
-    BrokerStatus, Cluster, ClusterSpec, ClusterStatus, Finding, ImageSpec, PodSpec, PullPolicy,
-    ResourcesSpec, ServiceSpec, ServiceType, Severity, StorageSpec, TopicDefaults,
+    BrokerStatus, Cluster, ClusterSpec, ClusterStatus, Finding, ImageSpec, PendingUpgrade, PodSpec,
+    PullPolicy, ResourcesSpec, ServiceSpec, ServiceType, Severity, StorageSpec, TopicDefaults,
 };
 pub use conditions::{
     READY, RECONCILING, Readiness, Reason, STALLED, condition, is_ready, ready_reason,

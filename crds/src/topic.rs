@@ -355,4 +355,13 @@ pub struct EffectiveTopic {
     /// segments are deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub local_retention_size: Option<String>,
+    /// Determines how the topic loses old records.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup_policy: Option<String>,
+    /// The settings of compaction, if the policy includes it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub compaction: Option<Compaction>,
+    /// The source of record timestamps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timestamp_type: Option<String>,
 }

@@ -173,6 +173,12 @@ pub trait Brokers: Send + Sync + 'static {
     ) -> ResponseFuture<Vec<v1::Partition>>;
     /// Returns the broker's health findings.
     fn findings(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>>;
+    /// Raises the feature level, or only plans that.
+    fn upgrade_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: v1::UpgradeClusterRequest,
+    ) -> ResponseFuture<v1::UpgradePlan>;
     /// Returns the broker's `tier.url` if it has reached its object store, which may then hold
     /// records. The default implementation reports no tier.
     fn tier_url_in_use(&self, _endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
@@ -474,6 +480,21 @@ impl Brokers for GrpcBrokers {
             let mut client = ClusterServiceClient::new(connection);
             let response = client.get_health(v1::GetHealthRequest {}).await?;
             Ok(response.into_inner().findings)
+        })
+    }
+
+    fn upgrade_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: v1::UpgradeClusterRequest,
+    ) -> ResponseFuture<v1::UpgradePlan> {
+        self.call(endpoint, async move |connection| {
+            let mut client =
+                ClusterServiceClient::new(connection).max_decoding_message_size(RESPONSE_BYTES_MAX);
+            let response = client.upgrade_cluster(request).await?.into_inner();
+            response
+                .plan
+                .ok_or_else(|| Status::internal("the response contains no plan"))
         })
     }
 

@@ -64,12 +64,17 @@ impl Field for bool {
 impl From<TopicConfig> for RetentionSettings {
     fn from(config: TopicConfig) -> RetentionSettings {
         let has_retention = config.cleanup_policy() != CleanupPolicy::Compact;
+        let is_compacted = matches!(
+            config.cleanup_policy(),
+            CleanupPolicy::Compact | CleanupPolicy::CompactAndDelete
+        );
         RetentionSettings {
             tiering: config.tiering(),
             retention_ms: config.retention_ms.filter(|_| has_retention),
             retention_bytes: config.retention_bytes.filter(|_| has_retention),
             local_retention_ms: config.local_retention_ms,
             local_retention_bytes: config.local_retention_bytes,
+            compaction_lag_ms: is_compacted.then(|| config.min_compaction_lag_ms()),
         }
     }
 }

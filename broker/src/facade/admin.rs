@@ -291,15 +291,16 @@ impl Broker {
         let mut is_image_current = false;
         loop {
             let image = self.image();
-            let built = build(&image).and_then(|command| {
-                if validate_only || command.feature_level() > image.feature_level() {
+            let built = build(&image).and_then(|mut command| {
+                let level = image.adapt_topic_command(&mut command)?;
+                if validate_only || level > image.feature_level() {
                     preview(&image, &command)?;
                 }
-                Ok(command)
+                Ok((command, level))
             });
             match built {
-                Ok(command) if validate_only => return Ok((image, command)),
-                Ok(command) => match self.propose_at_level(command.clone()).await {
+                Ok((command, _)) if validate_only => return Ok((image, command)),
+                Ok((command, level)) => match self.propose_at(level, command.clone()).await {
                     Err(BrokerError::Metadata(
                         Rejected::RevisionMismatch { .. } | Rejected::TopicNotFound { .. },
                     )) if Instant::now() < deadline => {}
@@ -322,9 +323,11 @@ impl Broker {
     /// Proposes a command, first raising the feature level if the command requires it. Raising the
     /// level rules out a downgrade.
     pub(super) async fn propose_at_level(&self, command: Command) -> Result<(), BrokerError> {
-        self.metadata
-            .raise_feature_level(command.feature_level())
-            .await?;
+        self.propose_at(command.feature_level(), command).await
+    }
+
+    async fn propose_at(&self, level: u32, command: Command) -> Result<(), BrokerError> {
+        self.metadata.raise_feature_level(level).await?;
         self.metadata.propose(command).await.map(drop)
     }
 

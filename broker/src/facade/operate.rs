@@ -1,9 +1,10 @@
 //! Administrative operations on the cluster's brokers.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::Command;
+use headwater_core::metadata::{Command, Image};
 use headwater_core::placement::{Operation, Plan};
 
 use super::Broker;
@@ -52,6 +53,26 @@ impl Broker {
             self.audit_change(principal, &description);
         }
         Ok(planned.plan)
+    }
+
+    /// Raises the feature level, and returns the image from before. With `validate_only`, nothing is
+    /// changed, and brokers that lack the level are no error.
+    pub async fn upgrade_cluster(
+        &self,
+        principal: &Principal,
+        level: u32,
+        validate_only: bool,
+    ) -> Result<Arc<Image>, BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        if !validate_only {
+            self.metadata.catch_up().await;
+        }
+        let image = self.image();
+        if !validate_only && level > image.feature_level() {
+            self.metadata.raise_feature_level(level).await?;
+            self.audit_change(principal, &format!("Upgrade {{ level: {level} }}"));
+        }
+        Ok(image)
     }
 
     /// Proposes a command about a broker, first raising the feature level if the command requires

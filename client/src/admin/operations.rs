@@ -1,4 +1,4 @@
-//! Admin operations on brokers and replica placement.
+//! Admin operations on brokers, replica placement and the feature level.
 //!
 //! An operation returns its plan as soon as it is accepted, and continues in the background. With
 //! `validate_only`, only the plan is computed.
@@ -7,7 +7,7 @@ use headwater_proto::v1;
 
 use super::{Admin, required};
 use crate::error::Error;
-use crate::types::{GetQuorumResponse, Plan, ReplaceBrokerResponse};
+use crate::types::{GetQuorumResponse, Plan, ReplaceBrokerResponse, UpgradePlan};
 use crate::wire::partition_number;
 
 impl Admin {
@@ -162,5 +162,25 @@ impl Admin {
                 .await,
         )?;
         required(response.plan, "ElectLeaderResponse.plan")
+    }
+
+    /// Raises the cluster's feature level to `level`, or to the highest that the responding broker
+    /// supports. This cannot be undone, and brokers of versions without the level can no longer
+    /// start. The topics that the plan names start compacting.
+    ///
+    /// Fails while a broker lacks the level. With `validate_only`, returns the plan without changing
+    /// anything, and the plan names such brokers.
+    pub async fn upgrade_cluster(
+        &self,
+        level: Option<i32>,
+        validate_only: bool,
+    ) -> Result<UpgradePlan, Error> {
+        let request = self.transport().unary_request(v1::UpgradeClusterRequest {
+            feature_level: level.unwrap_or(0),
+            validate_only,
+        });
+        let mut service = self.transport().cluster_service();
+        let response = self.unwrap_response(service.upgrade_cluster(request).await)?;
+        required(response.plan, "UpgradeClusterResponse.plan")
     }
 }

@@ -10,6 +10,7 @@ use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
 use super::{
     Error, admission, children, claims, disk, disruption, form, members, observe, scale, security,
+    upgrade,
 };
 use crate::apply::{self, Ownership};
 use crate::context::Context;
@@ -114,6 +115,11 @@ async fn enforce(
     let is_pinned = should_pin(cluster, &outcome.readiness);
     if let (Readiness::Ready { .. }, Some(securing)) = (&outcome.readiness, securing) {
         outcome.readiness = securing;
+    }
+    if matches!(outcome.readiness, Readiness::Ready { .. })
+        && let Some(upgrading) = upgrade::advance(context, cluster, observed).await
+    {
+        outcome.readiness = upgrading;
     }
     Ok(Outcome {
         pinned_image: is_pinned.then_some(PinnedImage {

@@ -7,6 +7,7 @@ use futures::future::try_join_all;
 use headwater_core::metadata::OPERATOR_LEVEL;
 use headwater_crds::{Cluster, ClusterStatus, Finding, Login, internal_secret_name};
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse};
+use headwater_proto::v1::UpgradePlan;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
@@ -16,7 +17,7 @@ use super::security::rollout::InternalTls;
 use super::security::{self, Certificates, rotation};
 use super::slot::{Node, Slot};
 use super::volume::{self, StrandedVolume};
-use super::{build, findings, placement};
+use super::{build, findings, placement, upgrade};
 use crate::brokers::{BrokerEndpoint, BrokerError, Trust};
 use crate::context::Context;
 
@@ -49,6 +50,8 @@ pub(super) struct ObservedState {
     pub(super) certificates: Certificates,
     /// The brokers' login switch, if they are serving.
     pub(super) login: Option<Login>,
+    /// The plan of an upgrade to the highest feature level, if a serving broker can make one.
+    pub(super) upgrade: Option<UpgradePlan>,
 }
 
 impl ObservedState {
@@ -204,6 +207,7 @@ pub(super) async fn dereference(
         observed.findings = findings::collect(context, &observed.serving, &cluster.spec.config)
             .await
             .ok();
+        observed.upgrade = upgrade::plan(context, serving).await;
         let security = context.brokers.security(serving).await.ok();
         observed.login = security.map(|it| {
             if it.login_required {

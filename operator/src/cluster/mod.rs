@@ -25,6 +25,7 @@ mod slot;
 mod status;
 #[cfg(test)]
 mod tests;
+mod upgrade;
 mod validate;
 mod volume;
 

@@ -10,7 +10,7 @@ use kube::ResourceExt as _;
 use super::dereference::ObservedState;
 use super::outcome::Outcome;
 use super::slot::{Node, Slot};
-use super::{build, claims, findings};
+use super::{build, claims, findings, upgrade};
 
 /// Returns the status after a reconciliation.
 pub(super) fn status(
@@ -55,6 +55,15 @@ pub(super) fn status(
         image: pinned
             .map(|pinned| pinned.image.clone())
             .or_else(|| observed.pinned_image(Some(old))),
+        feature_level: observed
+            .upgrade
+            .as_ref()
+            .map(|plan| plan.current_level)
+            .or(old.feature_level),
+        pending_upgrade: observed
+            .upgrade
+            .as_ref()
+            .map_or_else(|| old.pending_upgrade.clone(), upgrade::pending),
         tier: observed.bucket.clone(),
         replicas: count(|slot| slot.pod.is_some()),
         ready_replicas: count(|slot| slot.is_ready()),

@@ -9,6 +9,7 @@ mod pods;
 mod rejected;
 mod security;
 mod tier;
+mod upgrade;
 mod world;
 
 use headwater_crds::{Cluster, ClusterStatus, Readiness, Reason};

@@ -1,7 +1,7 @@
 //! Pure comparison of the desired and actual topic, which yields the action to take.
 
 use headwater_proto::v1;
-use headwater_settings::TOPIC_SETTINGS;
+use headwater_settings::{Setting, TOPIC_SETTINGS};
 
 use super::validate::ValidTopic;
 
@@ -55,7 +55,9 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
             to.to_string(),
         );
     }
-    for setting in TOPIC_SETTINGS {
+    let is_declared =
+        |it: &&Setting| valid.declares_compaction || !it.field.starts_with("compaction.");
+    for setting in TOPIC_SETTINGS.iter().filter(is_declared) {
         let text = |config: &v1::TopicConfig| {
             config
                 .get(setting)

@@ -1,11 +1,11 @@
 //! Pure functions that compute a Topic's status. It omits volatile values such as offsets.
 
 use headwater_crds::{
-    EffectiveTopic, ProblemPartition, Readiness, Reason, ReplicationPlan, Topic, TopicStatus,
-    ready_reason, set_conditions,
+    Compaction, EffectiveTopic, ProblemPartition, Readiness, Reason, ReplicationPlan, Topic,
+    TopicStatus, ready_reason, set_conditions,
 };
 use headwater_proto::v1;
-use headwater_settings::{format_size, format_time};
+use headwater_settings::{RetentionSettings, format_size, format_time};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 /// Maximum number of problem partitions in a status.
@@ -147,6 +147,14 @@ fn effective(topic: &v1::Topic) -> EffectiveTopic {
     let config = topic.effective_config.unwrap_or_default();
     let time = |ms: i64| u64::try_from(ms).map_or("forever".to_owned(), format_time);
     let bytes = |bytes: i64| u64::try_from(bytes).map_or("unlimited".to_owned(), format_quantity);
+    let compaction = Compaction {
+        delete_retention: config.delete_retention_ms.map(time),
+        min_lag: config.min_compaction_lag_ms.map(time),
+        max_lag: config.max_compaction_lag_ms.map(time),
+        min_dirty_percent: config.min_dirty_percent,
+    };
+    let policy = config.cleanup_policy().as_str_name();
+    let timestamp_type = config.timestamp_type().as_str_name();
     EffectiveTopic {
         replication_factor: topic.replication_factor,
         min_in_sync_replicas: config.min_in_sync_replicas(),
@@ -159,6 +167,15 @@ fn effective(topic: &v1::Topic) -> EffectiveTopic {
         tiering: config.tiering,
         local_retention_time: config.local_retention_ms.map(time),
         local_retention_size: config.local_retention_bytes.map(bytes),
+        cleanup_policy: config
+            .cleanup_policy
+            .map(|_| spec_value(policy, "CLEANUP_POLICY_")),
+        compaction: RetentionSettings::from(config)
+            .compaction_lag_ms
+            .map(|_| compaction),
+        timestamp_type: config
+            .timestamp_type
+            .map(|_| spec_value(timestamp_type, "TIMESTAMP_TYPE_")),
     }
 }
 

@@ -24,6 +24,9 @@ pub(super) struct ValidTopic {
     pub(super) replication_factor_default: i32,
     /// The complete configuration. Unset fields are reset to their defaults.
     pub(super) config: v1::TopicConfig,
+    /// Whether the spec has `compaction`. If not, the topic keeps those settings: resetting a
+    /// minimum lag that a Kafka client has set would delete records early.
+    pub(super) declares_compaction: bool,
     /// Whether the cluster has a tier.
     pub(super) has_tier: bool,
 }
@@ -129,6 +132,7 @@ pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidT
         replication_factor: spec.replication_factor,
         replication_factor_default: broker_count.min(REPLICATION_FACTOR_DEFAULT as i32),
         config,
+        declares_compaction: spec.compaction.is_some(),
         has_tier: cluster.spec.tier.is_some(),
     })
 }

@@ -1,7 +1,8 @@
-//! Describes the effect of a tiering or retention change on a topic's records. The CLI shows it
+//! Describes the effect of a tiering, retention or compaction change on a topic's records. The CLI shows it
 //! before requesting the change, and the operator emits it as an event.
 
-/// A topic's effective tiering and retention settings. An absent or negative limit means unlimited.
+/// A topic's effective settings that move or remove records. An absent or negative limit means
+/// unlimited.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RetentionSettings {
     /// Whether sealed segments are uploaded.
@@ -14,16 +15,19 @@ pub struct RetentionSettings {
     pub local_retention_ms: Option<i64>,
     /// Local size per partition above which copies of tiered data are deleted.
     pub local_retention_bytes: Option<i64>,
+    /// The age from which compaction removes records, or `None` if the topic is not compacted.
+    pub compaction_lag_ms: Option<i64>,
 }
 
 /// The paths in the API's `Topic` that correspond to [`RetentionSettings`].
-pub const RETENTION_PATHS: [&str; 6] = [
+pub const RETENTION_PATHS: [&str; 7] = [
     "config.tiering",
     "config.cleanup_policy",
     "config.retention_ms",
     "config.retention_bytes",
     "config.local_retention_ms",
     "config.local_retention_bytes",
+    "config.min_compaction_lag_ms",
 ];
 
 /// Formatters for the amounts in a description.
@@ -92,18 +96,31 @@ pub fn tiering_effect(
     }
 }
 
-/// Describes which records a shorter retention deletes, or returns `None` if retention is not
-/// shortened.
+/// Describes which records a shorter retention or an earlier compaction deletes, or returns `None`
+/// if the change brings neither.
 pub fn delete_effect(
     before: &RetentionSettings,
     after: &RetentionSettings,
     units: Units,
 ) -> Option<Effect> {
     let (old, new) = (before.total_bounds(), after.total_bounds());
-    lowers_any_limit(old, new).then(|| Effect {
+    let expired = lowers_any_limit(old, new).then(|| {
+        let limits = describe_limits(new, "they were", "", units);
+        format!("records are deleted {limits}, wherever they are")
+    });
+    let lag_ms = bound(after.compaction_lag_ms);
+    let replaced = (lag_ms < bound(before.compaction_lag_ms)).then(|| {
+        let age = match lag_ms {
+            0 => String::new(),
+            ms => format!(", once they are {} old", (units.time)(ms)),
+        };
+        format!("compaction deletes the records that a later record of the same key replaces{age}")
+    });
+    let causes: Vec<String> = expired.into_iter().chain(replaced).collect();
+    (!causes.is_empty()).then(|| Effect {
         description: format!(
-            "records are deleted {}, wherever they are; they do not come back if you undo this",
-            describe_limits(new, "they were", "", units)
+            "{}; they do not come back if you undo this",
+            causes.join("; ")
         ),
         needs_confirmation: false,
     })
@@ -207,6 +224,27 @@ mod tests {
         assert_eq!(description(day, day), None);
         assert_eq!(description(day, total(-1, -1)), None);
         assert_eq!(description(day, total(604_800_000, -1)), None);
+    }
+
+    #[test]
+    fn starting_compaction_or_shortening_its_lag_describes_a_deletion() {
+        let description = |before, after| {
+            let [before, after] = [before, after].map(|compaction_lag_ms| RetentionSettings {
+                compaction_lag_ms,
+                ..RetentionSettings::default()
+            });
+            delete_effect(&before, &after, UNITS).map(|effect| effect.description)
+        };
+        let started = description(None, Some(0)).unwrap();
+        assert!(
+            started.contains("same key replaces; they do not come back"),
+            "{started}"
+        );
+        let shortened = description(Some(9), Some(5)).unwrap();
+        assert!(shortened.contains("once they are 5 ms old"), "{shortened}");
+        for (before, after) in [(Some(0), None), (Some(5), Some(5)), (Some(5), Some(9))] {
+            assert_eq!(description(before, after), None);
+        }
     }
 
     #[test]

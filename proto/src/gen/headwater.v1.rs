@@ -778,6 +778,56 @@ pub struct ElectLeaderResponse {
     #[prost(message, optional, tag = "1")]
     pub plan: ::core::option::Option<Plan>,
 }
+/// Request for `UpgradeCluster`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UpgradeClusterRequest {
+    /// The feature level to reach. If 0, the highest that the responding broker supports. A level that
+    /// the cluster has reached already has no effect.
+    #[prost(int32, tag = "1")]
+    pub feature_level: i32,
+    /// If true, returns the plan without applying it, even if brokers lack the level.
+    #[prost(bool, tag = "2")]
+    pub validate_only: bool,
+}
+/// Response for `UpgradeCluster`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct UpgradeClusterResponse {
+    /// The effect of the upgrade.
+    #[prost(message, optional, tag = "1")]
+    pub plan: ::core::option::Option<UpgradePlan>,
+}
+/// The effect of raising the feature level.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct UpgradePlan {
+    /// The feature level before the upgrade.
+    #[prost(int32, tag = "1")]
+    pub current_level: i32,
+    /// The feature level after the upgrade. It equals `current_level` if there is nothing to do.
+    #[prost(int32, tag = "2")]
+    pub target_level: i32,
+    /// The brokers that lack the target level, ordered by id. The upgrade fails while there are any.
+    #[prost(message, repeated, tag = "3")]
+    pub outdated_brokers: ::prost::alloc::vec::Vec<OutdatedBroker>,
+    /// The topics that start compacting, as `namespace/name`, ordered by name.
+    #[prost(string, repeated, tag = "4")]
+    pub compacted_topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// A broker whose version lacks a feature level.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OutdatedBroker {
+    /// The broker id.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// The broker's node name.
+    #[prost(string, tag = "2")]
+    pub node_name: ::prost::alloc::string::String,
+    /// The software version with which the broker last registered.
+    #[prost(string, tag = "3")]
+    pub version: ::prost::alloc::string::String,
+    /// The highest feature level that the broker supports.
+    #[prost(int32, tag = "4")]
+    pub feature_level_max: i32,
+}
 /// The liveness of a broker, as seen by the metadata quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -1317,6 +1367,34 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("headwater.v1.ClusterService", "ElectLeader"));
             self.inner.unary(req, path, codec).await
         }
+        /// Raises the cluster's feature level. This cannot be undone, and brokers of versions without the
+        /// level can no longer start. At level 11, topics with a compacting policy start to remove records.
+        pub async fn upgrade_cluster(
+            &mut self,
+            request: impl tonic::IntoRequest<super::UpgradeClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UpgradeClusterResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.ClusterService/UpgradeCluster",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.ClusterService", "UpgradeCluster"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1445,6 +1523,15 @@ pub mod cluster_service_server {
             request: tonic::Request<super::ElectLeaderRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ElectLeaderResponse>,
+            tonic::Status,
+        >;
+        /// Raises the cluster's feature level. This cannot be undone, and brokers of versions without the
+        /// level can no longer start. At level 11, topics with a compacting policy start to remove records.
+        async fn upgrade_cluster(
+            &self,
+            request: tonic::Request<super::UpgradeClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UpgradeClusterResponse>,
             tonic::Status,
         >;
     }
@@ -2101,6 +2188,52 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ElectLeaderSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.ClusterService/UpgradeCluster" => {
+                    #[allow(non_camel_case_types)]
+                    struct UpgradeClusterSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::UpgradeClusterRequest>
+                    for UpgradeClusterSvc<T> {
+                        type Response = super::UpgradeClusterResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::UpgradeClusterRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::upgrade_cluster(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = UpgradeClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -7,7 +7,9 @@ use headwater_log::PartitionKey;
 use super::finding::TOPICS_NAMED_MAX;
 use super::{Finding, FindingReason as Reason, Severity};
 use crate::ids::{BrokerId, PartitionIdx};
-use crate::metadata::{AdminState, Broker as BrokerRecord, Image, Partition, Topic};
+use crate::metadata::{
+    AdminState, Broker as BrokerRecord, COMPACTION_LEVEL, Image, Partition, Topic,
+};
 use crate::peer::in_quorum;
 use crate::quorum::Status;
 
@@ -27,6 +29,7 @@ pub struct ClusterView<'a> {
 pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
     let image = view.image;
     let mut findings = Vec::from_iter(stalled_disk_finding(view));
+    findings.extend(awaited_compaction_finding(image));
     if image.brokers().count() < 2 {
         findings.extend(under_min_isr_finding(image));
         findings.extend(replication_findings(image));
@@ -261,6 +264,21 @@ impl<'a> AffectedPartitions<'a> {
             format_brokers(&self.leaders)
         )
     }
+}
+
+fn awaited_compaction_finding(image: &Image) -> Option<Finding> {
+    let mut topics = image
+        .topics_awaiting_compaction()
+        .map(|it| it.name.as_str());
+    let names: Vec<_> = topics.by_ref().take(TOPICS_NAMED_MAX).collect();
+    let (count, level) = (names.len() + topics.count(), image.feature_level());
+    (count > 0).then(|| {
+        let message = format!(
+            "compaction starts at feature level {COMPACTION_LEVEL}, and the cluster is at {level}; \
+             topics that wait for it: {count}"
+        );
+        Finding::new(Reason::TopicNotCompacted, names.join(", "), message)
+    })
 }
 
 fn format_brokers(ids: &BTreeSet<BrokerId>) -> String {

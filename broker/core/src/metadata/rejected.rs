@@ -147,7 +147,7 @@ pub enum Rejected {
     /// The cluster's feature level is too low for the command.
     #[error(
         "this needs feature level {needed}, the cluster is at {current}; upgrade every broker, then \
-         raise the level"
+         raise the level with `headwater cluster upgrade`"
     )]
     FeatureLevelTooLow {
         /// The level that the command requires.

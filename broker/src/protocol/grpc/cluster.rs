@@ -204,6 +204,13 @@ impl ClusterService for Service {
         Ok(Response::new(self.elect(request).await?))
     }
 
+    async fn upgrade_cluster(
+        &self,
+        request: Request<v1::UpgradeClusterRequest>,
+    ) -> Result<Response<v1::UpgradeClusterResponse>, Status> {
+        Ok(Response::new(self.upgrade(request).await?))
+    }
+
     async fn get_quorum(
         &self,
         request: Request<v1::GetQuorumRequest>,

@@ -1,7 +1,7 @@
 //! Converts administrative operations on brokers between wire messages and domain types.
 
 use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::{Image, ReplicaMove};
+use headwater_core::metadata::{Broker, COMPACTION_LEVEL, FEATURE_LEVEL, Image, ReplicaMove};
 use headwater_core::placement::{Operation, Plan, PlannedMove, default_replacement};
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
@@ -107,6 +107,31 @@ impl Service {
         let plan = self.operate(&principal, operation, request.validate_only);
         Ok(v1::ElectLeaderResponse { plan: plan.await? })
     }
+
+    pub(super) async fn upgrade(
+        &self,
+        request: Request<v1::UpgradeClusterRequest>,
+    ) -> Result<v1::UpgradeClusterResponse, BrokerError> {
+        let principal = self.principal(&request);
+        let request = request.into_inner();
+        let level = match u32::try_from(request.feature_level) {
+            Ok(0) => FEATURE_LEVEL,
+            Ok(level) => level,
+            Err(_) => {
+                let message = format!(
+                    "{} is negative; 0 is the highest level",
+                    request.feature_level
+                );
+                return Err(BrokerError::invalid("feature_level", message));
+            }
+        };
+        let before = self
+            .broker
+            .upgrade_cluster(&principal, level, request.validate_only)
+            .await?;
+        let plan = Some(upgrade_plan(&before, level));
+        Ok(v1::UpgradeClusterResponse { plan })
+    }
 }
 
 /// Parses a broker id in a request field.
@@ -117,6 +142,25 @@ pub(super) fn parse_broker_id(field: &str, id: i32) -> Result<BrokerId, BrokerEr
             field,
             format!("{id} is not a broker id"),
         )),
+    }
+}
+
+fn upgrade_plan(image: &Image, level: u32) -> v1::UpgradePlan {
+    let outdated = image.brokers().filter(|it| it.feature_level_max < level);
+    let to_wire = |broker: &Broker| v1::OutdatedBroker {
+        broker_id: broker.id.0 as i32,
+        node_name: broker.node_name.clone(),
+        version: broker.version.clone(),
+        feature_level_max: broker.feature_level_max as i32,
+    };
+    let compacted = image
+        .topics_awaiting_compaction()
+        .filter(|_| level >= COMPACTION_LEVEL);
+    v1::UpgradePlan {
+        current_level: image.feature_level() as i32,
+        target_level: level.max(image.feature_level()) as i32,
+        outdated_brokers: outdated.map(to_wire).collect(),
+        compacted_topics: compacted.map(|topic| topic.name.to_string()).collect(),
     }
 }
 

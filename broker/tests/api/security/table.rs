@@ -86,7 +86,8 @@ fn grpc_needs(method: &str) -> Forms {
         | "ReplaceBroker"
         | "RebalancePartitions"
         | "MovePartition"
-        | "ElectLeader" => &[(Plain, &[(Alter, Cluster)])],
+        | "ElectLeader"
+        | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
         "ChangeSecurity" => &[
             (Plain, &[(Alter, Cluster)]),
             (Quotas, &[(AlterConfigs, Cluster)]),

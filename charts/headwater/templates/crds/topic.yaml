@@ -89,6 +89,14 @@ spec:
                   type: object
                 maxItems: 64
                 type: array
+              cleanupPolicy:
+                description: Determines how a topic loses old records.
+                enum:
+                - delete
+                - compact
+                - compact_and_delete
+                nullable: true
+                type: string
               clusterRef:
                 description: The Cluster that hosts the topic. Cannot be changed once the topic exists.
                 properties:
@@ -108,6 +116,43 @@ spec:
                 required:
                 - name
                 type: object
+              compaction:
+                description: |-
+                  The settings of compaction. If unset, the topic keeps the settings that it has, such as
+                  those from Kafka clients; `{}` resets them to the defaults.
+                nullable: true
+                properties:
+                  deleteRetention:
+                    description: |-
+                      Time for which a tombstone is kept after compaction has removed the older records of its
+                      key. A consumer that reads the topic from its start must finish within this time. Defaults
+                      to `1d`.
+                    maxLength: 24
+                    nullable: true
+                    pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$
+                    type: string
+                  maxLag:
+                    description: Age of the oldest uncompacted record at which compaction starts. Defaults to `forever`.
+                    maxLength: 24
+                    nullable: true
+                    pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$
+                    type: string
+                  minDirtyPercent:
+                    description: Percentage of uncompacted bytes in a partition at which compaction starts. Defaults to 50.
+                    format: int32
+                    maximum: 100.0
+                    minimum: 0.0
+                    nullable: true
+                    type: integer
+                  minLag:
+                    description: |-
+                      Time after the append for which compaction leaves a record alone. Cannot exceed `maxLag`.
+                      Defaults to `0s`.
+                    maxLength: 24
+                    nullable: true
+                    pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$
+                    type: string
+                type: object
               compression:
                 description: Compression codec for batches that the broker builds itself.
                 enum:
@@ -122,9 +167,9 @@ spec:
                 additionalProperties:
                   x-kubernetes-int-or-string: true
                 description: |-
-                  Additional topic settings: `segment_bytes`, `segment_time`, `timestamp_ahead_max` and
-                  `cleanup_policy`. Values use the syntax of the broker configuration, such as `64MiB` and
-                  `1d`.
+                  Additional topic settings: `segment_bytes`, `segment_time` and `timestamp_ahead_max`. Values
+                  use the syntax of the broker configuration, such as `64MiB` and `1d`. `cleanup_policy` is the
+                  older spelling of `spec.cleanupPolicy`.
                 maxProperties: 64
                 type: object
                 x-kubernetes-validations:
@@ -238,6 +283,13 @@ spec:
                   effect without a restart.
                 nullable: true
                 type: boolean
+              timestampType:
+                description: The source of record timestamps.
+                enum:
+                - create_time
+                - append_time
+                nullable: true
+                type: string
               topicName:
                 description: |-
                   Name of the topic in the cluster, scoped to this resource's namespace. May contain letters,
@@ -257,6 +309,10 @@ spec:
             x-kubernetes-validations:
             - message: 'spec.minInSyncReplicas cannot exceed spec.replicationFactor: no batch could be stored'
               rule: '!has(self.replicationFactor) || !has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor'
+            - message: 'spec.cleanupPolicy and spec.config.cleanup_policy are the same setting: remove spec.config.cleanup_policy'
+              rule: '!has(self.cleanupPolicy) || !has(self.config) || !(''cleanup_policy'' in self.config)'
+            - message: spec.compaction has no effect unless spec.cleanupPolicy is compact or compact_and_delete
+              rule: '!has(self.compaction) || (has(self.cleanupPolicy) ? self.cleanupPolicy != ''delete'' : has(self.config) && ''cleanup_policy'' in self.config)'
           status:
             description: The most recently observed state of a topic. It has no fields that change with traffic.
             nullable: true

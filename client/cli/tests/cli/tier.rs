@@ -219,6 +219,7 @@ impl ClusterService for FakeState {
         rebalance_partitions: RebalancePartitionsRequest => RebalancePartitionsResponse,
         move_partition: MovePartitionRequest => MovePartitionResponse,
         elect_leader: ElectLeaderRequest => ElectLeaderResponse,
+        upgrade_cluster: UpgradeClusterRequest => UpgradeClusterResponse,
     }
 }
 

@@ -214,5 +214,6 @@ impl ClusterService for Cluster {
         rebalance_partitions: RebalancePartitionsRequest => RebalancePartitionsResponse,
         move_partition: MovePartitionRequest => MovePartitionResponse,
         elect_leader: ElectLeaderRequest => ElectLeaderResponse,
+        upgrade_cluster: UpgradeClusterRequest => UpgradeClusterResponse,
     }
 }

@@ -47,6 +47,8 @@ pub(super) struct World {
     pub(super) schedulable_pod_limit: Option<u64>,
     /// Whether the brokers are of a version without logins.
     pub(super) has_old_brokers: bool,
+    /// The topics that wait for compaction. While there are any, the cluster is below its level.
+    pub(super) waiting_topics: Vec<String>,
     pub(super) is_login_required: bool,
     /// The security changes, by owner.
     pub(super) declared: BTreeMap<String, Vec<SecurityChange>>,

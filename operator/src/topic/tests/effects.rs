@@ -144,6 +144,14 @@ impl Brokers for FakeBrokers {
         unexpected_call()
     }
 
+    fn upgrade_cluster(
+        &self,
+        _: &BrokerEndpoint,
+        _: v1::UpgradeClusterRequest,
+    ) -> ResponseFuture<v1::UpgradePlan> {
+        unexpected_call()
+    }
+
     fn watch_metadata(
         &self,
         _: &BrokerEndpoint,
@@ -214,6 +222,12 @@ async fn the_effect_on_records_is_published_before_the_update() {
         "  localRetention: {time: forever, size: 5Gi}\n",
         "Normal",
         &["while a partition takes more than 5Gi on a disk"],
+    )
+    .await;
+    assert_one_event(
+        "  cleanupPolicy: compact\n",
+        "Warning",
+        &["compaction deletes the records", "do not come back"],
     )
     .await;
     assert_one_event(

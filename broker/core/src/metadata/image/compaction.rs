@@ -3,8 +3,10 @@
 use headwater_log::compact::CompactionConfig;
 
 use super::Image;
-use crate::metadata::command::COMPACTION_LEVEL;
+use crate::limits::REPLICATION_FACTOR_MAX;
+use crate::metadata::command::{COMPACTION_LEVEL, Command};
 use crate::metadata::entities::Topic;
+use crate::metadata::rejected::Rejected;
 use crate::metadata::topic_config::{EffectiveConfig, TimestampType};
 
 impl Image {
@@ -31,5 +33,48 @@ impl Image {
     pub fn stamps_append_time(&self, topic: &Topic) -> bool {
         self.feature_level >= COMPACTION_LEVEL
             && topic.config.timestamp_type == Some(TimestampType::AppendTime)
+    }
+
+    /// Returns the topics that start compacting when the cluster reaches [`COMPACTION_LEVEL`].
+    pub fn topics_awaiting_compaction(&self) -> impl Iterator<Item = &Topic> {
+        let topics = (self.feature_level < COMPACTION_LEVEL).then(|| self.topics());
+        let topics = topics.into_iter().flatten();
+        topics.filter(|topic| topic.config.has_compacting_policy())
+    }
+
+    /// Returns the feature level to reach before a command that creates or updates a topic is proposed.
+    ///
+    /// A compacting policy or a setting of [`COMPACTION_LEVEL`] calls for that level, unless a broker
+    /// lacks it or existing topics would start compacting, which takes an explicit upgrade. In those
+    /// cases the settings are deferred, and the topic waits too.
+    ///
+    /// # Errors
+    /// If a setting is invalid, or cannot be deferred.
+    pub fn adapt_topic_command(&self, command: &mut Command) -> Result<u32, Rejected> {
+        let config = match command {
+            _ if self.feature_level >= COMPACTION_LEVEL => return Ok(command.feature_level()),
+            Command::CreateTopic(create) => &mut create.config,
+            Command::UpdateTopic(update) => &mut update.config,
+            _ => return Ok(command.feature_level()),
+        };
+        let has_new_setting = config.feature_level() >= COMPACTION_LEVEL;
+        if (has_new_setting || config.has_compacting_policy())
+            && self.supports_feature_level(COMPACTION_LEVEL)
+            && self.topics_awaiting_compaction().next().is_none()
+        {
+            return Ok(COMPACTION_LEVEL);
+        }
+        if has_new_setting {
+            // Deferred values are not validated again.
+            config.validate(REPLICATION_FACTOR_MAX)?;
+            config.defer_settings();
+        }
+        match command.feature_level() {
+            needed @ COMPACTION_LEVEL.. => Err(Rejected::FeatureLevelTooLow {
+                needed,
+                current: self.feature_level,
+            }),
+            level => Ok(level),
+        }
     }
 }

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
-use headwater_record::LeaderEpoch;
+use headwater_record::{LeaderEpoch, Offset};
 
 use super::Image;
 use crate::ids::{ProducerId, TopicId};
 use crate::limits::COUNTER_MAX;
-use crate::metadata::command::FEATURE_LEVEL;
+use crate::metadata::command::{COMPACTION_LEVEL, FEATURE_LEVEL};
 use crate::metadata::entities::{Cluster, Partition, Topic};
 use crate::metadata::tier::{RestoredFrom, TierHead};
 
@@ -40,9 +40,19 @@ impl Image {
             adopted: false,
         });
         let revision = snapshot.next_revision();
+        // Like an upgrade, a restore alone must not start compaction. A topic that is newer than the
+        // snapshot can show that the old cluster had reached the level.
+        let keeps_waiting = snapshot.topics_awaiting_compaction().next().is_some()
+            && snapshot
+                .topics()
+                .all(|it| it.config.feature_level() < COMPACTION_LEVEL);
         let mut image = Image {
             revision,
-            feature_level: FEATURE_LEVEL,
+            feature_level: if keeps_waiting {
+                COMPACTION_LEVEL - 1
+            } else {
+                FEATURE_LEVEL
+            },
             cluster: Some(cluster),
             topics: snapshot.topics,
             topic_names: snapshot.topic_names,
@@ -114,12 +124,16 @@ impl Image {
     /// it starts, or if the head's epoch is too high.
     #[must_use]
     pub fn set_tier_head(&mut self, key: PartitionKey, head: TierHead) -> bool {
+        // The old cluster has compacted, even if its snapshot is from before the feature level.
+        if head.compacted_end > Offset::ZERO && head.is_ordered() {
+            self.feature_level = self.feature_level.max(COMPACTION_LEVEL);
+        }
         let head = self.storable_head(head);
         let Some(partition) = self.partition_mut(key) else {
             return false;
         };
         // Leave headroom for many later epochs.
-        if head.start > head.end || head.leader_epoch.0 > COUNTER_MAX / 2 {
+        if !head.is_ordered() || head.leader_epoch.0 > COUNTER_MAX / 2 {
             return false;
         }
         let old = partition.clone();

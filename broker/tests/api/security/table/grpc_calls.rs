@@ -92,6 +92,10 @@ pub(super) async fn call(
             let request = v1::RebalancePartitionsRequest { validate_only };
             errors(&send!(ClusterServiceClient.rebalance_partitions, request))
         }
+        "UpgradeCluster" => {
+            let request = message!(UpgradeClusterRequest { validate_only });
+            errors(&send!(ClusterServiceClient.upgrade_cluster, request))
+        }
         "MovePartition" => {
             let request = message!(MovePartitionRequest {
                 topic,

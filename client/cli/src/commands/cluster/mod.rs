@@ -4,6 +4,7 @@ mod health;
 #[cfg(feature = "embedded")]
 mod local;
 pub(super) mod partitions;
+mod upgrade;
 
 use headwater_client::Error;
 use headwater_client::types::{Broker, BrokerDuty, BrokerState, GetClusterResponse};
@@ -16,7 +17,7 @@ use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
 use crate::units::{format_bytes, pluralize};
 
-/// Inspect or rebalance a cluster, or start a local one
+/// Inspect, rebalance or upgrade a cluster, or start a local one
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     #[command(flatten)]
@@ -29,6 +30,8 @@ pub(crate) enum Command {
     Move(partitions::MoveArgs),
     /// Force an unclean leader election for a partition without a leader
     ElectLeader(partitions::ElectArgs),
+    /// Raise the feature level once all brokers run a new version
+    Upgrade(upgrade::Args),
     /// Start a local cluster of several brokers
     #[cfg(feature = "embedded")]
     Start(local::StartArgs),
@@ -63,6 +66,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             crate::interruptible(partitions::reassign_partition(args, session)).await
         }
         Command::ElectLeader(args) => crate::interruptible(partitions::elect(args, session)).await,
+        Command::Upgrade(args) => crate::interruptible(upgrade::run(args, session)).await,
         #[cfg(feature = "embedded")]
         Command::Start(args) => local::start(args, session).await,
         #[cfg(feature = "embedded")]

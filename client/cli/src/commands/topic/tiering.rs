@@ -1,4 +1,4 @@
-//! Previews the effect of a tiering or retention change before it is applied.
+//! Previews the effect of a tiering, retention or compaction change before it is applied.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Fake brokers and their quorum. Replicas take two rounds to catch up.
 
 use futures::stream::BoxStream;
-use headwater_core::metadata::{OPERATOR_LEVEL, SECURITY_LEVEL};
+use headwater_core::metadata::{COMPACTION_LEVEL, OPERATOR_LEVEL};
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::{
     BrokerState, GetBrokerResponse, GetMembersResponse, JoinClusterRequest, Member,
@@ -82,7 +82,7 @@ impl World {
             feature_level_max: if self.has_old_brokers {
                 OPERATOR_LEVEL
             } else {
-                SECURITY_LEVEL
+                COMPACTION_LEVEL
             } as i32,
             cluster_id: self
                 .cluster_id
@@ -221,6 +221,30 @@ impl Brokers for Connection {
 
     fn findings(&self, _: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>> {
         self.call(false, |_| Ok(Vec::new()))
+    }
+
+    fn upgrade_cluster(
+        &self,
+        _: &BrokerEndpoint,
+        request: v1::UpgradeClusterRequest,
+    ) -> ResponseFuture<v1::UpgradePlan> {
+        self.call(!request.validate_only, |world| {
+            if world.has_old_brokers {
+                rejected("")?;
+            }
+            let target_level = COMPACTION_LEVEL as i32;
+            let plan = v1::UpgradePlan {
+                current_level: target_level - i32::from(!world.waiting_topics.is_empty()),
+                target_level,
+                outdated_brokers: Vec::new(),
+                compacted_topics: world.waiting_topics.clone(),
+            };
+            if !request.validate_only {
+                assert_eq!(request.feature_level, target_level);
+                world.waiting_topics.clear();
+            }
+            Ok(plan)
+        })
     }
 
     fn topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<v1::Topic>> {

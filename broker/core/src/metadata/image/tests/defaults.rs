@@ -33,7 +33,7 @@ fn defaults_out_of_bounds_or_of_a_higher_level_are_rejected_with_the_reason() {
     let change = |d: &mut TopicDefaults| d.config.segment_bytes = Some(1);
     check(&image, change, "INVALID_CONFIG", message);
     let message = "this needs feature level 3, the cluster is at 2; upgrade every broker, then \
-                   raise the level";
+                   raise the level with `headwater cluster upgrade`";
     check(&level_2(), |_| {}, "FEATURE_LEVEL_TOO_LOW", message);
 }
 

@@ -230,7 +230,7 @@ fn a_cluster_without_brokers_or_of_a_lower_level_has_no_groups_topic() {
         message,
     );
     let message = "this needs feature level 3, the cluster is at 2; upgrade every broker, then \
-                   raise the level";
+                   raise the level with `headwater cluster upgrade`";
     let create = create_groups_topic(ID);
     assert_rejected(&level_2(), create, "FEATURE_LEVEL_TOO_LOW", message);
 }

@@ -23,7 +23,7 @@ fn kafka_values_and_long_names_need_their_feature_level() {
         update.config = hinted.config.clone();
     });
     let message = "this needs feature level 8, the cluster is at 2; upgrade every broker, then \
-                   raise the level";
+                   raise the level with `headwater cluster upgrade`";
     for command in [
         Command::CreateTopic(hinted),
         Command::CreateTopic(long),

@@ -87,7 +87,7 @@ fn a_log_is_deleted_only_if_it_is_removed_and_the_leader_has_responded() {
 fn a_log_that_differs_below_its_start_is_reset_unless_it_may_lead() {
     let image = below_minimum_isr();
     let partition = image.partition(KEY).unwrap();
-    let decide = |id| Disposal::decide(partition, BrokerId(id), LogMatch::DiffersBelowStart);
+    let decide = |id| Disposal::decide(partition, BrokerId(id), LogMatch::MustCopyAgain);
     assert_eq!(
         [1, 2, 3].map(decide),
         [Disposal::Keep, Disposal::Reset, Disposal::Keep]

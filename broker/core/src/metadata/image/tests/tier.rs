@@ -377,7 +377,7 @@ fn tier_commands() -> Vec<Command> {
 fn a_pre_tier_image_rejects_tier_commands_until_its_level_is_raised() {
     let mut image = level_1();
     let message = "this needs feature level 2, the cluster is at 1; upgrade every broker, then \
-                   raise the level";
+                   raise the level with `headwater cluster upgrade`";
     for command in tier_commands() {
         assert_rejected(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
     }
