@@ -1,5 +1,6 @@
 //! Cluster logic: deterministic state machines that take time, randomness and storage as arguments.
 //!
+//! - [`compaction`]: the schedule of compaction on the local disk.
 //! - [`group`]: consumer groups and their committed offsets.
 //! - [`health`]: findings about the cluster, and the report that merges them.
 //! - [`lease`]: how long a broker may act without confirmation from the quorum.
@@ -16,6 +17,7 @@
 
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
+pub mod compaction;
 #[cfg(test)]
 mod golden;
 pub mod group;

@@ -293,3 +293,10 @@ pub const CLOCK_ANOMALY_PAUSE_MS: u64 = 3_600_000;
 pub const DELETIONS_CONFIRMED_AT_ONCE_MAX: usize = 128;
 /// Time for which a shard keeps a follower's fetch for a partition that it has not opened yet.
 pub const EARLY_FETCH_MS_MAX: u64 = 600_000;
+
+/// Maximum read size of one step of compaction.
+pub const COMPACTION_STEP_BYTES_MAX: u64 = 512 << 10;
+/// Compaction spreads its rate over at least this many steps per second, to avoid bursts.
+pub const COMPACTION_STEPS_PER_SECOND_MIN: u64 = 100;
+/// Interval at which a pass checks whether the replica has installed its last result.
+pub const COMPACTION_INSTALL_POLL_MS: u64 = 1;

@@ -19,6 +19,8 @@ pub enum Role {
         /// The live replicas that are not in sync.
         followers: Vec<Peer>,
         /// See [`Input::Lead`].
+        absent: Vec<BrokerId>,
+        /// See [`Input::Lead`].
         successors: Option<Vec<BrokerId>>,
         /// See [`Input::Lead`].
         unclean: Option<UncleanElection>,
@@ -97,6 +99,7 @@ impl Role {
                 .filter(|broker| *broker != broker_id)
                 .map(peer)
                 .collect(),
+            absent: others.clone().filter(|broker| !is_live(*broker)).collect(),
             followers: others.filter(|broker| is_live(*broker)).map(peer).collect(),
         }
     }
@@ -149,6 +152,7 @@ impl From<Role> for Input {
                 partition_epoch,
                 in_sync,
                 followers,
+                absent,
                 successors,
                 unclean,
             } => Input::Lead {
@@ -158,6 +162,7 @@ impl From<Role> for Input {
                 partition_epoch,
                 in_sync,
                 followers,
+                absent,
             },
             Role::Follow {
                 epoch,

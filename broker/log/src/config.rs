@@ -2,7 +2,8 @@
 
 use uuid::Uuid;
 
-use crate::limits::RETENTION_ROLL_MS_MIN;
+use crate::compact::CompactionConfig;
+use crate::limits::{COMPACTION_ROLL_MS_MIN, RETENTION_ROLL_MS_MIN};
 
 /// Identifies a partition permanently: topic ids are never reused.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -50,12 +51,22 @@ pub struct LogConfig {
     pub index_interval_bytes: u32,
     /// Maximum number of producers whose sequence numbers are tracked.
     pub producers_max: usize,
+    /// Set if the topic is compacted, on this disk or in the tier.
+    pub compaction: Option<CompactionConfig>,
 }
 
 impl LogConfig {
     /// Returns the age at which a segment is rolled. Retention deletes whole segments, so a segment
     /// that stayed active longer than the retention time would keep its first records too long.
+    /// The same holds for compaction and its maximum lag.
     pub(crate) fn segment_age_ms(&self) -> u64 {
+        let lag_ms = self.compaction.and_then(|it| it.lag_ms_max);
+        self.retention_roll_ms()
+            .min(lag_ms.unwrap_or(u64::MAX).max(COMPACTION_ROLL_MS_MIN))
+    }
+
+    /// Returns the longest time that the appends of one segment may span.
+    pub(crate) fn retention_roll_ms(&self) -> u64 {
         let retention_ms = self.retention_ms.unwrap_or(u64::MAX);
         self.segment_ms.min(retention_ms.max(RETENTION_ROLL_MS_MIN))
     }

@@ -77,6 +77,11 @@ impl LogError {
         matches!(self, LogError::Io { action, source, .. } if *action != "sync" && is_full(source))
     }
 
+    /// Returns whether a sync has failed, after which the data directory must not be used.
+    pub fn is_failed_sync(&self) -> bool {
+        matches!(self, LogError::Io { action: "sync", .. })
+    }
+
     /// Returns a `map_err` closure that adds the action and path to an I/O error.
     pub(crate) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> LogError {
         let path = path.to_owned();

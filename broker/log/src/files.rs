@@ -1,6 +1,7 @@
 //! File names of a partition, and helpers to read and write its small files (`docs/format/log.md`).
 
 use crate::limits::SMALL_FILE_BYTES_MAX;
+use crate::segment_name::SegmentName;
 use crate::{Disk, LogError, PartitionKey};
 use headwater_record::Offset;
 use std::io;
@@ -12,6 +13,7 @@ pub(crate) const EPOCHS: &str = "epochs";
 pub(crate) const APPEND_TIMES: &str = "append-times";
 pub(crate) const START: &str = "start";
 pub(crate) const STATE: &str = "state";
+pub(crate) const COMPACTION: &str = "compaction";
 pub(crate) const LOG: &str = "log";
 pub(crate) const INDEX: &str = "index";
 pub(crate) const TIME_INDEX: &str = "timeindex";
@@ -47,11 +49,14 @@ pub(crate) fn dirs_to_root(key: PartitionKey) -> Vec<PathBuf> {
 /// Parses the offset and extension of a name built by [`offset_path`].
 pub(crate) fn parse_name(name: &str) -> Option<(Offset, &str)> {
     let (digits, extension) = name.split_once('.')?;
+    Some((parse_offset(digits)?, extension))
+}
+
+pub(crate) fn parse_offset(digits: &str) -> Option<Offset> {
     if digits.len() != 20 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }
-    let offset: i64 = digits.parse().ok()?;
-    Some((Offset::from_i64(offset)?, extension))
+    Offset::from_i64(digits.parse().ok()?)
 }
 
 /// Reads a whole small file. Returns `None` if it is absent or larger than
@@ -154,8 +159,10 @@ impl FieldReader<'_> {
 /// The files in a partition's directory, by kind. Unknown names are ignored.
 #[derive(Debug, Default)]
 pub(crate) struct PartitionFiles {
-    /// Base offsets of the segments, in order.
-    pub(crate) segments: Vec<Offset>,
+    /// In order of their base offsets, and then of their passes.
+    pub(crate) segments: Vec<SegmentName>,
+    /// The files of compacted segments other than the `.log` files.
+    pub(crate) compacted_extras: Vec<(SegmentName, String)>,
     /// Offsets of the producer snapshots, in order.
     pub(crate) producer_snapshots: Vec<Offset>,
     /// Incomplete temporary files.
@@ -164,6 +171,7 @@ pub(crate) struct PartitionFiles {
     pub(crate) has_append_times: bool,
     pub(crate) has_start: bool,
     pub(crate) has_state: bool,
+    pub(crate) has_compaction: bool,
 }
 
 impl PartitionFiles {
@@ -179,10 +187,17 @@ impl PartitionFiles {
                 (APPEND_TIMES, _) => names.has_append_times = true,
                 (START, _) => names.has_start = true,
                 (STATE, _) => names.has_state = true,
-                (_, Some((base, LOG))) => names.segments.push(base),
+                (COMPACTION, _) => names.has_compaction = true,
+                (_, Some((base, LOG))) => names.segments.push(SegmentName::appended(base)),
                 (_, Some((offset, PRODUCERS))) => names.producer_snapshots.push(offset),
                 _ if name.ends_with(".tmp") => names.temporary.push(name),
-                _ => {}
+                _ => match SegmentName::parse_compacted(&name) {
+                    Some((segment, LOG)) => names.segments.push(segment),
+                    Some((segment, INDEX | TIME_INDEX)) => {
+                        names.compacted_extras.push((segment, name))
+                    }
+                    _ => {}
+                },
             }
         }
         // Zero-padded names already sort numerically, but do not rely on the disk's listing order.

@@ -1,6 +1,7 @@
 //! Jobs that sync and therefore must not run within a step. Each job is self-contained, so it can
 //! run on another thread while steps continue.
 
+use crate::compact::UnsavedCompaction;
 use crate::config::PartitionKey;
 use crate::files::{self, LOG, PRODUCERS, START};
 use crate::limits::JOURNAL_RUN_BYTES_MAX;
@@ -109,6 +110,8 @@ pub struct EpochJob {
     pub(crate) shared: Arc<Shared>,
     /// Version and contents of the file; `None` if it already contains the epoch.
     pub(crate) file: Option<(u64, Vec<u8>)>,
+    /// Compaction state that must be durable before the next append.
+    pub(crate) compaction: Option<UnsavedCompaction>,
     /// Ancestors of the partition's directory to sync, innermost first.
     pub(crate) dirs: Vec<PathBuf>,
 }
@@ -116,6 +119,9 @@ pub struct EpochJob {
 impl EpochJob {
     /// Writes and syncs, unless a later version has been written already.
     pub fn run(&self) -> Result<(), LogError> {
+        if let Some(compaction) = &self.compaction {
+            compaction.write(&*self.disk, self.key, &self.shared.compaction)?;
+        }
         match &self.file {
             // A killed process may have renamed the file into place without syncing the directory.
             None => files::sync_dirs(&*self.disk, &[files::partition_dir(self.key)]),

@@ -71,3 +71,19 @@ pub const JOURNAL_RUN_BYTES_MAX: u64 = 64 * 1024;
 
 /// Size at which a group of appends is split into several journal frames, to bound the memory used.
 pub(crate) const JOURNAL_FRAME_BYTES_MAX: u64 = 4 * 1024 * 1024;
+
+/// Maximum number of passes whose time is remembered. Above it, the removal of tombstones is
+/// delayed by about an eighth of the delete retention time.
+pub const COMPACTION_PASSES_MAX: usize = 16;
+
+/// A batch that compaction compresses again may grow up to this size, the largest that a topic
+/// may allow.
+pub(crate) const THINNED_BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// Lower bound on the age at which a segment is rolled because of the maximum compaction lag. It
+/// can be short, because compaction merges small segments.
+pub(crate) const COMPACTION_ROLL_MS_MIN: u64 = 1000;
+
+/// A pass syncs its output after this many bytes, so that the syncs of appends never queue behind a
+/// whole segment.
+pub(crate) const COMPACTION_UNSYNCED_BYTES_MAX: u64 = 4 * 1024 * 1024;

@@ -1,6 +1,7 @@
 //! A partition's log: appended to at the end, synced in the background, read through views.
 
 use crate::append_times::{AppendTimes, AppendedBatch, MarkerWrite};
+use crate::compact::LocalCompaction;
 use crate::config::{LogConfig, Now, PartitionKey};
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
@@ -63,6 +64,7 @@ pub struct Log {
     pub(crate) active_since_ms: Option<u64>,
     /// Whether the `state` file is still accurate.
     pub(crate) state_file_is_current: bool,
+    pub(crate) compaction: LocalCompaction,
     pub(crate) failed: bool,
 }
 
@@ -110,6 +112,9 @@ impl Log {
     }
 
     pub fn set_config(&mut self, config: LogConfig) {
+        if config.compaction != self.config.compaction {
+            self.cancel_pass();
+        }
         self.config = config;
     }
 
@@ -197,6 +202,7 @@ impl Log {
             disk: Arc::clone(&self.env.disk),
             shared: Arc::clone(&self.shared),
             file,
+            compaction: self.take_unsaved_compaction(),
             dirs: self.unsynced_parent_dirs(),
         }
     }

@@ -161,6 +161,26 @@ pub enum Bug {
     ClassicCommitUnchecked,
     /// A classic group's generation is sent to its members before it is persisted.
     ClassicGenerationUnwritten,
+    /// The erase end ignores the replicas outside the ISR, and none of them is copied again.
+    EraseEndIgnoresAbsent,
+    /// A tombstone is removed as soon as every replica has stored it and the leader has compacted it.
+    EraseEndFromStored,
+    /// A tombstone is removed without waiting for the delete retention time after the pass.
+    TombstoneAgeIgnored,
+    /// A follower whose log ends inside the leader's filler appends nothing.
+    FillerNotSplit,
+    /// A compacted segment takes the name of the segment that it replaces.
+    SegmentNameReused,
+    /// A replaced segment is unlinked while a view still holds it.
+    ReplacedSegmentUnlinkedEarly,
+    /// The filler for a live producer's batch has no producer id.
+    FillerDropsProducer,
+    /// Garbage collection ignores the objects that a compaction pass has not committed yet.
+    SweepForgetsCompacted,
+    /// A read from the tier returns all of a filler that begins in the previous entry.
+    TierFillerOverlaps,
+    /// A pass over the tier continues after the output of a step was not committed.
+    TierPassSkipsStep,
 }
 
 #[cfg(feature = "planted")]

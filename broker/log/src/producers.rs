@@ -158,10 +158,12 @@ impl Producer {
     }
 }
 
-/// Returns the identity to use for sequence checks. Control batches have none: they carry a
-/// producer id but no sequence.
+/// Returns the identity to use for sequence checks. Control batches have none, except for a filler
+/// that stands for a producer's batch.
 fn identity(header: &BatchHeader) -> Option<ProducerIdentity> {
-    header.producer.filter(|_| !header.is_control())
+    header.producer.filter(|producer| {
+        !header.is_control() || (header.is_filler() && producer.base_sequence >= 0)
+    })
 }
 
 impl Producers {
@@ -177,6 +179,16 @@ impl Producers {
             append_time_ms: producer.newest().append_time_ms,
         };
         self.by_id.iter().map(active).collect()
+    }
+
+    /// Returns for each producer the offset from which a follower must see its batches to build this
+    /// state. If all its remembered batches could still be truncated, any earlier one may be needed.
+    pub(crate) fn needed_from(&self, committed: Offset) -> BTreeMap<i64, Offset> {
+        let needed = |(id, producer): (&i64, &Producer)| {
+            let oldest = producer.batches.front().map(|batch| batch.base_offset);
+            (*id, oldest.filter(|it| *it < committed).unwrap_or_default())
+        };
+        self.by_id.iter().map(needed).collect()
     }
 
     /// Returns the state without the batches at or above `end`.
@@ -280,6 +292,12 @@ impl Producers {
     ) {
         let Some(identity) = identity(header) else {
             return;
+        };
+        // A retry is recognised by stamping it with this time, so all replicas need the exact one.
+        let append_time_ms = if header.has_append_time() {
+            header.max_timestamp_ms
+        } else {
+            append_time_ms
         };
         let batch = ProducedBatch {
             base_sequence: identity.base_sequence,

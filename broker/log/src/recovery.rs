@@ -2,12 +2,14 @@
 //! may have affected.
 
 mod finish;
+mod leftovers;
 mod opener;
 pub(crate) mod replay;
 mod report;
 mod tail;
 
 use crate::LogError;
+use crate::compact::StoredCompaction;
 use crate::config::{LogConfig, Now, PartitionKey};
 use crate::env::LogEnv;
 use crate::files::{self, PartitionFiles};
@@ -30,7 +32,7 @@ impl Log {
     ) -> Result<(Log, RecoveryReport), LogError> {
         let env = Arc::new(env.clone());
         let dir = files::partition_dir(key);
-        let names = match env.disk.list(&dir) {
+        let mut names = match env.disk.list(&dir) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 env.disk
                     .create_dir_all(&dir)
@@ -39,7 +41,9 @@ impl Log {
             }
             listed => PartitionFiles::from_listing(listed.map_err(LogError::io("list", &dir))?),
         };
+        leftovers::remove(&env, key, &mut names)?;
         let opener = LogOpener {
+            compaction: StoredCompaction::read(&*env.disk, key, &names)?,
             mark: env.marks.get(key),
             env,
             key,

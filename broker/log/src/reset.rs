@@ -53,6 +53,7 @@ impl Log {
         for job in &mut self.sync_jobs {
             job.is_stale = true;
         }
+        self.cancel_pass();
         self.clear_epochs()?;
         self.log_start = self.log_start.max(log_start);
         self.local_start = local_start;

@@ -131,18 +131,25 @@ impl Log {
         }
     }
 
-    /// Returns whether the oldest segment is entirely below the durable local start.
+    /// Returns whether [`Log::reclaim`] has work.
     pub fn has_reclaimable_segment(&self) -> bool {
+        self.has_segment_below_start() || self.unused_replaced_segment().is_some()
+    }
+
+    fn has_segment_below_start(&self) -> bool {
         let durable_start = self.shared.durable_starts().local.min(self.local_start);
         let first = self.segments.first();
         self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= durable_start)
     }
 
-    /// Unlinks at most `segments_max` segments below the durable local start, and returns whether
-    /// more remain. Run this outside the step.
+    /// Unlinks at most `segments_max` segments that are below the durable local start or replaced
+    /// by compaction, and returns whether more remain. Run this outside the step.
     pub fn reclaim(&mut self, segments_max: usize) -> Result<bool, LogError> {
         for _ in 0..segments_max {
-            if !self.has_reclaimable_segment() {
+            if self.remove_replaced_segment()? {
+                continue;
+            }
+            if !self.has_segment_below_start() {
                 break;
             }
             self.invalidate_state_file();

@@ -8,6 +8,7 @@ use crate::index::SegmentIndex;
 use crate::limits::{PRODUCER_SNAPSHOTS_MAX, SEGMENT_BYTES_MAX, SEGMENT_OFFSETS_MAX};
 use crate::log::Log;
 use crate::segment::Segment;
+use crate::segment_name::SegmentName;
 use crate::{DiskFile, LogError};
 use headwater_record::{BatchHeader, Offset};
 use std::path::Path;
@@ -32,6 +33,16 @@ impl Log {
         Ok(due)
     }
 
+    /// Rolls the active segment if it holds records below `offset`.
+    pub fn seal_below(&mut self, offset: Offset) -> Result<(), LogError> {
+        self.check_usable()?;
+        if self.sealed_end() < offset.min(self.end) {
+            self.invalidate_state_file();
+            self.roll()?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn must_roll_before(&self, header: &BatchHeader) -> bool {
         let segment = self.active();
         let size_bytes = segment.size_bytes();
@@ -41,7 +52,8 @@ impl Log {
                 || header.end_offset().since(segment.base_offset()) > SEGMENT_OFFSETS_MAX)
     }
 
-    pub(crate) fn is_active_segment_too_old(&self, now: Now) -> bool {
+    /// Returns whether the active segment has reached the age at which it rolls.
+    pub fn is_active_segment_too_old(&self, now: Now) -> bool {
         self.active_since_ms.is_some_and(|since| {
             now.monotonic_ms.saturating_sub(since) >= self.config.segment_age_ms()
         }) && self.active().size_bytes() > 0
@@ -61,7 +73,8 @@ impl Log {
         self.env.files.put(&path, file);
         self.active().seal_index(&self.env);
         let index = SegmentIndex::new(self.config.index_interval_bytes);
-        let segment = Segment::new(self.key, self.end, self.end, 0, Some(index));
+        let name = SegmentName::appended(self.end);
+        let segment = Segment::new(self.key, name, self.end, 0, Some(index));
         Arc::make_mut(&mut self.segments).push(Arc::new(segment));
         self.unsynced_dir_entry = Some(self.end);
         self.active_since_ms = None;

@@ -7,6 +7,7 @@ use crate::files::{self, INDEX, LOG, TIME_INDEX};
 use crate::index::file::{self as index_file, IndexFile};
 use crate::index::{Entry, SegmentIndex};
 use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
+use crate::segment_name::SegmentName;
 use crate::{DiskFile, LogError};
 use headwater_record::Offset;
 use std::path::PathBuf;
@@ -17,7 +18,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 /// descriptor: files are opened through the cache.
 pub(crate) struct Segment {
     key: PartitionKey,
-    base_offset: Offset,
+    name: SegmentName,
     end_offset: AtomicU64,
     size_bytes: AtomicU64,
     /// In memory while the segment is active; otherwise the index files are used. The lock is never
@@ -37,26 +38,30 @@ pub(crate) struct IndexPosition {
 impl Segment {
     pub(crate) fn new(
         key: PartitionKey,
-        base_offset: Offset,
+        name: SegmentName,
         end_offset: Offset,
         size_bytes: u64,
         index: Option<SegmentIndex>,
     ) -> Segment {
         assert!(
-            base_offset <= end_offset,
+            name.base <= end_offset,
             "a segment must not end before its base offset"
         );
         Segment {
             key,
-            base_offset,
+            name,
             end_offset: AtomicU64::new(end_offset.get()),
             size_bytes: AtomicU64::new(size_bytes),
             index: RwLock::new(index),
         }
     }
 
+    pub(crate) fn name(&self) -> SegmentName {
+        self.name
+    }
+
     pub(crate) fn base_offset(&self) -> Offset {
-        self.base_offset
+        self.name.base
     }
 
     /// Returns the offset after the last record. For a sealed segment, this is the next segment's
@@ -76,7 +81,7 @@ impl Segment {
     }
 
     pub(crate) fn log_path(&self) -> PathBuf {
-        files::offset_path(self.key, self.base_offset, LOG)
+        self.name.path(self.key, LOG)
     }
 
     pub(crate) fn open(&self, env: &LogEnv) -> Result<Arc<dyn DiskFile>, LogError> {
@@ -107,7 +112,7 @@ impl Segment {
 
     /// Returns the last indexed position at or below `offset`, if the index is in memory.
     pub(crate) fn locate_in_memory(&self, offset: Offset) -> Option<IndexPosition> {
-        let relative_offset = offset.since(self.base_offset);
+        let relative_offset = offset.since(self.name.base);
         self.read_index(|index| index.at_offset(relative_offset))
             .map(|(entry, next)| self.position_of(entry, next))
     }
@@ -122,7 +127,7 @@ impl Segment {
         if let Some(position) = self.locate_in_memory(offset) {
             return Ok(position);
         }
-        let relative_offset = offset.since(self.base_offset);
+        let relative_offset = offset.since(self.name.base);
         let to_position = |(entry, next): (Entry, Option<u64>)| self.position_of(entry, next);
         if let Some(found) = self.locate_in_file(env, relative_offset)? {
             return Ok(to_position(found));
@@ -165,7 +170,7 @@ impl Segment {
 
     fn position_of(&self, entry: Entry, next_position: Option<u64>) -> IndexPosition {
         IndexPosition {
-            offset: self.base_offset.plus(u64::from(entry.relative_offset)),
+            offset: self.name.base.plus(u64::from(entry.relative_offset)),
             position: u64::from(entry.position),
             next_position,
         }
@@ -176,8 +181,8 @@ impl Segment {
         env: &LogEnv,
         relative_offset: u64,
     ) -> Result<Option<(Entry, Option<u64>)>, LogError> {
-        let (base, end, size) = (self.base_offset, self.end_offset(), self.size_bytes());
-        let Some(file) = IndexFile::open_offset_index(env, self.key, base, end, size)? else {
+        let (name, end, size) = (self.name, self.end_offset(), self.size_bytes());
+        let Some(file) = IndexFile::open_offset_index(env, self.key, name, end, size)? else {
             return Ok(None);
         };
         let next_index = index_file::partition_point(file.header.entry_count, |at| {
@@ -208,8 +213,8 @@ impl Segment {
         env: &LogEnv,
         timestamp_ms: i64,
     ) -> Result<Option<Option<Entry>>, LogError> {
-        let (base, end, size) = (self.base_offset, self.end_offset(), self.size_bytes());
-        let Some(file) = IndexFile::open_time_index(env, self.key, base, end, size)? else {
+        let (name, end, size) = (self.name, self.end_offset(), self.size_bytes());
+        let Some(file) = IndexFile::open_time_index(env, self.key, name, end, size)? else {
             return Ok(None);
         };
         if file.header.max_timestamp_ms < timestamp_ms {
@@ -259,12 +264,12 @@ impl Segment {
             epochs: Some(epochs),
             end_max: end,
         };
-        let mut scanner = BatchScanner::new(reader, context, 0, self.base_offset);
+        let mut scanner = BatchScanner::new(reader, context, 0, self.name.base);
         let mut index = SegmentIndex::new(REBUILT_INTERVAL_BYTES);
         loop {
             match scanner.step()? {
                 Step::Batch(position, batch) => {
-                    let relative_offset = batch.header().base_offset.since(self.base_offset);
+                    let relative_offset = batch.header().base_offset.since(self.name.base);
                     index.add_batch(relative_offset, position, batch.max_timestamp_ms());
                 }
                 Step::Invalid if scanner.resync()?.is_some() => {}
@@ -281,8 +286,8 @@ impl Segment {
         epochs: &Epochs,
         interval_bytes: u32,
     ) -> Result<(), LogError> {
-        let (base, end, size) = (self.base_offset, self.end_offset(), self.size_bytes());
-        let loaded = index_file::load(env, self.key, base, end, size, interval_bytes)?;
+        let (name, end, size) = (self.name, self.end_offset(), self.size_bytes());
+        let loaded = index_file::load(env, self.key, name, end, size, interval_bytes)?;
         let index = match loaded {
             Some(index) => index,
             None if size == 0 => SegmentIndex::new(interval_bytes),
@@ -298,7 +303,7 @@ impl Segment {
         let (end, size) = (self.end_offset(), self.size_bytes());
         self.invalidate_index_files(env);
         let disk = &*env.disk;
-        if let Err(error) = index_file::write(disk, self.key, self.base_offset, end, size, index) {
+        if let Err(error) = index_file::write(disk, self.key, self.name, end, size, index) {
             tracing::warn!(%error, "cannot write the index; it will be rebuilt when needed");
         }
     }
@@ -315,8 +320,7 @@ impl Segment {
 
     fn invalidate_index_files(&self, env: &LogEnv) {
         for extension in [INDEX, TIME_INDEX] {
-            env.files
-                .invalidate(&files::offset_path(self.key, self.base_offset, extension));
+            env.files.invalidate(&self.name.path(self.key, extension));
         }
     }
 
@@ -334,7 +338,7 @@ impl Segment {
     }
 
     fn remove_file(&self, env: &LogEnv, extension: &str) -> Result<(), LogError> {
-        let path = files::offset_path(self.key, self.base_offset, extension);
+        let path = self.name.path(self.key, extension);
         env.files.invalidate(&path);
         files::remove(&*env.disk, &path)
     }

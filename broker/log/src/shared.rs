@@ -1,5 +1,6 @@
 //! State that a log shares with its views, and with its jobs on other threads.
 
+use crate::compact::PassFence;
 use crate::config::PartitionKey;
 use crate::files::{self, EPOCHS};
 use crate::start::StartOffsets;
@@ -24,6 +25,7 @@ pub(crate) struct Shared {
     damaged: Mutex<Vec<Range<Offset>>>,
     /// The end of the last known damage among deleted records.
     deleted_damage_end: AtomicU64,
+    pub(crate) compaction: PassFence,
 }
 
 impl Shared {

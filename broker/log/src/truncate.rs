@@ -63,6 +63,7 @@ impl Log {
         self.shared.generation.fetch_add(1, Ordering::AcqRel);
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
+        self.prepare_compacted_truncation(last_retained, end)?;
         if self.synced_end > end {
             self.env.marks.lower(self.key, end)?;
         }

@@ -1,10 +1,12 @@
 //! The read path: a snapshot of a log that never waits for the writer.
 
+mod compaction;
 mod verify;
 
 pub use verify::{Verification, VerifyCursor};
 
 use crate::append_times::AppendTimes;
+use crate::compact::StoredCompaction;
 use crate::config::PartitionKey;
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
@@ -28,6 +30,7 @@ use std::sync::atomic::Ordering;
 #[derive(Clone)]
 pub struct LogView(Arc<Snapshot>);
 
+#[derive(Clone)]
 struct Snapshot {
     key: PartitionKey,
     env: Arc<LogEnv>,
@@ -36,6 +39,7 @@ struct Snapshot {
     segments: Arc<Vec<Arc<Segment>>>,
     epochs: Arc<Epochs>,
     append_times: AppendTimes,
+    compaction: Arc<StoredCompaction>,
     log_start: Offset,
     local_start: Offset,
     end: Offset,
@@ -56,6 +60,9 @@ pub struct ReadSlice {
 /// batch.
 const READ_AHEAD_BYTES: u64 = 64 * 1024;
 
+/// Bounds the reads for one timestamp. A few live producers leave a run of 16 fillers each.
+const SKIPPED_FILLERS_MAX: usize = 64;
+
 impl Log {
     /// Returns a cheap snapshot for readers. Take a new one after every append, roll, truncation or
     /// deletion.
@@ -63,6 +70,7 @@ impl Log {
         LogView(Arc::new(Snapshot {
             key: self.key,
             append_times: self.append_times.clone(),
+            compaction: Arc::clone(&self.compaction.stored),
             env: Arc::clone(&self.env),
             shared: Arc::clone(&self.shared),
             generation: self.shared.generation.load(Ordering::Acquire),
@@ -93,7 +101,8 @@ impl LogView {
     }
 
     /// Returns the number of truncations between opening the log and taking this view. Two views of
-    /// the same generation have the same records wherever they overlap.
+    /// the same generation have the same records wherever they overlap, unless compaction has
+    /// removed them from one.
     pub fn generation(&self) -> u64 {
         self.0.generation
     }
@@ -232,13 +241,21 @@ impl LogView {
     }
 
     /// Returns the maximum timestamp of the batch that contains `offset`, according to its header.
-    /// Returns `None` if the batch is not local or is unreadable. Blocking.
-    pub fn batch_timestamp(&self, offset: Offset) -> Option<i64> {
+    /// If that is a filler, the next batch with records counts. Returns `None` if there is none
+    /// nearby, or if the batch is not local or is unreadable. Blocking.
+    pub fn batch_timestamp(&self, mut offset: Offset) -> Option<i64> {
         let view = &*self.0;
-        if offset < view.local_start || offset >= view.end {
-            return None;
+        for _ in 0..=SKIPPED_FILLERS_MAX {
+            if offset < view.local_start || offset >= view.end {
+                return None;
+            }
+            let header = view.segment_view_for(offset).ok()?.batch_header(offset)?;
+            if !header.is_filler() {
+                return Some(header.max_timestamp_ms.max(header.base_timestamp_ms));
+            }
+            offset = header.end_offset();
         }
-        view.segment_view_for(offset).ok()?.batch_timestamp(offset)
+        None
     }
 
     /// Returns the offset and timestamp of the first record between the local start and `limit`
@@ -451,14 +468,13 @@ impl<'a> SegmentView<'a> {
         Some(slice)
     }
 
-    fn batch_timestamp(&self, offset: Offset) -> Option<i64> {
+    fn batch_header(&self, offset: Offset) -> Option<BatchHeader> {
         let (view, file) = (self.view, self.file().ok()?);
         let start = self.segment.locate(&view.env, &view.epochs, offset).ok()?;
         let mut reader = self.reader(&file, READ_AHEAD_BYTES as usize);
         let (position, base_offset) = self.skip_to(&mut reader, start, offset).ok()??;
         let bytes = reader.get(position, BatchHeader::SIZE_BYTES).ok()?;
-        let header = self.context().header(&bytes, base_offset, true)?;
-        Some(header.max_timestamp_ms.max(header.base_timestamp_ms))
+        self.context().header(&bytes, base_offset, true)
     }
 
     /// Returns the position and base offset of the batch that contains `from`, reading only

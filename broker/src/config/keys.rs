@@ -298,6 +298,18 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         help: "Minimum time between the starts of two passes of the scrub.",
     },
     Key {
+        name: "compaction.bytes_per_second",
+        default: "128MiB",
+        form: Some(Form::Size(64 * KIB, TIB)),
+        help: "Maximum rate at which compaction reads and writes, on the disk or in the tier.",
+    },
+    Key {
+        name: "compaction.check_interval",
+        default: "5s",
+        form: Some(Form::Time(10, TIME_MS_MAX)),
+        help: "Time between two checks for partitions that are due for compaction.",
+    },
+    Key {
         name: "disk_guard.reserve_bytes",
         default: "auto",
         form: Some(Form::Size(0, TIB)),
@@ -411,7 +423,7 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         default: "true",
         form: Some(Form::Switch),
         help: "Decompress and check each produced batch. Turn it off only for trusted producers: one \
-               malformed batch blocks a partition's consumers.",
+               malformed batch blocks a partition's consumers. Compacted topics are always checked.",
     },
     Key {
         name: "limits.connections_max",

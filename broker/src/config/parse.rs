@@ -291,6 +291,8 @@ fn storage(reader: &Reader<'_>, machine: &Machine) -> Result<Storage, ConfigErro
         background_sync_interval: reader.time("storage.background_sync_interval")?,
         retention_check_interval: reader.time("storage.retention_check_interval")?,
         scrub: (reader.number::<i64>("storage.scrub")? == 1).then_some(scrub),
+        compaction_bytes_per_second: reader.number("compaction.bytes_per_second")?,
+        compaction_check_interval_ms: reader.number("compaction.check_interval")?,
         journal_block_bytes_max: JOURNAL_BLOCK_BYTES_MAX,
     })
 }

@@ -500,6 +500,8 @@ fn every_key_changes_the_settings() {
         ("storage.scrub", "false"),
         ("storage.scrub_bytes_per_second", "3MiB"),
         ("storage.scrub_interval", "3d"),
+        ("compaction.bytes_per_second", "3MiB"),
+        ("compaction.check_interval", "3s"),
         ("topics.retention_bytes", "3GiB"),
         ("topics.tiering", "false"),
         ("replication.reclaim_leadership", "false"),

@@ -4,6 +4,7 @@
 //! a registry that is passed in, so that two brokers in one process do not share metrics.
 
 mod cluster;
+mod compaction;
 mod findings;
 mod groups;
 mod process;
@@ -28,6 +29,7 @@ use cluster::ClusterMetrics;
 use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 use process::ProcessCollector;
+pub use compaction::{CompactionMetrics, LocationMetrics};
 pub use scrub::ScrubMetrics;
 pub use security::SecurityMetrics;
 pub use tls::TlsMetrics;
@@ -63,6 +65,7 @@ pub struct Metrics {
     sync_partitions: Histogram,
     recovery: RecoveryMetrics,
     pub scrub: ScrubMetrics,
+    pub compaction: CompactionMetrics,
     pub tls: TlsMetrics,
     pub security: SecurityMetrics,
     /// Local segments deleted by retention, delete-records or after upload.
@@ -180,6 +183,7 @@ impl Metrics {
             ),
             recovery: RecoveryMetrics::register(registrar),
             scrub: ScrubMetrics::register(registrar),
+            compaction: CompactionMetrics::register(registrar),
             tls: TlsMetrics::register(registrar),
             security: SecurityMetrics::register(registrar),
             segments_deleted: registrar

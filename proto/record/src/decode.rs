@@ -42,6 +42,19 @@ impl Batch {
         Ok(Batch { header, bytes })
     }
 
+    /// Like [`Batch::verify`], but also requires one record per offset. Only compaction may leave
+    /// gaps.
+    pub fn verify_produced(bytes: Bytes, size_max: usize) -> Result<Batch, RecordError> {
+        let header = BatchHeader::decode(&bytes)?;
+        if header.has_gaps() {
+            return Err(RecordError::Counts {
+                record_count: header.record_count.cast_signed(),
+                last_offset_delta: header.last_offset_delta.cast_signed(),
+            });
+        }
+        Batch::verify(bytes, size_max)
+    }
+
     /// Wraps a freshly encoded batch, whose `bytes` are known to match `header`.
     pub(crate) fn from_encoded(header: BatchHeader, bytes: Bytes) -> Batch {
         assert_eq!(header.size_bytes, bytes.len());
@@ -110,6 +123,7 @@ impl Batch {
             payload,
             position: 0,
             remaining: count,
+            offset_delta_min: 0,
         })
     }
 }
@@ -155,6 +169,7 @@ pub struct Records {
     payload: Bytes,
     position: usize,
     remaining: u32,
+    offset_delta_min: u32,
 }
 
 impl Iterator for Records {
@@ -187,20 +202,21 @@ impl Records {
             .map_err(malformed)?
             .ok_or(malformed("no length"))?;
         let next_at = self.payload.len() - rest.len();
-        let record = Body {
+        let (offset_delta, record) = Body {
             payload: &self.payload,
             header: &self.header,
             rest: body,
         }
-        .decode(index)
+        .decode(index, self.offset_delta_min)
         .map_err(malformed)?;
         if self.remaining == 1 && !rest.is_empty() {
             return Err(RecordError::TrailingRecords { extra: rest.len() });
         }
         self.position = next_at;
         self.remaining -= 1;
+        self.offset_delta_min = offset_delta + 1;
         Ok(StoredRecord {
-            offset: self.header.base_offset.plus(u64::from(index)),
+            offset: self.header.base_offset.plus(u64::from(offset_delta)),
             record,
         })
     }
@@ -214,14 +230,16 @@ struct Body<'a> {
 }
 
 impl Body<'_> {
-    fn decode(mut self, index: u32) -> Result<Record, &'static str> {
+    /// Returns the record with its offset delta.
+    fn decode(mut self, index: u32, delta_min: u32) -> Result<(u32, Record), &'static str> {
         let (_attributes, rest) = self.rest.split_first().ok_or("it is empty")?;
         self.rest = rest;
         let timestamp_delta = varint::take_i64(&mut self.rest).ok_or("bad timestamp delta")?;
         let offset_delta = varint::take_i32(&mut self.rest).ok_or("bad offset delta")?;
-        if u32::try_from(offset_delta) != Ok(index) {
-            return Err("its offset delta does not match its index");
-        }
+        let offset_delta = self
+            .header
+            .check_offset_delta(index, delta_min, offset_delta)
+            .ok_or("its offset delta does not match its index")?;
         let timestamp_ms = if self.header.has_append_time() {
             self.header.max_timestamp_ms
         } else {
@@ -235,12 +253,13 @@ impl Body<'_> {
         if !self.rest.is_empty() {
             return Err("bytes follow its headers");
         }
-        Ok(Record {
+        let record = Record {
             key,
             value,
             headers,
             timestamp_ms,
-        })
+        };
+        Ok((offset_delta, record))
     }
 
     fn take_headers(&mut self) -> Result<Vec<Header>, &'static str> {
@@ -268,7 +287,9 @@ impl Body<'_> {
 }
 
 /// Reads a length-prefixed byte string. Returns `None` for length -1.
-fn take_length_prefixed<'a>(rest: &mut &'a [u8]) -> Result<Option<&'a [u8]>, &'static str> {
+pub(crate) fn take_length_prefixed<'a>(
+    rest: &mut &'a [u8],
+) -> Result<Option<&'a [u8]>, &'static str> {
     let length = varint::take_i32(rest).ok_or("bad length")?;
     if length == -1 {
         return Ok(None);

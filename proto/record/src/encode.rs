@@ -146,7 +146,7 @@ impl Batch {
 
 /// Sets the size and CRC in `header` and writes it to the front of `bytes`. Fails if the batch is
 /// larger than the format allows or its producer identity is invalid.
-fn write_header(header: &mut BatchHeader, bytes: &mut [u8]) -> Result<(), RecordError> {
+pub(crate) fn write_header(header: &mut BatchHeader, bytes: &mut [u8]) -> Result<(), RecordError> {
     if let Some(producer) = header.producer {
         producer.check(header.attributes)?;
     }
@@ -163,7 +163,7 @@ fn write_header(header: &mut BatchHeader, bytes: &mut [u8]) -> Result<(), Record
     Ok(())
 }
 
-fn body_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> usize {
+pub(crate) fn body_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> usize {
     let headers: usize = record
         .headers
         .iter()
@@ -182,7 +182,12 @@ fn body_size(record: &Record, timestamp_delta: i64, offset_delta: i64) -> usize 
         + headers
 }
 
-fn put_body(out: &mut BytesMut, record: &Record, timestamp_delta: i64, offset_delta: i64) {
+pub(crate) fn put_body(
+    out: &mut BytesMut,
+    record: &Record,
+    timestamp_delta: i64,
+    offset_delta: i64,
+) {
     out.put_u8(0);
     varint::put(out, timestamp_delta);
     varint::put(out, offset_delta);

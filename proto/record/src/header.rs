@@ -15,7 +15,7 @@ pub(crate) const CRC_RANGE_START: usize = 21;
 const CODEC_MASK: u16 = 0b0000_0111;
 pub(crate) const APPEND_TIME: u16 = 1 << 3;
 const TRANSACTIONAL: u16 = 1 << 4;
-const CONTROL: u16 = 1 << 5;
+pub(crate) const CONTROL: u16 = 1 << 5;
 const KNOWN_MASK: u16 = CODEC_MASK | APPEND_TIME | TRANSACTIONAL | CONTROL;
 
 /// Producer identity carried by a batch.
@@ -61,7 +61,7 @@ impl ProducerIdentity {
 /// The 61-byte header of a batch, decoded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct BatchHeader {
-    /// Offset of the first record.
+    /// First offset of the batch. Compaction may have removed the record there.
     pub base_offset: Offset,
     /// Total size, including the header (Kafka's `batchLength` + 12).
     pub size_bytes: usize,
@@ -71,7 +71,7 @@ pub struct BatchHeader {
     pub crc: u32,
     /// Bits 0 to 2 codec, 3 timestamp type, 4 transactional, 5 control.
     pub attributes: u16,
-    /// Offset of the last record minus that of the first.
+    /// Last offset minus the first. Compaction does not change it.
     pub last_offset_delta: u32,
     /// Base of the records' timestamp deltas, in milliseconds since the Unix epoch.
     pub base_timestamp_ms: i64,
@@ -79,7 +79,7 @@ pub struct BatchHeader {
     pub max_timestamp_ms: i64,
     /// The producer's identity, if it is idempotent.
     pub producer: Option<ProducerIdentity>,
-    /// Number of records, at least 1.
+    /// Number of records: at least 1, and one per offset unless the batch was compacted.
     pub record_count: u32,
 }
 
@@ -91,7 +91,7 @@ impl BatchHeader {
     pub const PREFIX_BYTES: usize = 17;
 
     /// Decodes and validates a header. Checks for magic 2, a length of at least a header, at least
-    /// one record, consecutive offsets, known attribute bits and codec, a non-negative base offset,
+    /// one record, no more records than offsets, known attribute bits and codec, a non-negative base offset,
     /// a last offset below [`Offset::MAX`], and an absent or complete producer identity. Does not
     /// check the CRC. `bytes` may hold only the header, or more than the batch.
     pub fn decode(bytes: &[u8]) -> Result<BatchHeader, RecordError> {
@@ -135,14 +135,14 @@ impl BatchHeader {
                 last_offset_delta,
             });
         };
-        if count.checked_sub(1) != Some(delta) {
+        if count == 0 || count - 1 > delta || last_offset_delta == i32::MAX {
             return Err(RecordError::Counts {
                 record_count,
                 last_offset_delta,
             });
         }
         let base_offset = Offset::from_i64(base_offset)
-            .filter(|base| base.get() <= Offset::MAX.get() - u64::from(count))
+            .filter(|base| base.get() < Offset::MAX.get() - u64::from(delta))
             .ok_or(RecordError::OffsetRange {
                 base_offset,
                 record_count,
@@ -194,12 +194,12 @@ impl BatchHeader {
         bytes
     }
 
-    /// Offset of the last record.
+    /// Last offset of the batch. Compaction may have removed the record there.
     pub fn last_offset(&self) -> Offset {
         self.base_offset.plus(u64::from(self.last_offset_delta))
     }
 
-    /// Offset after the last record.
+    /// Offset after the batch.
     pub fn end_offset(&self) -> Offset {
         self.last_offset().plus(1)
     }
@@ -223,6 +223,25 @@ impl BatchHeader {
     /// Returns whether this is a control batch, which holds markers instead of application records.
     pub fn is_control(&self) -> bool {
         self.attributes & CONTROL != 0
+    }
+
+    /// Returns whether the batch stands for offsets whose records compaction has removed.
+    pub fn is_filler(&self) -> bool {
+        self.is_control() && !self.is_transactional()
+    }
+
+    /// Returns whether the batch has fewer records than offsets.
+    pub fn has_gaps(&self) -> bool {
+        self.record_count <= self.last_offset_delta
+    }
+
+    /// Checks the offset delta of the record at `index`: it must be at least `min`, and leave room
+    /// for the remaining records. Without gaps, only `index` passes.
+    pub(crate) fn check_offset_delta(&self, index: u32, min: u32, delta: i32) -> Option<u32> {
+        let max = self.last_offset_delta - (self.record_count - 1 - index);
+        u32::try_from(delta)
+            .ok()
+            .filter(|delta| (min..=max).contains(delta))
     }
 
     /// Sequence number of the last record, if an idempotent producer wrote the batch; -1 in control

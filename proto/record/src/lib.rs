@@ -13,6 +13,7 @@ mod compress;
 mod decode;
 mod encode;
 mod error;
+mod filler;
 mod header;
 pub mod limits;
 mod offset;
@@ -20,6 +21,7 @@ mod partitioner;
 mod record;
 mod scan;
 mod snappy;
+mod thin;
 mod time;
 mod validate;
 mod varint;
@@ -32,6 +34,7 @@ pub use header::{BatchHeader, ProducerIdentity};
 pub use offset::{LeaderEpoch, Offset};
 pub use partitioner::partition_for_key;
 pub use record::{Header, Record, StoredRecord};
+pub use thin::{DecodedBatch, RecordKey, Retained};
 pub use validate::{Decoding, Validated};
 
 #[cfg(test)]

@@ -19,6 +19,10 @@
 /// Maximum batch size. The length field is a signed 32-bit number that excludes the first 12 bytes.
 pub const BATCH_BYTES_MAX: usize = i32::MAX as usize;
 
+/// Maximum number of offsets that one filler covers. The offset delta is a signed 32-bit number,
+/// and some clients add 1 to it.
+pub const FILLER_OFFSETS_MAX: u64 = i32::MAX as u64;
+
 /// Minimum size of an encoded record: one byte each for length, attributes, timestamp delta, offset
 /// delta, key length, value length and header count. Bounds the allocation that a record count can
 /// cause.

@@ -5,32 +5,39 @@ use std::io::{self, BufRead};
 use crate::limits::HEADER_BYTES_MIN;
 use crate::{BatchHeader, RecordError, varint};
 
-/// Checks the structure of the decompressed records in `input`, and passes the index and timestamp of each to `visit`.
+#[derive(Clone, Copy)]
+pub(crate) struct ScannedRecord {
+    pub(crate) offset_delta: u32,
+    pub(crate) timestamp_ms: i64,
+    pub(crate) has_key: bool,
+}
+
+/// Checks the structure of the decompressed records in `input`, and passes each to `visit`.
 /// Returns the number of bytes read. Accepts exactly what [`crate::Records`] decodes.
 pub(crate) fn scan(
     header: &BatchHeader,
     input: impl BufRead,
     bytes_max: usize,
-    mut visit: impl FnMut(u32, i64),
+    mut visit: impl FnMut(ScannedRecord),
 ) -> Result<usize, RecordError> {
     let mut scanner = Scanner {
         input,
         position: 0,
         record_end: 0,
+        offset_delta_min: 0,
     };
     let codec = header.compression();
     for index in 0..header.record_count {
-        let timestamp_ms =
-            scanner
-                .record(header, index, bytes_max)
-                .map_err(|fault| match fault {
-                    ScanError::Codec(error) => codec.corruption_error(&error.to_string()),
-                    ScanError::Malformed(what) => RecordError::Record { index, what },
-                    ScanError::OffsetDelta(got) => RecordError::OffsetDelta { index, got, codec },
-                    ScanError::Timestamp => RecordError::TimestampOverflow { index },
-                    ScanError::TooLarge => RecordError::DecodedTooLarge { max: bytes_max },
-                })?;
-        visit(index, timestamp_ms);
+        let record = scanner
+            .record(header, index, bytes_max)
+            .map_err(|fault| match fault {
+                ScanError::Codec(error) => codec.corruption_error(&error.to_string()),
+                ScanError::Malformed(what) => RecordError::Record { index, what },
+                ScanError::OffsetDelta(got) => RecordError::OffsetDelta { index, got, codec },
+                ScanError::Timestamp => RecordError::TimestampOverflow { index },
+                ScanError::TooLarge => RecordError::DecodedTooLarge { max: bytes_max },
+            })?;
+        visit(record);
     }
     match scanner.input.fill_buf() {
         Ok([]) => Ok(scanner.position),
@@ -54,16 +61,18 @@ struct Scanner<R> {
     /// Bytes consumed so far.
     position: usize,
     record_end: usize,
+    /// One more than the offset delta of the last record consumed.
+    offset_delta_min: u32,
 }
 
 impl<R: BufRead> Scanner<R> {
-    /// Consumes one record and returns its timestamp.
+    /// Consumes one record.
     fn record(
         &mut self,
         header: &BatchHeader,
         index: u32,
         bytes_max: usize,
-    ) -> Result<i64, ScanError> {
+    ) -> Result<ScannedRecord, ScanError> {
         let length = self.length()?.ok_or(ScanError::Malformed("no length"))?;
         self.record_end = self.position.saturating_add(length);
         if self.record_end > bytes_max {
@@ -72,7 +81,7 @@ impl<R: BufRead> Scanner<R> {
         let _attributes = self.byte()?;
         let timestamp_delta = self.varint()?;
         let offset_delta = self.varint_i32()?;
-        self.skip_length_prefixed()?;
+        let has_key = self.skip_length_prefixed()?;
         self.skip_length_prefixed()?;
         let header_count = usize::try_from(self.varint_i32()?)
             .ok()
@@ -86,16 +95,20 @@ impl<R: BufRead> Scanner<R> {
         if self.position != self.record_end {
             return Err(ScanError::Malformed("its length does not match its fields"));
         }
-        if u32::try_from(offset_delta) != Ok(index) {
-            return Err(ScanError::OffsetDelta(offset_delta));
-        }
-        if header.has_append_time() {
-            return Ok(header.max_timestamp_ms);
-        }
-        header
-            .base_timestamp_ms
-            .checked_add(timestamp_delta)
-            .ok_or(ScanError::Timestamp)
+        let checked = header.check_offset_delta(index, self.offset_delta_min, offset_delta);
+        let offset_delta = checked.ok_or(ScanError::OffsetDelta(offset_delta))?;
+        self.offset_delta_min = offset_delta + 1;
+        let timestamp_ms = if header.has_append_time() {
+            header.max_timestamp_ms
+        } else {
+            let timestamp_ms = header.base_timestamp_ms.checked_add(timestamp_delta);
+            timestamp_ms.ok_or(ScanError::Timestamp)?
+        };
+        Ok(ScannedRecord {
+            offset_delta,
+            timestamp_ms,
+            has_key,
+        })
     }
 
     /// Skips a length-prefixed byte string. Returns `false` if it is null.

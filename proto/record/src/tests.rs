@@ -4,6 +4,8 @@ use bytes::Bytes;
 
 use super::*;
 
+mod compacted;
+
 const CODECS: [Compression; 5] = [
     Compression::None,
     Compression::Gzip,
@@ -212,7 +214,7 @@ fn each_header_field_is_checked_against_its_bounds() {
     for got in [5, 6, 7, 1 << 6, 1 << 7, 1 << 15] {
         check(21, &u16::to_be_bytes(got), RecordError::Attributes { got });
     }
-    for delta in [1, -1, i32::MAX] {
+    for delta in [-1, i32::MAX] {
         check(23, &delta.to_be_bytes(), counts(delta, 1));
     }
     for count in [0, 2, -1, i32::MIN] {
@@ -299,5 +301,40 @@ fn changing_a_batchs_producer_changes_nothing_else() {
             verified.records(usize::MAX >> 1),
             batch.records(usize::MAX >> 1)
         );
+    }
+}
+
+#[test]
+fn an_append_time_changes_only_the_header() {
+    for codec in CODECS {
+        let sent = batch_of(codec, &edge_case_records());
+        let stamped = sent.with_append_time(42);
+        let stored = Batch::verify(stamped.bytes().clone(), usize::MAX).expect("the CRC is new");
+        let records = stored.records(DECODED_BYTES_MAX).expect("it decodes");
+        assert!(records.iter().all(|it| it.record.timestamp_ms == 42));
+        assert_eq!(stored.payload(), sent.payload());
+        assert!(sent.is_retry_of(&stored));
+        assert!(!batch_of(codec, &edge_case_records()[1..]).is_retry_of(&stored));
+        assert_eq!(
+            stored.with_create_time().records(DECODED_BYTES_MAX),
+            sent.records(DECODED_BYTES_MAX)
+        );
+    }
+}
+
+#[test]
+fn validation_reports_null_keys_but_not_empty_ones() {
+    let (bytes_max, window_bytes_max) = (DECODED_BYTES_MAX, usize::MAX);
+    for codec in CODECS {
+        for decoding in [
+            Decoding::Buffered { bytes_max },
+            Decoding::Streamed { window_bytes_max },
+        ] {
+            let mut keyless = Vec::new();
+            batch_of(codec, &edge_case_records())
+                .validate_with(decoding, |index| keyless.push(index))
+                .expect("it is valid");
+            assert_eq!(keyless, [1, 3], "{codec} {decoding:?}");
+        }
     }
 }

@@ -22,8 +22,8 @@ impl Batch {
         }
         let bytes_max = TIMESTAMP_SCAN_BYTES_MAX;
         let mut max_ms = i64::MIN;
-        self.scan(Decoding::Buffered { bytes_max }, |_, timestamp_ms| {
-            max_ms = max_ms.max(timestamp_ms);
+        self.scan(Decoding::Buffered { bytes_max }, |record| {
+            max_ms = max_ms.max(record.timestamp_ms);
         })
         .map_or(header.base_timestamp_ms, |_| max_ms)
     }
@@ -48,8 +48,9 @@ impl Batch {
         }
         let bytes_max = decoded_bytes_max;
         let mut found = None;
-        let scanned = self.scan(Decoding::Buffered { bytes_max }, |index, record_ms| {
-            let offset = header.base_offset.plus(u64::from(index));
+        let scanned = self.scan(Decoding::Buffered { bytes_max }, |record| {
+            let offset = header.base_offset.plus(u64::from(record.offset_delta));
+            let record_ms = record.timestamp_ms;
             if found.is_none() && record_ms >= timestamp_ms && offsets.contains(&offset) {
                 found = Some((offset, record_ms));
             }

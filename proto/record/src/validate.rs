@@ -2,7 +2,7 @@
 
 use crate::header::{APPEND_TIME, CRC_RANGE_START};
 use crate::limits::BATCH_BYTES_MAX;
-use crate::scan::scan;
+use crate::scan::{ScannedRecord, scan};
 use crate::{Batch, BatchHeader, Compression, RecordError};
 
 /// The memory that [`Batch::validate`] may use for decompression. Uncompressed records need none.
@@ -36,10 +36,23 @@ impl Batch {
     /// timestamp. The correction is deterministic, so a retried batch ends up with the same
     /// checksum as the first attempt.
     pub fn validate(&self, decoding: Decoding) -> Result<Validated, RecordError> {
+        self.validate_with(decoding, |_| {})
+    }
+
+    /// Like [`Batch::validate`], and passes the offset delta of each record with a null key to
+    /// `on_missing_key`.
+    pub fn validate_with(
+        &self,
+        decoding: Decoding,
+        mut on_missing_key: impl FnMut(u32),
+    ) -> Result<Validated, RecordError> {
         self.header().compression().check_frame(self.payload())?;
         let mut max_timestamp_ms = i64::MIN;
-        let decoded_bytes = self.scan(decoding, |_, timestamp_ms| {
-            max_timestamp_ms = max_timestamp_ms.max(timestamp_ms);
+        let decoded_bytes = self.scan(decoding, |record| {
+            max_timestamp_ms = max_timestamp_ms.max(record.timestamp_ms);
+            if !record.has_key {
+                on_missing_key(record.offset_delta);
+            }
         })?;
         let batch = self.with_header(BatchHeader {
             max_timestamp_ms,
@@ -59,15 +72,23 @@ impl Batch {
         })
     }
 
+    /// Returns a copy in which `append_time_ms` replaces each record's timestamp. Only the header
+    /// changes, so [`Batch::with_create_time`] reveals the producer's timestamps again.
+    pub fn with_append_time(&self, append_time_ms: i64) -> Batch {
+        self.with_header(BatchHeader {
+            attributes: self.header().attributes | APPEND_TIME,
+            max_timestamp_ms: append_time_ms,
+            ..*self.header()
+        })
+    }
+
     /// Whether the batches are equal, ignoring the fields that a broker sets: the base offset, the
-    /// leader epoch, and the maximum timestamp that [`Batch::validate`] corrects.
+    /// leader epoch, the timestamp type and the maximum timestamp.
     pub fn is_retry_of(&self, stored: &Batch) -> bool {
         let sent_fields = |header: &BatchHeader| {
-            let append_time_ms = header.has_append_time().then_some(header.max_timestamp_ms);
-            let times = (header.base_timestamp_ms, append_time_ms);
             (
-                header.attributes,
-                times,
+                header.attributes & !APPEND_TIME,
+                header.base_timestamp_ms,
                 header.producer,
                 header.record_count,
             )
@@ -76,11 +97,11 @@ impl Batch {
             && self.payload() == stored.payload()
     }
 
-    /// Passes the index and timestamp of each record to `visit`, and returns the size of the decompressed records.
+    /// Passes each record to `visit`, and returns the size of the decompressed records.
     pub(crate) fn scan(
         &self,
         decoding: Decoding,
-        visit: impl FnMut(u32, i64),
+        visit: impl FnMut(ScannedRecord),
     ) -> Result<usize, RecordError> {
         let header = self.header();
         match (header.compression(), decoding) {
@@ -97,7 +118,7 @@ impl Batch {
         }
     }
 
-    fn payload(&self) -> &[u8] {
+    pub(crate) fn payload(&self) -> &[u8] {
         &self.bytes()[BatchHeader::SIZE_BYTES..]
     }
 

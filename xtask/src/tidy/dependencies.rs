@@ -94,6 +94,7 @@ const TABLE: &[Rule] = &[
             "bytes",
             "crc-fast",
             "rustix",
+            "siphasher",
             "thiserror",
             "tracing",
             "uuid",

@@ -101,6 +101,9 @@ findings! {
         "The scrub got an I/O error from a segment file.",
         "check the disk; if it is failing, move the partition or replace the broker; a pass without \
          the error clears this finding";
+    CompactionStuck "COMPACTION_STUCK" Warning,
+        "A compacted partition keeps replaced records or old tombstones.",
+        "remove the cause that the message names; compaction then continues";
     TruncationRefused "TRUNCATION_REFUSED" Critical,
         "A replica holds committed records that its leader lacks. It keeps them and stays out of the ISR.",
         "copy the named directory, then choose one history as docs/operations/cluster.md describes";
@@ -202,8 +205,8 @@ findings! {
          in effect.",
         "to keep the defaults, correct this broker's settings and restart it; to change them, restart every broker with the new settings";
     TopicNotCompacted "TOPIC_NOT_COMPACTED" Info,
-        "A topic with `cleanup_policy` `compact` exceeds 10 GiB. Compaction is not implemented.",
-        "provide disk space, or set cleanup_policy to compact_and_delete to apply retention";
+        "Topics with a compacting policy keep their replaced records, because the cluster is below feature level 11.",
+        "once every broker runs this version, run `headwater cluster upgrade`, or set spec.featureLevel of the Cluster to 11";
     TopicMissing "TOPIC_MISSING" Warning,
         "A Kafka client expects a topic to be created on first use, and `topics.auto_create` is off. Clears when the topic exists, or 6 minutes after the last request.",
         "create the topic with `headwater topic create`, or set topics.auto_create to true, which is Kafka's default";

@@ -3,7 +3,7 @@
 use headwater_log::LogView;
 use headwater_record::{LeaderEpoch, Offset};
 
-use crate::replica::{LogMatch, Replica, UnverifiedLeader};
+use crate::replica::{CompactionStatus, LogMatch, Replica, UnverifiedLeader};
 use crate::role::Role;
 
 /// A snapshot of a partition for readers.
@@ -31,6 +31,7 @@ pub struct PublishedState {
     pub segment_count: usize,
     /// All records below this offset are in sealed segments.
     pub sealed_end: Offset,
+    pub compaction: CompactionStatus,
 }
 
 impl PublishedState {
@@ -48,6 +49,7 @@ impl PublishedState {
             size_bytes: log.size_bytes(),
             segment_count: log.segment_count(),
             sealed_end: log.sealed_end(),
+            compaction: replica.compaction_status(),
         }
     }
 }

@@ -10,6 +10,9 @@ pub struct ReplicaConfig {
     pub durability: Durability,
     /// Maximum batch size, as stored.
     pub message_bytes_max: usize,
+    /// Whether the leader replaces the records' timestamps with its append time. The two limits on
+    /// timestamps then do not apply.
+    pub stamps_append_time: bool,
     /// Maximum time that a record's timestamp may be ahead of the broker's wall clock.
     pub timestamp_ahead_ms_max: u64,
     /// Maximum age of a record's timestamp, or `None` for no limit.

@@ -23,8 +23,8 @@ impl Disposal {
         let is_replica = partition.replicas.contains(&broker);
         let is_complete = partition.isr.contains(&broker) || partition.eligible.contains(&broker);
         match log_match {
-            LogMatch::Confirmed | LogMatch::DiffersBelowStart if !is_replica => Disposal::Delete,
-            LogMatch::DiffersBelowStart if !is_complete => Disposal::Reset,
+            LogMatch::Confirmed | LogMatch::MustCopyAgain if !is_replica => Disposal::Delete,
+            LogMatch::MustCopyAgain if !is_complete => Disposal::Reset,
             _ if planted::substitute(Bug::StaleFetchAfterMove, false, !is_replica) => {
                 Disposal::Delete
             }

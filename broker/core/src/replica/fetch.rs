@@ -30,6 +30,8 @@ pub struct Fetch {
     /// The follower is no longer a replica, and fetches only to confirm that the leader holds its
     /// records.
     pub is_leaving: bool,
+    /// The follower lets tombstones below this offset be removed.
+    pub aged_end: Offset,
 }
 
 impl Fetch {
@@ -113,6 +115,8 @@ pub struct FetchedRecords {
     pub high_watermark: Offset,
     /// The leader's log start.
     pub log_start: Offset,
+    /// Tombstones below this offset may be removed, and may be missing from `batches`.
+    pub erase_end: Offset,
 }
 
 /// The response to a follower whose log diverges from the leader's.

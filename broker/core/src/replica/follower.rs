@@ -1,4 +1,4 @@
-//! The follower role: replicates the leader's log byte for byte.
+//! The follower role: replicates the leader's batches byte for byte.
 //!
 //! A follower appends only batches that start at its log end, under their original leader epochs,
 //! and truncates its log where it diverges from the leader's. It never truncates committed records
@@ -71,6 +71,7 @@ impl Follower {
                 _ => None,
             },
             is_leaving: self.is_leaving,
+            aged_end: local.aged_end,
         })
     }
 
@@ -88,9 +89,14 @@ impl Follower {
         }
         // A leader sends records only if the follower's log is a prefix of the leader's log.
         self.log_match = LogMatch::Confirmed;
-        if !self.is_leaving {
-            self.write(local, context, records, outputs);
+        if self.is_leaving {
+            return;
         }
+        if local.references_lost_records || !local.follow_erase_end(records.erase_end) {
+            self.log_match = LogMatch::MustCopyAgain;
+            return;
+        }
+        self.write(local, context, records, outputs);
     }
 
     /// Resumes once the new epoch is durable in the epochs file.
@@ -145,7 +151,11 @@ impl Follower {
             ..context.now
         };
         while let Some(batch) = records.batches.front() {
-            let (end, header) = (local.log.end(), batch.header());
+            let end = local.log.end();
+            // The leader may have merged the offsets that this log has with later ones.
+            let rest = planted::substitute(Bug::FillerNotSplit, batch.filler_from(end), None);
+            let batch = rest.as_ref().unwrap_or(batch);
+            let header = batch.header();
             if header.end_offset() > end {
                 let epoch = header.leader_epoch;
                 let epochs = local.log.last_epoch().unwrap_or_default()..=self.epoch;
@@ -157,6 +167,9 @@ impl Follower {
                 if !local.log.may_append(epoch) {
                     local.start_epoch(epoch, outputs);
                     return true;
+                }
+                if header.is_filler() || header.has_gaps() {
+                    local.log.raise_referenced_end(records.high_watermark);
                 }
                 match local.append(batch, epoch, now) {
                     Ok(_) => {}
@@ -209,7 +222,7 @@ impl Follower {
             // The batch that would have to be truncated contains the local start offset, so the log
             // cannot be truncated there.
             Err(LogError::OutOfRange { .. }) => {
-                self.log_match = LogMatch::DiffersBelowStart;
+                self.log_match = LogMatch::MustCopyAgain;
                 Ok(())
             }
             result => result,

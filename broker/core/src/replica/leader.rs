@@ -9,6 +9,7 @@ mod age;
 mod append;
 mod deletion;
 mod duplicate;
+mod erase;
 mod in_sync;
 mod lease;
 mod order;
@@ -22,6 +23,7 @@ use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
 use self::deletion::Deletions;
+use self::erase::AgedEnds;
 use self::in_sync::IsrTracker;
 use self::order::OrderWindows;
 pub use self::resignation::UnverifiedLeader;
@@ -29,6 +31,7 @@ use self::waiting::WaitingAppends;
 use super::fetch::Fetch;
 use super::local::LocalLog;
 use super::messages::{Append, IsrProposal, OrderStream, Output, Rejection, StepContext, Ticket};
+use crate::compaction::Obstacle;
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
@@ -54,6 +57,7 @@ pub(super) struct Leader {
     stalled_end: Offset,
     windows: OrderWindows,
     deletions: Deletions,
+    aged_ends: AgedEnds,
 }
 
 impl Leader {
@@ -69,18 +73,18 @@ impl Leader {
             stalled_end: Offset::ZERO,
             windows: OrderWindows::default(),
             deletions: Deletions::default(),
+            aged_ends: AgedEnds::default(),
         }
     }
 
-    /// Applies a role update from the metadata: the leader epoch, and the ISR and other live
-    /// replicas as of `partition_epoch`.
+    /// Applies a role update from the metadata: the leader epoch, and the ISR, the other
+    /// live replicas and the absent ones as of `partition_epoch`.
     pub(super) fn update_role(
         &mut self,
         local: &mut LocalLog,
         context: &StepContext,
         (epoch, partition_epoch): (LeaderEpoch, u32),
-        in_sync: &[Peer],
-        followers: &[Peer],
+        (in_sync, followers, absent): (&[Peer], &[Peer], &[BrokerId]),
         successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
@@ -90,6 +94,12 @@ impl Leader {
         // created, and its log cannot be an old copy.
         local.is_verified |= partition_epoch == 0;
         self.deletions.clear_reports();
+        let others = followers.iter().map(|peer| peer.broker);
+        self.aged_ends
+            .reset(in_sync, others.chain(absent.iter().copied()));
+        // After an unclean election, new records take offsets that were compacted elsewhere.
+        local.log.rewind_compaction(local.log.end());
+        local.references_lost_records = false;
         if partition_epoch != self.in_sync.partition_epoch() {
             self.resign_in_favor_of = None;
         }
@@ -158,6 +168,7 @@ impl Leader {
         // The ISR may have shrunk in this step.
         self.enforce_lease(local, context, outputs);
         self.advance_high_watermark(local);
+        self.aged_ends.raise_erase_end(local);
         self.fail_overdue(local, context, outputs);
         let (followers, now_ms) = (self.in_sync.effective_isr(), context.now.monotonic_ms);
         self.deletions
@@ -198,6 +209,8 @@ impl Leader {
             .iter()
             .flatten()
             .any(|id| *id == follower.broker);
+        self.aged_ends
+            .record(follower.broker, fetch.aged_end, fetch.stored_end);
         let log_start = fetch.log_start.unwrap_or(Offset::MAX);
         self.deletions.record_log_start(follower, log_start);
         if self
@@ -238,6 +251,10 @@ impl Leader {
         self.in_sync.is_waiting(local.log.end())
             || self.is_resigning()
             || !self.deletions.is_empty()
+    }
+
+    pub(super) fn erase_obstacle(&self, local: &LocalLog) -> Option<Obstacle> {
+        self.aged_ends.obstacle(local)
     }
 
     pub(super) fn add_lags(&self, local: &LocalLog, now_ms: u64, lags: &mut FollowerLags) {

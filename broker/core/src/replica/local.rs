@@ -36,6 +36,14 @@ pub(super) struct LocalLog {
     unsynced_since_ms: Option<u64>,
     /// The offsets that the tier holds, possibly empty.
     pub(super) tier_range: Range<Offset>,
+    /// The tier is compacted below this offset.
+    pub(super) tier_compacted_end: Offset,
+    /// See [`Progress::aged_end`](headwater_log::compact::Progress::aged_end). 0 unless this disk
+    /// is compacted.
+    pub(super) aged_end: Offset,
+    /// Records were removed from this log in favour of later ones that it never received, and which
+    /// an unclean election may have lost.
+    pub(super) references_lost_records: bool,
     /// Whether this leader's uncommitted records are at offsets that the tier also holds. They are
     /// about to be discarded in favour of the tier's records.
     pub(super) conflicts_with_tier: bool,
@@ -64,6 +72,9 @@ impl LocalLog {
             sync_running: false,
             unsynced_since_ms: None,
             tier_range: Offset::ZERO..Offset::ZERO,
+            tier_compacted_end: Offset::ZERO,
+            aged_end: Offset::ZERO,
+            references_lost_records: false,
             conflicts_with_tier: false,
             eager_local_deletion: false,
             failed: false,
@@ -92,6 +103,9 @@ impl LocalLog {
     }
 
     pub(super) fn configure(&mut self, config: ReplicaConfig, outputs: &mut Vec<Output>) {
+        if config.tiering != self.config.tiering {
+            self.log.cancel_pass();
+        }
         self.log.set_config(config.log.clone());
         let (end, synced_end) = (self.log.end(), self.log.synced_end());
         if self.class.change(config.durability, end, synced_end) {
@@ -205,6 +219,7 @@ impl LocalLog {
         if self.is_tiered() {
             self.drop_tiered(context, outputs);
         }
+        self.reclaim_leftovers(outputs);
     }
 
     /// Drops every record and continues at `local_start`. Blocking.
@@ -264,8 +279,8 @@ impl LocalLog {
         }
     }
 
-    /// Requests the deletion of segments below the log start. They exist if an earlier process
-    /// stopped after moving the log start but before unlinking them.
+    /// Requests the deletion of segments that compaction has replaced, and of those below the log
+    /// start that an earlier process did not unlink.
     pub(super) fn reclaim_leftovers(&self, outputs: &mut Vec<Output>) {
         if self.log.has_reclaimable_segment() {
             outputs.push(Output::NeedReclaim);

@@ -1,5 +1,6 @@
 //! Inputs, outputs and errors of a replica.
 
+use headwater_log::compact::Update;
 use headwater_log::{AppendedBatch, EpochJob, LogError, Now, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
@@ -60,7 +61,7 @@ pub enum DuplicateMatch {
 #[derive(Debug)]
 pub struct Append {
     pub ticket: Ticket,
-    /// Checked by `Batch::verify`.
+    /// Checked by `Batch::verify_produced`.
     pub batch: Batch,
     pub acks: Acks,
     /// Append only if the log ends here.
@@ -95,6 +96,8 @@ pub enum Input {
         in_sync: Vec<Peer>,
         /// The live replicas that are not in sync.
         followers: Vec<Peer>,
+        /// The assigned replicas that are neither in sync nor live.
+        absent: Vec<BrokerId>,
         /// The other in-sync and eligible replicas; `None` below the feature level at which a leader can resign.
         successors: Option<Vec<BrokerId>>,
         /// Set if the tier's head was committed before the last unclean election, and no other
@@ -143,6 +146,8 @@ pub enum Input {
         start: Offset,
         /// Offset after the last one in the tier.
         end: Offset,
+        /// The tier is compacted below this offset, so the local copies there must go.
+        compacted_end: Offset,
         /// Delete local copies immediately, because the tier is on the same disk.
         eager_local_deletion: bool,
     },
@@ -153,6 +158,8 @@ pub enum Input {
         /// The new log start. Has no effect unless it is above the current one.
         start: Offset,
     },
+    /// A result of the pass from [`super::Replica::start_pass`].
+    Compacted(Box<Update>),
     /// Drives segment rolling, background sync, and total or local retention.
     Tick,
     /// Stops all writes, because storage has failed or the partition is being closed.
@@ -223,6 +230,8 @@ pub enum Outcome {
         appended: AppendedBatch,
         /// Whether the batch was a retry of one already stored.
         duplicate: bool,
+        /// Whether the append time has replaced the timestamps of the stored records.
+        has_append_time: bool,
     },
     /// The log start is durable on all in-sync replicas.
     StartMoved(Offset),

@@ -19,6 +19,7 @@
 //! `follower.rs`.
 
 mod committed;
+mod compaction;
 mod config;
 mod disposal;
 mod durability;
@@ -34,10 +35,12 @@ mod stream_order;
 mod tests;
 mod tier;
 
+pub use compaction::CompactionStatus;
 pub use config::ReplicaConfig;
 pub use disposal::Disposal;
 pub use fetch::{Diverged, Fetch, FetchedRecords};
-use headwater_log::{Log, LogError, LogView, SyncJob};
+use headwater_log::compact::{Pass, PassRequest, Progress};
+use headwater_log::{Log, LogError, LogView, Now, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 pub use messages::{
     Acks, Append, DuplicateMatch, Input, IsrProposal, Order, OrderStream, Outcome, Output,
@@ -70,6 +73,10 @@ struct PublishedState {
     is_verified: bool,
     /// Followers that end with this epoch diverge. They must be told even if no append follows.
     replaced_epoch: Option<LeaderEpoch>,
+    compaction: CompactionStatus,
+    /// The log's `swap_count`.
+    swap_count: u64,
+    progress: Progress,
 }
 
 /// One partition on this broker. The module documentation lists the invariants.
@@ -125,6 +132,7 @@ impl Replica {
                 leader.fail_pending(&Rejection::StorageFailed, &mut outputs);
             }
         }
+        self.local.update_aged_end(context);
         let mut fetch = None;
         match &mut self.role {
             Role::Leader(leader) => {
@@ -137,6 +145,7 @@ impl Replica {
             }
             Role::Idle => {}
         }
+        self.local.drop_compacted_copies(&mut outputs);
         self.local.persist_committed(context, &mut outputs);
         if fetch != self.fetch {
             self.fetch = fetch;
@@ -165,6 +174,7 @@ impl Replica {
                     partition_epoch,
                     in_sync,
                     followers,
+                    absent,
                     successors,
                     unclean,
                 },
@@ -174,7 +184,13 @@ impl Replica {
                     local.compare_with_tier(election);
                 }
                 let epochs = (epoch, partition_epoch);
-                self.become_leader(context, epochs, (&in_sync, &followers), successors, outputs);
+                self.become_leader(
+                    context,
+                    epochs,
+                    (&in_sync, &followers, &absent),
+                    successors,
+                    outputs,
+                );
             }
             (
                 Input::Follow {
@@ -188,7 +204,7 @@ impl Replica {
                 // A former leader that is not electable leads again only after its successor has
                 // checked its log. It must not resign again then, or the two would take turns.
                 local.is_verified |= matches!(role, Role::Leader(_)) && !is_electable;
-                self.become_follower((epoch, loss_epoch), is_leaving, outputs);
+                self.become_follower((epoch, loss_epoch), is_leaving, is_electable, outputs);
             }
             (Input::Configure(config), _) => local.configure(config, outputs),
             (Input::Synced(end), _) => local.on_synced(context, end, outputs),
@@ -196,10 +212,12 @@ impl Replica {
                 Input::Tiered {
                     start,
                     end,
+                    compacted_end,
                     eager_local_deletion: eager,
                 },
                 _,
             ) => {
+                local.tier_compacted_end = compacted_end;
                 local.on_tier_head(context, start..end, eager, outputs);
             }
             (Input::EpochStarted(epoch), role) => {
@@ -222,6 +240,7 @@ impl Replica {
                     leader.tick(local, context, outputs);
                 }
             }
+            (Input::Compacted(update), _) => local.install(*update, outputs),
             (Input::StopWrites, _) => local.failed = true,
 
             (Input::Append(append), Role::Leader(leader)) if may_write => {
@@ -266,7 +285,7 @@ impl Replica {
         &mut self,
         context: &StepContext,
         epochs: (LeaderEpoch, u32),
-        (in_sync, followers): (&[Peer], &[Peer]),
+        replicas: (&[Peer], &[Peer], &[BrokerId]),
         successors: Option<Vec<BrokerId>>,
         outputs: &mut Vec<Output>,
     ) {
@@ -275,14 +294,7 @@ impl Replica {
             self.role = Role::Leader(Leader::new(epochs.0, LogEnd::of(&self.local.log)));
         }
         if let Role::Leader(leader) = &mut self.role {
-            leader.update_role(
-                &mut self.local,
-                context,
-                epochs,
-                in_sync,
-                followers,
-                successors,
-            );
+            leader.update_role(&mut self.local, context, epochs, replicas, successors);
         }
         if self.local.is_behind_tier() {
             outputs.push(Output::NeedTruncate);
@@ -294,6 +306,7 @@ impl Replica {
         &mut self,
         (epoch, loss_epoch): (LeaderEpoch, LeaderEpoch),
         is_leaving: bool,
+        is_electable: bool,
         outputs: &mut Vec<Output>,
     ) {
         match &mut self.role {
@@ -305,7 +318,13 @@ impl Replica {
         }
         self.assert_newer_epoch(epoch);
         if self.local.committed.enter_epoch(epoch, loss_epoch) {
-            self.local.high_watermark = self.local.log.local_start();
+            let log = &mut self.local.log;
+            self.local.high_watermark = log.local_start();
+            // An electable replica has led or followed since the loss.
+            if is_electable {
+                log.rewind_compaction(log.end());
+            }
+            self.local.references_lost_records = log.referenced_end() > log.end();
         }
         self.local.conflicts_with_tier = false;
         self.local.cancel_pending_start();
@@ -355,6 +374,11 @@ impl Replica {
         is_waiting || self.local.committed.is_dirty()
     }
 
+    /// Whether compaction needs an [`Input::Tick`] now.
+    pub fn has_compaction_work(&self, now: Now) -> bool {
+        self.local.has_compaction_work(now)
+    }
+
     /// For a follower, how its log compares with the leader's.
     pub fn log_match(&self) -> LogMatch {
         self.role.log_match()
@@ -379,6 +403,20 @@ impl Replica {
     /// Returns a snapshot for readers, who may read below the high watermark.
     pub fn view(&self) -> LogView {
         self.local.log.view()
+    }
+
+    pub fn compaction_status(&self) -> CompactionStatus {
+        self.role.compaction_status(&self.local)
+    }
+
+    /// Starts a pass of compaction, which runs outside the step and reports with
+    /// [`Input::Compacted`]. Returns `None` if the request is outdated.
+    pub fn start_pass(&self, request: PassRequest, now: Now) -> Option<Pass> {
+        let local = &self.local;
+        let config = local.disk_compaction().filter(|_| !local.failed)?;
+        let durable_end = local.high_watermark.min(local.log.synced_end());
+        let limit = self.view().compaction_limit(&config, durable_end, now);
+        (request.limit <= limit).then(|| local.log.start_pass(request, local.high_watermark))
     }
 
     /// Returns the part of the log that could be uploaded.
@@ -443,6 +481,16 @@ impl Role {
         }
     }
 
+    fn compaction_status(&self, local: &LocalLog) -> CompactionStatus {
+        CompactionStatus {
+            config: local.disk_compaction(),
+            obstacle: match self {
+                Role::Leader(leader) => leader.erase_obstacle(local),
+                Role::Idle | Role::Follower(_) => None,
+            },
+        }
+    }
+
     fn leader_epoch(&self, local: &LocalLog) -> Option<LeaderEpoch> {
         match self {
             Role::Leader(leader) if leader.can_serve_reads(local) => Some(leader.epoch),
@@ -463,6 +511,9 @@ impl PublishedState {
             log_match: role.log_match(),
             is_verified: local.is_verified,
             replaced_epoch: local.replaced_epoch,
+            compaction: role.compaction_status(local),
+            swap_count: local.log.swap_count(),
+            progress: local.log.compaction().clone(),
         }
     }
 }

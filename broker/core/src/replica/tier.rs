@@ -98,7 +98,7 @@ impl LocalLog {
     }
 
     /// Local copies below this offset may be deleted, because the tier has the same records.
-    fn tiered_end(&self) -> Offset {
+    pub(super) fn tiered_end(&self) -> Offset {
         self.tier_range.end.min(self.uploadable_end())
     }
 

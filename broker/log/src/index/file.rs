@@ -5,6 +5,7 @@ use super::{Entry, OffsetEntry, SegmentIndex, TimeEntry};
 use crate::env::LogEnv;
 use crate::files::{self, FieldReader, INDEX, TIME_INDEX};
 use crate::frame::{frame, unframe};
+use crate::segment_name::SegmentName;
 use crate::{Disk, DiskFile, LogError, PartitionKey};
 use headwater_record::Offset;
 use std::io;
@@ -58,13 +59,13 @@ impl IndexHeader {
 pub(crate) fn write(
     disk: &dyn Disk,
     key: PartitionKey,
-    base_offset: Offset,
+    name: SegmentName,
     end_offset: Offset,
     segment_bytes: u64,
     index: &SegmentIndex,
 ) -> Result<(), LogError> {
     let header = IndexHeader {
-        base_offset,
+        base_offset: name.base,
         end_offset,
         segment_bytes,
         max_timestamp_ms: index.max_timestamp_ms,
@@ -89,9 +90,9 @@ pub(crate) fn write(
         }
         .encode(&mut times);
     }
-    let path = files::offset_path(key, base_offset, INDEX);
+    let path = name.path(key, INDEX);
     files::replace(disk, &path, &offsets, false)?;
-    let path = files::offset_path(key, base_offset, TIME_INDEX);
+    let path = name.path(key, TIME_INDEX);
     files::replace(disk, &path, &times, false)
 }
 
@@ -100,9 +101,9 @@ pub(crate) fn write(
 pub(crate) fn read_header(
     disk: &dyn Disk,
     key: PartitionKey,
-    base_offset: Offset,
+    name: SegmentName,
 ) -> Result<Option<IndexHeader>, LogError> {
-    let path = files::offset_path(key, base_offset, INDEX);
+    let path = name.path(key, INDEX);
     let file = match disk.open(&path, false) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened.map_err(LogError::io("open", &path))?,
@@ -114,7 +115,7 @@ pub(crate) fn read_header(
     let header = bytes
         .get(..got)
         .and_then(|bytes| IndexHeader::decode(OFFSET_MAGIC, bytes));
-    Ok(header.filter(|header| header.base_offset == base_offset))
+    Ok(header.filter(|header| header.base_offset == name.base))
 }
 
 /// An open index file whose header matches its segment.
@@ -157,24 +158,24 @@ impl IndexFile {
     pub(crate) fn open_offset_index(
         env: &LogEnv,
         key: PartitionKey,
-        base: Offset,
+        name: SegmentName,
         end: Offset,
         segment_bytes: u64,
     ) -> Result<Option<IndexFile>, LogError> {
-        let path = files::offset_path(key, base, INDEX);
-        IndexFile::open(env, path, OFFSET_MAGIC, base, end, segment_bytes)
+        let path = name.path(key, INDEX);
+        IndexFile::open(env, path, OFFSET_MAGIC, name.base, end, segment_bytes)
     }
 
     /// Opens the time index, if it matches the segment.
     pub(crate) fn open_time_index(
         env: &LogEnv,
         key: PartitionKey,
-        base: Offset,
+        name: SegmentName,
         end: Offset,
         segment_bytes: u64,
     ) -> Result<Option<IndexFile>, LogError> {
-        let path = files::offset_path(key, base, TIME_INDEX);
-        IndexFile::open(env, path, TIME_MAGIC, base, end, segment_bytes)
+        let path = name.path(key, TIME_INDEX);
+        IndexFile::open(env, path, TIME_MAGIC, name.base, end, segment_bytes)
     }
 
     fn entry<const N: usize>(&self, at: u32) -> Result<Option<[u8; N]>, LogError> {
@@ -223,21 +224,21 @@ pub(crate) fn partition_point(
 pub(crate) fn load(
     env: &LogEnv,
     key: PartitionKey,
-    base: Offset,
+    name: SegmentName,
     end: Offset,
     segment_bytes: u64,
     interval_bytes: u32,
 ) -> Result<Option<SegmentIndex>, LogError> {
-    let Some(offsets) = IndexFile::open_offset_index(env, key, base, end, segment_bytes)? else {
+    let Some(offsets) = IndexFile::open_offset_index(env, key, name, end, segment_bytes)? else {
         return Ok(None);
     };
-    let mut times = IndexFile::open_time_index(env, key, base, end, segment_bytes)?;
+    let mut times = IndexFile::open_time_index(env, key, name, end, segment_bytes)?;
     // Fall back to a time index from an older release. Rebuilding it here would make an append wait
     // for a scan of the segment, so the first timestamp lookup corrects its timestamps instead.
     let has_legacy_times = times.is_none();
     if has_legacy_times {
-        let path = files::offset_path(key, base, TIME_INDEX);
-        times = IndexFile::open(env, path, LEGACY_TIME_MAGIC, base, end, segment_bytes)?;
+        let path = name.path(key, TIME_INDEX);
+        times = IndexFile::open(env, path, LEGACY_TIME_MAGIC, name.base, end, segment_bytes)?;
     }
     let Some(times) = times else {
         return Ok(None);

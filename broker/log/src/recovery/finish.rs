@@ -10,6 +10,7 @@ use crate::log::Log;
 use crate::roll::create_empty;
 use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
+use crate::segment_name::SegmentName;
 use crate::shared::Shared;
 use crate::{LogError, MarkState};
 use headwater_record::Offset;
@@ -21,7 +22,8 @@ impl Recovery<'_> {
         let path = files::offset_path(opener.key, self.end, LOG);
         create_empty(&opener.env, &path)?;
         let index = SegmentIndex::new(opener.config.index_interval_bytes);
-        let segment = Segment::new(opener.key, self.end, self.end, 0, Some(index));
+        let name = SegmentName::appended(self.end);
+        let segment = Segment::new(opener.key, name, self.end, 0, Some(index));
         self.segments.push(Arc::new(segment));
         Ok(())
     }
@@ -123,13 +125,7 @@ impl Recovery<'_> {
                     Step::End => break,
                     Step::Invalid => {
                         self.end = offset;
-                        self.truncate_segment(
-                            &*file,
-                            segment.base_offset(),
-                            position,
-                            len,
-                            offset,
-                        )?;
+                        self.truncate_segment(&*file, segment.name(), position, len, offset)?;
                         self.remove_segments_from(at + 1)?;
                         self.segments.truncate(at + 1);
                         self.sync()?;

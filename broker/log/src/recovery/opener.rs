@@ -2,6 +2,7 @@
 
 use crate::append_times::AppendTimes;
 use crate::close::ClosedState;
+use crate::compact::{LocalCompaction, StoredCompaction};
 use crate::config::{LogConfig, Now, PartitionKey};
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
@@ -25,6 +26,7 @@ pub(super) struct LogOpener {
     pub(super) now: Now,
     pub(super) files: PartitionFiles,
     pub(super) mark: MarkState,
+    pub(super) compaction: StoredCompaction,
 }
 
 /// The parts of a log that depend on whether it was recovered or closed cleanly.
@@ -88,15 +90,16 @@ impl LogOpener {
             }
             // Fall back to the first segment in the directory as the local start.
             StartFile::Damaged => {
-                let first = self.files.segments.first().copied();
+                let first = self.files.segments.first().map(|name| name.base);
                 let starts = StartOffsets::new(state.log_start, first.unwrap_or_default());
                 (starts, StartOffsets::default())
             }
         };
         let mut append_times = self.read_append_times()?;
         append_times.assume_latest(state.latest_append_ms);
-        let segments = state.segments.iter().map(|&(base, end, size_bytes)| {
-            Arc::new(Segment::new(self.key, base, end, size_bytes, None))
+        let named = self.files.segments.iter().zip(&state.segments);
+        let segments = named.map(|(&name, &(_, end, size_bytes))| {
+            Arc::new(Segment::new(self.key, name, end, size_bytes, None))
         });
         let parts = LogParts {
             segments: segments.collect(),
@@ -130,7 +133,8 @@ impl LogOpener {
         };
         Ok(state.filter(|state| {
             let bases = state.segments.iter().map(|&(base, ..)| base);
-            marked_end == Some(state.end) && bases.eq(self.files.segments.iter().copied())
+            marked_end == Some(state.end)
+                && bases.eq(self.files.segments.iter().map(|name| name.base))
         }))
     }
 
@@ -208,6 +212,7 @@ impl LogOpener {
             sync_jobs: VecDeque::new(),
             active_since_ms,
             state_file_is_current: parts.state_file_is_current,
+            compaction: LocalCompaction::open(self.compaction.clone(), end),
             failed: false,
         }
     }

@@ -18,6 +18,7 @@ use crate::planted::{self, Bug};
 use crate::producers::Producers;
 use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
+use crate::segment_name::SegmentName;
 use crate::start::StartOffsets;
 use crate::{DiskFile, LogError, MarkState};
 use headwater_record::{LeaderEpoch, Offset};
@@ -31,7 +32,6 @@ pub(super) fn recover(opener: LogOpener) -> Result<(Log, RecoveryReport), LogErr
         mark_lost: opener.mark == MarkState::Lost,
         ..RecoveryReport::default()
     };
-    opener.remove_temporary_files()?;
     loop {
         // Recovery ends by re-reading the tail from the device. If that differs from the page
         // cache, the log is truncated at the difference and recovery runs again.
@@ -42,21 +42,9 @@ pub(super) fn recover(opener: LogOpener) -> Result<(Log, RecoveryReport), LogErr
     }
 }
 
-impl LogOpener {
-    /// Removes temporary files. A stale `state` file is left for the next shutdown to overwrite: it
-    /// is ignored after an unclean shutdown anyway, and removing it from ten thousand partitions
-    /// takes seconds.
-    fn remove_temporary_files(&self) -> Result<(), LogError> {
-        self.files
-            .temporary
-            .iter()
-            .try_for_each(|name| files::remove(&*self.env.disk, &files::named_path(self.key, name)))
-    }
-}
-
-/// Base offset and length of a segment file on disk.
+/// A segment file on disk.
 pub(super) struct SegmentFile {
-    base: Offset,
+    name: SegmentName,
     len: u64,
 }
 
@@ -109,13 +97,13 @@ impl<'a> Recovery<'a> {
             .disk
             .list(&dir)
             .map_err(LogError::io("list", &dir))?;
-        for base in files::PartitionFiles::from_listing(listed).segments {
-            let path = files::offset_path(opener.key, base, LOG);
+        for name in files::PartitionFiles::from_listing(listed).segments {
+            let path = name.path(opener.key, LOG);
             let file = opener.env.disk.open(&path, false);
             let len = file
                 .and_then(|file| file.len())
                 .map_err(LogError::io("stat", &path))?;
-            segment_files.push(SegmentFile { base, len });
+            segment_files.push(SegmentFile { name, len });
         }
         let has_batches = segment_files.iter().any(|file| file.len > 0);
         let epochs = match opener.read_epochs()? {
@@ -124,12 +112,15 @@ impl<'a> Recovery<'a> {
             epochs => epochs,
         };
         report.epochs_rebuilt |= epochs.is_none();
-        let first = segment_files.first().map(|file| file.base);
+        let first = segment_files.first().map(|file| file.name.base);
         let mut mark = match opener.mark {
             MarkState::Absent => Offset::ZERO,
             MarkState::Valid { synced_end } => synced_end,
             MarkState::Lost => Offset::MAX,
         };
+        // Compaction reads only synced records, and syncs its output, but the mark may lag.
+        let compacted = segment_files.iter().filter_map(|file| file.name.compacted);
+        mark = compacted.map(|name| name.end).fold(mark, Offset::max);
         let (mut durable, mut needs_sync) = (StartOffsets::default(), false);
         let starts = match opener.read_start()? {
             StartFile::Valid(starts) => {
@@ -237,23 +228,24 @@ impl<'a> Recovery<'a> {
             return 0;
         }
         self.segment_files
-            .partition_point(|file| file.base <= self.sync_mark)
+            .partition_point(|file| file.name.base <= self.sync_mark)
             .saturating_sub(1)
     }
 
     fn next_base(&self, at: usize) -> Option<Offset> {
-        self.segment_files.get(at + 1).map(|file| file.base)
+        self.segment_files.get(at + 1).map(|file| file.name.base)
     }
 
     /// Accepts a segment without scanning it if its index matches its length. Otherwise scans it.
     fn load_sealed_segment(&mut self, at: usize) -> Result<(), LogError> {
         let (key, env) = (self.opener.key, &self.opener.env);
-        let Some(&SegmentFile { base, len }) = self.segment_files.get(at) else {
+        let Some(&SegmentFile { name, len }) = self.segment_files.get(at) else {
             return Ok(());
         };
+        let base = name.base;
         // There is always a next segment here, because this one precedes the first segment to scan.
         let next = self.next_base(at).unwrap_or(self.sync_mark);
-        let header = read_header(&*env.disk, key, base)?;
+        let header = read_header(&*env.disk, key, name)?;
         // Trust the index only if it ends where the next segment starts. Otherwise it may be a
         // stale index from before a truncation, which a crash brought back and whose length matches
         // by chance. Only a scan of the batches shows which offsets are really missing.
@@ -267,7 +259,7 @@ impl<'a> Recovery<'a> {
             return Ok(());
         };
         self.record_gap(base);
-        let segment = Segment::new(key, base, header.end_offset, len, None);
+        let segment = Segment::new(key, name, header.end_offset, len, None);
         self.segments.push(Arc::new(segment));
         self.end = header.end_offset;
         Ok(())
@@ -284,9 +276,10 @@ impl<'a> Recovery<'a> {
 
     /// Returns whether segment `at` continues the log. If not, removes it and all later segments.
     fn accept_or_remove_segment(&mut self, at: usize) -> Result<bool, LogError> {
-        let Some(&SegmentFile { base, .. }) = self.segment_files.get(at) else {
+        let Some(&SegmentFile { name, .. }) = self.segment_files.get(at) else {
             return Ok(false);
         };
+        let base = name.base;
         if base > self.end && base > self.sync_mark {
             self.remove_segments_from(at)?;
             return Ok(false);
@@ -308,12 +301,13 @@ impl<'a> Recovery<'a> {
 
     /// Scans a segment batch by batch.
     fn scan(&mut self, at: usize) -> Result<ScanOutcome, LogError> {
-        let Some(&SegmentFile { base, len }) = self.segment_files.get(at) else {
+        let Some(&SegmentFile { name, len }) = self.segment_files.get(at) else {
             return Ok(ScanOutcome::EndOfLog);
         };
+        let base = name.base;
         let opener = self.opener;
         let next_base = self.next_base(at);
-        let path = files::offset_path(opener.key, base, LOG);
+        let path = name.path(opener.key, LOG);
         let file = opener
             .env
             .files
@@ -345,7 +339,7 @@ impl<'a> Recovery<'a> {
                 }
                 Step::End => break (ScanOutcome::NextSegment, len),
                 Step::Invalid if offset >= self.sync_mark => {
-                    self.truncate_segment(&*file, base, position, len, offset)?;
+                    self.truncate_segment(&*file, name, position, len, offset)?;
                     break (ScanOutcome::EndOfLog, position);
                 }
                 Step::Invalid => {}
@@ -361,7 +355,7 @@ impl<'a> Recovery<'a> {
                         _ if self.sync_mark == Offset::MAX => {
                             // The sync mark is lost, so the log's true end is unknown. Treat the
                             // invalid data as a torn tail.
-                            self.truncate_segment(&*file, base, position, len, offset)?;
+                            self.truncate_segment(&*file, name, position, len, offset)?;
                             break (ScanOutcome::EndOfLog, position);
                         }
                         _ => self.sync_mark,
@@ -378,7 +372,7 @@ impl<'a> Recovery<'a> {
             }
         };
         self.end = scanner.offset;
-        let segment = Segment::new(opener.key, base, self.end, size_bytes, Some(index));
+        let segment = Segment::new(opener.key, name, self.end, size_bytes, Some(index));
         self.segments.push(Arc::new(segment));
         Ok(outcome)
     }
@@ -395,12 +389,12 @@ impl<'a> Recovery<'a> {
     pub(super) fn truncate_segment(
         &mut self,
         file: &dyn DiskFile,
-        base: Offset,
+        name: SegmentName,
         position: u64,
         len: u64,
         offset: Offset,
     ) -> Result<(), LogError> {
-        let path = files::offset_path(self.opener.key, base, LOG);
+        let path = name.path(self.opener.key, LOG);
         self.report_truncation(file, &path, position..len, offset)?;
         file.truncate(position)
             .map_err(LogError::io("truncate", &path))?;
@@ -450,8 +444,8 @@ impl<'a> Recovery<'a> {
         for segment_file in dropped.iter().rev() {
             let segment = Segment::new(
                 self.opener.key,
-                segment_file.base,
-                segment_file.base,
+                segment_file.name,
+                segment_file.name.base,
                 0,
                 None,
             );
@@ -467,9 +461,10 @@ impl<'a> Recovery<'a> {
 
     /// Restores the producer state at the start of the scan.
     fn restore_producers(&mut self, scan_from: usize) -> Result<(), LogError> {
-        let Some(&SegmentFile { base, .. }) = self.segment_files.get(scan_from) else {
+        let Some(&SegmentFile { name, .. }) = self.segment_files.get(scan_from) else {
             return Ok(());
         };
+        let base = name.base;
         let opener = self.opener;
         let replay = Replay {
             env: &opener.env,

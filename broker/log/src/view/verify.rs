@@ -4,6 +4,7 @@ use super::{LogView, ScanItem, SegmentView};
 use crate::LogError;
 use crate::limits::VERIFY_CHUNK_BYTES_MAX;
 use crate::scan::{BatchScanner, ChunkReader, Step};
+use crate::segment_name::SegmentName;
 use crate::shared::Shared;
 use headwater_record::Offset;
 use std::io;
@@ -16,9 +17,9 @@ pub struct VerifyCursor {
     offset: Offset,
     /// Byte position of the batch in its segment.
     position: u64,
-    /// The log and generation in which `position` is known to be a batch boundary. In any other, an
+    /// The log, generation and segment in which `position` is known to be a batch boundary. In any other, an
     /// invalid batch there is no sign of damage.
-    origin: Option<(Weak<Shared>, u64)>,
+    origin: Option<(Weak<Shared>, u64, SegmentName)>,
 }
 
 impl VerifyCursor {
@@ -168,13 +169,22 @@ impl<'a> SegmentView<'a> {
         *cursor = VerifyCursor {
             offset,
             position,
-            origin: Some((Arc::downgrade(&self.view.shared), self.view.generation)),
+            origin: Some((
+                Arc::downgrade(&self.view.shared),
+                self.view.generation,
+                self.segment.name(),
+            )),
         };
     }
 
     fn is_at_boundary(&self, cursor: &VerifyCursor) -> bool {
-        cursor.origin.as_ref().is_some_and(|(shared, generation)| {
-            shared.as_ptr() == Arc::as_ptr(&self.view.shared) && *generation == self.view.generation
-        })
+        cursor
+            .origin
+            .as_ref()
+            .is_some_and(|(shared, generation, name)| {
+                shared.as_ptr() == Arc::as_ptr(&self.view.shared)
+                    && *generation == self.view.generation
+                    && *name == self.segment.name()
+            })
     }
 }

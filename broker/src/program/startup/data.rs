@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use anyhow::Context as _;
+use headwater_core::compaction::CompactionBudget;
 use headwater_core::ids::{IncarnationId, Peer};
 use headwater_core::metadata::{Command, Identity, TIER_LEVEL};
 use headwater_core::node::{
@@ -51,6 +52,7 @@ pub(super) struct OpenData {
     pub(super) replication: ReplicationQueues,
     pub(super) findings: Findings,
     pub(super) disk: Arc<dyn Disk>,
+    pub(super) compaction_budget: CompactionBudget,
 }
 
 impl OpenData {
@@ -305,6 +307,8 @@ fn open_all(
         cluster_id,
         broker_id,
     };
+    let bytes_per_second = settings.storage.compaction_bytes_per_second;
+    let compaction_limits = settings.memory.compaction_limits(bytes_per_second);
     Ok(OpenData {
         identity,
         ids,
@@ -317,5 +321,6 @@ fn open_all(
         replication,
         findings,
         disk,
+        compaction_budget: CompactionBudget::new(compaction_limits),
     })
 }

@@ -14,7 +14,7 @@ use super::maintenance::Maintenance;
 use super::restored_groups::commit_restored_offsets;
 use super::running::{Addresses, RunningBroker};
 use super::stages::StartupContext;
-use super::{defaults, replicas, retirement, scrub, security, unfence};
+use super::{compaction, defaults, replicas, retirement, scrub, security, unfence};
 use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::peer::contact::{self, QuorumConnectivity};
@@ -90,9 +90,10 @@ impl LogsOpen {
             leaders,
             findings: data.findings.clone(),
         }));
-        self.start_monitors(groups, forwarding, contact);
+        self.start_monitors(broker.clone(), groups, forwarding, contact);
         self.start_tier();
         self.start_scrub()?;
+        self.start_compaction()?;
         Ok(self.start_listeners(broker))
     }
 
@@ -167,6 +168,7 @@ impl LogsOpen {
     /// quorum, and the consumer groups' lag.
     fn start_monitors(
         &mut self,
+        broker: Arc<Broker>,
         groups: Arc<Groups>,
         forwarding: Option<Arc<Forwarding>>,
         contact: watch::Sender<QuorumConnectivity>,
@@ -199,6 +201,7 @@ impl LogsOpen {
             tier: tier.clone(),
             forwarding,
             metrics: base.metrics.groups.clone(),
+            record_ends: broker,
         };
         let lag = group::run_monitor(groups, Arc::new(parts), process.stopping());
         process.tasks.push(tokio::spawn(lag));
@@ -224,6 +227,8 @@ impl LogsOpen {
             metrics: base.metrics.clone(),
             defaults: base.settings.topics.effective(),
             retention_check_interval: base.settings.storage.retention_check_interval,
+            compaction_check_interval_ms: base.settings.storage.compaction_check_interval_ms,
+            compaction_budget: data.compaction_budget.clone(),
         };
         let stop = base.process.stopped.subscribe();
         base.process
@@ -238,6 +243,18 @@ impl LogsOpen {
             base.process
                 .spawn_until_stop(scrub.context("starting the scrub's thread")?);
         }
+        Ok(())
+    }
+
+    fn start_compaction(&mut self) -> anyhow::Result<()> {
+        let LogsOpen { base, data, .. } = self;
+        let compaction = compaction::start(
+            data,
+            base.settings.storage.compaction_check_interval_ms,
+            base.metrics.compaction.disk.clone(),
+        );
+        base.process
+            .spawn_until_stop(compaction.context("starting the thread of compaction")?);
         Ok(())
     }
 

@@ -6,6 +6,8 @@
 use std::fmt;
 use std::path::PathBuf;
 
+use headwater_log::compact::CompactionLimits;
+
 use crate::runtime::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_PRODUCE_BYTES_MIN, KIB, MIB};
 
 /// Memory of the process itself: code, runtime, metadata and allocator slack. The target for an
@@ -47,6 +49,16 @@ const FOLLOWERS_BYTES_MIN: u64 = 4 * MIB;
 
 /// The followers' percentage of the memory above the minimums.
 const FOLLOWERS_PERCENT: u64 = 5;
+
+/// The minimum for a pass of compaction. Part of [`BASELINE_BYTES`].
+const COMPACTION_BYTES_MIN: u64 = 6 * MIB;
+
+/// The percentage of the memory above the minimums for a pass of compaction. Between passes, the page
+/// cache has it.
+const COMPACTION_PERCENT: u64 = 15;
+
+/// Enough to map 3.6 million keys in one pass.
+const COMPACTION_BYTES_MAX: u64 = 384 * MIB;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemoryLimit {
@@ -118,6 +130,8 @@ pub struct MemorySplit {
     pub followers_bytes: u64,
     /// Members and offsets of the consumer groups that this broker coordinates.
     pub groups_bytes: u64,
+    /// The key map and the buffers of a pass of compaction.
+    pub compaction_bytes: u64,
     /// Left free for the page cache.
     pub unassigned_bytes: u64,
 }
@@ -158,7 +172,7 @@ impl MemorySplit {
     ///
     /// Produce must hold four of the largest batches and fetch two of the largest responses, each
     /// at least [`IN_FLIGHT_BYTES_MIN`], so that one client cannot take a whole share. The
-    /// remainder goes to produce, fetch, followers, groups and the page cache.
+    /// remainder goes to produce, fetch, followers, groups, compaction and the page cache.
     ///
     /// # Errors
     /// When the minimums exceed the limit.
@@ -190,9 +204,14 @@ impl MemorySplit {
         let peers_bytes = requests_bytes / PEERS_DIVISOR;
         let followers_extra = remainder / 100 * FOLLOWERS_PERCENT;
         let groups_extra = remainder / 100 * GROUPS_PERCENT;
+        let compaction_extra =
+            (remainder / 100 * COMPACTION_PERCENT).min(COMPACTION_BYTES_MAX - COMPACTION_BYTES_MIN);
         Ok(MemorySplit {
             limit: limit.clone(),
-            baseline_bytes: BASELINE_BYTES - FOLLOWERS_BYTES_MIN - GROUPS_BYTES_MIN,
+            baseline_bytes: BASELINE_BYTES
+                - FOLLOWERS_BYTES_MIN
+                - GROUPS_BYTES_MIN
+                - COMPACTION_BYTES_MIN,
             partitions_bytes,
             connections_bytes,
             tier_bytes,
@@ -201,7 +220,12 @@ impl MemorySplit {
             fetch_bytes: fetch_bytes_min + share,
             followers_bytes: FOLLOWERS_BYTES_MIN + followers_extra,
             groups_bytes: GROUPS_BYTES_MIN + groups_extra,
-            unassigned_bytes: remainder - 2 * share - followers_extra - groups_extra,
+            compaction_bytes: COMPACTION_BYTES_MIN + compaction_extra,
+            unassigned_bytes: remainder
+                - 2 * share
+                - followers_extra
+                - groups_extra
+                - compaction_extra,
         })
     }
 
@@ -209,10 +233,12 @@ impl MemorySplit {
     /// a request reserves the whole share, and its remaining bytes use memory that is otherwise
     /// left to the page cache.
     pub fn kafka_produce_bytes_max(&self) -> usize {
-        // Followers and groups rarely fill their shares, so their memory above the minimum also
-        // counts as page cache.
-        let spare =
-            self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes - GROUPS_BYTES_MIN;
+        // Followers, groups and compaction rarely fill their shares, so their memory above the
+        // minimum also counts as page cache.
+        let spare = self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes
+            - GROUPS_BYTES_MIN
+            + self.compaction_bytes
+            - COMPACTION_BYTES_MIN;
         let available = self.produce_bytes + self.unassigned_bytes + spare;
         available.clamp(KAFKA_PRODUCE_BYTES_MIN, KAFKA_PRODUCE_BYTES_MAX) as usize
     }
@@ -223,8 +249,18 @@ impl MemorySplit {
         self.followers_bytes / 2
     }
 
+    /// Divides the share of compaction. A batch is in memory decompressed, thinned, and compressed
+    /// again.
+    pub fn compaction_limits(&self, bytes_per_second: u64) -> CompactionLimits {
+        CompactionLimits {
+            map_bytes: (self.compaction_bytes / 3) as usize,
+            decoded_bytes_max: (self.compaction_bytes / 4) as usize,
+            bytes_per_second,
+        }
+    }
+
     /// Returns the parts with their labels, in field order.
-    pub fn parts(&self) -> [(&'static str, u64); 10] {
+    pub fn parts(&self) -> [(&'static str, u64); 11] {
         [
             ("the process itself", self.baseline_bytes),
             ("partitions", self.partitions_bytes),
@@ -235,6 +271,7 @@ impl MemorySplit {
             ("fetch in flight", self.fetch_bytes),
             ("followers' fetch buffers", self.followers_bytes),
             ("consumer groups", self.groups_bytes),
+            ("compaction", self.compaction_bytes),
             ("page cache", self.unassigned_bytes),
         ]
     }

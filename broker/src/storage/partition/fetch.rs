@@ -18,8 +18,18 @@ pub struct FetchParams {
     pub bytes_max: usize,
     /// Maximum time to wait.
     pub wait: Duration,
-    /// Whether to decode the batches into records.
-    pub decode_records: bool,
+    pub format: ReadFormat,
+}
+
+/// The form in which a reader receives records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReadFormat {
+    /// Batches as stored.
+    Stored,
+    /// Batches with one record per offset, for readers that reject compacted batches.
+    Dense,
+    /// Decoded records.
+    Records,
 }
 
 /// One partition to read.
@@ -48,6 +58,18 @@ pub enum Payload {
     Batches(Bytes),
     /// Decoded records, starting at the requested position.
     Records(Vec<StoredRecord>),
+}
+
+impl Payload {
+    /// Whether there is a record other than a control record.
+    pub(crate) fn has_records(&self) -> bool {
+        match self {
+            Payload::Batches(batches) => {
+                headwater_record::headers(batches).any(|header| !header.is_control())
+            }
+            Payload::Records(records) => !records.is_empty(),
+        }
+    }
 }
 
 impl FetchedPartition {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 #[cfg(test)]
 use headwater_core::replica::Acks;
 use headwater_core::replica::{Append, Input, Outcome, Rejection, Replica, TierView};
-use headwater_log::{ActiveProducer, LogError, PartitionKey, SegmentContext};
+use headwater_log::compact::{Pass, PassRequest};
+use headwater_log::{ActiveProducer, LogError, Now, PartitionKey, SegmentContext};
 use headwater_record::Offset;
 use tokio::sync::oneshot;
 
@@ -72,6 +73,12 @@ impl PartitionHandle {
     pub async fn active_producers(&self) -> Option<Vec<ActiveProducer>> {
         self.inspect(|replica| replica.log().active_producers())
             .await
+    }
+
+    /// See [`Replica::start_pass`].
+    pub async fn start_pass(&self, request: PassRequest, now: Now) -> Option<Pass> {
+        self.inspect(move |replica| replica.start_pass(request, now))
+            .await?
     }
 
     async fn inspect<T: Send + 'static>(

@@ -24,7 +24,7 @@ pub enum Position {
     Earliest,
     /// The high watermark.
     Latest,
-    /// This many offsets before the high watermark.
+    /// The oldest of this many newest records.
     Last(u64),
 }
 
@@ -142,7 +142,8 @@ impl PartitionRef {
         })
     }
 
-    /// Resolves a position. Blocks for a timestamp, which needs a disk read.
+    /// Resolves a position. Blocks for a timestamp, which needs a disk read. For
+    /// [`Position::Last`], assumes that every offset has a record.
     pub fn resolve(&self, position: Position) -> Result<ResolvedPosition, BrokerError> {
         let published = self.published()?;
         let bounds = Bounds::of(&published);

@@ -311,6 +311,7 @@ impl Executor {
             start: Offset::ZERO,
             end,
             record_epoch: log.sealed_epoch,
+            compacted_end: Offset::ZERO,
         };
         let (broker, heads) = (
             BrokerId(id),

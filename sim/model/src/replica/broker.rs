@@ -318,6 +318,7 @@ impl Broker {
             start: head.start,
             end: head.end,
             eager_local_deletion: false,
+            compacted_end: Offset::ZERO,
         })
     }
 
@@ -326,6 +327,7 @@ impl Broker {
         ReplicaConfig {
             durability: self.settings.durability,
             message_bytes_max: 1 << 20,
+            stamps_append_time: false,
             timestamp_ahead_ms_max: 0,
             timestamp_age_ms_max: None,
             min_in_sync: self.view.min_in_sync,
@@ -342,6 +344,7 @@ impl Broker {
                 retention_bytes: None,
                 index_interval_bytes: 4096,
                 producers_max: 1,
+                compaction: None,
             },
         }
     }

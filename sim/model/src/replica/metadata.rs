@@ -41,7 +41,7 @@ pub(super) struct View {
 const LOG_MATCHES: [LogMatch; 4] = [
     LogMatch::Unknown,
     LogMatch::Confirmed,
-    LogMatch::DiffersBelowStart,
+    LogMatch::MustCopyAgain,
     LogMatch::LeaderMissingRecords {
         from: Offset::ZERO,
         committed: Offset::MAX,

@@ -352,7 +352,7 @@ pub(super) fn unclean(size: Size) -> Scenario {
         goals: vec![
             ("the logs differ below the old leader's start", |_, it| {
                 it.log(1)
-                    .is_some_and(|log| log.log_match == LogMatch::DiffersBelowStart)
+                    .is_some_and(|log| log.log_match == LogMatch::MustCopyAgain)
             }),
             ("the old leader rejoins", |_, it| {
                 has_recorded_loss(it) && it.is_in_sync(1)

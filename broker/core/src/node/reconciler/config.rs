@@ -34,6 +34,7 @@ impl ReconcilerConfig {
                 Some(_) => head.end,
                 None => Offset::ZERO,
             },
+            compacted_end: head.compacted_end,
             eager_local_deletion: self.tier_shares_disk == Some(true),
         })
     }
@@ -44,6 +45,7 @@ impl ReconcilerConfig {
         ReplicaConfig {
             durability: effective.durability,
             message_bytes_max: effective.message_bytes_max as usize,
+            stamps_append_time: image.stamps_append_time(topic),
             timestamp_ahead_ms_max: effective.timestamp_ahead_ms_max,
             timestamp_age_ms_max: topic.config.kafka.timestamp_age_ms_max(),
             min_in_sync: effective.min_in_sync_replicas as usize,
@@ -65,6 +67,7 @@ impl ReconcilerConfig {
                 } else {
                     PRODUCERS_RETAINED_MIN
                 },
+                compaction: image.compaction_config(topic, &self.defaults),
             },
         }
     }

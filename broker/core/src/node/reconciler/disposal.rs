@@ -30,7 +30,7 @@ impl Reconciler {
         }
     }
 
-    /// Deletes removed replicas and resets logs replaced by an unclean election, where that is
+    /// Deletes removed replicas and resets logs that cannot follow their leader, where that is
     /// safe. Reports logs that hold committed records that the leader lacks.
     pub(super) fn dispose(&mut self, host: &mut impl ReplicaHost) {
         let mut conflicts = Vec::new();
@@ -58,7 +58,7 @@ impl Reconciler {
                 Disposal::Reset => {
                     tracing::warn!(
                         ?key,
-                        "discarding a log that an unclean election has replaced"
+                        "discarding a log that an unclean election or compaction has outdated"
                     );
                     self.reopen_empty(host, key);
                 }

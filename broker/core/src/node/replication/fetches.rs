@@ -142,6 +142,7 @@ mod tests {
             log_start: None,
             rejected_truncation: None,
             is_leaving: false,
+            aged_end: Offset::ZERO,
         }
     }
 

@@ -52,8 +52,8 @@ struct FollowedPartition<P> {
     fetch: Option<Fetch>,
     /// Whether the session has registered to be woken when the partition next publishes its state.
     is_watched: bool,
-    /// The high watermark and log start last sent to the follower.
-    sent_bounds: Option<(Offset, Offset)>,
+    /// The [`bounds`] last sent to the follower.
+    sent_bounds: Option<[Offset; 3]>,
     /// Whether a read has failed, so that the error is logged only once.
     has_failed: bool,
     /// The log end offset when the follower started copying the partition for a replica move. Only
@@ -88,7 +88,7 @@ impl<P: LeaderPartition> FetchSession<P> {
         let FetchUpdate { key, fetch, .. } = update;
         // The follower may have ignored earlier responses, or could not apply their high watermark
         // yet, so it gets the bounds again. A leaving follower needs a response in any case.
-        let sent_bounds = (!fetch.is_leaving).then_some((Offset::ZERO, Offset::ZERO));
+        let sent_bounds = (!fetch.is_leaving).then_some([Offset::ZERO; 3]);
         if let Some(&token) = self.tokens.get(&key)
             && let Some(partition) = self.partitions.get_mut(&token)
         {
@@ -241,11 +241,12 @@ impl<P: LeaderPartition> FetchSession<P> {
             leader_epoch: planned.fetch.leader_epoch,
             high_watermark: planned.published.high_watermark,
             log_start: view.log_start(),
+            erase_end: view.compaction().erase_end,
             append_time_ms: append_time_ms.unwrap_or(now.wall_ms),
             divergence,
             batches,
         };
-        partition.sent_bounds = Some((response.high_watermark, response.log_start));
+        partition.sent_bounds = Some(bounds(&planned.published));
         if response.completes_fetch() {
             partition.fetch = None;
         }
@@ -263,6 +264,13 @@ impl<P: LeaderPartition> FetchSession<P> {
             self.tokens.remove(&partition.key);
         }
     }
+}
+
+/// Returns the offsets that a follower learns even without new records.
+fn bounds(published: &PublishedState) -> [Offset; 3] {
+    let view = &published.view;
+    let erase_end = view.compaction().erase_end;
+    [published.high_watermark, view.log_start(), erase_end]
 }
 
 impl<P: LeaderPartition> FollowedPartition<P> {
@@ -304,7 +312,7 @@ impl<P: LeaderPartition> FollowedPartition<P> {
                 _ => Update::Divergence(diverged),
             },
             None if fetch.fetch_offset < view.end() && !fetch.is_leaving => Update::Records,
-            None if self.sent_bounds == Some((published.high_watermark, view.log_start())) => {
+            None if self.sent_bounds == Some(bounds(&published)) => {
                 return Poll::Pending;
             }
             None => Update::Bounds,

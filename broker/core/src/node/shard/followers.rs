@@ -44,7 +44,8 @@ impl<H: ShardHost> Shard<H> {
 
     /// Ticks all replicas once per retention interval, and those that need it once per second.
     pub(super) fn tick(&mut self) {
-        let now_ms = self.host.now().monotonic_ms;
+        let now = self.host.now();
+        let now_ms = now.monotonic_ms;
         // On a full disk, drop uploaded segments promptly.
         let interval_ms = if self.storage.is_full() {
             self.retention_interval_ms.min(SHARD_TICK_FULL_MS)
@@ -62,10 +63,9 @@ impl<H: ShardHost> Shard<H> {
                 .retain(|_, (arrived_ms, _)| !is_due(*arrived_ms, EARLY_FETCH_MS_MAX));
         }
         self.last_follower_tick_ms = now_ms;
-        let slots = self
-            .slots
-            .iter()
-            .filter(|(_, slot)| tick_all || slot.replica.needs_tick());
+        let slots = self.slots.iter().filter(|(_, slot)| {
+            tick_all || slot.replica.needs_tick() || slot.replica.has_compaction_work(now)
+        });
         let keys: Vec<PartitionKey> = slots.map(|(key, _)| *key).collect();
         for key in keys {
             self.push_input(key, Input::Tick);

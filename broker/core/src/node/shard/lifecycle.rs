@@ -15,6 +15,8 @@ pub struct TieredRange {
     pub start: Offset,
     /// Offset after the last one in the tier.
     pub end: Offset,
+    /// The tier is compacted below this offset.
+    pub compacted_end: Offset,
     /// Whether the tier is on the same disk, so that local copies only waste space.
     pub eager_local_deletion: bool,
 }
@@ -24,6 +26,7 @@ impl From<TieredRange> for Input {
         Input::Tiered {
             start: range.start,
             end: range.end,
+            compacted_end: range.compacted_end,
             eager_local_deletion: range.eager_local_deletion,
         }
     }

@@ -22,9 +22,10 @@ pub enum LogMatch {
         /// This replica's commit mark: the highest high watermark that it has seen.
         committed: Offset,
     },
-    /// After a recorded data loss, the logs differ below the local start offset, where the follower
-    /// cannot truncate. It must start again with an empty log to follow this leader.
-    DiffersBelowStart,
+    /// No truncation makes the logs match, so the follower must start again with an empty log.
+    /// Either a recorded data loss reaches below its local start or into records that it has
+    /// compacted, or it has missed tombstones that the leader has removed.
+    MustCopyAgain,
 }
 
 /// Returns the offset to truncate to, or the reason the follower cannot.
@@ -35,9 +36,11 @@ pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, LogM
     } else if from < local.log.local_start() {
         Err(planted::substitute(
             Bug::TruncationBelowStartIgnored,
-            LogMatch::DiffersBelowStart,
+            LogMatch::MustCopyAgain,
             LogMatch::Unknown,
         ))
+    } else if from < local.log.referenced_end().min(local.log.end()) {
+        Err(LogMatch::MustCopyAgain)
     } else {
         Ok(from)
     }

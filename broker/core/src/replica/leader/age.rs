@@ -1,4 +1,4 @@
-//! The limit on the age of produced records.
+//! The limits on the timestamps of produced records.
 
 use headwater_record::Batch;
 use headwater_settings::MESSAGE_BYTES_MAX;
@@ -7,6 +7,18 @@ use crate::replica::Rejection;
 
 /// Kafka's value for a record without a timestamp.
 const NO_TIMESTAMP: i64 = -1;
+
+/// Rejects a batch that contains a record more than `ahead_ms_max` in the future.
+pub(super) fn check_ahead(batch: &Batch, ahead_ms_max: u64, now_ms: i64) -> Result<(), Rejection> {
+    let timestamp_ms = batch.header().max_timestamp_ms;
+    if timestamp_ms > now_ms.saturating_add_unsigned(ahead_ms_max) {
+        return Err(Rejection::TimestampAhead {
+            timestamp_ms,
+            ahead_ms_max,
+        });
+    }
+    Ok(())
+}
 
 /// Rejects a batch that contains a record older than `behind_ms_max`.
 ///

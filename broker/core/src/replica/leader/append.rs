@@ -1,10 +1,10 @@
 //! Validates and appends batches on the leader.
 
-use headwater_log::{AppendedBatch, ProducerCheck};
+use headwater_log::ProducerCheck;
 
 use super::Leader;
-use super::age::check_age;
-use super::duplicate::{check_resume, is_retry};
+use super::age::{check_age, check_ahead};
+use super::duplicate::{check_resume, duplicate_of, match_retry};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::local::LocalLog;
 use crate::replica::messages::{Acks, Append, Outcome, Output, Rejection, StepContext};
@@ -86,16 +86,11 @@ impl Leader {
         {
             return Err(Rejection::OrderBroken);
         }
-        check_batch(local, context, append)?;
+        check_batch(local, append)?;
         let transient_error = self.transient_error(local, context, append);
         match self.check_sequence(local, context, append) {
             Ok(None) => {}
-            Ok(Some(appended)) => {
-                return Ok(Outcome::Appended {
-                    appended,
-                    duplicate: true,
-                });
-            }
+            Ok(Some(duplicate)) => return Ok(duplicate),
             // The sequence gap is likely because the producer's previous batch was rejected with
             // the same transient error. Fall through and return that error, so that the client
             // resends both batches in order. On a sequence error, librdkafka would assume a lost
@@ -105,13 +100,13 @@ impl Leader {
                 if transient_error.is_some() => {}
             Err(rejection) => return Err(rejection),
         }
-        // The age check comes after the duplicate check, because a batch that is already stored may
-        // have become too old by the time it is retried.
-        check_age(
-            &append.batch,
-            local.config.timestamp_age_ms_max,
-            context.now.wall_ms,
-        )?;
+        // The timestamps are checked after the duplicate check, because a batch that is already
+        // stored may be outside the limits by the time it is retried.
+        let (has_append_time, now_ms) = (local.config.stamps_append_time, context.now.wall_ms);
+        if !has_append_time {
+            check_ahead(&append.batch, local.config.timestamp_ahead_ms_max, now_ms)?;
+            check_age(&append.batch, local.config.timestamp_age_ms_max, now_ms)?;
+        }
         if let Some(transient_error) = transient_error {
             return Err(transient_error);
         }
@@ -123,11 +118,20 @@ impl Leader {
                 actual: local.log.end(),
             });
         }
-        match local.append(&append.batch, self.epoch, context.now) {
-            Ok(appended) => Ok(Outcome::Appended {
-                appended,
-                duplicate: false,
-            }),
+        let stamped = has_append_time.then(|| append.batch.with_append_time(now_ms));
+        let batch = stamped.as_ref().unwrap_or(&append.batch);
+        match local.append(batch, self.epoch, context.now) {
+            Ok(mut appended) => {
+                // The log's own append time differs after the clock has moved backwards.
+                if has_append_time {
+                    appended.append_time_ms = now_ms;
+                }
+                Ok(Outcome::Appended {
+                    appended,
+                    duplicate: false,
+                    has_append_time,
+                })
+            }
             Err(error) if error.is_full() => Err(Rejection::StorageFull),
             Err(error) => {
                 local.storage_failed(error, outputs);
@@ -157,23 +161,25 @@ impl Leader {
         }
     }
 
-    /// Checks the producer's sequence. Returns the original offsets if the batch is a duplicate.
+    /// Checks the producer's sequence. Returns the original outcome if the batch is a duplicate.
     fn check_sequence(
         &self,
         local: &LocalLog,
         context: &StepContext,
         append: &Append,
-    ) -> Result<Option<AppendedBatch>, Rejection> {
+    ) -> Result<Option<Outcome>, Rejection> {
         match local.log.check_producer(&append.batch, context.now) {
             ProducerCheck::Fresh => {}
-            ProducerCheck::Duplicate(appended) => return Ok(Some(appended)),
+            ProducerCheck::Duplicate(appended) => {
+                return Ok(Some(duplicate_of(appended, false)));
+            }
             ProducerCheck::SequenceReused {
                 base_sequence,
                 stored,
             } => {
-                let stored = stored.filter(|stored| is_retry(&local.log, append, stored));
+                let duplicate = stored.and_then(|it| match_retry(local, append, it, context.now));
                 let reused = Rejection::SequenceReused { base_sequence };
-                return stored.map(Some).ok_or(reused);
+                return duplicate.map(Some).ok_or(reused);
             }
             ProducerCheck::OutOfOrder { expected, got } => {
                 return Err(Rejection::OutOfOrder { expected, got });
@@ -203,7 +209,7 @@ impl Leader {
 }
 
 /// Runs the checks that need only the batch and the topic's settings.
-fn check_batch(local: &LocalLog, context: &StepContext, append: &Append) -> Result<(), Rejection> {
+fn check_batch(local: &LocalLog, append: &Append) -> Result<(), Rejection> {
     let header = append.batch.header();
     if header.is_control() {
         return Err(Rejection::ControlBatch);
@@ -216,14 +222,6 @@ fn check_batch(local: &LocalLog, context: &StepContext, append: &Append) -> Resu
         return Err(Rejection::TooLarge {
             got: header.size_bytes,
             max,
-        });
-    }
-    let ahead_ms_max = local.config.timestamp_ahead_ms_max;
-    let latest_ms = context.now.wall_ms.saturating_add_unsigned(ahead_ms_max);
-    if header.max_timestamp_ms > latest_ms {
-        return Err(Rejection::TimestampAhead {
-            timestamp_ms: header.max_timestamp_ms,
-            ahead_ms_max,
         });
     }
     Ok(())

@@ -1,29 +1,59 @@
 //! Distinguishes a retry from a reused sequence when the bytes differ.
 
 use headwater_log::planted::{self, Bug};
-use headwater_log::{AppendedBatch, Log};
+use headwater_log::{AppendedBatch, Log, Now, ProducerCheck};
 use headwater_record::{Batch, RecordError};
 use headwater_settings::MESSAGE_BYTES_MAX;
 
 use crate::replica::PipelinePosition;
-use crate::replica::messages::{Append, DuplicateMatch, Rejection};
+use crate::replica::local::LocalLog;
+use crate::replica::messages::{Append, DuplicateMatch, Outcome, Rejection};
 
-/// Whether a batch is a retry of the stored batch with the same sequence numbers. If the stored
-/// batch has to be compared but is damaged or only in the tier, the result is `false`: wrongly
-/// treating a new batch as a retry would lose its records.
-pub(super) fn is_retry(log: &Log, append: &Append, stored: &AppendedBatch) -> bool {
-    let read = || {
-        let slice = log.view().read(stored.base_offset, log.end(), 0).ok()?;
-        Batch::verify(slice.bytes, usize::MAX).ok()
-    };
-    match append.duplicate_match {
+pub(super) fn duplicate_of(appended: AppendedBatch, has_append_time: bool) -> Outcome {
+    Outcome::Appended {
+        appended,
+        duplicate: true,
+        has_append_time,
+    }
+}
+
+/// Returns the original outcome if a batch is a retry of the stored batch with the same sequence
+/// numbers. If the stored batch has to be compared but is damaged or only in the tier, the result
+/// is `None`: wrongly treating a new batch as a retry would lose its records.
+pub(super) fn match_retry(
+    local: &LocalLog,
+    append: &Append,
+    appended: AppendedBatch,
+    now: Now,
+) -> Option<Outcome> {
+    // The topic's timestamp type may have changed since, so it is not consulted.
+    let stamped = append.batch.with_append_time(appended.append_time_ms);
+    if let ProducerCheck::Duplicate(_) = local.log.check_producer(&stamped, now) {
+        return Some(duplicate_of(appended, true));
+    }
+    let stored = read(&local.log, &appended);
+    let is_retry = match (&stored, append.duplicate_match) {
+        (_, DuplicateMatch::SameSequences) => true,
+        (None, _) => false,
+        // Compaction has removed the records that would be compared.
+        (Some(stored), _) if stored.header().is_filler() || stored.header().has_gaps() => true,
         // The headers may differ even for a retry, if only one of the two attempts went through a
         // broker that corrects batch headers.
-        DuplicateMatch::SameBytes => read().is_some_and(|stored| append.batch.is_retry_of(&stored)),
-        DuplicateMatch::SameSequences => true,
-        DuplicateMatch::SameRecords { arrived_ms } => read()
-            .is_some_and(|stored| same_records(&stored, &append.batch, arrived_ms) == Ok(true)),
-    }
+        (Some(stored), DuplicateMatch::SameBytes) => append.batch.is_retry_of(stored),
+        (Some(stored), DuplicateMatch::SameRecords { arrived_ms }) => {
+            same_records(&stored.with_create_time(), &append.batch, arrived_ms) == Ok(true)
+        }
+    };
+    let has_append_time = match stored.filter(|stored| !stored.header().is_filler()) {
+        Some(stored) => stored.header().has_append_time(),
+        None => local.config.stamps_append_time,
+    };
+    is_retry.then(|| duplicate_of(appended, has_append_time))
+}
+
+fn read(log: &Log, appended: &AppendedBatch) -> Option<Batch> {
+    let slice = log.view().read(appended.base_offset, log.end(), 0).ok()?;
+    Batch::verify(slice.bytes, usize::MAX).ok()
 }
 
 /// Decides whether a producer that the partition has no state for may resume at a sequence other

@@ -73,7 +73,7 @@ fn a_log_that_differs_below_its_start_after_a_loss_needs_a_reset() {
     leader.lead(2, &[]);
     let fetch = follower.run(FOLLOW_AFTER_LOSS).0.unwrap();
     catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(follower.replica.log_match(), LogMatch::DiffersBelowStart);
+    assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn a_restart_after_a_loss_does_not_protect_the_records_below_the_start() {
     leader.lead(2, &[]);
     let fetch = follower.run(FOLLOW_AFTER_LOSS).0.unwrap();
     catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(follower.replica.log_match(), LogMatch::DiffersBelowStart);
+    assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
 }
 
 #[test]

@@ -1,11 +1,17 @@
 //! Recognizing a batch with a known sequence as a retry.
 
+use headwater_record::Retained;
+
+use super::follower::{empty_replica, fetch_response};
 use super::*;
 
 const ARRIVED_MS: i64 = START_MS + 20;
 
 /// Builds a batch from values and timestamps, where `None` means the arrival time.
-fn build(records: &[(&'static str, Option<i64>)], arrived_ms: i64) -> (Batch, DuplicateMatch) {
+pub(super) fn build(
+    records: &[(&'static str, Option<i64>)],
+    arrived_ms: i64,
+) -> (Batch, DuplicateMatch) {
     let producer = ProducerIdentity {
         id: 9,
         epoch: 0,
@@ -78,6 +84,45 @@ fn a_retry_whose_timestamps_may_change_is_matched_by_sequences_only() {
     assert_eq!(append_again(&first, batch_for(&other)), Ok((3, 4, true)));
     let shorter = append_again(&first, batch_for(&other[..1]));
     assert_eq!(shorter, Err(Rejection::SequenceReused { base_sequence: 0 }));
+}
+
+#[test]
+fn a_retry_of_a_compacted_batch_is_matched_by_sequences_only() {
+    let records = [("a", None), ("b", None), ("c", None)];
+    let original = |count| build(&records[..count], START_MS).0;
+    let filler = |count: usize| {
+        let offsets = Offset::ZERO..Offset::new(count as u64);
+        Batch::filler(offsets, LeaderEpoch(1), original(count).header().producer)
+    };
+    let decoded = original(3).decode(1 << 20).unwrap();
+    let Ok(Retained::Some(thinned)) = decoded.retain(|it| it.offset.get() == 1) else {
+        panic!("one of three records remains");
+    };
+    let thinned = thinned.stamped(Offset::ZERO, LeaderEpoch(1));
+    for (count, compacted) in [(3, thinned), (3, filler(3)), (1, filler(1))] {
+        let mut replica = empty_replica();
+        let fetch = replica.follow(1);
+        replica.run(Input::Replicate(FetchedRecords {
+            batches: [compacted].into(),
+            ..fetch_response(&empty_replica(), fetch, 0).unwrap()
+        }));
+        replica.lead(2, &[]);
+        let mut send = |(batch, duplicate_match)| {
+            let request = Append {
+                duplicate_match,
+                ..replica.request(batch)
+            };
+            replica.run(Input::Append(request)).1.remove(0).1
+        };
+        for retry in [
+            (original(count), DuplicateMatch::SameBytes),
+            build(&records[..count], ARRIVED_MS),
+        ] {
+            assert_eq!(appended_range(&send(retry)), (0, count as u64 - 1, true));
+        }
+        let reused = Rejection::SequenceReused { base_sequence: 0 };
+        assert_eq!(send(build(&records[..2], START_MS)), Err(reused));
+    }
 }
 
 #[test]

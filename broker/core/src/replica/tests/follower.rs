@@ -21,6 +21,7 @@ pub(super) const SILENT_FOLLOWER: Peer = Peer {
 };
 
 /// The leader's response to a fetch, with records up to `bytes_max`.
+#[expect(clippy::result_large_err, reason = "a divergence is a response")]
 pub(super) fn fetch_response(
     leader: &Harness,
     fetch: Fetch,
@@ -37,6 +38,7 @@ pub(super) fn fetch_response(
         append_time_ms: leader.now.wall_ms,
         high_watermark: replica.high_watermark(),
         log_start: replica.log().log_start(),
+        erase_end: replica.log().compaction().erase_end,
     })
 }
 
@@ -100,6 +102,7 @@ impl Harness {
             partition_epoch: self.partition_epoch,
             in_sync: in_sync.to_vec(),
             followers: followers.to_vec(),
+            absent: Vec::new(),
         });
     }
 
@@ -212,6 +215,7 @@ fn follower_progress_counts_only_for_the_current_registration_and_leader_epoch()
         log_start: None,
         rejected_truncation: None,
         is_leaving: false,
+        aged_end: Offset::ZERO,
     };
     let earlier = Peer {
         epoch: BrokerEpoch(6),
@@ -317,6 +321,7 @@ fn a_followers_high_watermark_and_start_are_capped_by_its_log() {
         append_time_ms: START_MS,
         high_watermark: Offset::new(9),
         log_start: Offset::new(7),
+        erase_end: Offset::ZERO,
     };
     let later = FetchedRecords {
         batches: VecDeque::new(),

@@ -25,6 +25,7 @@ fn tier_head(start: u64, end: u64) -> Input {
         start: at(start),
         end: at(end),
         eager_local_deletion: false,
+        compacted_end: Offset::ZERO,
     }
 }
 
@@ -42,6 +43,7 @@ fn elect_after_loss(replica: &mut Harness) {
             tier_epoch: LeaderEpoch(2),
             record_epoch: None,
         }),
+        absent: Vec::new(),
     };
     replica.step([tier_head(0, 3), lead]);
 }

@@ -17,6 +17,7 @@ pub(super) fn fetch_at(epoch: u32, end: u64) -> Fetch {
         log_start: Some(Offset::ZERO),
         rejected_truncation: None,
         is_leaving: false,
+        aged_end: Offset::ZERO,
     }
 }
 
@@ -38,6 +39,7 @@ pub(super) fn lead_at(partition_epoch: u32, successors: Option<Vec<BrokerId>>) -
         followers: Vec::new(),
         successors,
         unclean: None,
+        absent: Vec::new(),
     }
 }
 

@@ -74,6 +74,7 @@ fn tier_head(end: u64) -> Input {
         start: Offset::ZERO,
         end: segment_start(end),
         eager_local_deletion: false,
+        compacted_end: Offset::ZERO,
     }
 }
 
@@ -82,6 +83,7 @@ fn tier_head_with_eager_deletion(end: u64) -> Input {
         start: Offset::ZERO,
         end: segment_start(end),
         eager_local_deletion: true,
+        compacted_end: Offset::ZERO,
     }
 }
 
@@ -106,6 +108,7 @@ fn untiered_segments_are_never_dropped() {
         start: Offset::ZERO,
         end: segment_start(2).plus(3),
         eager_local_deletion: true,
+        compacted_end: Offset::ZERO,
     };
     assert_eq!(
         harness.settle(head_inside_segment),
@@ -256,6 +259,7 @@ fn a_leader_adopts_the_start_of_a_tier_that_a_former_leader_trimmed() {
         start: segment_start(2),
         end: segment_start(3),
         eager_local_deletion: false,
+        compacted_end: Offset::ZERO,
     };
     assert_eq!(harness.settle(trimmed), (2, 3, 2));
 }
@@ -268,6 +272,7 @@ fn a_new_leader_adopts_the_start_of_the_tier_before_it_serves() {
         start: segment_start(2),
         end: segment_start(3),
         eager_local_deletion: false,
+        compacted_end: Offset::ZERO,
     }]);
     harness.lead(2, &[FOLLOWER]);
     let fetch = Fetch {
@@ -278,6 +283,7 @@ fn a_new_leader_adopts_the_start_of_the_tier_before_it_serves() {
         log_start: Some(Offset::ZERO),
         rejected_truncation: None,
         is_leaving: false,
+        aged_end: Offset::ZERO,
     };
     let follower = FOLLOWER;
     harness.step([Input::FetchReceived { follower, fetch }]);
@@ -356,6 +362,7 @@ fn a_replica_without_a_head_yet_keeps_its_tiered_records() {
         partition_epoch: 0,
         in_sync: Vec::new(),
         followers: Vec::new(),
+        absent: Vec::new(),
     }]);
     assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
 }
@@ -424,6 +431,7 @@ fn after_unclean_election(
         partition_epoch: 1,
         in_sync: Vec::new(),
         followers: Vec::new(),
+        absent: Vec::new(),
     }]);
     harness.replica.truncate().unwrap();
     harness.step([Input::Tick]);
@@ -480,6 +488,7 @@ fn an_unclean_leader_discards_records_that_follow_the_tier_with_an_earlier_epoch
             partition_epoch: 1,
             in_sync: Vec::new(),
             followers: Vec::new(),
+            absent: Vec::new(),
         }]);
         harness.replica.truncate().unwrap();
         assert_eq!(harness.replica.log().end() > segment_start(2), is_kept);

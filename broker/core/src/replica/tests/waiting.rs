@@ -49,6 +49,7 @@ fn waiting_appends_fail_when_the_isr_falls_below_the_minimum() {
         partition_epoch: 9,
         in_sync: Vec::new(),
         followers: vec![SILENT_FOLLOWER],
+        absent: Vec::new(),
     };
     let failed = responses(leader.step([shrunk]));
     assert_eq!(failed, [(1, Err(Rejection::OutcomeUnknown))]);

@@ -77,6 +77,7 @@ impl Fixture {
                     partition_epoch: 0,
                     in_sync: Vec::new(),
                     followers: Vec::new(),
+                    absent: Vec::new(),
                 },
                 tiered: None,
                 was_clean_shutdown: false,
@@ -107,6 +108,7 @@ impl Fixture {
             start: Offset::ZERO,
             end: Offset::new(end),
             eager_local_deletion: false,
+            compacted_end: Offset::ZERO,
         };
         self.shard
             .send(Message::Input(self.handle.key, tiered.into()));
@@ -135,6 +137,7 @@ fn config() -> ReplicaConfig {
     ReplicaConfig {
         durability: Durability::Fsync,
         message_bytes_max: 1 << 20,
+        stamps_append_time: false,
         timestamp_ahead_ms_max: 3_600_000,
         timestamp_age_ms_max: None,
         min_in_sync: 1,
@@ -150,6 +153,7 @@ fn config() -> ReplicaConfig {
             retention_bytes: None,
             index_interval_bytes: 4096,
             producers_max: 1_000,
+            compaction: None,
         },
     }
 }

@@ -23,6 +23,7 @@ impl Fixture {
             partition_epoch: epoch,
             in_sync: vec![OTHER],
             followers: Vec::new(),
+            absent: Vec::new(),
         };
         self.shard.send(Message::Role(self.handle.key, lead));
     }
@@ -53,6 +54,7 @@ impl Fixture {
                 fetch_offset: from,
                 last_epoch,
                 stored_end: from,
+                aged_end: Offset::ZERO,
             },
             epoch: last_epoch,
             end: Offset::new(end),
@@ -147,6 +149,7 @@ fn a_fetch_that_arrives_before_the_leader_role_advances_the_high_watermark() {
         log_start: None,
         rejected_truncation: None,
         is_leaving: false,
+        aged_end: Offset::ZERO,
     };
     let other_broker = OTHER;
     fixture.shard.send(Message::FollowerFetch {

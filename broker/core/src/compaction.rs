@@ -1,0 +1,267 @@
+//! Compacts the local replicas, one pass at a time and at a limited rate, away from their shards.
+//!
+//! A *round* visits the compacted replicas in the order of their keys, and runs a pass on each one
+//! that is due. No partition can therefore starve another.
+
+mod budget;
+
+use std::sync::Arc;
+
+use headwater_log::compact::{
+    Backlog, CompactionConfig, Pass, PassError, PassRequest, PassResult, PassStep,
+};
+use headwater_log::{Now, PartitionKey};
+use headwater_record::Offset;
+
+pub use self::budget::{CompactionBudget, CompactionPermit};
+use crate::ids::BrokerId;
+use crate::limits::{
+    COMPACTION_INSTALL_POLL_MS, COMPACTION_STEP_BYTES_MAX, COMPACTION_STEPS_PER_SECOND_MIN,
+};
+use crate::node::{PublishedState, Storage};
+use crate::replica::Input;
+
+/// The replicas of one broker.
+pub trait CompactorHost {
+    /// Returns the keys of all replicas, in any order. Called once per round.
+    fn keys(&self) -> Vec<PartitionKey>;
+    /// Returns `None` unless the replica is open.
+    fn published(&self, key: PartitionKey) -> Option<Arc<PublishedState>>;
+    /// Calls [`Replica::start_pass`](crate::replica::Replica::start_pass) on the replica's shard.
+    fn start_pass(&mut self, key: PartitionKey, request: PassRequest, now: Now) -> Option<Pass>;
+    /// Queues an input for the replica.
+    fn send(&mut self, key: PartitionKey, input: Input);
+    /// Returns a number that no client can predict.
+    fn secret(&mut self) -> u128;
+}
+
+/// The reason that a replica's data does not shrink as its topic's settings say.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Obstacle {
+    /// Tombstones are due, but these replicas are out of sync and have not compacted them.
+    ReplicasBehind(Vec<BrokerId>),
+    /// Tombstones are due, but the tier may hold the values that they delete.
+    TierHoldsRecords,
+    /// The records at this offset are damaged, or too large to decode.
+    Unreadable(Offset),
+    /// The last pass failed with this error.
+    Failed(String),
+}
+
+/// The result of one step.
+#[derive(Debug, Default)]
+pub struct CompactorOutput {
+    pub read_bytes: u64,
+    pub written_bytes: u64,
+    /// The pass that this step completed, and its duration in milliseconds.
+    pub completed: Option<(PartitionKey, PassResult, u64)>,
+    /// The round that this step completed.
+    pub round: Option<RoundReport>,
+}
+
+/// The state of all compacted replicas, as one round has left them.
+#[derive(Debug, Default)]
+pub struct RoundReport {
+    pub obstacles: Vec<(PartitionKey, Obstacle)>,
+    /// Size of the sealed segments that no pass has covered.
+    pub dirty_bytes: u64,
+}
+
+struct RunningPass {
+    key: PartitionKey,
+    pass: Pass,
+    started_ms: u64,
+    permit: CompactionPermit,
+}
+
+/// The compaction of one data directory.
+pub struct Compactor {
+    storage: Arc<Storage>,
+    budget: CompactionBudget,
+    check_interval_ms: u64,
+    /// The replicas that the round has yet to visit, last first. `None` between rounds.
+    remaining: Option<Vec<PartitionKey>>,
+    report: RoundReport,
+    /// Whether a pass of this round has ended at a full key map.
+    has_unfinished: bool,
+    running: Option<RunningPass>,
+    /// Transferred bytes that have not delayed a step yet, times 1,000.
+    unpaid_millibytes: u64,
+    /// Monotonic time.
+    next_step_ms: u64,
+}
+
+impl Compactor {
+    pub fn new(storage: Arc<Storage>, budget: CompactionBudget, check_interval_ms: u64) -> Self {
+        Compactor {
+            storage,
+            budget,
+            check_interval_ms,
+            remaining: None,
+            report: RoundReport::default(),
+            has_unfinished: false,
+            running: None,
+            unpaid_millibytes: 0,
+            next_step_ms: 0,
+        }
+    }
+
+    /// Returns the monotonic time before which a step does nothing.
+    pub fn next_step_ms(&self) -> u64 {
+        self.next_step_ms
+    }
+
+    /// Does a bounded part of the work, if that is due. Blocking.
+    pub fn step(&mut self, now: Now, host: &mut impl CompactorHost) -> CompactorOutput {
+        let mut output = CompactorOutput::default();
+        if now.monotonic_ms < self.next_step_ms {
+            return output;
+        }
+        self.next_step_ms = now.monotonic_ms;
+        if self.storage.has_failed() {
+            self.running = None;
+            self.next_step_ms += self.check_interval_ms;
+        } else if let Some(running) = self.running.take() {
+            self.advance(running, now, host, &mut output);
+        } else {
+            output.round = self.start_next_pass(now, host);
+        }
+        output
+    }
+
+    /// Returns the report if the round is over.
+    fn start_next_pass(&mut self, now: Now, host: &mut impl CompactorHost) -> Option<RoundReport> {
+        let mut remaining = self.remaining.take().unwrap_or_else(|| {
+            let mut keys = host.keys();
+            keys.sort_unstable_by(|a, b| b.cmp(a));
+            keys
+        });
+        while let Some(key) = remaining.pop() {
+            let Some(published) = host.published(key) else {
+                continue;
+            };
+            let Some(config) = published.compaction.config else {
+                continue;
+            };
+            // While the tier holds the permit, the pass waits for the next round.
+            if let Some(limit) = self.due_limit(config, &published, now)
+                && let Some(permit) = self.budget.try_acquire()
+                && let request = self.request(limit, &permit, host.secret())
+                && let Some(pass) = host.start_pass(key, request, now)
+            {
+                self.running = Some(RunningPass {
+                    key,
+                    pass,
+                    started_ms: now.monotonic_ms,
+                    permit,
+                });
+                self.remaining = Some(remaining);
+                return None;
+            }
+            self.add_to_report(key, &published);
+        }
+        if !std::mem::take(&mut self.has_unfinished) {
+            self.next_step_ms += self.check_interval_ms;
+        }
+        Some(std::mem::take(&mut self.report))
+    }
+
+    /// Returns the end of the pass that is due, if one is.
+    fn due_limit(
+        &self,
+        mut config: CompactionConfig,
+        published: &PublishedState,
+        now: Now,
+    ) -> Option<Offset> {
+        if self.storage.is_full() {
+            config.dirty_percent_min = 0;
+        }
+        let (view, durable_end) = (
+            &published.view,
+            published.high_watermark.min(published.synced_end),
+        );
+        let limit = view.compaction_limit(&config, durable_end, now);
+        let backlog = view.compaction_backlog(limit);
+        config
+            .is_pass_due(view.compaction(), &backlog, now)
+            .then_some(limit)
+    }
+
+    fn request(&self, limit: Offset, permit: &CompactionPermit, secret: u128) -> PassRequest {
+        let step_bytes = permit.limits.bytes_per_second / COMPACTION_STEPS_PER_SECOND_MIN;
+        PassRequest {
+            limit,
+            limits: permit.limits,
+            secret,
+            step_bytes: step_bytes.min(COMPACTION_STEP_BYTES_MAX) as usize,
+            // A disk that rejects producers still has this space, and compaction may free more.
+            free_bytes_min: self.storage.limits().low_bytes / 2,
+        }
+    }
+
+    fn advance(
+        &mut self,
+        mut running: RunningPass,
+        now: Now,
+        host: &mut impl CompactorHost,
+        output: &mut CompactorOutput,
+    ) {
+        let key = running.key;
+        match running.pass.step(now) {
+            Ok(PassStep::Worked {
+                read_bytes,
+                written_bytes,
+            }) => {
+                (output.read_bytes, output.written_bytes) = (read_bytes, written_bytes);
+                self.throttle(read_bytes + written_bytes, &running.permit);
+            }
+            Ok(PassStep::Install(update)) => host.send(key, Input::Compacted(update)),
+            Ok(PassStep::Waiting) => self.next_step_ms += COMPACTION_INSTALL_POLL_MS,
+            Ok(PassStep::Done(result)) => {
+                self.has_unfinished |= result.is_map_full;
+                let duration_ms = now.monotonic_ms.saturating_sub(running.started_ms);
+                output.completed = Some((key, result, duration_ms));
+                return self.end_pass(running, host);
+            }
+            Err(error) => {
+                match error {
+                    PassError::Cancelled => {}
+                    PassError::Log(error) if error.is_failed_sync() => self.storage.fail(&error),
+                    error => {
+                        let obstacle = Obstacle::Failed(error.to_string());
+                        self.report.obstacles.push((key, obstacle));
+                    }
+                }
+                return self.end_pass(running, host);
+            }
+        }
+        self.running = Some(running);
+    }
+
+    fn end_pass(&mut self, running: RunningPass, host: &mut impl CompactorHost) {
+        let key = running.key;
+        drop(running);
+        // The pass no longer holds the segments that it replaced, so the replica can unlink them.
+        host.send(key, Input::Tick);
+        if let Some(published) = host.published(key) {
+            self.add_to_report(key, &published);
+        }
+    }
+
+    /// Delays the next step. Unused time earns no credit, so a stall is not followed by a burst.
+    fn throttle(&mut self, bytes: u64, permit: &CompactionPermit) {
+        let bytes_per_second = permit.limits.bytes_per_second.max(1);
+        self.unpaid_millibytes += bytes * 1000;
+        self.next_step_ms += self.unpaid_millibytes / bytes_per_second;
+        self.unpaid_millibytes %= bytes_per_second;
+    }
+
+    fn add_to_report(&mut self, key: PartitionKey, published: &PublishedState) {
+        let Backlog { dirty_bytes, .. } = published.view.compaction_backlog(Offset::MAX);
+        self.report.dirty_bytes += dirty_bytes;
+        let unreadable = published.view.compaction().first_unreadable;
+        let obstacles = unreadable.map(Obstacle::Unreadable).into_iter();
+        let obstacles = obstacles.chain(published.compaction.obstacle.clone());
+        self.report.obstacles.extend(obstacles.map(|it| (key, it)));
+    }
+}

@@ -1,0 +1,138 @@
+//! Decides which records of a batch remain.
+
+use std::collections::BTreeMap;
+
+use headwater_record::{Batch, BatchHeader, Offset, ProducerIdentity, RecordKey, Retained};
+
+use super::KeyMap;
+use crate::limits::THINNED_BATCH_BYTES_MAX;
+use crate::planted::{self, Bug};
+
+/// The findings of a pass, for [`Progress::record_pass`](super::Progress::record_pass).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PassResult {
+    /// See [`KeyMap::end`].
+    pub mapped_end: Offset,
+    pub is_map_full: bool,
+    /// Offset after the last batch that was filtered.
+    pub filtered_end: Offset,
+    /// The first tombstone that remains below `mapped_end`.
+    pub first_tombstone: Option<Offset>,
+    /// See [`Progress::first_unreadable`](super::Progress::first_unreadable).
+    pub first_unreadable: Option<Offset>,
+    pub removed_records: u64,
+}
+
+/// Removes replaced records and old tombstones. It must see every batch from the start of the log,
+/// in order.
+pub struct Filter {
+    keys: KeyMap,
+    erase_end: Offset,
+    /// For each live producer, the offset from which its removed batches keep their sequences.
+    producers: BTreeMap<i64, Offset>,
+    result: PassResult,
+}
+
+impl Filter {
+    /// Creates a filter that removes tombstones below `erase_end`.
+    pub fn new(keys: KeyMap, erase_end: Offset) -> Filter {
+        Filter {
+            result: PassResult {
+                mapped_end: keys.end,
+                is_map_full: keys.is_full,
+                ..PassResult::default()
+            },
+            keys,
+            erase_end,
+            producers: BTreeMap::new(),
+        }
+    }
+
+    pub(crate) fn with_producers(self, producers: BTreeMap<i64, Offset>) -> Filter {
+        Filter { producers, ..self }
+    }
+
+    pub fn result(&self) -> &PassResult {
+        &self.result
+    }
+
+    /// Returns the batch's replacement, which covers the same offsets, or `None` if the batch stays
+    /// as it is.
+    pub fn apply(&mut self, batch: &Batch) -> Option<Batch> {
+        let header = batch.header();
+        self.result.filtered_end = header.end_offset();
+        if header.is_filler() && header.producer != self.live_producer(header) {
+            return Some(self.filler(header));
+        }
+        if header.is_control() || header.base_offset >= self.result.mapped_end {
+            return None;
+        }
+        let decoded = batch.decode(self.keys.decoded_bytes_max);
+        let retained = decoded.and_then(|decoded| decoded.retain(|record| self.keep(record)));
+        let size_max = header.size_bytes.max(THINNED_BATCH_BYTES_MAX);
+        match retained {
+            Ok(Retained::All) => None,
+            Ok(Retained::None) => {
+                self.result.removed_records += u64::from(header.record_count);
+                Some(self.filler(header))
+            }
+            Ok(Retained::Some(thinned)) if thinned.header().size_bytes <= size_max => {
+                let removed = header.record_count - thinned.header().record_count;
+                self.result.removed_records += u64::from(removed);
+                Some(thinned)
+            }
+            Ok(Retained::Some(_)) | Err(_) => {
+                self.mark_unreadable(header.base_offset);
+                None
+            }
+        }
+    }
+
+    /// Like [`Filter::apply`], but a batch that would change must be passed to `apply` next.
+    pub fn would_change(&mut self, batch: &Batch) -> bool {
+        let removed_records = self.result.removed_records;
+        let is_changed = self.apply(batch).is_some();
+        self.result.removed_records = removed_records;
+        is_changed
+    }
+
+    /// Keeps all tombstones after `offset`, where the log has records that are not filtered.
+    pub fn mark_unreadable(&mut self, offset: Offset) {
+        let first = self.result.first_unreadable.get_or_insert(offset);
+        *first = offset.min(*first);
+        self.erase_end = self.erase_end.min(offset);
+    }
+
+    fn keep(&mut self, record: RecordKey<'_>) -> bool {
+        let Some(key) = record.key else {
+            return true;
+        };
+        if self.keys.is_replaced(key, record.offset) {
+            return false;
+        }
+        if record.is_tombstone && record.offset < self.result.mapped_end {
+            if record.offset < self.erase_end {
+                return false;
+            }
+            self.result.first_tombstone.get_or_insert(record.offset);
+        }
+        true
+    }
+
+    fn filler(&self, header: &BatchHeader) -> Batch {
+        let offsets = header.base_offset..header.end_offset();
+        Batch::filler(offsets, header.leader_epoch, self.live_producer(header))
+    }
+
+    fn live_producer(&self, header: &BatchHeader) -> Option<ProducerIdentity> {
+        let is_live = |producer: &ProducerIdentity| {
+            let from = self.producers.get(&producer.id);
+            from.is_some_and(|from| *from <= header.base_offset)
+        };
+        planted::substitute(
+            Bug::FillerDropsProducer,
+            header.producer.filter(is_live),
+            None,
+        )
+    }
+}
