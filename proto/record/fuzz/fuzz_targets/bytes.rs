@@ -13,5 +13,8 @@ fuzz_target!(|bytes: &[u8]| {
     let _ = Batch::verify(bytes.clone(), usize::MAX);
     for batch in batches(bytes).flatten() {
         let _ = batch.records(DECODED_BYTES_MAX);
+        if let Ok(decoded) = batch.decode(DECODED_BYTES_MAX) {
+            let _ = decoded.retain(|record| record.offset.get() % 2 == 0);
+        }
     }
 });

@@ -3,6 +3,7 @@
 mod malformed;
 mod oracle;
 mod strategy;
+mod thin;
 
 use bytes::Bytes;
 use headwater_record::{Batch, LeaderEpoch, Offset, Record, batches};

@@ -7,6 +7,7 @@ use proptest::prelude::*;
 
 use crate::DECODED_BYTES_MAX;
 use crate::strategy::{CODECS, batch_of, codec, records};
+use crate::thin::check_retain;
 
 /// Fixes the length and CRC to match the bytes, so that the later checks are reached.
 fn with_valid_crc(mut bytes: Vec<u8>) -> Bytes {
@@ -33,7 +34,10 @@ fn decode_with_valid_crc(bytes: Vec<u8>) -> Result<usize, RecordError> {
             assert_eq!(times.max(), Some(validated.batch.header().max_timestamp_ms));
         }
     }
+    // Compaction must be able to rewrite exactly the batches that a consumer can decode.
+    assert_eq!(batch.decode(DECODED_BYTES_MAX).is_ok(), records.is_ok());
     let records = records?;
+    check_retain(batch.clone(), 0b0110);
     assert_eq!(records.len(), batch.header().record_count as usize);
     Ok(records.len())
 }
@@ -130,9 +134,10 @@ proptest! {
         noise in vec(any::<u8>(), 0..300),
         codec in codec(),
         count in prop_oneof![1..50i32, Just(i32::MAX)],
+        gaps in prop_oneof![Just(0), 0..50i32, Just(i32::MAX)],
     ) {
         let mut bytes = batch_of(codec, None, &some_records()).bytes()[..61].to_vec();
-        bytes[23..27].copy_from_slice(&(count - 1).to_be_bytes());
+        bytes[23..27].copy_from_slice(&(count - 1).saturating_add(gaps).to_be_bytes());
         bytes[57..61].copy_from_slice(&count.to_be_bytes());
         bytes.put_slice(&noise);
         let _ = decode_with_valid_crc(bytes);

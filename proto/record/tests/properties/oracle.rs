@@ -2,13 +2,17 @@
 //! tests avoid duplicate header names. The tests against Apache's Java client cover duplicates.
 
 use bytes::{Bytes, BytesMut};
-use headwater_record::{Batch, Compression, Header, ProducerIdentity, Record};
+use headwater_record::limits::FILLER_OFFSETS_MAX;
+use headwater_record::{
+    Batch, Compression, Header, LeaderEpoch, Offset, ProducerIdentity, Record, Retained,
+};
 use kafka_protocol::protocol::StrBytes;
 use kafka_protocol::records as reference;
 use kafka_protocol::records::{RecordBatchDecoder, RecordBatchEncoder, RecordEncodeOptions};
 use proptest::prelude::*;
 
 use crate::strategy::{batch_of, codec, producer, records};
+use crate::thin::retain;
 
 fn without_repeated_names(mut records: Vec<Record>) -> Vec<Record> {
     for record in &mut records {
@@ -84,6 +88,35 @@ proptest! {
         prop_assert_eq!(set.records[0].producer_id, producer.map_or(-1, |producer| producer.id));
         let read: Vec<Record> = set.records.into_iter().map(from_reference).collect();
         prop_assert_eq!(read, records);
+    }
+
+    #[test]
+    fn the_kafka_protocol_crate_reads_thinned_batches(
+        records in records().prop_map(without_repeated_names),
+        codec in codec(),
+        mask in any::<u16>(),
+    ) {
+        let retained = retain(&batch_of(codec, None, &records), mask);
+        let mut kept: Vec<(i64, Record)> = (0..).zip(records).collect();
+        kept.retain(|(offset, _)| mask >> offset & 1 == 1);
+        if let Retained::Some(batch) = retained {
+            let set = RecordBatchDecoder::decode(&mut batch.bytes().clone()).expect("it decodes");
+            let read = set.records.into_iter().map(|it| (it.offset, from_reference(it)));
+            prop_assert_eq!(read.collect::<Vec<_>>(), kept);
+        }
+    }
+
+    #[test]
+    fn the_kafka_protocol_crate_reads_fillers(
+        base in 0..1u64 << 62,
+        count in prop_oneof![1..200u64, 1..=FILLER_OFFSETS_MAX, Just(FILLER_OFFSETS_MAX)],
+        producer in producer(),
+    ) {
+        let offsets = Offset::new(base)..Offset::new(base + count);
+        let filler = Batch::filler(offsets, LeaderEpoch(5), producer);
+        let set = RecordBatchDecoder::decode(&mut filler.bytes().clone()).expect("it decodes");
+        let read = set.records.iter().map(|it| (it.offset as u64, it.control, it.transactional));
+        prop_assert_eq!(read.collect::<Vec<_>>(), [(base + count - 1, true, false)]);
     }
 
     #[test]
