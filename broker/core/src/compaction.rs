@@ -5,6 +5,7 @@
 
 mod budget;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_log::compact::{
@@ -16,7 +17,8 @@ use headwater_record::Offset;
 pub use self::budget::{CompactionBudget, CompactionPermit};
 use crate::ids::BrokerId;
 use crate::limits::{
-    COMPACTION_INSTALL_POLL_MS, COMPACTION_STEP_BYTES_MAX, COMPACTION_STEPS_PER_SECOND_MIN,
+    COMPACTION_INSTALL_POLL_MS, COMPACTION_RETRY_FACTOR, COMPACTION_STEP_BYTES_MAX,
+    COMPACTION_STEPS_PER_SECOND_MIN,
 };
 use crate::node::{PublishedState, Storage};
 use crate::replica::Input;
@@ -74,6 +76,12 @@ struct RunningPass {
     permit: CompactionPermit,
 }
 
+struct FailedPass {
+    error: String,
+    /// Monotonic time.
+    retry_ms: u64,
+}
+
 /// The compaction of one data directory.
 pub struct Compactor {
     storage: Arc<Storage>,
@@ -85,6 +93,7 @@ pub struct Compactor {
     /// Whether a pass of this round has ended at a full key map.
     has_unfinished: bool,
     running: Option<RunningPass>,
+    failed: BTreeMap<PartitionKey, FailedPass>,
     /// Transferred bytes that have not delayed a step yet, times 1,000.
     unpaid_millibytes: u64,
     /// Monotonic time.
@@ -101,6 +110,7 @@ impl Compactor {
             report: RoundReport::default(),
             has_unfinished: false,
             running: None,
+            failed: BTreeMap::new(),
             unpaid_millibytes: 0,
             next_step_ms: 0,
         }
@@ -132,6 +142,7 @@ impl Compactor {
     /// Returns the report if the round is over.
     fn start_next_pass(&mut self, now: Now, host: &mut impl CompactorHost) -> Option<RoundReport> {
         let mut remaining = self.remaining.take().unwrap_or_else(|| {
+            self.failed.retain(|_, it| now.monotonic_ms < it.retry_ms);
             let mut keys = host.keys();
             keys.sort_unstable_by(|a, b| b.cmp(a));
             keys
@@ -144,7 +155,8 @@ impl Compactor {
                 continue;
             };
             // While the tier holds the permit, the pass waits for the next round.
-            if let Some(limit) = self.due_limit(config, &published, now)
+            if !self.failed.contains_key(&key)
+                && let Some(limit) = self.due_limit(config, &published, now)
                 && let Some(permit) = self.budget.try_acquire()
                 && let request = self.request(limit, &permit, host.secret())
                 && let Some(pass) = host.start_pass(key, request, now)
@@ -207,6 +219,7 @@ impl Compactor {
         output: &mut CompactorOutput,
     ) {
         let key = running.key;
+        let duration_ms = now.monotonic_ms.saturating_sub(running.started_ms);
         match running.pass.step(now) {
             Ok(PassStep::Worked {
                 read_bytes,
@@ -219,7 +232,6 @@ impl Compactor {
             Ok(PassStep::Waiting) => self.next_step_ms += COMPACTION_INSTALL_POLL_MS,
             Ok(PassStep::Done(result)) => {
                 self.has_unfinished |= result.is_map_full;
-                let duration_ms = now.monotonic_ms.saturating_sub(running.started_ms);
                 output.completed = Some((key, result, duration_ms));
                 return self.end_pass(running, host);
             }
@@ -228,8 +240,9 @@ impl Compactor {
                     PassError::Cancelled => {}
                     PassError::Log(error) if error.is_failed_sync() => self.storage.fail(&error),
                     error => {
-                        let obstacle = Obstacle::Failed(error.to_string());
-                        self.report.obstacles.push((key, obstacle));
+                        let error = error.to_string();
+                        let retry_ms = now.monotonic_ms + duration_ms * COMPACTION_RETRY_FACTOR;
+                        self.failed.insert(key, FailedPass { error, retry_ms });
                     }
                 }
                 return self.end_pass(running, host);
@@ -260,7 +273,14 @@ impl Compactor {
         let Backlog { dirty_bytes, .. } = published.view.compaction_backlog(Offset::MAX);
         self.report.dirty_bytes += dirty_bytes;
         let unreadable = published.view.compaction().first_unreadable;
-        let obstacles = unreadable.map(Obstacle::Unreadable).into_iter();
+        let failure = self
+            .failed
+            .get(&key)
+            .map(|it| Obstacle::Failed(it.error.clone()));
+        let obstacles = unreadable
+            .map(Obstacle::Unreadable)
+            .into_iter()
+            .chain(failure);
         let obstacles = obstacles.chain(published.compaction.obstacle.clone());
         self.report.obstacles.extend(obstacles.map(|it| (key, it)));
     }

@@ -298,5 +298,7 @@ pub const EARLY_FETCH_MS_MAX: u64 = 600_000;
 pub const COMPACTION_STEP_BYTES_MAX: u64 = 512 << 10;
 /// Compaction spreads its rate over at least this many steps per second, to avoid bursts.
 pub const COMPACTION_STEPS_PER_SECOND_MIN: u64 = 100;
+/// A failed pass is repeated after this multiple of its duration, which bounds the wasted I/O.
+pub const COMPACTION_RETRY_FACTOR: u64 = 10;
 /// Interval at which a pass checks whether the replica has installed its last result.
 pub const COMPACTION_INSTALL_POLL_MS: u64 = 1;

@@ -2,8 +2,10 @@
 //! rejected.
 
 mod age;
+mod append_time;
 mod commit_mark;
 mod committed;
+mod compaction;
 mod deletion;
 mod duplicate;
 mod fetch;
@@ -53,6 +55,7 @@ fn config(durability: Durability) -> ReplicaConfig {
     ReplicaConfig {
         durability,
         message_bytes_max: 1 << 20,
+        stamps_append_time: false,
         timestamp_ahead_ms_max: 3_600_000,
         timestamp_age_ms_max: None,
         min_in_sync: 1,
@@ -68,6 +71,7 @@ fn config(durability: Durability) -> ReplicaConfig {
             retention_bytes: None,
             index_interval_bytes: 4096,
             producers_max: 1_000,
+            compaction: None,
         },
     }
 }
@@ -176,6 +180,7 @@ fn lead() -> Input {
         partition_epoch: 0,
         in_sync: Vec::new(),
         followers: Vec::new(),
+        absent: Vec::new(),
     }
 }
 
@@ -209,6 +214,7 @@ fn appended_range(result: &Result<Outcome, Rejection>) -> (u64, u64, bool) {
         Ok(Outcome::Appended {
             appended,
             duplicate,
+            ..
         }) => (
             appended.base_offset.get(),
             appended.last_offset.get(),

@@ -238,7 +238,13 @@ impl Work {
         Ok((batches(bytes).map_while(Result::ok), read_bytes))
     }
 
+    /// Returns the offset below which retention has deleted the records by now.
+    fn deleted_end(&self) -> Offset {
+        self.shared.durable_starts().local.min(self.request.limit)
+    }
+
     fn map(&mut self, mut keys: KeyMap) -> Result<(Phase, PassStep), PassError> {
+        keys.skip_to(self.deleted_end());
         let next = self
             .inputs
             .partition_point(|it| it.offsets.end <= keys.end());
@@ -282,6 +288,10 @@ impl Work {
     ) -> Result<(Position, PassStep), PassError> {
         let mut next = next.max(input.offsets.start);
         let output = self.output.as_ref();
+        if output.is_none() && input.offsets.end <= self.deleted_end() {
+            self.inputs.pop_front();
+            return Ok((Position::Probe(next), worked(0, 0)));
+        }
         if output.is_some_and(|output| !self.may_merge(&output.offsets, output.size_bytes(), input))
         {
             return Ok((Position::Probe(next), self.commit()?));

@@ -2,9 +2,12 @@
 
 mod basics;
 mod common;
+mod compaction;
+mod compaction_crash;
 mod crash;
 mod damage;
 mod faults;
+mod filter;
 mod journal;
 mod local;
 mod local_crash;

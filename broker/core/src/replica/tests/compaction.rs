@@ -1,0 +1,292 @@
+//! Compaction between a leader and its followers: fillers, and the erase end.
+
+use headwater_log::compact::{CompactionConfig, CompactionLimits, PassRequest, PassStep};
+use headwater_record::batches;
+
+use super::follower::{FOLLOWER, catch_up, fetch_response};
+use super::support::at;
+use super::*;
+use crate::compaction::Obstacle;
+
+const DELETE_RETENTION_MS: u64 = 60_000;
+
+/// Every batch gets its own segment.
+fn compacted_config() -> ReplicaConfig {
+    let mut config = config(Durability::Fsync);
+    config.log.segment_bytes = 1;
+    config.log.compaction = Some(CompactionConfig {
+        delete_retention_ms: DELETE_RETENTION_MS,
+        lag_ms_min: 0,
+        lag_ms_max: None,
+        dirty_percent_min: 0,
+    });
+    config
+}
+
+fn compacted_replica() -> Harness {
+    Harness::open(Arc::new(SimDisk::new(8)), compacted_config())
+}
+
+impl Harness {
+    fn put(&mut self, key: &'static str, value: Option<&'static str>) {
+        let mut builder = BatchBuilder::new(Compression::None);
+        let record = Record {
+            key: Some(key.into()),
+            value: value.map(Bytes::from),
+            ..Record::default()
+        };
+        builder.push(&record).unwrap();
+        let request = self.request(builder.build().unwrap());
+        self.run(Input::Append(request));
+    }
+
+    fn compact(&mut self) {
+        let request = PassRequest {
+            limit: self.replica.log().sealed_end(),
+            limits: CompactionLimits {
+                map_bytes: 1 << 16,
+                decoded_bytes_max: 1 << 16,
+                bytes_per_second: 1,
+            },
+            secret: 1,
+            step_bytes: 1 << 16,
+            free_bytes_min: 0,
+        };
+        let mut pass = self.replica.start_pass(request, self.now).unwrap();
+        loop {
+            match pass.step(self.now).unwrap() {
+                PassStep::Install(update) => drop(self.run(Input::Compacted(update))),
+                PassStep::Done(_) => return,
+                PassStep::Worked { .. } | PassStep::Waiting => {}
+            }
+        }
+    }
+
+    /// Lets the delete retention time pass. Returns a follower's new fetch.
+    fn age(&mut self) -> Option<Fetch> {
+        self.now.wall_ms += DELETE_RETENTION_MS as i64;
+        self.run(Input::Tick).0
+    }
+
+    fn record_offsets(&self) -> Vec<u64> {
+        let view = self.replica.view();
+        let (mut offsets, mut next) = (Vec::new(), view.local_start());
+        while next < view.end() {
+            let slice = view.read(next, Offset::MAX, 1 << 20).unwrap();
+            let headers = batches(slice.bytes).map(|batch| *batch.unwrap().header());
+            offsets.extend(
+                headers
+                    .filter(|it| !it.is_filler())
+                    .map(|it| it.base_offset.get()),
+            );
+            next = slice.next_offset;
+        }
+        offsets
+    }
+
+    fn erase_end(&self) -> u64 {
+        self.replica.log().compaction().erase_end.get()
+    }
+
+    fn lead_without(&mut self, absent: &[BrokerId]) {
+        self.partition_epoch += 1;
+        self.run(Input::Lead {
+            epoch: LeaderEpoch(1),
+            partition_epoch: self.partition_epoch,
+            in_sync: Vec::new(),
+            followers: Vec::new(),
+            absent: absent.to_vec(),
+            successors: None,
+            unclean: None,
+        });
+    }
+
+    fn restart(self) -> Harness {
+        let disk = self.disk.crash(headwater_log::sim::Survival::Nothing);
+        Harness::open(Arc::new(disk), compacted_config())
+    }
+}
+
+/// A leader with a value at 0, its tombstone at 1 and another key at 2, and a follower with only the
+/// value.
+fn deleted_while_away() -> (Harness, Harness) {
+    let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
+    leader.lead_with(1, &[], &[FOLLOWER]);
+    leader.put("a", Some("old"));
+    let fetch = follower.follow(1);
+    catch_up(&mut leader, &mut follower, fetch);
+    leader.lead_without(&[FOLLOWER.broker]);
+    leader.put("a", None);
+    leader.put("b", Some("new"));
+    leader.compact();
+    leader.age();
+    (leader, follower.restart())
+}
+
+#[test]
+fn a_tombstone_stays_until_an_absent_replica_has_compacted_it() {
+    let (mut leader, mut follower) = deleted_while_away();
+    leader.compact();
+    assert_eq!(leader.record_offsets(), [1, 2]);
+    let behind = Obstacle::ReplicasBehind(vec![FOLLOWER.broker]);
+    assert_eq!(leader.replica.compaction_status().obstacle, Some(behind));
+
+    leader.lead(1, &[FOLLOWER]);
+    let fetch = follower.follow(1);
+    catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(
+        (follower.end(), leader.erase_end()),
+        (3, 0),
+        "storing it is not enough"
+    );
+    follower.compact();
+    assert_eq!(leader.replica.compaction_status().obstacle, None);
+    assert_eq!(follower.run(Input::Tick).0, None, "nor is a recent pass");
+
+    let fetch = follower.age().unwrap();
+    catch_up(&mut leader, &mut follower, fetch);
+    for replica in [&mut leader, &mut follower] {
+        assert_eq!(replica.erase_end(), 2);
+        replica.compact();
+        assert_eq!(replica.record_offsets(), [2]);
+    }
+}
+
+#[test]
+fn a_suspect_clock_ages_no_pass() {
+    let mut leader = compacted_replica();
+    leader.lead(1, &[]);
+    leader.put("a", None);
+    leader.put("b", None);
+    leader.compact();
+    leader.wall_clock_suspect = true;
+    leader.age();
+    assert_eq!(leader.erase_end(), 0);
+    leader.wall_clock_suspect = false;
+    leader.age();
+    assert_eq!(leader.erase_end(), 1);
+}
+
+#[test]
+fn a_log_that_was_not_counted_is_copied_again() {
+    let (mut leader, mut follower) = deleted_while_away();
+    leader.lead_without(&[]);
+    leader.compact();
+    assert_eq!(leader.record_offsets(), [2]);
+    let records = fetch_response(&leader, follower.follow(1), 100).unwrap();
+    follower.run(Input::Replicate(records));
+    assert_eq!(
+        (follower.replica.log_match(), follower.end()),
+        (LogMatch::MustCopyAgain, 1)
+    );
+}
+
+#[test]
+fn an_empty_replica_inherits_the_erase_end_before_its_first_record() {
+    let (mut leader, _) = deleted_while_away();
+    leader.lead_without(&[]);
+    let mut follower = compacted_replica();
+    let records = fetch_response(&leader, follower.follow(1), 1).unwrap();
+    follower.run(Input::Replicate(records));
+    assert_eq!(follower.end(), 1);
+
+    let mut follower = follower.restart();
+    leader.compact();
+    let fetch = follower.follow(1);
+    catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(follower.replica.log_match(), LogMatch::Confirmed);
+    assert_eq!(follower.record_offsets(), [2]);
+}
+
+#[test]
+fn a_follower_inside_a_filler_appends_the_rest_of_it() {
+    let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
+    leader.lead_with(1, &[], &[FOLLOWER]);
+    leader.put("a", Some("1"));
+    let fetch = follower.follow(1);
+    catch_up(&mut leader, &mut follower, fetch);
+    leader.lead_without(&[FOLLOWER.broker]);
+    for value in ["2", "3", "4", "5"] {
+        leader.put("a", Some(value));
+    }
+    let mut merging = compacted_config();
+    merging.log.segment_bytes = 1 << 20;
+    leader.run(Input::Configure(merging));
+    leader.compact();
+    let mut follower = follower.restart();
+    let fetch = follower.follow(1);
+    let first = fetch_response(&leader, fetch, 1).unwrap().batches[0].clone();
+    assert_eq!(
+        (first.header().base_offset, first.header().end_offset()),
+        (at(0), at(3))
+    );
+    catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(follower.record_offsets(), [0, 3, 4]);
+}
+
+#[test]
+fn a_log_compacted_against_lost_records_is_copied_again() {
+    let (mut former, mut elected) = deleted_while_away();
+    elected.lead(2, &[]);
+    let fetch = former
+        .run(Input::Follow {
+            epoch: LeaderEpoch(2),
+            loss_epoch: LeaderEpoch(2),
+            is_leaving: false,
+            is_electable: false,
+        })
+        .0;
+    let diverged = fetch_response(&elected, fetch.unwrap(), 100).unwrap_err();
+    former.run(Input::Diverged(diverged));
+    assert_eq!(
+        (former.replica.log_match(), former.end()),
+        (LogMatch::MustCopyAgain, 3)
+    );
+}
+
+#[test]
+fn an_unfinished_copy_that_is_elected_takes_no_new_record_for_compacted() {
+    let (mut leader, _) = deleted_while_away();
+    leader.lead_without(&[]);
+    let mut elected = compacted_replica();
+    let records = fetch_response(&leader, elected.follow(1), 1).unwrap();
+    elected.run(Input::Replicate(records));
+    elected.lead(2, &[]);
+    elected.put("c", None);
+    let restarted = elected.restart();
+    assert_eq!((restarted.end(), restarted.erase_end()), (2, 1));
+}
+
+#[test]
+fn the_disks_keep_their_tombstones_while_the_tier_holds_records() {
+    let (mut leader, _) = deleted_while_away();
+    leader.run(Input::Tiered {
+        start: at(0),
+        end: at(1),
+        compacted_end: at(0),
+        eager_local_deletion: false,
+    });
+    leader.lead_without(&[]);
+    assert_eq!(leader.erase_end(), 0);
+    let obstacle = leader.replica.compaction_status().obstacle;
+    assert_eq!(obstacle, Some(Obstacle::TierHoldsRecords));
+}
+
+#[test]
+fn local_copies_go_up_to_the_compacted_end_of_the_tier_even_in_the_active_segment() {
+    let mut config = compacted_config();
+    (config.tiering, config.log.segment_bytes) = (true, 1 << 20);
+    let mut leader = Harness::open(Arc::new(SimDisk::new(8)), config);
+    leader.lead(1, &[]);
+    for value in ["1", "2", "3"] {
+        leader.put("a", Some(value));
+    }
+    assert_eq!(leader.replica.compaction_status().config, None);
+    leader.run(Input::Tiered {
+        start: at(0),
+        end: at(2),
+        compacted_end: at(2),
+        eager_local_deletion: false,
+    });
+    assert_eq!(leader.record_offsets(), [2]);
+}
