@@ -6,6 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use headwater_core::compaction::{CompactionBudget, CompactionPermit};
 use headwater_core::ids::{Peer, TopicId};
 use headwater_core::metadata::{Command, CommitTierHeads, EffectiveConfig, Image, TierHeadResults};
 use headwater_log::{Now, PartitionKey};
@@ -37,6 +38,8 @@ pub struct HostParts {
     /// Defaults for settings that a topic does not specify.
     pub defaults: EffectiveConfig,
     pub retention_check_interval: Duration,
+    pub compaction_check_interval_ms: u64,
+    pub compaction_budget: CompactionBudget,
 }
 
 struct BrokerHost {
@@ -55,6 +58,8 @@ pub fn drive(parts: HostParts, mut stop: watch::Receiver<bool>) -> impl Future<O
         defaults: parts.defaults.clone(),
         commit_interval_ms: tier.settings.commit_interval.as_millis() as u64,
         retention_check_interval_ms: parts.retention_check_interval.as_millis() as u64,
+        compaction_check_interval_ms: parts.compaction_check_interval_ms,
+        segment_bytes_divisor: 1,
         gc_grace_ms: tier.settings.gc_grace.as_millis() as u64,
         gc_interval_ms: tier.settings.gc_interval.as_millis() as u64,
         snapshot_interval_ms: tier.settings.snapshot_interval.as_millis() as u64,
@@ -103,6 +108,11 @@ impl Host for BrokerHost {
     fn spawn(&self, class: JobClass, job: Job) -> BoxFuture<'static, Result<Completion, String>> {
         let permits = match class {
             JobClass::Upload => Some(self.upload_permits.clone()),
+            // A step uses the memory of one upload, but must not block all uploads.
+            JobClass::Compaction => {
+                let has_other_slots = self.parts.tier.settings.upload_concurrency > 1;
+                has_other_slots.then(|| self.upload_permits.clone())
+            }
             JobClass::Small => Some(self.small_request_permits.clone()),
             JobClass::Unlimited => None,
         };
@@ -120,6 +130,18 @@ impl Host for BrokerHost {
             joined.map_err(|error| error.to_string())
         }
         .boxed()
+    }
+
+    async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>) {
+        if let Err(error) = tokio::task::spawn_blocking(work).await
+            && let Ok(panic) = error.try_into_panic()
+        {
+            std::panic::resume_unwind(panic);
+        }
+    }
+
+    fn try_acquire_compaction(&self) -> Option<CompactionPermit> {
+        self.parts.compaction_budget.try_acquire()
     }
 
     fn confirmed_at_ms(&self) -> u64 {
@@ -181,6 +203,16 @@ impl Host for BrokerHost {
             }
             Measurement::ObjectsDeleted(count) => {
                 metrics.tier_objects_deleted.inc_by(count);
+            }
+            Measurement::CompactionStep { work, ends_pass } => {
+                let metrics = &metrics.compaction.tier;
+                metrics.read_bytes.inc_by(work.read_bytes);
+                metrics.written_bytes.inc_by(work.written_bytes);
+                metrics.removed_records.inc_by(work.removed_records);
+                metrics.passes.inc_by(u64::from(ends_pass));
+            }
+            Measurement::DirtyBytes(bytes) => {
+                metrics.compaction.tier.dirty_bytes.set(bytes as i64);
             }
             Measurement::Backlog(backlog) => {
                 metrics.tier_backlog_bytes.set(backlog.bytes as i64);

@@ -1,6 +1,7 @@
 //! Tiered storage: records are uploaded, dropped locally, and read back unchanged.
 
 mod budget;
+mod compaction;
 mod environment;
 mod health;
 mod loss;

@@ -309,7 +309,7 @@ pub async fn newest_manifest(
     cluster: Uuid,
     key: PartitionKey,
 ) -> Result<Newest<Manifest>, TierError> {
-    let prefix = format!("{}manifest/", keys::partition_prefix(cluster, key));
+    let prefix = keys::manifest_prefix(cluster, key);
     let objects = list_all(store, &prefix).await?;
     let mut found: Option<Manifest> = None;
     let mut skipped = Vec::new();

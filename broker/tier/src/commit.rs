@@ -7,9 +7,10 @@ use headwater_log::{PartitionKey, crc32c};
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
+use crate::compact::{PASS_TIME_UNKNOWN, Rewrite};
 use crate::error::TierError;
 use crate::keys;
-use crate::limits::MANIFEST_NUMBERS_TRIED_MAX;
+use crate::limits::{MANIFEST_NUMBERS_TRIED_MAX, REWRITTEN_PAGES_MAX};
 use crate::manifest::{Entry, Head, Manifest, PageRef, encode_page};
 use crate::store::StoreErrorKind;
 use crate::tier::{Tier, damaged};
@@ -27,6 +28,12 @@ pub struct CommitJob {
     pub log_start: Offset,
     /// The segments after the parent's end, in order.
     pub uploaded: Vec<UploadedSegment>,
+    /// The output of a compaction step that has read the parent's entries.
+    pub rewrite: Option<Rewrite>,
+    /// A time at which the parent was already the head, or `None` if the wall clock is suspect. The
+    /// parent's passes get it, if they have none. A pass cannot time itself, because readers get
+    /// the old values until its commit, which may take arbitrarily long.
+    pub wall_ms: Option<i64>,
     /// UUID for the first new page, if one is needed. Further pages use the numerically following
     /// UUIDs, so those must be unused too.
     pub first_page_id: Uuid,
@@ -34,11 +41,12 @@ pub struct CommitJob {
 
 impl CommitJob {
     /// Returns the UUIDs for the job's pages, in order. A job can fill several pages, but at most
-    /// one per segment.
+    /// one per segment, plus those that a rewrite replaces.
     pub fn page_ids(&self) -> impl Iterator<Item = Uuid> + use<> {
         let first = self.first_page_id.as_u128();
         let step = planted::substitute(Bug::PageTwice, 1, 0);
-        (0..self.uploaded.len() as u128)
+        let rewritten = self.rewrite.as_ref().map_or(0, |_| REWRITTEN_PAGES_MAX);
+        (0..(self.uploaded.len() + rewritten) as u128)
             .map(move |at| Uuid::from_u128(first.wrapping_add(at * step)))
     }
 }
@@ -69,6 +77,18 @@ impl Tier {
         };
         manifest.advance(job.log_start.min(manifest.end));
         let mut pages = job.page_ids();
+        for (_, time_ms) in &mut manifest.progress.passes {
+            if *time_ms == PASS_TIME_UNKNOWN {
+                *time_ms = job.wall_ms.unwrap_or(PASS_TIME_UNKNOWN);
+            }
+        }
+        if let Some(rewrite) = &job.rewrite {
+            self.apply_rewrite(&mut manifest, rewrite, &mut pages)
+                .await?;
+            if rewrite.result.is_some() {
+                manifest.progress.last_pass_ms = job.wall_ms;
+            }
+        }
         for UploadedSegment { entry, epochs } in &job.uploaded {
             if entry.start > manifest.end {
                 // This segment leaves a gap after the manifest's end. The gap is below the log
@@ -84,7 +104,8 @@ impl Tier {
                 let page = pages
                     .next()
                     .expect("each page needs at least one new segment");
-                self.seal_page(&mut manifest, job, page).await?;
+                let entries = std::mem::take(&mut manifest.entries);
+                self.seal_page(&mut manifest, &entries, page).await?;
             }
         }
         let first = job.parent.map_or(1, |head| head.number + 1);
@@ -119,18 +140,18 @@ impl Tier {
         }
     }
 
-    async fn seal_page(
+    /// Writes a page and appends it to the manifest's pages.
+    pub(crate) async fn seal_page(
         &self,
         manifest: &mut Manifest,
-        job: &CommitJob,
+        entries: &[Entry],
         upload: Uuid,
     ) -> Result<(), TierError> {
-        let entries = std::mem::take(&mut manifest.entries);
         let cluster = self.cluster();
-        let frame = encode_page(&entries, cluster);
-        let number = job.parent.map_or(1, |head| head.number + 1);
-        let page = page_ref(&entries, number, upload, cluster, &frame);
-        let object = page.object_key(job.key);
+        let frame = encode_page(entries, cluster);
+        let number = manifest.parent.map_or(1, |parent| parent + 1);
+        let page = page_ref(entries, number, upload, cluster, &frame);
+        let object = page.object_key(manifest.key);
         match self.store().put_if_absent(&object, frame.clone()).await {
             Ok(()) => {}
             // No other writer uses this UUID, so the object is from an earlier attempt of this

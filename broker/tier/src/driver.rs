@@ -5,6 +5,7 @@
 //! driver.
 
 mod commit;
+mod compaction;
 mod completion;
 mod deleted;
 mod host;
@@ -16,7 +17,7 @@ mod probe;
 mod snapshots;
 mod superseded;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::pin::pin;
 use std::sync::Arc;
 
@@ -57,6 +58,9 @@ pub struct DriverSettings {
     pub defaults: EffectiveConfig,
     pub commit_interval_ms: u64,
     pub retention_check_interval_ms: u64,
+    pub compaction_check_interval_ms: u64,
+    /// Divides every topic's segment size, as in the replicas' settings. 1 outside the simulator.
+    pub segment_bytes_divisor: u64,
     /// Minimum time for which an object is kept after it has become unreferenced.
     pub gc_grace_ms: u64,
     pub gc_interval_ms: u64,
@@ -112,10 +116,12 @@ pub struct Driver {
     next_probe_at_ms: u64,
     is_checking_holds: bool,
     next_hold_check_at_ms: u64,
-    /// Number of uploads and manifest writes in flight, by topic.
+    /// Number of uploads, compaction steps and manifest writes in flight, by topic.
     writes_in_flight: BTreeMap<TopicId, usize>,
     /// Number of uploads in flight or waiting for their turn.
     upload_count: usize,
+    /// Partitions whose pass waits for the broker's permit, in the order of their turns.
+    compaction_queue: VecDeque<PartitionKey>,
     /// Partitions to poll before the next tick.
     woken: BTreeSet<PartitionKey>,
     wake_at_ms: Option<u64>,
@@ -147,6 +153,7 @@ impl Driver {
             next_hold_check_at_ms: 0,
             writes_in_flight: BTreeMap::new(),
             upload_count: 0,
+            compaction_queue: VecDeque::new(),
             woken: BTreeSet::new(),
             wake_at_ms: None,
         }
@@ -232,6 +239,7 @@ impl Driver {
         self.poll_partitions(&image, self.parts.host.replicas())
             .await;
         self.run_maintenance(&image);
+        self.tick_compaction();
         self.publish_status();
     }
 

@@ -44,6 +44,9 @@ pub enum TierError {
     /// A deletion was delayed so long that its safety checks may be stale.
     #[error("the deletion was delayed for {delay_ms} ms and was aborted")]
     Delayed { delay_ms: u64 },
+    /// The compaction pass that the job belongs to has ended.
+    #[error("the compaction pass was cancelled")]
+    Cancelled,
     /// Another cluster has adopted this cluster's objects.
     #[error("the objects of this cluster were adopted by cluster {adopter}; the tier is read only")]
     Fenced {
@@ -74,4 +77,11 @@ pub enum TierError {
         /// The restored cluster, or one of them if there are several.
         holder: String,
     },
+}
+
+impl TierError {
+    /// Returns whether an object that a manifest references is missing or altered.
+    pub(crate) fn is_stored_damage(&self) -> bool {
+        matches!(self, TierError::DataLoss { .. } | TierError::Damaged { .. })
+    }
 }

@@ -50,9 +50,8 @@ impl Tier {
                 let entry = self.entry_at(&manifest, at).await?;
                 let object = self.open_object(&manifest, entry).await;
                 let remaining = bytes_max.saturating_sub(bytes);
-                object
-                    .read(at, limit.min(entry.end), remaining, pieces.is_empty())
-                    .await
+                let read = object.read(at, limit.min(entry.end), remaining, pieces.is_empty());
+                Ok(trim_filler(read.await?, entry.start))
             };
             match read.await {
                 Ok(slice) if slice.next_offset == at => break,
@@ -106,7 +105,11 @@ impl Tier {
         }
     }
 
-    async fn entry_at(&self, manifest: &Manifest, offset: Offset) -> Result<Entry, TierError> {
+    pub(crate) async fn entry_at(
+        &self,
+        manifest: &Manifest,
+        offset: Offset,
+    ) -> Result<Entry, TierError> {
         let not_in_tier = || TierError::NotInTier {
             requested: offset,
             start: manifest.start,
@@ -135,6 +138,23 @@ impl Tier {
             epochs: &manifest.epochs,
             footer: footer.ok(),
         }
+    }
+}
+
+/// Shortens a first filler that begins below `start`. Replicas merge fillers differently, so an
+/// object can have one that overlaps the previous entry's batches.
+fn trim_filler(slice: ReadSlice, start: Offset) -> ReadSlice {
+    let trimmed = || {
+        let header = BatchHeader::decode(&slice.bytes).ok()?;
+        let overlaps = header.is_filler() && header.base_offset < start;
+        planted::substitute(Bug::TierFillerOverlaps, overlaps, false).then_some(())?;
+        let (first, rest) = slice.bytes.split_at_checked(header.size_bytes)?;
+        let first = Batch::verify(slice.bytes.slice_ref(first), BATCH_BYTES_MAX).ok()?;
+        Some([first.filler_from(start)?.bytes(), rest].concat())
+    };
+    ReadSlice {
+        bytes: trimmed().map_or(slice.bytes, Bytes::from),
+        next_offset: slice.next_offset,
     }
 }
 

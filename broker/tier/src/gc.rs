@@ -7,12 +7,14 @@ use std::collections::HashSet;
 use bytes::Bytes;
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
 use uuid::Uuid;
 
 use crate::error::TierError;
 use crate::fence::FenceWatch;
 use crate::keys::{self, PartitionObject};
 use crate::limits::LIST_PAGE_SIZE;
+use crate::manifest::Manifest;
 use crate::store::{ListedObject, ObjectMeta};
 use crate::tier::Tier;
 
@@ -27,7 +29,7 @@ pub struct GcJob {
     /// fields were up to date.
     pub as_of_ms: u64,
     /// Numbers of the live manifests: the head, and those that were the head within the grace
-    /// period.
+    /// period or that a compaction step reads.
     pub live_manifests: Vec<u64>,
     /// Uploads in flight or waiting for a manifest, and the pages of the manifest in flight.
     pub in_progress: HashSet<Uuid>,
@@ -49,6 +51,9 @@ pub struct GcReport {
     pub waiting: u64,
     /// Number of unreferenced objects past the grace period that another cluster holds.
     pub held: u64,
+    /// Whether a restore would prefer an uncommitted manifest to the head, so that its objects had
+    /// to be kept.
+    pub has_newer_manifest: bool,
 }
 
 impl Tier {
@@ -64,14 +69,9 @@ impl Tier {
         let mut referenced = HashSet::new();
         for &number in &job.live_manifests {
             let manifest = self.manifest(job.key, number).await?;
-            referenced.extend(manifest.pages.iter().map(|page| page.upload_id));
-            referenced.extend(
-                self.entries(&manifest)
-                    .await?
-                    .iter()
-                    .map(|entry| entry.upload_id),
-            );
+            self.add_references(&manifest, &mut referenced).await?;
         }
+        let has_newer_manifest = self.add_uncommitted(job, &mut referenced).await?;
         let is_garbage = |object: PartitionObject| match object {
             PartitionObject::Segment(upload) | PartitionObject::Page(upload) => {
                 !referenced.contains(&upload) && !job.in_progress.contains(&upload)
@@ -87,7 +87,10 @@ impl Tier {
         if planted::substitute(Bug::SweepHeldUp, delay_ms >= job.grace_ms, false) {
             return Err(TierError::Delayed { delay_ms });
         }
-        let mut report = GcReport::default();
+        let mut report = GcReport {
+            has_newer_manifest,
+            ..GcReport::default()
+        };
         // Clean up clock objects only in a random fraction of the runs: leftovers are rare, and
         // each check costs a request.
         if job
@@ -139,6 +142,59 @@ impl Tier {
             }
         }
         Ok(report)
+    }
+
+    async fn add_references(
+        &self,
+        manifest: &Manifest,
+        referenced: &mut HashSet<Uuid>,
+    ) -> Result<(), TierError> {
+        referenced.extend(manifest.pages.iter().map(|page| page.upload_id));
+        let entries = self.entries(manifest).await?;
+        referenced.extend(entries.iter().map(|entry| entry.upload_id));
+        Ok(())
+    }
+
+    /// Adds the objects of the manifests that a restore would prefer to the head, and returns
+    /// whether there are any. Without compaction they need no protection: they have the head's
+    /// objects, and segments that will be uploaded again.
+    async fn add_uncommitted(
+        &self,
+        job: &GcJob,
+        referenced: &mut HashSet<Uuid>,
+    ) -> Result<bool, TierError> {
+        let Some(&number) = job.live_manifests.iter().max() else {
+            return Ok(false);
+        };
+        let head = self.manifest(job.key, number).await?;
+        let prefix = keys::partition_prefix(self.cluster(), job.key);
+        let manifests = keys::manifest_prefix(self.cluster(), job.key);
+        let after = keys::manifest(self.cluster(), job.key, number);
+        let mut is_found = false;
+        for listed in self
+            .store()
+            .list(&manifests, Some(&after), LIST_PAGE_SIZE)
+            .await?
+        {
+            let parsed = keys::parse_in_partition(&listed.key, &prefix);
+            let Some(PartitionObject::Manifest(number)) = parsed else {
+                continue;
+            };
+            let added = async {
+                let manifest = self.manifest(job.key, number).await?;
+                let is_compacted = manifest.compacted_end.max(head.compacted_end) > Offset::ZERO;
+                if is_compacted && manifest.leader_epoch >= head.leader_epoch {
+                    is_found = true;
+                    self.add_references(&manifest, referenced).await?;
+                }
+                Ok::<(), TierError>(())
+            };
+            match added.await {
+                Err(error) if error.is_stored_damage() => {}
+                added => added?,
+            }
+        }
+        Ok(is_found)
     }
 
     /// Deletes clock and probe objects left behind by a lost response or a stopped broker. Nothing

@@ -9,6 +9,10 @@ pub fn partition_prefix(cluster: Uuid, key: PartitionKey) -> String {
     format!("{cluster}/{}/{}/", key.topic, key.index)
 }
 
+pub(crate) fn manifest_prefix(cluster: Uuid, key: PartitionKey) -> String {
+    format!("{}manifest/", partition_prefix(cluster, key))
+}
+
 /// Prefix of all objects of a topic.
 pub fn topic_prefix(cluster: Uuid, topic: Uuid) -> String {
     format!("{cluster}/{topic}/")

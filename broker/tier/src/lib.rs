@@ -9,6 +9,7 @@
 
 pub mod bucket;
 mod commit;
+mod compact;
 pub mod driver;
 mod error;
 mod fence;
@@ -32,6 +33,10 @@ mod verify;
 mod wire;
 
 pub use commit::CommitJob;
+pub use compact::{
+    CompactJob, CompactionPolicy, Pass, PassHost, Position, Rewrite, StepOutput, StepWork, Survey,
+    SurveyJob,
+};
 pub use error::TierError;
 pub use fence::FenceWatch;
 pub use gc::{GcJob, GcReport};
@@ -39,7 +44,9 @@ pub use hold::Hold;
 pub use manifest::{Entry, Head, Manifest, PageRef, decode_page};
 pub use members::{Members, Owner};
 pub use object::{Footer, IndexEntry};
-pub use partition::{Action, Damage, Failure, LogState, Partition, Policy, Proposal};
+pub use partition::{
+    Action, CompactionStatus, Compactor, Damage, Failure, LogState, Partition, Policy, Proposal,
+};
 pub use retain::{RetainJob, Retention};
 pub use state::{Backlog, RequestKind, TierState, TierStatusSnapshot};
 pub use store::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};

@@ -129,3 +129,36 @@ pub const UPLOADS_WAITING_MAX: usize = 256;
 
 /// Number of a deleted topic's objects that are deleted in one step.
 pub const OBJECTS_PER_STEP: usize = 1_000;
+
+/// Size of the pieces in which compaction reads and filters an object.
+pub const COMPACTION_PIECE_BYTES: usize = 2 * CHUNK_BYTES as usize;
+
+/// A step of a pass ends with the object in which it has read this much. Until then, garbage
+/// collection keeps the objects of the manifest that the step reads.
+pub const COMPACTION_STEP_BYTES: u64 = 1024 * 1024 * 1024;
+
+/// A larger object is not merged with its predecessors, so that byte positions fit in 32 bits.
+pub const MERGED_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+
+/// Maximum append time markers in the footer of a compacted object, which may stand for any number
+/// of segments.
+pub const MERGED_MARKERS_MAX: usize = 4_096;
+
+/// Maximum pages that one step adds. It covers [`PAGE_ENTRIES`] entries, and a part of one page on
+/// each side.
+pub const REWRITTEN_PAGES_MAX: usize = 3;
+
+/// Attempts of one step before its pass ends, and failures in a row before they are reported.
+pub const COMPACTION_ATTEMPTS_MAX: u32 = 3;
+
+/// Delay before the next pass, after a pass has ended at a missing or altered object.
+pub const DAMAGED_PASS_RETRY_MS: u64 = 10 * 60_000;
+
+/// A pass that waits this long between two steps ends, so that other partitions can be compacted.
+pub const PASS_IDLE_MS_MAX: u64 = 4 * RETRY_MS_MAX;
+
+/// Minimum interval between two checks of whether objects have reached the minimum compaction lag.
+pub const SURVEY_INTERVAL_MS_MIN: u64 = 1_000;
+
+/// Longest sleep of a throttled step, which bounds its bursts and the delay of a cancellation.
+pub const THROTTLE_SLICE_MS: u64 = 250;

@@ -6,6 +6,7 @@ mod tests;
 
 pub use codec::decode_page;
 pub(crate) use codec::encode_page;
+use headwater_log::compact::Progress;
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Epochs, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
@@ -127,6 +128,10 @@ pub struct Manifest {
     pub pages: Vec<PageRef>,
     /// The tail: the newest entries, which are not yet in a page. Oldest first.
     pub entries: Vec<Entry>,
+    /// The highest offset that any compaction pass has reached, finished or not.
+    pub compacted_end: Offset,
+    /// The result of the finished passes.
+    pub progress: Progress,
 }
 
 /// The location of an offset in a manifest.
@@ -152,6 +157,8 @@ impl Manifest {
             epochs: Epochs::default(),
             pages: Vec::new(),
             entries: Vec::new(),
+            compacted_end: Offset::ZERO,
+            progress: Progress::default(),
         }
     }
 
@@ -174,7 +181,13 @@ impl Manifest {
             start: self.start,
             end: self.end,
             record_epoch: self.epochs.last().filter(|_| self.start < self.end),
+            compacted_end: self.compacted_end,
         }
+    }
+
+    /// Returns the first offset that no finished pass has mapped.
+    pub(crate) fn dirty_start(&self) -> Offset {
+        self.progress.compacted_end.max(self.start)
     }
 
     /// Appends an entry, which must start at the manifest's `end`. It may start later only if the
@@ -230,6 +243,16 @@ impl Manifest {
         }
         if at.unwrap_or(self.start) != self.end {
             return Err(format!("does not reach its end {}", self.end));
+        }
+        let progress = &self.progress;
+        let ends = [
+            progress.erase_end,
+            progress.compacted_end,
+            self.compacted_end,
+            self.end,
+        ];
+        if !ends.is_sorted() {
+            return Err("has compaction offsets that are out of order".to_owned());
         }
         let mut uploads: Vec<Uuid> = self.entries.iter().map(|entry| entry.upload_id).collect();
         uploads.extend(self.pages.iter().map(|page| page.upload_id));

@@ -5,6 +5,7 @@
 //! executes them and reports the results. Nothing here blocks. All durable state is in the head and
 //! the log, so planning can resume after a crash between any two steps.
 
+mod compactor;
 #[cfg(test)]
 mod tests;
 
@@ -15,7 +16,10 @@ use headwater_log::{Now, PartitionKey, SealedSegment};
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
+pub use self::compactor::{CompactionStatus, Compactor};
+
 use crate::commit::CommitJob;
+use crate::compact::{CompactJob, CompactionPolicy, Rewrite, SurveyJob};
 use crate::error::TierError;
 use crate::gc::{GcJob, GcReport};
 use crate::limits::{PARTITION_UPLOADS_MAX, RETRY_MS_MAX, RETRY_MS_MIN, TRIM_INTERVAL_MS};
@@ -44,7 +48,10 @@ pub struct Policy {
     pub tiering: bool,
     /// Total retention, across the local disk and the tier.
     pub retention: Retention,
-    /// Whether the wall clock is untrusted, which disables time-based retention.
+    /// `None` unless the objects are compacted.
+    pub compaction: Option<CompactionPolicy>,
+    /// Whether the wall clock is untrusted, which disables time-based retention and keeps
+    /// tombstones from ageing.
     pub wall_clock_suspect: bool,
     /// Interval between retention checks.
     pub retain_interval_ms: u64,
@@ -76,6 +83,10 @@ pub enum Action {
     Retain(RetainJob),
     /// [`crate::Tier::collect_garbage`], then [`Partition::on_gc_finished`].
     CollectGarbage(GcJob),
+    /// [`crate::Tier::survey`], then [`Compactor::on_surveyed`].
+    Survey(SurveyJob),
+    /// [`crate::Tier::compact`], then [`Compactor::on_step_finished`].
+    Compact(CompactJob),
 }
 
 /// A head to propose to the metadata. The result goes to [`Partition::on_commit_result`].
@@ -127,11 +138,17 @@ pub struct Partition {
     replaced_heads: VecDeque<(u64, u64)>,
     /// Contiguous uploads, keyed by the first offset that each serves.
     uploads: BTreeMap<Offset, Upload>,
-    /// The pages that the manifest in flight may reference; `None` if there is no such manifest.
+    /// The pages and compacted objects that the manifest in flight may reference; `None` if there
+    /// is no such manifest.
     manifest_in_flight: Option<Vec<Uuid>>,
-    /// Segments and pages of manifests whose commit was rejected or abandoned. Such a commit may
-    /// still take effect until the head changes, so they must not be garbage collected before then.
-    abandoned_objects: Vec<Uuid>,
+    /// Segments and pages of proposed manifests. Even a rejected or abandoned commit may still take
+    /// effect until the head changes, so they must not be garbage collected before then.
+    proposed_objects: Vec<Uuid>,
+    /// Whether a restore would prefer an uncommitted manifest, until another one is committed.
+    has_newer_manifest: bool,
+    compactor: Compactor,
+    /// The monotonic time from which all objects that compaction has replaced can be deleted.
+    replaced_garbage_at_ms: u64,
     retention_check_running: bool,
     gc_running: bool,
     consecutive_failures: u32,
@@ -162,7 +179,10 @@ impl Partition {
             replaced_heads: VecDeque::new(),
             uploads: BTreeMap::new(),
             manifest_in_flight: None,
-            abandoned_objects: Vec::new(),
+            proposed_objects: Vec::new(),
+            has_newer_manifest: false,
+            compactor: Compactor::new(key, leader_epoch, head),
+            replaced_garbage_at_ms: 0,
             retention_check_running: false,
             gc_running: false,
             consecutive_failures: 0,
@@ -177,6 +197,10 @@ impl Partition {
 
     pub fn leader_epoch(&self) -> LeaderEpoch {
         self.leader_epoch
+    }
+
+    pub fn compactor(&mut self) -> &mut Compactor {
+        &mut self.compactor
     }
 
     /// The head as of the last plan.
@@ -221,7 +245,8 @@ impl Partition {
         !(uploading
             || self.manifest_in_flight.is_some()
             || self.retention_check_running
-            || self.gc_running)
+            || self.gc_running
+            || self.compactor.is_running())
     }
 
     /// Returns the actions to execute now. `head` is from metadata that was current at
@@ -237,6 +262,7 @@ impl Partition {
         new_uuid: &mut dyn FnMut() -> Uuid,
     ) -> Vec<Action> {
         self.update_head(head, policy, now);
+        self.compactor.update_policy(policy);
         let mut actions = Vec::new();
         if self.fenced || now.monotonic_ms < self.retry_at_ms {
             return actions;
@@ -244,7 +270,7 @@ impl Partition {
         if policy.tiering {
             self.plan_uploads(log, new_uuid, &mut actions);
         }
-        self.plan_write(log, now, new_uuid, &mut actions);
+        self.plan_write(log, policy, now, new_uuid, &mut actions);
         self.plan_retain(log, policy, now, &mut actions);
         self.plan_gc(confirmed_ms, policy, now, new_uuid, &mut actions);
         actions
@@ -258,17 +284,22 @@ impl Partition {
         if head == self.head {
             return;
         }
+        let has_replaced_objects = self.compactor.update_head(head);
         if let Some(old) = self.head {
             let grace_ms = planted::substitute(Bug::SweepForgetsReplaced, policy.grace_ms, 0);
             let until_ms = now.monotonic_ms + grace_ms;
             self.replaced_heads.push_back((old.number, until_ms));
             let start_advanced = head.is_some_and(|head| head.start > old.start);
-            if start_advanced {
+            if has_replaced_objects {
+                self.replaced_garbage_at_ms = until_ms + 1;
+            }
+            if start_advanced || has_replaced_objects {
                 self.gc_at_ms = self.gc_at_ms.min(until_ms + 1);
             }
         }
         self.head = head;
-        self.abandoned_objects.clear();
+        self.proposed_objects.clear();
+        self.has_newer_manifest = false;
         let end = head.map_or(Offset::ZERO, |head| head.end);
         self.uploads.retain(|&start, _| start >= end);
     }
@@ -329,6 +360,7 @@ impl Partition {
     fn plan_write(
         &mut self,
         log: &LogState,
+        policy: &Policy,
         now: Now,
         new_uuid: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
@@ -346,7 +378,9 @@ impl Partition {
                 && head.start < head.end
                 && now.monotonic_ms >= self.trim_at_ms
         });
-        if uploaded.is_empty() && !needs_trim {
+        let rewrite = self.compactor.begin_manifest();
+        let is_needed = needs_trim || self.has_newer_manifest || self.compactor.needs_pass_time();
+        if uploaded.is_empty() && rewrite.is_none() && !is_needed {
             return;
         }
         let job = CommitJob {
@@ -355,11 +389,14 @@ impl Partition {
             parent: self.head,
             log_start: log.log_start,
             uploaded,
+            rewrite,
+            wall_ms: (!policy.wall_clock_suspect).then_some(now.wall_ms),
             first_page_id: new_uuid(),
         };
-        let pages =
+        let mut objects =
             planted::substitute(Bug::SweepForgetsPages, job.page_ids().collect(), Vec::new());
-        self.manifest_in_flight = Some(pages);
+        objects.extend(job.rewrite.iter().flat_map(Rewrite::object_ids));
+        self.manifest_in_flight = Some(objects);
         self.trim_at_ms = now.monotonic_ms + TRIM_INTERVAL_MS;
         actions.push(Action::WriteManifest(job));
     }
@@ -414,20 +451,28 @@ impl Partition {
         }
         self.gc_running = true;
         self.gc_at_ms = now.monotonic_ms + policy.gc_interval_ms;
+        let in_use = self.compactor.manifest_in_use();
+        if in_use.is_some_and(|number| number != head.number) {
+            self.gc_at_ms = self.gc_at_ms.min(now.monotonic_ms + policy.grace_ms);
+        }
+        if self.replaced_garbage_at_ms > now.monotonic_ms {
+            self.gc_at_ms = self.gc_at_ms.min(self.replaced_garbage_at_ms);
+        }
         let replaced = self.replaced_heads.iter().map(|&(number, _)| number);
         let uploads = self.uploads.values();
         let uploads = planted::substitute(Bug::SweepForgetsUploads, uploads, Default::default());
-        let pages = self
+        let others = self
             .manifest_in_flight
             .iter()
             .flatten()
-            .chain(&self.abandoned_objects)
-            .copied();
+            .chain(&self.proposed_objects)
+            .copied()
+            .chain(self.compactor.objects_in_progress());
         actions.push(Action::CollectGarbage(GcJob {
             key: self.key,
             as_of_ms: confirmed_ms.min(now.monotonic_ms),
-            live_manifests: replaced.chain([head.number]).collect(),
-            in_progress: uploads.map(|upload| upload.id).chain(pages).collect(),
+            live_manifests: replaced.chain(in_use).chain([head.number]).collect(),
+            in_progress: uploads.map(|upload| upload.id).chain(others).collect(),
             grace_ms: policy.grace_ms,
             clusters: policy.clusters.clone(),
             clock_object_id: new_uuid(),
@@ -471,13 +516,18 @@ impl Partition {
         jitter: u64,
     ) -> Option<Proposal> {
         match result {
-            Ok(head) => Some(Proposal {
-                key: job.key,
-                parent: job.parent.map(|parent| parent.number),
-                head,
-            }),
+            Ok(head) => {
+                self.compactor.on_manifest_written(job, head);
+                Some(Proposal {
+                    key: job.key,
+                    parent: job.parent.map(|parent| parent.number),
+                    head,
+                })
+            }
             Err(error) => {
                 self.manifest_in_flight = None;
+                self.compactor
+                    .on_manifest_failed(&error.to_string(), now, jitter);
                 self.record_failure(&error, now, jitter);
                 None
             }
@@ -487,15 +537,16 @@ impl Partition {
     /// Records that a proposed head was accepted, rejected or abandoned. An accepted head is passed
     /// in with the next call to `plan`.
     pub fn on_commit_result(&mut self, rejection_reason: Option<&str>, now: Now, jitter: u64) {
-        let pages = self.manifest_in_flight.take();
+        let objects = self.manifest_in_flight.take();
+        self.proposed_objects.extend(objects.into_iter().flatten());
         match rejection_reason {
             None => self.record_success(),
             Some(reason) => {
-                self.abandoned_objects.extend(pages.into_iter().flatten());
+                self.compactor.on_manifest_failed(reason, now, jitter);
                 let uploaded = self.uploads.values().filter(|upload| {
                     planted::substitute(Bug::SweepForgetsAbandoned, upload.result.is_some(), false)
                 });
-                self.abandoned_objects
+                self.proposed_objects
                     .extend(uploaded.map(|upload| upload.id));
                 // Drop all uploads. If the current head differs from the expected one, the finished
                 // uploads may not start where it ends, and keeping only the uploads in flight would
@@ -544,9 +595,11 @@ impl Partition {
     ) {
         self.gc_running = false;
         match result {
-            Ok(report) if report.waiting > 0 || report.held > 0 => {
-                // Objects remain because of the grace period or a hold: check again after the grace
-                // period.
+            Ok(report) if report.waiting > 0 || report.held > 0 || report.has_newer_manifest => {
+                let head = self.head.map(|head| head.number);
+                let is_same_head = job.live_manifests.last().copied() == head;
+                self.has_newer_manifest = report.has_newer_manifest && is_same_head;
+                // Some objects had to be kept: check again after the grace period.
                 self.gc_at_ms = self.gc_at_ms.min(now.monotonic_ms + job.grace_ms);
             }
             Ok(_) => {}
@@ -574,11 +627,15 @@ impl Partition {
         self.back_off(failure, now, jitter);
     }
 
-    /// Doubles the backoff up to its limit, with a jitter of ±50%.
     fn back_off(&mut self, failure: Failure, now: Now, jitter: u64) {
-        let backoff_ms = (RETRY_MS_MIN << self.consecutive_failures.min(16)).min(RETRY_MS_MAX);
+        self.retry_at_ms = now.monotonic_ms + backoff_ms(self.consecutive_failures, jitter);
         self.consecutive_failures = self.consecutive_failures.saturating_add(1);
-        self.retry_at_ms = now.monotonic_ms + backoff_ms / 2 + jitter % backoff_ms;
         self.last_error = Some(failure);
     }
+}
+
+/// Doubles the backoff with each earlier failure, up to its limit, with a jitter of ±50%.
+fn backoff_ms(earlier_failures: u32, jitter: u64) -> u64 {
+    let backoff_ms = (RETRY_MS_MIN << earlier_failures.min(16)).min(RETRY_MS_MAX);
+    backoff_ms / 2 + jitter % backoff_ms
 }

@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use headwater_log::PartitionKey;
 
 use crate::store::with_remedy;
-use crate::{Failure, Hold, StoreError, TierError};
+use crate::{CompactionStatus, Failure, Hold, StoreError, TierError};
 
 /// Maximum number of partition errors kept for reporting. Further ones are only logged.
 const PARTITION_ERRORS_MAX: usize = 100;
@@ -18,6 +18,8 @@ pub struct TierState(Mutex<Inner>);
 #[derive(Default)]
 struct Inner {
     status: TierStatusSnapshot,
+    /// The compacted partitions that this broker leads.
+    compaction: BTreeMap<PartitionKey, CompactionStatus>,
     /// Success of one kind of request does not clear another's failure.
     requests: BTreeMap<RequestKind, RequestHistory>,
     /// Whether the store has ever passed the capability probe. Nothing is written until it has.
@@ -108,6 +110,26 @@ pub struct TierStatusSnapshot {
 impl TierState {
     pub fn status(&self) -> TierStatusSnapshot {
         self.lock().status.clone()
+    }
+
+    /// Returns `None` unless this broker compacts the partition's objects.
+    pub fn compaction(&self, key: PartitionKey) -> Option<CompactionStatus> {
+        self.lock().compaction.get(&key).cloned()
+    }
+
+    /// Returns some of the partitions whose compaction fails or cannot decode a batch.
+    pub fn stuck_compactions(&self) -> Vec<(PartitionKey, CompactionStatus)> {
+        let inner = self.lock();
+        let statuses = inner.compaction.iter();
+        statuses
+            .filter(|(_, status)| status.error.is_some() || status.first_unreadable.is_some())
+            .take(PARTITION_ERRORS_MAX)
+            .map(|(key, status)| (*key, status.clone()))
+            .collect()
+    }
+
+    pub(crate) fn set_compaction(&self, statuses: BTreeMap<PartitionKey, CompactionStatus>) {
+        self.lock().compaction = statuses;
     }
 
     /// Records a successful request.

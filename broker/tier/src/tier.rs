@@ -253,6 +253,18 @@ impl Tier {
         }
     }
 
+    /// Returns `None` if the footer is damaged. The object's batches are readable without it.
+    pub(crate) async fn intact_footer(
+        &self,
+        key: PartitionKey,
+        entry: &Entry,
+    ) -> Result<Option<Arc<Footer>>, TierError> {
+        match self.footer(key, entry).await {
+            Err(error) if error.is_stored_damage() => Ok(None),
+            footer => footer.map(Some),
+        }
+    }
+
     /// Returns a chunk of an object's batches, from the cache or with one read that concurrent
     /// readers share.
     pub(crate) async fn chunk(

@@ -9,6 +9,7 @@ use headwater_log::{Epochs, LogError, PartitionKey, ReadSlice, SegmentContext, c
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
+use crate::compact::Throttle;
 use crate::error::TierError;
 use crate::keys;
 use crate::limits::{FOOTER_BYTES_MAX, VERIFY_PIECE_BYTES};
@@ -35,6 +36,30 @@ pub struct UploadJob {
     pub start: Offset,
     /// A fresh UUID for the object's key.
     pub upload_id: Uuid,
+}
+
+impl UploadJob {
+    pub(crate) fn object_key(&self, cluster: Uuid) -> String {
+        let (base_offset, epoch) = (self.base_offset, self.leader_epoch);
+        keys::segment(cluster, self.key, base_offset, epoch, self.upload_id)
+    }
+
+    /// Returns a footer that only identifies the object.
+    pub(crate) fn empty_footer(&self, cluster: Uuid) -> Footer {
+        Footer {
+            cluster,
+            key: self.key,
+            base_offset: self.base_offset,
+            end_offset: self.end_offset,
+            leader_epoch: self.leader_epoch,
+            epochs: Epochs::default(),
+            index: Vec::new(),
+            max_timestamp_ms: i64::MIN,
+            append_markers: Vec::new(),
+            latest_append_ms: None,
+            producers: None,
+        }
+    }
 }
 
 /// Reads the local segment to upload.
@@ -65,91 +90,62 @@ impl Tier {
         job: &UploadJob,
         source: &mut dyn SegmentSource,
     ) -> Result<UploadedSegment, TierError> {
-        let cluster = self.cluster();
-        let object = keys::segment(
-            cluster,
-            job.key,
-            job.base_offset,
-            job.leader_epoch,
-            job.upload_id,
-        );
         let context = source.context().await?;
         let epochs = Epochs::from_entries(&context.epochs).unwrap_or_default();
-        let mut writer = self.store().create(&object).await?;
-        let mut crc = 0;
-        let mut segment_bytes = 0;
-        let mut indexer = Indexer::new(job.base_offset);
-        let mut at = job.base_offset;
-        while at < job.end_offset {
-            let slice = match source.read(at).await {
-                Ok(slice) if slice.next_offset > at => slice,
-                Ok(_) => {
-                    writer.abort().await;
-                    let range = at..job.end_offset;
-                    return Err(LogError::DataLoss { range }.into());
-                }
-                Err(error) => {
-                    writer.abort().await;
-                    return Err(error.into());
-                }
-            };
-            indexer.add_batches(&slice.bytes);
-            crc = crc32c_append(crc, &slice.bytes);
-            segment_bytes += slice.bytes.len() as u64;
-            at = slice.next_offset;
-            writer = write(writer, slice.bytes).await?;
-        }
-        let (index, max_timestamp_ms) = indexer.finish();
-        let mut footer = Footer {
-            cluster,
-            key: job.key,
-            base_offset: job.base_offset,
-            end_offset: job.end_offset,
-            leader_epoch: job.leader_epoch,
+        let mut writer = self.create_segment(job).await?;
+        let (index, max_timestamp_ms) = match copy_batches(job, source, &mut writer).await {
+            Ok(indexer) => indexer.finish(),
+            Err(error) => {
+                writer.abort().await;
+                return Err(error);
+            }
+        };
+        let footer = Footer {
             epochs: epochs.clone(),
             index,
             max_timestamp_ms,
             append_markers: context.append_markers,
             latest_append_ms: context.latest_append_ms,
             producers: context.producers,
+            ..job.empty_footer(self.cluster())
         };
-        let mut frame = footer.encode();
-        if frame.len() as u64 > FOOTER_BYTES_MAX {
-            // Drop the producer state snapshot to make the footer fit. It is derived data, which a
-            // restore can rebuild from the batches.
-            footer.producers = None;
-            frame = footer.encode();
-        }
-        crc = crc32c_append(crc, &frame);
-        let trailer = Trailer {
-            segment_bytes,
-            footer_bytes: u32::try_from(frame.len()).unwrap_or(u32::MAX),
-            crc,
-        };
-        writer = write(writer, frame).await?;
-        writer = write(writer, trailer.encode()).await?;
-        writer.close().await?;
-        let entry = Entry {
-            base_offset: job.base_offset,
-            leader_epoch: job.leader_epoch,
-            upload_id: job.upload_id,
-            origin_cluster: cluster,
-            start: job.start,
-            end: job.end_offset,
-            segment_bytes,
-            footer_bytes: trailer.footer_bytes,
-            crc,
-            max_timestamp_ms,
-            has_exact_times: true,
-            latest_append_ms: footer.latest_append_ms,
-        };
-        let verified = self.verify_object(job.key, &entry).await;
-        planted::substitute(Bug::SkipVerify, verified, Ok(()))?;
+        let entry = writer.finish(job, footer).await?;
+        self.verify_upload(job.key, &entry, None).await?;
         Ok(UploadedSegment { entry, epochs })
+    }
+
+    pub(crate) async fn create_segment(
+        &self,
+        job: &UploadJob,
+    ) -> Result<SegmentWriter, StoreError> {
+        Ok(SegmentWriter {
+            writer: self.store().create(&job.object_key(self.cluster())).await?,
+            crc: 0,
+            segment_bytes: 0,
+        })
+    }
+
+    pub(crate) async fn verify_upload(
+        &self,
+        key: PartitionKey,
+        entry: &Entry,
+        throttle: Option<&Throttle<'_>>,
+    ) -> Result<(), TierError> {
+        let verified = self.read_back(key, entry, throttle).await;
+        planted::substitute(Bug::SkipVerify, verified, Ok(()))
     }
 
     /// Checks an object's length against its entry, and reads all of it to verify the checksum.
     pub async fn verify_object(&self, key: PartitionKey, entry: &Entry) -> Result<(), TierError> {
+        self.read_back(key, entry, None).await
+    }
+
+    async fn read_back(
+        &self,
+        key: PartitionKey,
+        entry: &Entry,
+        throttle: Option<&Throttle<'_>>,
+    ) -> Result<(), TierError> {
         let object = entry.object_key(key);
         let unverified = |detail: String| TierError::Unverified {
             object: object.clone(),
@@ -166,13 +162,17 @@ impl Tier {
             let end = (start + VERIFY_PIECE_BYTES).min(checksummed_bytes);
             self.store().read(&object, start..end)
         };
-        let crc = stream::iter(pieces)
-            .map(read)
-            .buffered(VERIFY_CONCURRENCY)
-            .try_fold(0, |crc, piece: Bytes| {
-                futures::future::ready(Ok(crc32c_append(crc, &piece)))
-            });
-        if crc.await? != entry.crc {
+        // A request that is not polled during a throttled wait could time out.
+        let concurrency = throttle.map_or(VERIFY_CONCURRENCY, |_| 1);
+        let mut pieces = stream::iter(pieces).map(read).buffered(concurrency);
+        let mut crc = 0;
+        while let Some(piece) = pieces.try_next().await? {
+            crc = crc32c_append(crc, &piece);
+            if let Some(throttle) = throttle {
+                throttle.pace(piece.len() as u64).await?;
+            }
+        }
+        if crc != entry.crc {
             return Err(unverified("the checksum differs".to_owned()));
         }
         let trailer = self
@@ -192,16 +192,91 @@ impl Tier {
     }
 }
 
-/// Writes bytes, and aborts the upload on failure so that no billable parts remain.
-async fn write(
-    mut writer: Box<dyn ObjectWriter>,
-    bytes: Bytes,
-) -> Result<Box<dyn ObjectWriter>, StoreError> {
-    match writer.write(bytes).await {
-        Ok(()) => Ok(writer),
-        Err(error) => {
-            writer.abort().await;
-            Err(error)
+async fn copy_batches(
+    job: &UploadJob,
+    source: &mut dyn SegmentSource,
+    writer: &mut SegmentWriter,
+) -> Result<Indexer, TierError> {
+    let mut indexer = Indexer::new(job.base_offset);
+    let mut at = job.base_offset;
+    while at < job.end_offset {
+        let slice = source.read(at).await?;
+        if slice.next_offset <= at {
+            let range = at..job.end_offset;
+            return Err(LogError::DataLoss { range }.into());
         }
+        indexer.add_batches(&slice.bytes);
+        at = slice.next_offset;
+        writer.write(slice.bytes).await?;
+    }
+    Ok(indexer)
+}
+
+/// A segment object being written.
+pub(crate) struct SegmentWriter {
+    writer: Box<dyn ObjectWriter>,
+    crc: u32,
+    segment_bytes: u64,
+}
+
+impl SegmentWriter {
+    pub(crate) fn segment_bytes(&self) -> u64 {
+        self.segment_bytes
+    }
+
+    /// Appends whole batches. After an error, the caller must abort.
+    pub(crate) async fn write(&mut self, batches: Bytes) -> Result<(), StoreError> {
+        if batches.is_empty() {
+            return Ok(());
+        }
+        self.crc = crc32c_append(self.crc, &batches);
+        self.segment_bytes += batches.len() as u64;
+        self.writer.write(batches).await
+    }
+
+    /// Discards the object, so that no billable parts remain.
+    pub(crate) async fn abort(self) {
+        self.writer.abort().await;
+    }
+
+    /// Writes the footer and the trailer, and returns the entry of the unverified object.
+    pub(crate) async fn finish(
+        mut self,
+        job: &UploadJob,
+        mut footer: Footer,
+    ) -> Result<Entry, StoreError> {
+        let mut frame = footer.encode();
+        if frame.len() as u64 > FOOTER_BYTES_MAX {
+            // Drop the producer state snapshot to make the footer fit. It is derived data, which a
+            // restore can rebuild from the batches.
+            footer.producers = None;
+            frame = footer.encode();
+        }
+        let trailer = Trailer {
+            segment_bytes: self.segment_bytes,
+            footer_bytes: u32::try_from(frame.len()).unwrap_or(u32::MAX),
+            crc: crc32c_append(self.crc, &frame),
+        };
+        for bytes in [frame, trailer.encode()] {
+            if let Err(error) = self.writer.write(bytes).await {
+                self.abort().await;
+                return Err(error);
+            }
+        }
+        self.writer.close().await?;
+        Ok(Entry {
+            base_offset: job.base_offset,
+            leader_epoch: job.leader_epoch,
+            upload_id: job.upload_id,
+            origin_cluster: footer.cluster,
+            start: job.start,
+            end: job.end_offset,
+            segment_bytes: trailer.segment_bytes,
+            footer_bytes: trailer.footer_bytes,
+            crc: trailer.crc,
+            max_timestamp_ms: footer.max_timestamp_ms,
+            has_exact_times: true,
+            latest_append_ms: footer.latest_append_ms,
+        })
     }
 }

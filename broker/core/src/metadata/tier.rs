@@ -22,6 +22,16 @@ pub struct TierHead {
     /// The leader epoch of the last record. `None` if the tier is empty, or if the head was committed
     /// below feature level 9.
     pub record_epoch: Option<LeaderEpoch>,
+    /// The tier is compacted below this offset, so replicas must drop their copies there. It is at
+    /// most `end`, never decreases, and is 0 below feature level 11.
+    pub compacted_end: Offset,
+}
+
+impl TierHead {
+    /// Returns whether no offset lies after the end.
+    pub(super) fn is_ordered(&self) -> bool {
+        self.start.max(self.compacted_end) <= self.end
+    }
 }
 
 /// See [`super::Command::CommitTierHeads`].
@@ -73,7 +83,7 @@ pub enum TierHeadRejected {
     /// The head's number is not greater than its parent's.
     #[error("the number is not above the current head's; use the next free one")]
     NumberNotIncreasing,
-    /// The start or end is below the current head's, or the start is after the end.
+    /// An offset is below the current head's, or after the end.
     #[error("start or end of the head would move back; offsets in the tier only move forward")]
     OffsetsRegress,
 }

@@ -8,7 +8,7 @@ use super::*;
 /// set through an override.
 const GRACE: Duration = Duration::from_secs(2);
 
-fn shorten_gc(settings: &mut Settings) {
+pub(super) fn shorten_gc(settings: &mut Settings) {
     let tier = settings.tier.as_mut().unwrap();
     tier.gc_grace = GRACE;
     tier.gc_interval = GRACE;

@@ -59,6 +59,29 @@ impl Driver {
                     state.partition.on_gc_finished(&job, result, now, jitter);
                 }
             }
+            Outcome::Survey(job, epoch, result) => {
+                self.handle_error(&result);
+                let key = job.key;
+                if let Some(state) = self.partition_in_epoch(key, epoch) {
+                    let compactor = state.partition.compactor();
+                    compactor.on_surveyed(job, result, now, jitter);
+                }
+                self.wake(key);
+            }
+            Outcome::Compact(key, epoch, result) => {
+                self.end_write(key);
+                self.handle_error(&result);
+                if let Ok(output) = &result {
+                    let (work, ends_pass) = (output.work, output.next.is_none());
+                    host.record(Measurement::CompactionStep { work, ends_pass });
+                }
+                if let Some(state) = self.partition_in_epoch(key, epoch) {
+                    let compactor = state.partition.compactor();
+                    compactor.on_step_finished(result, now, jitter);
+                }
+                self.wake(key);
+                self.wake_compaction_queue();
+            }
             Outcome::Commit(proposals, result) => self.on_commit_completed(&proposals, &result),
             Outcome::DeleteTopic(topic, result) => {
                 self.handle_error(&result);

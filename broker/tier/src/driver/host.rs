@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::BoxFuture;
+use headwater_core::compaction::CompactionPermit;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{CommitTierHeads, Image, TierHeadResults};
 use headwater_core::replica::TierView;
@@ -12,6 +13,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
 use super::jobs::Completion;
+use crate::compact::StepWork;
 use crate::state::Backlog;
 use crate::store::StoreError;
 use crate::upload::{SegmentSource, UploadJob};
@@ -35,6 +37,12 @@ pub trait Host: Send + Sync {
     /// Runs a job in the background, within the concurrency limit of its class. The returned future
     /// yields the job's result or the message of its panic. Dropping it cancels the job.
     fn spawn(&self, class: JobClass, job: Job) -> BoxFuture<'static, Result<Completion, String>>;
+
+    /// Runs CPU-bound work where it cannot delay other tasks, and waits for it.
+    async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>);
+
+    /// Returns `None` while the broker runs another compaction pass, on a disk or in the tier.
+    fn try_acquire_compaction(&self) -> Option<CompactionPermit>;
 
     /// Returns a monotonic time such that every later [`Host::image`] contains all entries committed
     /// before it, and at which the quorum still recognised this process.
@@ -101,6 +109,8 @@ pub type Job = BoxFuture<'static, Completion>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JobClass {
     Upload,
+    /// The steps of a compaction pass, of which the driver runs one at a time.
+    Compaction,
     /// Manifest writes, retention checks, garbage collections and maintenance.
     Small,
     /// Commits and probes, of which the driver runs one at a time.
@@ -114,6 +124,12 @@ pub enum Measurement {
         bytes: u64,
     },
     ObjectsDeleted(u64),
+    CompactionStep {
+        work: StepWork,
+        ends_pass: bool,
+    },
+    /// Size of the objects that no compaction pass has covered. Reported on every tick.
+    DirtyBytes(u64),
     /// Reported on every tick.
     Backlog(Backlog),
 }

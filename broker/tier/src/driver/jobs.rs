@@ -12,8 +12,9 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::snapshots::Update;
 use super::{Driver, DriverParts, JobClass, LocalReplica};
 use crate::{
-    Action, CommitJob, GcJob, GcReport, Head, Hold, Proposal, SegmentSource, StoreError,
-    StoreErrorKind, TierError, UploadJob, UploadedSegment,
+    Action, CommitJob, GcJob, GcReport, Head, Hold, PassHost as _, Proposal, SegmentSource,
+    StepOutput, StoreError, StoreErrorKind, Survey, SurveyJob, TierError, UploadJob,
+    UploadedSegment,
 };
 
 /// The result of a background job. Opaque to the host.
@@ -24,6 +25,8 @@ pub(super) enum Outcome {
     WriteManifest(CommitJob, Result<Head, TierError>),
     Retain(PartitionKey, LeaderEpoch, Result<Option<Offset>, TierError>),
     CollectGarbage(GcJob, LeaderEpoch, Result<GcReport, TierError>),
+    Survey(SurveyJob, LeaderEpoch, Result<Survey, TierError>),
+    Compact(PartitionKey, LeaderEpoch, Result<StepOutput, TierError>),
     Commit(Vec<Proposal>, CommitResult),
     DeleteTopic(TopicId, Result<usize, TierError>),
     Snapshot(Update, Result<(), TierError>),
@@ -84,6 +87,20 @@ impl Driver {
                 };
                 Outcome::CollectGarbage(job, epoch, result)
             }),
+            Action::Survey(job) => self.spawn(JobClass::Small, async move {
+                let result = parts.tier.survey(&job).await;
+                Outcome::Survey(job, epoch, result)
+            }),
+            Action::Compact(job) => {
+                self.begin_write(job.key);
+                self.spawn(JobClass::Compaction, async move {
+                    let result = match ready {
+                        Err(error) => Err(error),
+                        Ok(()) => parts.tier.compact(&job, &*parts).await,
+                    };
+                    Outcome::Compact(job.key, epoch, result)
+                });
+            }
         }
     }
 
@@ -129,16 +146,11 @@ impl DriverParts {
         bytes: u64,
         source: &mut dyn SegmentSource,
     ) -> Result<UploadedSegment, TierError> {
-        let Some(_reservation) = self.host.reserve_for_upload(bytes) else {
-            return Err(self.unavailable(
-                "the disk that the tier shares with the log has no free space for a copy of the \
-                 segment",
-            ));
-        };
+        let _reservation = self.reserve(bytes)?;
         self.tier.upload(job, source).await
     }
 
-    fn unavailable(&self, detail: &str) -> TierError {
+    pub(super) fn unavailable(&self, detail: &str) -> TierError {
         let url = &self.settings.url;
         StoreError::new(StoreErrorKind::Unavailable, "write", url, detail).into()
     }

@@ -18,6 +18,8 @@ pub(super) struct PartitionState {
     pub(super) tiering: bool,
     pub(super) backlog: Backlog,
     pub(super) garbage_objects: u64,
+    /// Whether the partition is in the driver's compaction queue.
+    pub(super) is_queued: bool,
 }
 
 impl PartitionState {
@@ -30,6 +32,7 @@ impl PartitionState {
             tiering: true,
             backlog: Backlog::default(),
             garbage_objects: 0,
+            is_queued: false,
         }
     }
 

@@ -119,6 +119,7 @@ impl Driver {
         Policy {
             tiering: effective.tiering,
             retention: Retention { ms, bytes },
+            compaction: self.compaction_policy(image, topic, &effective),
             wall_clock_suspect: self.parts.host.is_wall_clock_suspect(),
             retain_interval_ms: settings.retention_check_interval_ms,
             grace_ms: settings.gc_grace_ms,
@@ -133,7 +134,9 @@ impl Driver {
             return;
         };
         let mut policy = self.policy(image, topic);
-        policy.tiering &= !self.parts.settings.is_private || partition.replicas.len() == 1;
+        if self.parts.settings.is_private && partition.replicas.len() != 1 {
+            (policy.tiering, policy.compaction) = (false, None);
+        }
         let Some(partition_state) = self.partitions.get_mut(&key) else {
             return;
         };
@@ -154,7 +157,7 @@ impl Driver {
         let reason = partition_state.partition.last_error();
         self.parts.state.set_blocked(key, reason);
         let epoch = partition_state.partition.leader_epoch();
-        for action in actions {
+        for action in actions.into_iter().chain(self.plan_compaction(key)) {
             self.start(action, epoch, replica, view);
         }
     }

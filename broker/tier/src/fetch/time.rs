@@ -150,7 +150,7 @@ impl ObjectReader<'_> {
                     bytes_max = u64::MAX;
                 }
                 let _guard = self.tier.decode_lock().lock().await;
-                let offsets = lookup.from..Offset::MAX;
+                let offsets = lookup.from.max(self.entry.start)..Offset::MAX;
                 let found = batch.find_time(lookup.timestamp_ms, offsets, lookup.decoded_bytes_max);
                 if found.is_some() {
                     return Ok(found);

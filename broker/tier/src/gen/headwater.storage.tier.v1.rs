@@ -30,6 +30,46 @@ pub struct Manifest {
     /// The segments after the last page.
     #[prost(message, repeated, tag = "11")]
     pub entries: ::prost::alloc::vec::Vec<Entry>,
+    /// The highest offset that any pass has reached. It never decreases, unlike the one in `progress`.
+    #[prost(uint64, tag = "12")]
+    pub compacted_end: u64,
+    /// Absent before the first pass.
+    #[prost(message, optional, tag = "13")]
+    pub progress: ::core::option::Option<Progress>,
+}
+/// The result of the finished compaction passes.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Progress {
+    /// Below this offset, each key has at most one record.
+    #[prost(uint64, tag = "1")]
+    pub compacted_end: u64,
+    /// Tombstones below this offset may be removed.
+    #[prost(uint64, tag = "2")]
+    pub erase_end: u64,
+    /// Some passes that ended above `erase_end`, oldest first.
+    #[prost(message, repeated, tag = "3")]
+    pub passes: ::prost::alloc::vec::Vec<Pass>,
+    /// No tombstone is below this offset; if it is absent, none is below `compacted_end`.
+    #[prost(uint64, optional, tag = "4")]
+    pub first_tombstone: ::core::option::Option<u64>,
+    /// The first batch that the last pass could not decode.
+    #[prost(uint64, optional, tag = "5")]
+    pub first_unreadable: ::core::option::Option<u64>,
+    /// The last pass ended at a full key map.
+    #[prost(bool, tag = "6")]
+    pub is_unfinished: bool,
+    /// The time at which the last pass ended. It is only reported.
+    #[prost(sint64, optional, tag = "7")]
+    pub last_pass_ms: ::core::option::Option<i64>,
+}
+/// A finished compaction pass.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Pass {
+    #[prost(uint64, tag = "1")]
+    pub compacted_end: u64,
+    /// A time at which the pass was already committed. Absent in the manifest that commits it.
+    #[prost(sint64, optional, tag = "2")]
+    pub time_ms: ::core::option::Option<i64>,
 }
 /// A leader epoch and its first offset.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -1,11 +1,13 @@
 //! Encodes and decodes manifests and pages. Decoded input is untrusted and always validated.
 
 use bytes::Bytes;
+use headwater_log::compact::Progress;
 use headwater_log::{PartitionKey, crc32c};
-use headwater_record::LeaderEpoch;
+use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
 use super::{Entry, Manifest, PageRef};
+use crate::compact::PASS_TIME_UNKNOWN;
 use crate::limits::{PAGE_ENTRIES, PAGES_MAX};
 use crate::wire::{offset, uuid};
 use crate::{frame, wire};
@@ -35,6 +37,8 @@ impl Manifest {
                 .iter()
                 .map(|e| entry(e, self.cluster))
                 .collect(),
+            compacted_end: self.compacted_end.get(),
+            progress: (self.progress != Progress::default()).then(|| progress(&self.progress)),
         };
         frame::encode(MANIFEST, &message)
     }
@@ -64,6 +68,8 @@ impl Manifest {
                 .map(|page| read_page_ref(page, cluster))
                 .collect::<Result<_, _>>()?,
             entries: read_entries(&message.entries, cluster)?,
+            compacted_end: offset(message.compacted_end)?,
+            progress: read_progress(&message.progress.unwrap_or_default())?,
         };
         manifest.check()?;
         Ok(manifest)
@@ -171,5 +177,41 @@ fn read_page_ref(page: &wire::PageRef, writer: Uuid) -> Result<PageRef, String> 
         max_timestamp_ms: page.max_timestamp_ms,
         has_exact_times: page.has_exact_times,
         latest_append_ms: page.latest_append_ms,
+    })
+}
+
+fn progress(progress: &Progress) -> wire::Progress {
+    let pass = |&(end, time_ms): &(Offset, i64)| wire::Pass {
+        compacted_end: end.get(),
+        time_ms: (time_ms != PASS_TIME_UNKNOWN).then_some(time_ms),
+    };
+    wire::Progress {
+        compacted_end: progress.compacted_end.get(),
+        erase_end: progress.erase_end.get(),
+        passes: progress.passes.iter().map(pass).collect(),
+        first_tombstone: progress.first_tombstone.map(Offset::get),
+        first_unreadable: progress.first_unreadable.map(Offset::get),
+        is_unfinished: progress.is_unfinished,
+        last_pass_ms: progress.last_pass_ms,
+    }
+}
+
+fn read_progress(progress: &wire::Progress) -> Result<Progress, String> {
+    let pass = |pass: &wire::Pass| {
+        let time_ms = pass.time_ms.unwrap_or(PASS_TIME_UNKNOWN);
+        Ok((offset(pass.compacted_end)?, time_ms))
+    };
+    Ok(Progress {
+        compacted_end: offset(progress.compacted_end)?,
+        erase_end: offset(progress.erase_end)?,
+        passes: progress
+            .passes
+            .iter()
+            .map(pass)
+            .collect::<Result<_, String>>()?,
+        first_tombstone: progress.first_tombstone.map(offset).transpose()?,
+        first_unreadable: progress.first_unreadable.map(offset).transpose()?,
+        is_unfinished: progress.is_unfinished,
+        last_pass_ms: progress.last_pass_ms,
     })
 }

@@ -27,6 +27,7 @@ fn policy() -> Policy {
     Policy {
         tiering: true,
         retention: Retention::default(),
+        compaction: None,
         wall_clock_suspect: false,
         retain_interval_ms: 1_000,
         grace_ms: GRACE_MS,
@@ -58,6 +59,7 @@ fn head(number: u64, start: u64, end: u64) -> Head {
         start: at(start),
         end: at(end),
         record_epoch: None,
+        compacted_end: Offset::ZERO,
     }
 }
 

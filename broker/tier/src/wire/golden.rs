@@ -79,9 +79,34 @@ fn a_manifest_and_a_page_keep_their_bytes() {
         epochs: epochs(),
         pages: vec![page],
         entries: entries(),
+        compacted_end: 0,
+        progress: None,
     };
     check("Manifest", manifest);
     check("Page", Page { entries: entries() });
+}
+
+#[test]
+fn a_compacted_manifest_keeps_its_bytes() {
+    let pass = |compacted_end, time_ms| Pass {
+        compacted_end,
+        time_ms,
+    };
+    let progress = Progress {
+        compacted_end: 1,
+        erase_end: 2,
+        passes: vec![pass(3, Some(4)), pass(5, None)],
+        first_tombstone: Some(6),
+        first_unreadable: Some(7),
+        is_unfinished: true,
+        last_pass_ms: Some(8),
+    };
+    let manifest = Manifest {
+        compacted_end: 9,
+        progress: Some(progress),
+        ..Manifest::default()
+    };
+    check("CompactedManifest", manifest);
 }
 
 #[test]

@@ -168,6 +168,8 @@ impl Fixture {
             parent: self.head,
             log_start: at(log_start),
             uploaded,
+            rewrite: None,
+            wall_ms: None,
             first_page_id: self.next_id(),
         };
         let head = block_on(self.tier.write_manifest(&job)).unwrap();

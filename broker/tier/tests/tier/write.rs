@@ -58,6 +58,8 @@ fn taken_manifest_number_is_skipped_and_the_parent_is_kept() {
         parent: fixture.head,
         log_start: at(0),
         uploaded: vec![uploaded],
+        rewrite: None,
+        wall_ms: None,
         first_page_id: fixture.next_id(),
     };
     // Written twice, as if the first response had been lost.

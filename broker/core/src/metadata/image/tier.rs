@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
 
 use super::Image;
 use crate::ids::{BrokerId, ClusterId, TopicId};
 use crate::limits::TIER_HEADS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
-use crate::metadata::command::OUTCOMES_LEVEL;
+use crate::metadata::command::{COMPACTION_LEVEL, OUTCOMES_LEVEL};
 use crate::metadata::rejected::Rejected;
 use crate::metadata::tier::{
     CommitTierHeads, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
@@ -73,8 +74,13 @@ impl Image {
         if current.is_some_and(|number| head.number <= number) {
             return Err(TierHeadRejected::NumberNotIncreasing);
         }
-        let regresses = |existing: TierHead| head.start < existing.start || head.end < existing.end;
-        if head.start > head.end || existing.is_some_and(regresses) {
+        let head = self.storable_head(*head);
+        let regresses = |existing: TierHead| {
+            head.start < existing.start
+                || head.end < existing.end
+                || head.compacted_end < existing.compacted_end
+        };
+        if !head.is_ordered() || existing.is_some_and(regresses) {
             return Err(TierHeadRejected::OffsetsRegress);
         }
         Ok(())
@@ -91,6 +97,9 @@ impl Image {
     pub(super) fn storable_head(&self, mut head: TierHead) -> TierHead {
         head.record_epoch
             .take_if(|_| self.feature_level < OUTCOMES_LEVEL);
+        if self.feature_level < COMPACTION_LEVEL {
+            head.compacted_end = Offset::ZERO;
+        }
         head
     }
 

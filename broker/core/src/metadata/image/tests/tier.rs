@@ -7,6 +7,7 @@ use super::*;
 use crate::ids::PartitionIdx;
 use crate::limits::{DELETED_TOPIC_HEADS_MAX, TIER_HEADS_PER_COMMAND_MAX};
 use crate::metadata::EncodedCommand;
+use crate::metadata::command::COMPACTION_LEVEL;
 use crate::metadata::testing::level_1;
 use crate::metadata::tier::{
     CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
@@ -81,6 +82,26 @@ fn a_head_replaces_the_one_that_it_names_as_its_parent() {
     let trimmed = head_commit(Some(9), 0, head(10, 30, 35));
     image.apply(&commit(vec![trimmed])).unwrap();
     assert_eq!(tier_head(&image, 0), Some(trimmed.head));
+}
+
+#[test]
+fn the_compacted_end_needs_its_feature_level_and_stays_between_the_previous_one_and_the_end() {
+    let mut image = tiered_image();
+    let commit_compacted = |image: &mut Image, compacted_end| {
+        let parent = tier_head(image, 0).unwrap().number;
+        let next = TierHead {
+            compacted_end: Offset::new(compacted_end),
+            ..head(parent + 1, 10, 20)
+        };
+        let command = commit(vec![head_commit(Some(parent), 0, next)]);
+        image.apply(&command).unwrap();
+        tier_head(image, 0).unwrap().compacted_end.get()
+    };
+    image.feature_level = COMPACTION_LEVEL - 1;
+    assert_eq!(commit_compacted(&mut image, 15), 0);
+    image.feature_level = COMPACTION_LEVEL;
+    let stored = [15, 14, 21, 20].map(|end| commit_compacted(&mut image, end));
+    assert_eq!(stored, [15, 15, 15, 20]);
 }
 
 #[test]
