@@ -113,6 +113,9 @@ reasons! {
     TimestampBehind "TIMESTAMP_BEHIND" Invalid No,
         "a record's timestamp is too far behind the broker's clock",
         "check the producer's clock, or raise the topic's message.timestamp.before.max.ms";
+    KeyRequired "KEY_REQUIRED" Invalid No,
+        "a record for a compacted topic has no key; `record_index` is the first such record",
+        "give every record a key, or set the topic's cleanup_policy to delete";
     ControlBatch "CONTROL_BATCH" Invalid No,
         "only brokers write control batches", "";
     TransactionalBatch "TRANSACTIONAL_BATCH" Invalid No,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use headwater_core::ids::ProducerId;
+use headwater_core::ids::{ProducerId, TopicId};
 use headwater_core::metadata::KAFKA_LEVEL;
 use headwater_core::names::ProducerName;
 use headwater_core::replica::{
@@ -68,7 +68,7 @@ pub struct ProduceResult {
 impl Broker {
     /// Verifies that `bytes` are exactly one batch.
     pub fn verify(&self, bytes: Bytes) -> Result<Batch, BrokerError> {
-        Ok(Batch::verify(bytes, MESSAGE_BYTES_MAX as usize)?)
+        Ok(Batch::verify_produced(bytes, MESSAGE_BYTES_MAX as usize)?)
     }
 
     /// Waits until memory is available for a client's request. The caller stops reading from the
@@ -183,6 +183,7 @@ impl Broker {
     ) -> Result<Vec<ProduceRequest>, BrokerError> {
         let image = self.image();
         let topic = self.topic(&image, principal, Action::Write, &request.topic)?;
+        self.check_keys(topic, &request.records)?;
         let partition_count = topic.partitions.len() as u32;
         let next = &self.shared.next_partition;
         let keyless_partition = next.fetch_add(1, Ordering::Relaxed) % u64::from(partition_count);
@@ -214,24 +215,23 @@ impl Broker {
         parts.into_iter().map(append).collect()
     }
 
-    /// Builds one batch from plain records for a topic, and returns it with the rule that detects
+    /// Builds one batch from plain records for a partition, and returns it with the rule that detects
     /// its retries. Each record's flag says whether it has its own timestamp.
     pub fn build_batch(
         &self,
-        topic: &str,
+        partition: &Route,
         records: Vec<(Record, bool)>,
         compression: Option<Compression>,
         producer: Option<ProducerIdentity>,
     ) -> Result<(Batch, DuplicateMatch), BrokerError> {
-        let compression = match compression {
-            Some(compression) => compression,
-            None => {
-                let name = self.topic_name("topic", topic)?;
-                let image = self.image();
-                let topic = image.topic(&name);
-                topic.map_or_else(Compression::default, |topic| self.compression_of(topic))
-            }
-        };
+        let image = self.image();
+        let topic = image.topic_by_id(TopicId(partition.key().topic));
+        if let Some(topic) = topic {
+            self.check_keys(topic, &records)?;
+        }
+        let compression = compression
+            .or_else(|| topic.map(|topic| self.compression_of(topic)))
+            .unwrap_or_default();
         self.encode(records, compression, producer)
     }
 

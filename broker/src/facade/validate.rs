@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
-use headwater_record::{Batch, Compression, Decoding, RecordError, Validated};
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::Topic;
+use headwater_record::{Batch, Compression, Decoding, Record, RecordError, Validated};
 use tokio::sync::Semaphore;
 use tokio::task::coop::consume_budget;
 
-use super::{Broker, blocking};
+use super::{Broker, Route, blocking};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
-    VALIDATE_BUDGET_BYTES, VALIDATE_BUFFERED_BYTES_MAX, VALIDATE_INLINE_BYTES_MAX,
-    VALIDATE_INLINE_RATIO, VALIDATE_WINDOW_DIVISOR, VALIDATIONS_MAX,
+    RECORD_ERRORS_MAX, VALIDATE_BUDGET_BYTES, VALIDATE_BUFFERED_BYTES_MAX,
+    VALIDATE_INLINE_BYTES_MAX, VALIDATE_INLINE_RATIO, VALIDATE_WINDOW_DIVISOR, VALIDATIONS_MAX,
 };
 
 /// Permits for the blocking threads. Streamed validations can take seconds, so ordinary batches do not queue behind them.
@@ -29,67 +31,125 @@ impl Default for ValidationPermits {
 }
 
 impl Broker {
-    /// Checks the records of a client's batch and corrects its maximum timestamp, unless `produce.validate_batches` is off.
-    pub async fn validate(&self, batch: Batch) -> Result<Batch, BrokerError> {
-        if !self.settings.validate_batches {
+    /// Checks the records of a client's batch and corrects its header. Only a compacted topic's
+    /// records are checked if `produce.validate_batches` is off.
+    pub async fn validate(&self, partition: &Route, batch: Batch) -> Result<Batch, BrokerError> {
+        // The topic decides the timestamp type, not the producer.
+        let batch = batch.with_create_time();
+        let requires_keys = self.requires_keys(TopicId(partition.key().topic));
+        if !self.settings.validate_batches && !requires_keys {
             return Ok(batch);
         }
+        let job = Job {
+            batch,
+            keyless_max: if requires_keys { RECORD_ERRORS_MAX } else { 0 },
+        };
+        let (validated, keyless) = self.run_validation(&job).await?;
+        match keyless.split_first() {
+            None => Ok(validated.batch),
+            Some((first, others)) => Err(BrokerError::KeyRequired {
+                topic: partition.topic().to_string(),
+                first: *first,
+                others: others.to_vec(),
+            }),
+        }
+    }
+
+    /// Rejects plain records for a compacted topic unless all have a key.
+    pub(super) fn check_keys(
+        &self,
+        topic: &Topic,
+        records: &[(Record, bool)],
+    ) -> Result<(), BrokerError> {
+        match records.iter().position(|(record, _)| record.key.is_none()) {
+            Some(first) if self.requires_keys(topic.id) => Err(BrokerError::KeyRequired {
+                topic: topic.name.to_string(),
+                first: first as u32,
+                others: Vec::new(),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    fn requires_keys(&self, topic: TopicId) -> bool {
+        let (image, defaults) = (self.image(), self.settings.topics.effective());
+        let topic = image.topic_by_id(topic);
+        topic.is_some_and(|topic| image.compaction_config(topic, &defaults).is_some())
+    }
+
+    async fn run_validation(&self, job: &Job) -> Validation {
+        let batch = &job.batch;
         let ratio = match batch.header().compression() {
             Compression::None => 1,
             _ => VALIDATE_INLINE_RATIO,
         };
         let mut result = None;
         if batch.bytes().len() * ratio <= VALIDATE_INLINE_BYTES_MAX {
-            result = unless_too_large(validate_inline(&batch).await);
+            result = unless_too_large(validate_inline(job).await);
         }
         let validations = &self.shared.validation_permits;
         if result.is_none() {
             let bytes_max = VALIDATE_BUFFERED_BYTES_MAX;
             let decoding = Decoding::Buffered { bytes_max };
             result =
-                unless_too_large(validate_on_thread(&batch, decoding, &validations.buffered).await);
+                unless_too_large(validate_on_thread(job, decoding, &validations.buffered).await);
         }
-        let result = match result {
+        match result {
             Some(result) => result,
             None => {
                 let window_bytes_max = self.settings.memory.limit.bytes / VALIDATE_WINDOW_DIVISOR;
                 let window_bytes_max = usize::try_from(window_bytes_max).unwrap_or(usize::MAX);
                 let decoding = Decoding::Streamed { window_bytes_max };
-                validate_on_thread(&batch, decoding, &validations.streamed).await
+                validate_on_thread(job, decoding, &validations.streamed).await
             }
-        };
-        Ok(result?.batch)
+        }
     }
 }
 
-type Validation = Result<Validated, RecordError>;
+/// The corrected batch, and the indexes of the first records without a key.
+type Validation = Result<(Validated, Vec<u32>), RecordError>;
+
+#[derive(Clone)]
+struct Job {
+    batch: Batch,
+    /// Maximum number of records without a key to report.
+    keyless_max: usize,
+}
+
+impl Job {
+    fn run(&self, decoding: Decoding) -> Validation {
+        let mut keyless = Vec::new();
+        let validated = self.batch.validate_with(decoding, |index| {
+            if keyless.len() < self.keyless_max {
+                keyless.push(index);
+            }
+        })?;
+        Ok((validated, keyless))
+    }
+}
 
 fn unless_too_large(result: Validation) -> Option<Validation> {
     Some(result).filter(|result| !matches!(result, Err(RecordError::DecodedTooLarge { .. })))
 }
 
 /// Charges the work to the task's budget, so that a request with many batches yields to other tasks.
-async fn validate_inline(batch: &Batch) -> Validation {
+async fn validate_inline(job: &Job) -> Validation {
     let bytes_max = VALIDATE_INLINE_BYTES_MAX;
-    let result = batch.validate(Decoding::Buffered { bytes_max });
-    let bytes = result.as_ref().map_or(bytes_max, |ok| ok.decoded_bytes);
+    let result = job.run(Decoding::Buffered { bytes_max });
+    let bytes = result.as_ref().map_or(bytes_max, |ok| ok.0.decoded_bytes);
     for _ in 0..bytes.div_ceil(VALIDATE_BUDGET_BYTES) {
         consume_budget().await;
     }
     result
 }
 
-async fn validate_on_thread(
-    batch: &Batch,
-    decoding: Decoding,
-    permits: &Arc<Semaphore>,
-) -> Validation {
+async fn validate_on_thread(job: &Job, decoding: Decoding, permits: &Arc<Semaphore>) -> Validation {
     // The blocking thread holds the permit, because it outlives a cancelled request.
     let permit = permits.clone().acquire_owned().await;
-    let batch = batch.clone();
+    let job = job.clone();
     blocking(move || {
         let _permit = permit;
-        batch.validate(decoding)
+        job.run(decoding)
     })
     .await
 }

@@ -57,6 +57,15 @@ pub enum BrokerError {
     /// The bytes are not a valid batch, or the records do not form one.
     #[error("the batch is not valid: {0}")]
     InvalidBatch(#[from] RecordError),
+    /// Records for a compacted topic have no key.
+    #[error("topic {topic} is compacted, but record {first} has no key")]
+    KeyRequired {
+        topic: String,
+        /// Zero-based index in the batch, or in the request's plain records.
+        first: u32,
+        /// The indexes of further such records in the batch. The list may be incomplete.
+        others: Vec<u32>,
+    },
     #[error("topic {topic} does not exist{}", suggestion(similar_topics))]
     TopicNotFound {
         topic: String,
@@ -242,6 +251,7 @@ impl BrokerError {
             BrokerError::InvalidName { .. } => Reason::InvalidName,
             BrokerError::SimilarTopicName { .. } => Reason::TopicNameCollides,
             BrokerError::InvalidBatch(_) => Reason::InvalidBatch,
+            BrokerError::KeyRequired { .. } => Reason::KeyRequired,
             BrokerError::TopicNotFound { .. } => Reason::TopicNotFound,
             BrokerError::TopicReplaced { .. } => Reason::TopicReplaced,
             BrokerError::PartitionNotFound { .. } => Reason::PartitionNotFound,
@@ -332,6 +342,12 @@ impl BrokerError {
                 similar_topics: nearest,
             } => {
                 vec![("topic", topic.clone()), ("nearest", nearest.join(","))]
+            }
+            BrokerError::KeyRequired { topic, first, .. } => {
+                vec![
+                    ("topic", topic.clone()),
+                    ("record_index", first.to_string()),
+                ]
             }
             BrokerError::TopicReplaced { topic, id } => {
                 vec![("topic", topic.clone()), ("topic_id", id.to_string())]

@@ -47,8 +47,6 @@ pub const GROUP_BACKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Number of groups that a coordinator lists in one step during sampling.
 pub const GROUP_SAMPLE_PAGE_SIZE: usize = 500;
-/// Local size above which a topic with `cleanup_policy: compact` raises a finding.
-pub const COMPACT_BYTES_TOLERATED: u64 = 10 * GIB;
 
 /// Maximum number of group and topic pairs in the metrics. Each pair adds time series that the
 /// monitoring system must store.
@@ -146,6 +144,22 @@ pub const DECODED_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize;
 /// in total. A low limit costs little, because encoding a response takes longer than decoding its
 /// batches.
 pub const CONCURRENT_DECODES_MAX: usize = 2;
+
+/// Maximum reads with which one fetch passes fillers before it responds without records. A read
+/// ends at the end of a segment, and the next fetch resumes after the fillers.
+pub const FETCH_GAP_READS_MAX: usize = 64;
+
+/// Size of one read of a search for the last records of a compacted partition.
+pub const SEARCH_READ_BYTES: usize = MIB as usize;
+
+/// Maximum reads of that search. It then assumes that every earlier offset has a record.
+pub const SEARCH_READS_MAX: usize = 128;
+
+/// Maximum number of those searches at a time. Each holds one read outside the response budget.
+pub const CONCURRENT_SEARCHES_MAX: usize = 4;
+
+/// Maximum wait for a partition's last record. A group's lag then counts up to the high watermark.
+pub const RECORD_END_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum decompressed size of a produced batch that is validated directly on an async worker
 /// thread. Validating this much takes at most about a millisecond.
@@ -354,6 +368,10 @@ pub const KAFKA_RESPONSES_WAITING_MAX: usize = 1_024;
 /// Maximum number of producer and partition pairs with a rejected batch that one Kafka connection
 /// tracks, 33 bytes each.
 pub const KAFKA_REJECTED_PRODUCERS_MAX: usize = REQUEST_PARTITIONS_MAX;
+
+/// Maximum number of records without a key that one Kafka response lists. A compressed batch can
+/// hold millions. This is librdkafka's default for the records in a batch.
+pub const RECORD_ERRORS_MAX: usize = 10_000;
 
 /// HTTP/2 stream window, large enough never to stall a batch of ordinary size.
 pub const HTTP2_STREAM_WINDOW_BYTES: u32 = 8 << 20;

@@ -2,6 +2,7 @@
 //! receive, and that malformed input harms no other client.
 
 mod admin;
+mod append_time;
 mod batches;
 mod client;
 mod codes;
@@ -11,6 +12,7 @@ mod configs;
 mod epochs;
 mod frames;
 mod full_fetch;
+mod keys;
 mod limits;
 mod next_offset;
 mod pipelined;

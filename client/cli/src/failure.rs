@@ -212,6 +212,9 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
                                TOPIC --message-bytes-max 4MiB`"
                 .to_owned()
         }
+        "KEY_REQUIRED" => "pass a key with --key, --key-separator or the field `key` of ndjson, or \
+                           stop compaction with `headwater topic edit TOPIC --cleanup-policy delete`"
+            .to_owned(),
         "TIMESTAMP_AHEAD" => "correct the timestamp, or allow it with `headwater topic edit TOPIC \
                               --timestamp-ahead-max 2d`"
             .to_owned(),

@@ -24,6 +24,8 @@ struct Batch {
     count: i32,
     /// Offset delta, timestamp delta and value size of each record.
     records: Vec<(i64, i64, usize)>,
+    /// The key of the records at even offset deltas. The others have the key `k`.
+    even_key: Option<&'static [u8]>,
     is_compressed: bool,
 }
 
@@ -39,6 +41,7 @@ pub(crate) fn build_named(name: &str, producer_id: i64) -> Vec<u8> {
         producer: (-1, -1, -1),
         count: 3,
         records: vec![(0, 0, 1), (1, 20, 1), (2, 10, 1)],
+        even_key: Some(b"k"),
         is_compressed: plain.is_some(),
     };
     let name = plain.unwrap_or(name);
@@ -50,6 +53,8 @@ pub(crate) fn build_named(name: &str, producer_id: i64) -> Vec<u8> {
         "unknown-codec" => batch.attributes = 7,
         "append-time" => batch.attributes |= 0x08,
         "control" => batch.attributes |= 0x20,
+        "null-keys" => batch.even_key = None,
+        "empty-keys" => batch.even_key = Some(b""),
         "fewer-records" => batch.records.truncate(1),
         "more-records" => batch.records.push((3, 0, 1)),
         "wrong-last-offset" => batch.last_offset_delta = 5,
@@ -91,7 +96,11 @@ impl Batch {
         checksummed.put_i16(self.producer.1);
         checksummed.put_i32(self.producer.2);
         checksummed.put_i32(self.count);
-        let records: Vec<u8> = self.records.iter().flat_map(record).collect();
+        let records: Vec<u8> = self
+            .records
+            .iter()
+            .flat_map(|it| record(it, self.even_key))
+            .collect();
         checksummed.extend(if self.is_compressed {
             gzip(&records)
         } else {
@@ -108,14 +117,22 @@ impl Batch {
     }
 }
 
-fn record(&(offset_delta, timestamp_delta, value_bytes): &(i64, i64, usize)) -> Vec<u8> {
-    // All numbers are non-negative, so zigzag encoding doubles them.
-    let put = |out: &mut Vec<u8>, number: i64| put_varint(out, number as u64 * 2);
+fn record(
+    &(offset_delta, timestamp_delta, value_bytes): &(i64, i64, usize),
+    even_key: Option<&[u8]>,
+) -> Vec<u8> {
+    let put =
+        |out: &mut Vec<u8>, number: i64| put_varint(out, ((number << 1) ^ (number >> 63)) as u64);
+    let key = if offset_delta % 2 == 0 {
+        even_key
+    } else {
+        Some(&b"k"[..])
+    };
     let mut body = vec![0];
     put(&mut body, timestamp_delta);
     put(&mut body, offset_delta);
-    put(&mut body, 1);
-    body.push(b'k');
+    put(&mut body, key.map_or(-1, |key| key.len() as i64));
+    body.extend(key.unwrap_or_default());
     put(&mut body, value_bytes as i64);
     body.resize(body.len() + value_bytes, b'v');
     put(&mut body, 0);

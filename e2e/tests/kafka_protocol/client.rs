@@ -78,11 +78,14 @@ impl Client {
     }
 
     /// Creates a topic like [`SHARED_TOPIC`], and returns its id once every broker knows it.
-    pub(crate) fn create_topic(&mut self, name: &str) -> Value {
+    pub(crate) fn create_topic(&mut self, name: &str, settings: &[(&str, &str)]) -> Value {
         let assignments = [0, 1].map(|it| json!({"PartitionIndex": it, "BrokerIds": [LEADER]}));
         // Disable retention. The test batch has an old timestamp, so Kafka would otherwise delete
         // it.
-        let configs = json!([{"Name": "retention.ms", "Value": "-1"}]);
+        let configs = [("retention.ms", "-1")].iter().chain(settings);
+        let configs: Value = configs
+            .map(|it| json!({"Name": it.0, "Value": it.1}))
+            .collect();
         let topic = json!({"Name": name, "NumPartitions": -1, "ReplicationFactor": -1,
             "Assignments": assignments, "Configs": configs});
         let created =

@@ -56,9 +56,10 @@
   matches:
     - {api: Produce, case: "*TopicData repeated|*PartitionData repeated", field: "*.length|Responses[1].*|*PartitionResponses[1].*"}
 
-- reason: Only the leader validates a batch. It reports the fault in the message, without record errors or the log start offset.
+- reason: Only the leader validates a batch. It reports the fault in the message, without the log start offset, and lists only records that lack a key.
   matches:
     - {api: Produce, case: "*Records = *", field: "*.LogStartOffset|*.RecordErrors*", headwater: "*.BaseOffset=-1"}
+    - {api: Produce, case: "*compacted-topic: valid", field: "*.LogStartOffset"}
     - {api: Produce, case: "wrong-broker: *Records empty|wrong-broker: *Records unknown", headwater: "*ErrorCode=6"}
 
 - reason: A repeated group, partition, resource or ACL is described once, so that a small request cannot cause a huge response.
@@ -87,9 +88,9 @@
   matches:
     - {api: JoinGroup, case: "new member, missing-group: Protocol*", field: then.State, headwater: ErrorCode=23}
 
-- reason: Headwater cannot provide the semantics of LogAppendTime, and an automatic unclean election would lose acknowledged records.
+- reason: An automatic unclean election would lose acknowledged records.
   matches:
-    - {api: CreateTopics, case: "*Value:LogAppendTime}|*unclean.leader.election.enable,Value:true}", headwater: "*ErrorCode=40"}
+    - {api: CreateTopics, case: "*unclean.leader.election.enable,Value:true}", headwater: "*ErrorCode=40"}
 
 - reason: CreateTopics returns a setting as it is stored, in the form that DescribeConfigs returns on both systems. Kafka echoes the request.
   matches:

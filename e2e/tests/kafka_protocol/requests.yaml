@@ -139,7 +139,7 @@
 
 - api: Produce
   versions: 3-12
-  varies: [BaseOffset]
+  varies: [BaseOffset, LogAppendTimeMs]
   requests:
     - states: [written-topic, missing-topic, wrong-broker]
       body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:valid"}]}]}
@@ -161,6 +161,26 @@
       values_only: true
       values:
         /TopicData/0/PartitionData/0/Records: [$batch:too-large]
+    - name: append time
+      versions: "12"
+      states: [append-time-topic]
+      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:valid"}]}]}
+      values_only: true
+      values:
+        /TopicData/0/PartitionData/0/Records:
+          [$batch:append-time, $batch:gzip-append-time, $batch:future-record, $batch:gzip-future-record, $batch:first-sequence]
+    - name: null keys
+      versions: 7-9
+      states: [compacted-topic]
+      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:null-keys"}]}]}
+      values_only: true
+    - name: keys
+      versions: "12"
+      states: [compacted-topic]
+      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:gzip-null-keys"}]}]}
+      values_only: true
+      values:
+        /TopicData/0/PartitionData/0/Records: [$batch:empty-keys, $batch:gzip-empty-keys]
 
 - api: FindCoordinator
   versions: 0-4

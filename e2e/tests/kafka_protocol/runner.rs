@@ -51,8 +51,8 @@ impl Runner {
             4,
             &json!({"TransactionalId": null}),
         );
-        client.create_topic(SHARED_TOPIC);
-        client.create_topic(WRITTEN_TOPIC);
+        client.create_topic(SHARED_TOPIC, &[]);
+        client.create_topic(WRITTEN_TOPIC, &[]);
         Runner {
             ports,
             login_port,

@@ -25,6 +25,10 @@ pub(crate) enum State {
     WrittenTopic,
     /// A topic that only this case uses.
     OwnTopic,
+    /// The same with `cleanup.policy=compact`.
+    CompactedTopic,
+    /// The same with `message.timestamp.type=LogAppendTime`.
+    AppendTimeTopic,
     MissingTopic,
     /// The request goes to a broker that does not lead the written topic.
     WrongBroker,
@@ -65,9 +69,23 @@ impl State {
         use State::*;
         let is_topic = matches!(
             self,
-            SharedTopic | WrittenTopic | OwnTopic | MissingTopic | WrongBroker
+            SharedTopic
+                | WrittenTopic
+                | OwnTopic
+                | CompactedTopic
+                | AppendTimeTopic
+                | MissingTopic
+                | WrongBroker
         );
         !is_topic && !self.is_for_security()
+    }
+
+    fn topic_settings(self) -> &'static [(&'static str, &'static str)] {
+        match self {
+            State::CompactedTopic => &[("cleanup.policy", "compact")],
+            State::AppendTimeTopic => &[("message.timestamp.type", "LogAppendTime")],
+            _ => &[],
+        }
     }
 
     pub(crate) fn is_for_security(self) -> bool {
@@ -105,7 +123,10 @@ impl Fixture {
             (name.to_owned(), response["Topics"][0]["TopicId"].take())
         };
         let (topic, id) = match state {
-            State::OwnTopic => (own_topic.clone(), client.create_topic(&own_topic)),
+            State::OwnTopic | State::CompactedTopic | State::AppendTimeTopic => {
+                let id = client.create_topic(&own_topic, state.topic_settings());
+                (own_topic, id)
+            }
             State::MissingTopic | State::OwnUser | State::MissingUser => {
                 (own_topic, json!(format!("{:032x}", 1 << 40 | number)))
             }

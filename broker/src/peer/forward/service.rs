@@ -143,7 +143,7 @@ impl ForwardServer {
             let (key, options, encoding) = decode_options(&request)?;
             let slot = reply_slot(request.number, encoding);
             let memory = self.broker.reserve(request.batch.len()).await;
-            let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize)
+            let batch = Batch::verify_produced(request.batch, MESSAGE_BYTES_MAX as usize)
                 .map_err(|error| status_with_reason(Reason::InvalidBatch, error.to_string()))?;
             let local_order = |order| streams.local_order(order, key, || self.broker.open_stream());
             let order = options.order.map(local_order);

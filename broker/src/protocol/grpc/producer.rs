@@ -35,7 +35,7 @@ impl ProducerService for Service {
                     .authorized_route(&principal, Action::Write, &request.topic, index)?;
             let batch = self
                 .broker
-                .validate(self.broker.verify(request.batch)?)
+                .validate(&partition, self.broker.verify(request.batch)?)
                 .await?;
             let expected_offset = convert::expected_offset(request.expected_offset)?;
             let request = ProduceRequest {
@@ -108,6 +108,7 @@ pub(super) fn ack(produced: &ProduceResult, hide_offsets: bool) -> v1::Partition
         Ok(Outcome::Appended {
             appended,
             duplicate,
+            ..
         }) => {
             let offset =
                 |offset: headwater_record::Offset| if hide_offsets { -1 } else { offset.to_i64() };

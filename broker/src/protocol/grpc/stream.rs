@@ -256,7 +256,7 @@ impl Reader {
         let expected_offset = convert::expected_offset(batch.expected_offset);
         let prepared = match (self.route(&name), expected_offset) {
             (Ok(partition), Ok(expected)) => self
-                .encode(&name.0, batch)
+                .encode(&partition, batch)
                 .await
                 .map(|(batch, duplicate_match)| (partition, batch, duplicate_match, expected)),
             (Err(error), _) | (_, Err(error)) => Err(error),
@@ -359,14 +359,14 @@ impl Reader {
 
     async fn encode(
         &self,
-        topic: &str,
+        partition: &Route,
         batch: v1::ProduceStreamBatch,
     ) -> Result<(Batch, DuplicateMatch), BrokerError> {
         match (batch.batch.is_empty(), batch.records.is_empty()) {
             (false, true) => {
                 let batch = self.broker.verify(batch.batch)?;
                 Ok((
-                    self.broker.validate(batch).await?,
+                    self.broker.validate(partition, batch).await?,
                     DuplicateMatch::SameBytes,
                 ))
             }
@@ -374,7 +374,7 @@ impl Reader {
                 let producer = convert::producer(batch.producer, batch.base_sequence)?;
                 let records = convert::records(batch.records)?;
                 self.broker
-                    .build_batch(topic, records, self.compression, producer)
+                    .build_batch(partition, records, self.compression, producer)
             }
             _ => Err(BrokerError::invalid(
                 "batch",

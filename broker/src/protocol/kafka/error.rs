@@ -26,7 +26,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::InvalidField => field_code(error),
         Reason::InvalidRequest => Code::InvalidRequest,
         Reason::InvalidName | Reason::TopicNameCollides => Code::InvalidTopicException,
-        Reason::InvalidBatch | Reason::ControlBatch => Code::InvalidRecord,
+        Reason::InvalidBatch | Reason::KeyRequired | Reason::ControlBatch => Code::InvalidRecord,
         Reason::InvalidConfig => Code::InvalidConfig,
         Reason::RecordTooLarge | Reason::RequestTooLarge => Code::MessageTooLarge,
         Reason::TimestampAhead | Reason::TimestampBehind => Code::InvalidTimestamp,

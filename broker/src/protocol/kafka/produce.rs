@@ -4,20 +4,21 @@ use bytes::Bytes;
 use futures::future::join_all;
 use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition, Rejection};
 use headwater_kafka::messages::produce::{
-    PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
+    BatchIndexAndErrorMessage, PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
 };
 use headwater_kafka::messages::{InitProducerIdRequest, InitProducerIdResponse, ProduceRequest};
-use headwater_kafka::{ErrorCode, Response, Str};
+use headwater_kafka::{ErrorCode, Response};
 use headwater_record::{BatchHeader, Compression, Offset};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::error::{coordinator_code, to_failure, to_failure_or_unknown_topic};
+use super::error::{Failure, coordinator_code, failure, to_failure, to_failure_or_unknown_topic};
 use super::leader_hints::LeaderHints;
 use super::reply::Reply;
 use super::{Caller, names};
 use crate::facade::{self, Broker, Route};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
+use crate::runtime::limits::RECORD_ERRORS_MAX;
 use crate::storage::partition::reply::ReplyRoute;
 
 /// The first version of `Produce` whose clients can read zstd.
@@ -48,11 +49,13 @@ pub(super) async fn append(
     let image = caller.broker.image();
     let mut topics = Vec::with_capacity(request.topic_data.len());
     let mut leaders = LeaderHints::default();
+    let mut record_errors_left = RECORD_ERRORS_MAX;
     for data in request.topic_data {
         if data.partition_data.is_empty() {
             continue;
         }
         let topic = names::topic(caller, &image, Action::Write, &data.name);
+        let stamps = topic.as_ref().is_ok_and(|it| image.stamps_append_time(it));
         // Decode the headers first, so that the producer's pipeline also tracks batches that are
         // rejected before they are verified.
         let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();
@@ -63,11 +66,12 @@ pub(super) async fn append(
                 let mut pipelines = caller.pipelines.lock();
                 pipelines.begin(&data.name, part.index, &header)
             });
-            let header_error = header.and_then(|header| check_header(&header, version).err());
+            let header_error = header.and_then(|it| check_header(&it, version, stamps).err());
+            let mut record_errors = Vec::new();
             let submitted = match (&acks, &topic, header_error) {
                 (_, Err(error), _) => Err(to_failure_or_unknown_topic(caller, error)),
                 (Err(code), ..) => Err((i16::from(*code), None)),
-                (.., Some((code, message))) => Err((code.into(), Some(message.into()))),
+                (.., Some(failure)) => Err(failure),
                 (Ok(acks), Ok(topic), None) => {
                     let submitted =
                         match caller
@@ -80,7 +84,11 @@ pub(super) async fn append(
                             }
                             Err(error) => Err(error),
                         };
-                    submitted.map_err(|error| to_failure(caller, &error))
+                    submitted.map_err(|error| {
+                        record_errors = list_record_errors(&error, record_errors_left);
+                        record_errors_left -= record_errors.len();
+                        to_failure(caller, &error)
+                    })
                 }
             };
             if let (Err((code, _)), Ok(topic)) = (&submitted, &topic)
@@ -88,7 +96,10 @@ pub(super) async fn append(
             {
                 leaders.add(caller, &image, (&data.name, topic), part.index);
             }
-            parts.push((part.index, submitted));
+            parts.push(submitted.map_err(|failure| PartitionProduceResponse {
+                record_errors,
+                ..rejected(part.index, failure)
+            }));
         }
         topics.push((data.name, parts, headers));
     }
@@ -97,9 +108,10 @@ pub(super) async fn append(
     async move {
         let mut responses = Vec::with_capacity(topics.len());
         for (name, parts, headers) in topics {
-            let outcomes = parts
-                .into_iter()
-                .map(|(index, submitted)| await_outcome(&broker, index, submitted));
+            let outcomes = parts.into_iter().map(async |part| match part {
+                Ok(pending) => await_outcome(&broker, pending).await,
+                Err(response) => response,
+            });
             let mut partition_responses = join_all(outcomes).await;
             let mut pipelines = pipelines.lock();
             for (header, response) in headers.iter().zip(&mut partition_responses) {
@@ -130,16 +142,49 @@ pub(super) async fn append(
 }
 
 /// Checks the rules that exist only in Kafka's protocol.
-fn check_header(header: &BatchHeader, version: i16) -> Result<(), (ErrorCode, &'static str)> {
+fn check_header(
+    header: &BatchHeader,
+    version: i16,
+    stamps_append_time: bool,
+) -> Result<(), Failure> {
     if header.base_offset != Offset::ZERO {
         let message = "the base offset of a produced batch must be 0";
-        return Err((ErrorCode::InvalidRecord, message));
+        return Err(failure(ErrorCode::InvalidRecord, message));
     }
     if header.compression() == Compression::Zstd && version < ZSTD_VERSION {
         let message = "zstd needs version 7 of Produce or later";
-        return Err((ErrorCode::UnsupportedCompressionType, message));
+        return Err(failure(ErrorCode::UnsupportedCompressionType, message));
+    }
+    // On other topics, Kafka clears the flag.
+    if header.has_append_time() && stamps_append_time {
+        let message = "only the broker may set a batch's timestamp type to LogAppendTime";
+        return Err(failure(ErrorCode::InvalidTimestamp, message));
     }
     Ok(())
+}
+
+/// Lists at most `max` records that caused an error. Clients report the batch's other records as
+/// failed because of these.
+fn list_record_errors(error: &BrokerError, max: usize) -> Vec<BatchIndexAndErrorMessage> {
+    let BrokerError::KeyRequired { first, others, .. } = error else {
+        return Vec::new();
+    };
+    let entry = |index: &u32| BatchIndexAndErrorMessage {
+        batch_index: index.cast_signed(),
+        batch_index_error_message: Some("a compacted topic requires a key".into()),
+    };
+    let indexes = std::iter::once(first).chain(others);
+    indexes.take(max).map(entry).collect()
+}
+
+fn rejected(index: i32, (error_code, error_message): Failure) -> PartitionProduceResponse {
+    PartitionProduceResponse {
+        index,
+        error_code,
+        base_offset: -1,
+        error_message,
+        ..Default::default()
+    }
 }
 
 /// Validates a batch and submits it with its share of the request's memory.
@@ -152,8 +197,7 @@ async fn submit(
     memory: &mut OwnedSemaphorePermit,
 ) -> Result<PendingAppend, BrokerError> {
     let batch = caller.broker.verify(records.unwrap_or_default())?;
-    // In Kafka the topic decides the timestamp type, not the producer.
-    let batch = caller.broker.validate(batch.with_create_time()).await?;
+    let batch = caller.broker.validate(&partition, batch).await?;
     let (records, bytes) = (batch.header().record_count, batch.bytes().len());
     let batch_memory = memory.split(bytes.min(memory.num_permits()));
     let (sender, outcome) = oneshot::channel();
@@ -180,22 +224,8 @@ async fn submit(
 }
 
 /// Waits for one batch's outcome and builds its response.
-async fn await_outcome(
-    broker: &Broker,
-    index: i32,
-    submitted: Result<PendingAppend, (i16, Option<Str>)>,
-) -> PartitionProduceResponse {
-    let rejected = |(error_code, error_message)| PartitionProduceResponse {
-        index,
-        error_code,
-        base_offset: -1,
-        error_message,
-        ..Default::default()
-    };
-    let pending = match submitted {
-        Ok(pending) => pending,
-        Err(error) => return rejected(error),
-    };
+async fn await_outcome(broker: &Broker, pending: PendingAppend) -> PartitionProduceResponse {
+    let index = pending.partition.key().index.cast_signed();
     let outcome = pending
         .outcome
         .await
@@ -207,9 +237,18 @@ async fn await_outcome(
         });
     broker.observe_produce(pending.record_count, pending.bytes, outcome.as_ref().err());
     match outcome {
-        Ok(Outcome::Appended { appended, .. }) => PartitionProduceResponse {
+        Ok(Outcome::Appended {
+            appended,
+            has_append_time,
+            ..
+        }) => PartitionProduceResponse {
             index,
             base_offset: appended.base_offset.to_i64(),
+            log_append_time_ms: if has_append_time {
+                appended.append_time_ms
+            } else {
+                -1
+            },
             log_start_offset: pending
                 .partition
                 .bounds()
@@ -217,7 +256,7 @@ async fn await_outcome(
             ..Default::default()
         },
         Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
-        Err(error) => rejected(super::error::record_failure(broker, &error)),
+        Err(error) => rejected(index, super::error::record_failure(broker, &error)),
     }
 }
 

@@ -41,7 +41,7 @@ pub(super) fn topic_with_assignments(name: &str, partitions: &[(i32, &[i32])]) -
     new_topic(name).with_assignments(partitions.iter().map(assignment).collect())
 }
 
-fn with_config(
+pub(super) fn with_config(
     topic: CreatableTopic,
     name: &'static str,
     value: Option<&'static str>,

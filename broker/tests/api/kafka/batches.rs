@@ -1,20 +1,22 @@
 //! Validation of produced batches. Expected codes are those of Apache Kafka 4.3.1, unless a test says otherwise.
 
 use headwater_proto::v1;
-use headwater_record::Batch;
+use headwater_record::{Batch, LeaderEpoch, Offset, Retained};
 use kafka_protocol::messages::ProduceRequest;
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 
-use super::raw::{GZIP, LZ4, RawBatch, SNAPPY, TIME_MS, ZSTD, record, record_with, varint};
+use super::raw::{
+    APPEND_TIME, GZIP, LZ4, RawBatch, SNAPPY, TIME_MS, ZSTD, record, record_with, varint,
+};
 use super::*;
 use crate::produce::stream;
 use crate::{earliest, reason};
 
 const UNKNOWN_SERVER_ERROR: i16 = -1;
 const CORRUPT_MESSAGE: i16 = 2;
-const INVALID_TIMESTAMP: i16 = 32;
+pub(super) const INVALID_TIMESTAMP: i16 = 32;
 const UNSUPPORTED_COMPRESSION_TYPE: i16 = 76;
-const INVALID_RECORD: i16 = 87;
+pub(super) const INVALID_RECORD: i16 = 87;
 
 const CODECS: [Compression; 4] = [
     Compression::Gzip,
@@ -112,7 +114,10 @@ fn malformed_batches() -> Vec<(String, RawBatch, i16)> {
     cases
 }
 
-async fn produce_grpc(harness: &mut Harness, batch: Bytes) -> Result<(i64, bool), String> {
+pub(super) async fn produce_grpc(
+    harness: &mut Harness,
+    batch: Bytes,
+) -> Result<(i64, bool), String> {
     let request = message!(ProduceRequest {
         topic: "t",
         partition: 0,
@@ -143,6 +148,36 @@ async fn malformed_batches_are_rejected_on_both_protocols() {
     }
     let valid = RawBatch::of(&[record(0, 0)]).zstd().bytes();
     assert_eq!(produce(&mut kafka, "t", &[valid]).await, [(0, 0)]);
+}
+
+#[tokio::test]
+async fn clients_cannot_store_the_batches_that_compaction_writes() {
+    let filler = |end| Batch::filler(Offset::ZERO..Offset::new(end), LeaderEpoch(0), None);
+    let decoded = batch(&["a", "b", "c"]).decode(1 << 20).unwrap();
+    let Ok(Retained::Some(thinned)) = decoded.retain(|it| it.offset.get() != 1) else {
+        panic!("two of three records remain");
+    };
+    let mut damaged = thinned.bytes().to_vec();
+    damaged[17] ^= 1;
+    let cases = [
+        (filler(1).bytes().clone(), "CONTROL_BATCH"),
+        (filler(5).bytes().clone(), "INVALID_BATCH"),
+        (thinned.bytes().clone(), "INVALID_BATCH"),
+        (damaged.into(), "INVALID_BATCH"),
+    ];
+    for settings in [&[][..], &[NO_VALIDATION]] {
+        let (mut harness, mut kafka) = start(settings).await;
+        harness.create("t", 1).await;
+        for (batch, reason) in cases.clone() {
+            let stored = produce(&mut kafka, "t", std::slice::from_ref(&batch)).await;
+            assert_eq!(stored, [(INVALID_RECORD, -1)]);
+            let unary = produce_grpc(&mut harness, batch.clone()).await;
+            assert_eq!(unary.unwrap_err(), reason);
+            let acks = stream(&mut harness, vec![message!(ProduceStreamBatch { batch })]).await;
+            assert_eq!(acks, [(0, Err(reason.to_owned()))]);
+        }
+        assert_eq!(harness.produce("t", 0, &["first"]).await, 0);
+    }
 }
 
 #[tokio::test]
@@ -192,7 +227,6 @@ async fn the_maximum_timestamp_is_corrected_and_the_records_stay_as_sent() {
 #[tokio::test]
 async fn a_future_timestamp_cannot_be_hidden_by_the_batch_header() {
     const CENTURY_MS: i64 = 100 * 365 * 86_400_000;
-    const APPEND_TIME: u16 = 1 << 3;
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     let plain = RawBatch::of(&[record(0, 0), record(1, CENTURY_MS)]);
@@ -200,8 +234,10 @@ async fn a_future_timestamp_cannot_be_hidden_by_the_batch_header() {
         let flagged = raw.clone().with(|it| it.attributes |= APPEND_TIME);
         let stored = produce(&mut kafka, "t", &[raw.bytes(), flagged.bytes()]).await;
         assert_eq!(stored, [(INVALID_TIMESTAMP, -1); 2]);
-        let unary = produce_grpc(&mut harness, raw.bytes()).await;
-        assert_eq!(unary.unwrap_err(), "TIMESTAMP_AHEAD");
+        for sent in [raw, flagged] {
+            let unary = produce_grpc(&mut harness, sent.bytes()).await;
+            assert_eq!(unary.unwrap_err(), "TIMESTAMP_AHEAD");
+        }
     }
 }
 

@@ -4,6 +4,7 @@ use std::io;
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use kafka_protocol::messages::produce_response::PartitionProduceResponse;
 use kafka_protocol::messages::{ApiKey, ProduceRequest, RequestHeader, ResponseHeader, TopicName};
 use kafka_protocol::protocol::{Decodable as _, Encodable as _, Request, StrBytes};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -105,6 +106,18 @@ pub(in super::super) async fn produce(
     topic: &str,
     batches: &[Bytes],
 ) -> Vec<(i16, i64)> {
+    let responses = produce_responses(client, topic, batches).await.into_iter();
+    responses
+        .map(|it| (it.error_code, it.base_offset))
+        .collect()
+}
+
+/// Like [`produce`], with the whole responses.
+pub(super) async fn produce_responses(
+    client: &mut Client,
+    topic: &str,
+    batches: &[Bytes],
+) -> Vec<PartitionProduceResponse> {
     const VERSION: i16 = 12;
     let mut ids = Vec::new();
     for batch in batches {
@@ -119,9 +132,8 @@ pub(in super::super) async fn produce(
     }
     let mut stored = Vec::new();
     for id in ids {
-        let response = client.receive::<ProduceRequest>(VERSION, id).await;
-        let partition = &response.responses[0].partition_responses[0];
-        stored.push((partition.error_code, partition.base_offset));
+        let mut response = client.receive::<ProduceRequest>(VERSION, id).await;
+        stored.push(response.responses[0].partition_responses.remove(0));
     }
     stored
 }

@@ -7,6 +7,7 @@ pub(super) const GZIP: u16 = 1;
 pub(super) const SNAPPY: u16 = 2;
 pub(super) const LZ4: u16 = 3;
 pub(super) const ZSTD: u16 = 4;
+pub(super) const APPEND_TIME: u16 = 1 << 3;
 
 pub(super) fn varint(value: i64) -> Vec<u8> {
     let mut bytes = Vec::new();

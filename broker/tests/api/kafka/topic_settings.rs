@@ -1,7 +1,7 @@
 //! The values of topic settings, and their effects. Expected values are the responses of Kafka 4.3.1.
 
 use bytes::Bytes;
-use headwater_core::metadata::KAFKA_LEVEL;
+use headwater_core::metadata::{COMPACTION_LEVEL, KAFKA_LEVEL};
 use headwater_proto::v1;
 use headwater_record::{BatchBuilder, Compression, Record};
 use prost_types::FieldMask;
@@ -9,7 +9,7 @@ use prost_types::FieldMask;
 use super::configs::{INVALID_CONFIG, SET, TOPIC, alter, create, overrides, replace};
 use super::{Client, LISTEN, produce, start};
 use crate::old_data::fixture;
-use crate::{Harness, batch};
+use crate::{Harness, batch, reason};
 
 const INT_MAX: i128 = i32::MAX as i128;
 const LONG_MAX: i128 = i64::MAX as i128;
@@ -119,21 +119,17 @@ async fn values_are_parsed_and_described_with_kafkas_spelling() {
     assert_eq!(create(&mut kafka, "lags", &lags).await.0, INVALID_CONFIG);
 }
 
-/// Kafka accepts both of these values, but Headwater does not support them.
+/// Kafka accepts this value, but Headwater does not support it.
 #[tokio::test]
 async fn an_unsupported_value_is_rejected_with_its_kafka_key() {
+    const KEY: &str = "unclean.leader.election.enable";
     let (_harness, mut kafka) = start(&[]).await;
-    for (key, value) in [
-        ("message.timestamp.type", "LogAppendTime"),
-        ("unclean.leader.election.enable", "true"),
-    ] {
-        let (code, message) = create(&mut kafka, "t", &[(key, value)]).await;
-        assert_eq!(code, INVALID_CONFIG);
-        assert!(
-            message.starts_with(&format!("{key} cannot be {value}")),
-            "{message}"
-        );
-    }
+    let (code, message) = create(&mut kafka, "t", &[(KEY, "true")]).await;
+    assert_eq!(code, INVALID_CONFIG);
+    assert!(
+        message.starts_with(&format!("{KEY} cannot be true")),
+        "{message}"
+    );
 }
 
 async fn get(harness: &mut Harness, name: &str) -> v1::Topic {
@@ -147,7 +143,7 @@ async fn get(harness: &mut Harness, name: &str) -> v1::Topic {
         .unwrap()
 }
 
-async fn update(harness: &mut Harness, config: v1::TopicConfig, paths: &[&str]) {
+pub(super) async fn update(harness: &mut Harness, config: v1::TopicConfig, paths: &[&str]) {
     let topic = message!(Topic { name: "t", config });
     let paths = paths.iter().map(|path| (*path).to_owned()).collect();
     let request = message!(UpdateTopicRequest {
@@ -281,6 +277,88 @@ async fn an_old_cluster_raises_its_feature_level_for_the_first_value_that_needs_
         assert_eq!(alter(&mut kafka, TOPIC, "kept", &changes).await, 0);
         assert_eq!(harness.broker.image().feature_level(), level);
     }
+}
+
+#[tokio::test]
+async fn compaction_settings_are_the_same_on_both_protocols() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    let config = message!(TopicConfig {
+        delete_retention_ms: 0_i64,
+        min_compaction_lag_ms: 5_i64,
+        max_compaction_lag_ms: -1_i64,
+        min_dirty_percent: 7,
+        timestamp_type: v1::TimestampType::AppendTime as i32
+    });
+    harness.create_with("t", 1, config).await.unwrap();
+    let values = [
+        ("delete.retention.ms", "0"),
+        ("max.compaction.lag.ms", NO_LIMIT),
+        ("message.timestamp.type", "LogAppendTime"),
+        ("min.cleanable.dirty.ratio", "0.07"),
+        ("min.compaction.lag.ms", "5"),
+    ];
+    let expected = values.map(|(key, value)| format!("{key}={value}"));
+    assert_eq!(overrides(&mut kafka, "t").await, expected);
+    assert_eq!(create(&mut kafka, "u", &values).await.0, 0);
+    assert_eq!(get(&mut harness, "u").await.config, Some(config));
+    let below_min = [("max.compaction.lag.ms", SET, Some("4"))];
+    assert_eq!(
+        alter(&mut kafka, TOPIC, "t", &below_min).await,
+        INVALID_CONFIG
+    );
+}
+
+#[tokio::test]
+async fn old_compacted_topics_wait_for_an_explicit_upgrade() {
+    let settings = [LISTEN, ("form", "false")];
+    let mut harness = Harness::start_on(fixture("data-0.1-level-3"), &settings).await;
+    let mut kafka = Client::connect(&harness).await;
+    // The changelog of a versioned store of Kafka Streams.
+    let changelog = [
+        ("cleanup.policy", "compact"),
+        ("message.timestamp.type", "CreateTime"),
+        ("min.compaction.lag.ms", "90000"),
+    ];
+    assert_eq!(create(&mut kafka, "t", &changelog).await.0, 0);
+    let mut config = get(&mut harness, "t").await.config.unwrap();
+    assert_eq!(config.min_compaction_lag_ms, Some(90_000));
+    config.min_dirty_percent = Some(20);
+    update(&mut harness, config, &["config"]).await;
+    let stamped = [("message.timestamp.type", "LogAppendTime")];
+    let (code, message) = create(&mut kafka, "stamped", &stamped).await;
+    assert!(
+        code != 0 && message.contains("headwater cluster upgrade"),
+        "{message}"
+    );
+    let mut harness = harness.restart(&settings).await;
+    assert_eq!(harness.broker.image().feature_level(), KAFKA_LEVEL);
+
+    let waiting = async |harness: &mut Harness| {
+        let health = harness.cluster.get_health(v1::GetHealthRequest {}).await;
+        let mut findings = health.unwrap().into_inner().findings.into_iter();
+        findings
+            .find(|it| it.reason == "TOPIC_NOT_COMPACTED")
+            .map(|it| it.subject)
+    };
+    let too_high = message!(UpgradeClusterRequest {
+        feature_level: i32::MAX
+    });
+    let error = harness.cluster.upgrade_cluster(too_high).await.unwrap_err();
+    assert_eq!(reason(&error), "FEATURE_LEVEL_UNKNOWN");
+    for validate_only in [true, false] {
+        assert_eq!(
+            waiting(&mut harness).await.unwrap(),
+            "default/kept, default/t"
+        );
+        let request = message!(UpgradeClusterRequest { validate_only });
+        let response = harness.cluster.upgrade_cluster(request).await.unwrap();
+        let plan = response.into_inner().plan.unwrap();
+        assert_eq!(plan.current_level, KAFKA_LEVEL as i32);
+        assert_eq!(plan.compacted_topics, ["default/kept", "default/t"]);
+    }
+    assert_eq!(harness.broker.image().feature_level(), COMPACTION_LEVEL);
+    assert_eq!(waiting(&mut harness).await, None);
+    assert_eq!(get(&mut harness, "t").await.config, Some(config));
 }
 
 /// Kafka rejects `remote.storage.enable=true` without tiered storage. Headwater accepts it, because

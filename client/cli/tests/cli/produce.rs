@@ -59,6 +59,26 @@ fn a_rejected_record_is_named_and_exactly_those_before_it_are_stored() {
 }
 
 #[test]
+fn a_compacted_topic_stores_the_records_before_the_first_without_a_key() {
+    let broker = Broker::start();
+    let create = ["topic", "create", "t", "--cleanup-policy", "compact"];
+    broker.run(&create).exits(0);
+    let line = |number| match number {
+        200 => "{\"value\":200}\n".to_owned(),
+        _ => format!("{{\"key\":\"{number}\",\"value\":{number}}}\n"),
+    };
+    let input: String = (1..=300).map(line).collect();
+    broker
+        .run_with_input(&["produce", "t", "--format", "ndjson"], input.as_bytes())
+        .exits(5)
+        .stderr_contains("line 200: ")
+        .stderr_contains("KEY_REQUIRED")
+        .stderr_contains("pass a key with --key")
+        .stderr_contains("--skip 199");
+    assert_eq!(numbers(&broker), (1..200).collect::<Vec<_>>());
+}
+
+#[test]
 fn records_before_an_oversized_one_are_stored() {
     let broker = Broker::start();
     create_topic(&broker, "6");

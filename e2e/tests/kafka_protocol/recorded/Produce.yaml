@@ -39,6 +39,21 @@
     Responses[0].PartitionResponses[0].ErrorCode: 3
 - cases:
     '12':
+    - 'append time, append-time-topic: TopicData.PartitionData.Records = $batch:first-sequence'
+    - 'append time, append-time-topic: TopicData.PartitionData.Records = $batch:future-record'
+    - 'append time, append-time-topic: TopicData.PartitionData.Records = $batch:gzip-future-record'
+    - 'append time, append-time-topic: valid'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: set
+    Responses[0].PartitionResponses[0].LogAppendTimeMs: set
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+- cases:
+    '12':
+    - 'keys, compacted-topic: TopicData.PartitionData.Records = $batch:empty-keys'
+    - 'keys, compacted-topic: TopicData.PartitionData.Records = $batch:gzip-empty-keys'
     - 'size limit, written-topic: valid'
     5 6 7 8 9 10 11 12:
     - 'written-topic: Acks = 1'
@@ -218,6 +233,20 @@
     Responses[0].PartitionResponses[0].RecordErrors.length: 1
     Responses[0].PartitionResponses[0].RecordErrors[0].BatchIndex: 1
 - cases:
+    '12':
+    - 'append time, append-time-topic: TopicData.PartitionData.Records = $batch:append-time'
+    - 'append time, append-time-topic: TopicData.PartitionData.Records = $batch:gzip-append-time'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 32
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+    Responses[0].PartitionResponses[0].RecordErrors.length: 3
+    Responses[0].PartitionResponses[0].RecordErrors[0].BatchIndex: 1
+    Responses[0].PartitionResponses[0].RecordErrors[1].BatchIndex: 2
+- cases:
     5 6 7:
     - 'written-topic: TopicData.PartitionData.Records = $batch:future-record'
     - 'written-topic: TopicData.PartitionData.Records = $batch:gzip-future-record'
@@ -286,6 +315,20 @@
     Responses[0].PartitionResponses[0].BaseOffset: -1
     Responses[0].PartitionResponses[0].ErrorCode: 6
 - cases:
+    '12':
+    - 'keys, compacted-topic: valid'
+    8 9:
+    - 'null keys, compacted-topic: valid'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 87
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+    Responses[0].PartitionResponses[0].RecordErrors.length: 2
+    Responses[0].PartitionResponses[0].RecordErrors[0].BatchIndex: 2
+- cases:
     5 6 7 8 9 10 11 12:
     - 'written-topic: TopicData.PartitionData.Records = $batch:base-offset'
     - 'written-topic: TopicData.PartitionData.Records = $batch:control'
@@ -296,6 +339,8 @@
     - 'written-topic: TopicData.PartitionData.Records = $batch:negative-sequence'
     - 'written-topic: TopicData.PartitionData.Records = $batch:no-records'
     - 'written-topic: TopicData.PartitionData.Records = $batch:wrong-last-offset'
+    '7':
+    - 'null keys, compacted-topic: valid'
   response:
     Responses.length: 1
     Responses[0].Name: $topic

@@ -1,4 +1,4 @@
-//! Predicts which records the broker may reject because of their size or timestamp.
+//! Predicts which records the broker may reject because of their size, timestamp or missing key.
 
 use std::time::Instant;
 
@@ -21,6 +21,8 @@ pub(crate) struct Precheck {
     /// The broker's append time from the latest acknowledgement, in milliseconds, and the local
     /// time at which that acknowledgement arrived.
     broker_clock: Option<(i64, Instant)>,
+    /// A topic accepts either all records without a key or none, so only the first is in doubt.
+    has_seen_keyless: bool,
 }
 
 impl Precheck {
@@ -31,12 +33,16 @@ impl Precheck {
             // Half the limit leaves ample margin for the batch overhead.
             safe_record_bytes_max: bytes_max.and_then(Result::ok).unwrap_or(usize::MAX) / 2,
             broker_clock: None,
+            has_seen_keyless: false,
         }
     }
 
     /// Whether the broker may reject the record. Always true until an acknowledgement reveals the
     /// broker's clock.
-    pub(super) fn may_be_rejected(&self, record: &ProducerRecord) -> bool {
+    pub(super) fn may_be_rejected(&mut self, record: &ProducerRecord) -> bool {
+        if record.key.is_none() && !std::mem::replace(&mut self.has_seen_keyless, true) {
+            return true;
+        }
         let bytes = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
         let headers = record
             .headers

@@ -165,7 +165,7 @@ impl Sender {
         self.submitted_count += 1;
         let line = record.line;
         let record = self.defaults.apply(record);
-        let precheck = self.precheck.as_ref();
+        let precheck = self.precheck.as_mut();
         let send_separately = precheck.is_some_and(|precheck| precheck.may_be_rejected(&record));
         if send_separately {
             self.flush().await;

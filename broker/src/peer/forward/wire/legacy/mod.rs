@@ -68,7 +68,7 @@ macro_rules! tagged {
     ($domain:ty { $(
         $name:literal => $variant:ident
         $(($($item:ident: $item_type:ty),*))?
-        $({ $($field_name:literal => $field:ident: $field_type:ty),* $(,)? })?
+        $({ $($(#[$attribute:meta])* $field_name:literal => $field:ident: $field_type:ty),* $(,)? })?
     ),* $(,)? }) => {
         const _: () = {
             #[derive(Serialize, Deserialize)]
@@ -77,7 +77,7 @@ macro_rules! tagged {
                 #[serde(rename = $name)]
                 $variant
                 $(($(<$item_type as Legacy>::Json),*))?
-                $({ $(#[serde(rename = $field_name)] $field: <$field_type as Legacy>::Json),* })?,
+                $({ $($(#[$attribute])* #[serde(rename = $field_name)] $field: <$field_type as Legacy>::Json),* })?,
             )*}
 
             impl Legacy for $domain {

@@ -46,7 +46,13 @@ tagged!(DuplicateMatch {
 });
 
 tagged!(Outcome {
-    "Appended" => Appended { "appended" => appended: AppendedBatch, "duplicate" => duplicate: bool },
+    "Appended" => Appended {
+        "appended" => appended: AppendedBatch,
+        "duplicate" => duplicate: bool,
+        // Set only at feature level 11, in a response to a broker whose metadata is stale.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        "has_append_time" => has_append_time: bool,
+    },
     "StartMoved" => StartMoved(value: Offset),
 });
 

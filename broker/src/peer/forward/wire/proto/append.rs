@@ -37,7 +37,8 @@ oneof!(Result<Outcome, Rejection> => AppendResult in append_result {
 });
 
 oneof!(Outcome => AppendSuccess in append_success {
-    Appended { appended: batch, duplicate } => Appended(Appended { batch, duplicate }),
+    Appended { appended: batch, duplicate, has_append_time }
+        => Appended(Appended { batch, duplicate, has_append_time }),
     StartMoved(offset) => LogStartOffset(offset),
 });
 

@@ -91,6 +91,16 @@ fn values_that_cef6a7d_lacks_survive_both_encodings() {
         },
         r#"{"TimestampBehind":{"timestamp_ms":1,"behind_ms_max":2}}"#,
     );
+    check::<v1::AppendSuccess, _>(
+        || {
+            vec![Outcome::Appended {
+                appended: samples::APPENDED,
+                duplicate: false,
+                has_append_time: true,
+            }]
+        },
+        r#"{"Appended":{"appended":{"base_offset":1,"last_offset":2,"append_time_ms":3},"duplicate":false,"has_append_time":true}}"#,
+    );
     check::<v1::CommittedOffset, _>(
         || {
             vec![CommittedOffset {

@@ -40,17 +40,19 @@ pub(super) fn append_options() -> Vec<AppendOptions> {
     ]
 }
 
+pub(super) const APPENDED: AppendedBatch = AppendedBatch {
+    base_offset: Offset::new(1),
+    last_offset: Offset::new(2),
+    append_time_ms: 3,
+};
+
 pub(super) fn append_results() -> Vec<Result<Outcome, replica::Rejection>> {
     use replica::Rejection;
-    let appended = AppendedBatch {
-        base_offset: Offset::new(1),
-        last_offset: Offset::new(2),
-        append_time_ms: 3,
-    };
     let successes = [
         Outcome::Appended {
-            appended,
+            appended: APPENDED,
             duplicate: true,
+            has_append_time: false,
         },
         Outcome::StartMoved(Offset::MAX),
     ];
