@@ -19,6 +19,7 @@ use kafka_protocol::messages::{
     DeleteTopicsRequest, DescribeAclsRequest, DescribeClusterRequest,
 };
 
+use super::keys::encode;
 use super::*;
 
 pub(super) fn broker_ids(ids: &[i32]) -> Vec<BrokerId> {
@@ -234,7 +235,8 @@ async fn records_of_a_compacted_topic_are_not_deleted() {
     ] {
         let topic = with_config(new_topic(name), "cleanup.policy", Some(policy));
         assert_eq!(create(&mut kafka, topic).await, None);
-        harness.produce(name, 0, &["tea"]).await;
+        let keyed = encode(BatchBuilder::new(Compression::None), &[Some("tea")]);
+        assert_eq!(produce(&mut kafka, name, &[keyed]).await, [(0, 0)]);
         // The last entry for a partition wins.
         let partitions =
             [7, -1].map(|offset| DeleteRecordsPartition::default().with_offset(offset));
@@ -246,7 +248,8 @@ async fn records_of_a_compacted_topic_are_not_deleted() {
             .await;
         let codes = response.topics[0].partitions.iter().map(|it| it.error_code);
         assert_eq!(codes.collect::<Vec<_>>(), [code]);
-        assert_eq!(harness.values(name, 0).await.len(), remaining);
+        let data = harness.fetch(name, 0, crate::earliest()).await.unwrap();
+        assert_eq!(data.records.len(), remaining);
     }
 }
 

@@ -23,7 +23,7 @@ async fn start_compacted(settings: &[(&str, &str)]) -> (Harness, Client) {
     (harness, kafka)
 }
 
-fn encode(mut builder: BatchBuilder, keys: &[Option<&'static str>]) -> Bytes {
+pub(super) fn encode(mut builder: BatchBuilder, keys: &[Option<&'static str>]) -> Bytes {
     for key in keys {
         let record = Record {
             key: key.map(Bytes::from),
