@@ -8,12 +8,14 @@
 mod access;
 mod admin;
 mod cluster;
+mod compaction;
 mod fetch;
 mod forwarded;
 mod full_disk;
 mod group;
 mod health;
 mod issuers;
+mod last_records;
 mod login;
 mod metrics;
 mod operate;
@@ -32,6 +34,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 pub use admin::{TopicChange, TopicPlan};
+pub use compaction::PartitionCompaction;
 pub use fetch::FetchRequest;
 pub use group::{
     ClassicJoin, GroupView, Lag, OffsetReset, PartitionView, RemoteRead, ResetTo, StartPositions,
@@ -60,7 +63,9 @@ use crate::runtime::memory::Memory;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::tls::Tls;
 use crate::storage::data_dir::Storage;
-pub use crate::storage::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
+pub use crate::storage::partition::fetch::{
+    FetchEntry, FetchParams, FetchedPartition, Payload, ReadFormat,
+};
 use crate::storage::partition::registry::Registry;
 pub use crate::storage::partition::route::{RemotePartition, Route};
 use crate::storage::partition::tail::TailCache;
@@ -138,6 +143,7 @@ struct SharedState {
     /// they have a time limit and a disk lookup may read for a long time.
     timestamp_lookup_lock: Arc<Mutex<()>>,
     decode_permits: fetch::DecodePermits,
+    search_permits: last_records::SearchPermits,
     validation_permits: validate::ValidationPermits,
     /// Held while this broker raises the cluster's feature level to one that allows more producers.
     feature_level_lock: Arc<Mutex<()>>,

@@ -13,6 +13,7 @@ use crate::error::Error;
 use crate::group::GroupBuilder;
 use crate::producer::{Producer, ProducerConfig};
 use crate::record::BatchAck;
+use crate::table::TableBuilder;
 use crate::wire::{partition_number, wire_offset};
 
 /// A handle to a Headwater cluster, used to create producers, consumers and admin clients.
@@ -103,6 +104,11 @@ impl Client {
     /// `namespace/name`. Select topics, then call [`build`](GroupBuilder::build).
     pub fn group(&self, group: impl Into<String>) -> GroupBuilder {
         GroupBuilder::new(self.clone(), group.into())
+    }
+
+    /// Returns a builder for a [`Table`](crate::Table): the latest record of each key of `topic`.
+    pub fn table(&self, topic: impl Into<String>) -> TableBuilder {
+        TableBuilder::new(self.consumer(), topic.into())
     }
 
     /// Appends `records` to one partition as a single batch, without a [`Producer`].

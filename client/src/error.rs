@@ -130,6 +130,20 @@ pub enum Error {
         /// The limit in bytes.
         limit: usize,
     },
+    /// The live records of a [`Table`](crate::Table) exceed its
+    /// [`bytes_max`](crate::TableBuilder::bytes_max).
+    #[error(
+        "{topic}: the table exceeds its bytes_max of {limit} bytes at {keys} keys; raise that, or \
+         read fewer partitions"
+    )]
+    TableTooLarge {
+        /// The topic name.
+        topic: String,
+        /// The number of keys in the table when it reached the limit.
+        keys: usize,
+        /// The limit in bytes.
+        limit: usize,
+    },
     /// The records may or may not have been stored, and the producer will not resend them.
     ///
     /// Either a batch was sent but not acknowledged within the delivery timeout, or the broker no
@@ -289,6 +303,7 @@ impl Error {
             Error::DataLoss { .. } => "DATA_LOSS",
             Error::Unreadable { .. } => "UNREADABLE",
             Error::DecodedTooLarge { .. } => "DECODED_TOO_LARGE",
+            Error::TableTooLarge { .. } => "TABLE_TOO_LARGE",
             Error::OutcomeUnknown { .. } => "OUTCOME_UNKNOWN",
             Error::DeliveryTimeout { .. } => "DELIVERY_TIMEOUT",
             Error::NotSent { .. } => "NOT_SENT",

@@ -195,5 +195,7 @@ pub mod types {
         GetGroupResponse, Group, GroupKind, GroupMember, GroupOffset, GroupPartition, GroupState,
         ResetOffset, TopicPartitions,
     };
-    pub use headwater_proto::v1::{ListPartitionsResponse, PartitionCompaction, UnansweredBroker, VoterProgress};
+    pub use headwater_proto::v1::{
+        ListPartitionsResponse, PartitionCompaction, UnansweredBroker, VoterProgress,
+    };
 }

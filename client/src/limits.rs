@@ -26,6 +26,9 @@ pub(crate) const DECODED_BYTES_DEFAULT: usize = 64 << 20;
 /// regardless of its content.
 pub(crate) const DECODED_RECORDS_MAX: usize = 500_000;
 
+/// Default limit on the memory of a table, which fits in a laptop or a small container.
+pub(crate) const TABLE_BYTES_DEFAULT: usize = 256 << 20;
+
 /// Default batch size before compression. Larger batches add little throughput.
 pub(crate) const BATCH_BYTES_DEFAULT: usize = 256 << 10;
 

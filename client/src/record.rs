@@ -163,7 +163,8 @@ pub enum Position {
     Earliest,
     /// The high watermark, so that only new records are read.
     Latest,
-    /// This many offsets before the high watermark, but not before the oldest readable record.
+    /// The oldest of this many newest records, or of all records if there are fewer. In a compacted
+    /// topic the broker reads at most 128 MiB to count them, and may then select fewer.
     LastN(u64),
 }
 

@@ -2,6 +2,7 @@
 
 mod cold;
 mod decode;
+mod dense;
 mod hot;
 mod multi_leader;
 mod progress;
@@ -22,9 +23,10 @@ use self::progress::FetchProgress;
 use super::{Broker, Route, blocking};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
+use crate::runtime::limits::FETCH_GAP_READS_MAX;
 use crate::runtime::memory::ResponseMemory;
 use crate::runtime::net::CloseHandle;
-use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload};
+use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadFormat};
 use crate::storage::partition::read::{PartitionRef, ResolvedPosition};
 use crate::storage::partition::wait::Waiter;
 
@@ -38,8 +40,7 @@ pub struct FetchRequest<P = Route> {
     pub bytes_max: usize,
     /// Maximum time to wait.
     pub wait: Duration,
-    /// Whether to decode the batches into records.
-    pub decode_records: bool,
+    pub format: ReadFormat,
     /// Closes the reader's connection if its unread response holds memory that other requests are
     /// waiting for.
     pub reader: CloseHandle,
@@ -76,11 +77,45 @@ impl PartitionRead {
         }
     }
 
+    /// Whether a reader of `format` cannot take the fetched batches as they are.
+    fn needs_decoding(&self, format: ReadFormat) -> bool {
+        match (format, &self.fetched.result) {
+            (ReadFormat::Records, _) => true,
+            (ReadFormat::Dense, Ok(Payload::Batches(batches))) => {
+                headwater_record::headers(batches).any(|header| dense::is_compacted(&header))
+            }
+            _ => false,
+        }
+    }
+
     fn watch(&self, waiter: &Arc<Waiter>, index: usize) {
         if let Some((entry, _)) = &self.entry {
             entry.partition.handle.publisher.watch(waiter, index);
         }
     }
+}
+
+/// If the reads have returned only fillers, moves those with more to read past them, and returns
+/// whether there were any. Clients may take a response without records for the end of the log.
+fn skip_fillers(reads: &mut [PartitionRead]) -> bool {
+    let is_empty =
+        |read: &PartitionRead| matches!(&read.fetched.result, Ok(it) if !it.has_records());
+    if !reads.iter().all(is_empty) {
+        return false;
+    }
+    let mut has_skipped = false;
+    for PartitionRead { entry, fetched } in reads {
+        let (next_offset, bounds) = (fetched.next_offset, fetched.bounds);
+        if let Some((_, from)) = entry
+            && *from < next_offset
+            && bounds.is_some_and(|bounds| next_offset < bounds.high_watermark)
+        {
+            *from = next_offset;
+            *fetched = FetchedPartition::empty(next_offset, bounds);
+            has_skipped = true;
+        }
+    }
+    has_skipped
 }
 
 /// Totals of a read, for the metrics and the response size limit.
@@ -98,7 +133,9 @@ impl ReadTotals {
             ..ReadTotals::default()
         };
         for header in headwater_record::headers(batches) {
-            traffic.records += u64::from(header.record_count);
+            if !header.is_control() {
+                traffic.records += u64::from(header.record_count);
+            }
             traffic.batches += 1;
         }
         traffic
@@ -145,7 +182,7 @@ impl Broker {
             bytes_min,
             bytes_max,
             wait,
-            decode_records,
+            format,
             reader,
         } = request;
         let deadline = Instant::now() + wait.min(self.settings.limits.fetch_wait_max);
@@ -155,6 +192,7 @@ impl Broker {
         // Partitions that have no waiter registered, so their next update would not wake this
         // fetch.
         let mut unwatched: Vec<usize> = (0..reads.len()).collect();
+        let mut gap_reads = 0;
         loop {
             let mut traffic = match hot::read_now(&mut reads, bytes_max, &self.shared.tail_cache) {
                 Some(traffic) => traffic,
@@ -167,6 +205,12 @@ impl Broker {
             self.read_cold(&mut reads, &mut traffic, bytes_max, &mut memory)
                 .await;
             reads.iter_mut().for_each(PartitionRead::check_epoch);
+            let may_skip = format != ReadFormat::Stored && gap_reads < FETCH_GAP_READS_MAX;
+            if may_skip && skip_fillers(&mut reads) {
+                gap_reads += 1;
+                memory.release_cold();
+                continue;
+            }
             let failed = reads.iter().any(|read| read.fetched.result.is_err());
             let is_expired = Instant::now() >= deadline || *draining.borrow();
             let mut progress = FetchProgress::new(bytes_min, bytes_max);
@@ -176,8 +220,10 @@ impl Broker {
             if progress.is_complete() || failed || is_expired {
                 self.metrics
                     .observe_fetch(traffic.records, traffic.batches, traffic.bytes);
-                if decode_records {
-                    (reads, memory) = self.decode_reads(reads, bytes_max, memory, &reader).await;
+                if reads.iter().any(|read| read.needs_decoding(format)) {
+                    (reads, memory) = self
+                        .decode_reads(reads, format, bytes_max, memory, &reader)
+                        .await;
                 } else {
                     memory.shrink_to(traffic.bytes);
                 }

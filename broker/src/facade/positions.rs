@@ -39,6 +39,11 @@ impl Broker {
         position: Position,
     ) -> Result<ResolvedPosition, BrokerError> {
         partition.handle.publisher.wait_opened().await;
+        if let Position::Last(count) = position
+            && self.may_have_gaps(partition.handle.key)
+        {
+            return self.find_last_records(partition, count).await;
+        }
         let Position::Timestamp(target_ms) = position else {
             return partition.resolve(position);
         };

@@ -19,7 +19,12 @@ impl Broker {
         }
     }
 
-    fn route(&self, topic: &Topic, partition: i32, is_direct: bool) -> Result<Route, BrokerError> {
+    pub(super) fn route(
+        &self,
+        topic: &Topic,
+        partition: i32,
+        is_direct: bool,
+    ) -> Result<Route, BrokerError> {
         let index = index_of(topic, partition)?;
         let key = topic.id.partition(index);
         let leader = topic.partitions[index.0 as usize].leader;

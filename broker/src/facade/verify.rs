@@ -6,7 +6,7 @@ use std::sync::Arc;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Topic;
 use headwater_log::PartitionKey;
-use headwater_tier::{Head, ObjectProblem, ProblemKind, VerifyDepth};
+use headwater_tier::{Entry, Head, ObjectProblem, ProblemKind, VerifyDepth};
 use tokio::sync::mpsc;
 
 use super::Broker;
@@ -167,10 +167,7 @@ impl Verifier<'_> {
                     self.summary.skipped_count += 1;
                     return Ok(());
                 }
-                // Retention may have deleted the object since the manifest was read, so report it
-                // only if the current head still covers it.
-                let head = self.broker.current_head(target.key);
-                if head.is_some_and(|head| head.start < entry.end) {
+                if self.is_referenced(target, entry).await {
                     is_intact = false;
                     self.report(target, problem).await?;
                 }
@@ -189,6 +186,23 @@ impl Verifier<'_> {
             self.summary.intact_partitions.push(subject);
         }
         Ok(())
+    }
+
+    /// Whether the current head still needs an entry's object. Retention or compaction may have
+    /// removed it since the manifest was read.
+    async fn is_referenced(&self, target: &Target, entry: &Entry) -> bool {
+        let head = self.broker.current_head(target.key);
+        let Some(head) = head.filter(|head| head.start < entry.end) else {
+            return false;
+        };
+        let tier = &self.tier.tier;
+        let entries = async {
+            tier.entries(&*tier.manifest(target.key, head.number).await?)
+                .await
+        };
+        entries.await.map_or(true, |entries| {
+            entries.iter().any(|it| it.upload_id == entry.upload_id)
+        })
     }
 
     fn is_stale(&self) -> bool {

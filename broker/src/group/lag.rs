@@ -18,6 +18,7 @@ use super::parts::MonitorParts;
 use super::windows::{GroupSample, PartitionSample, Windows};
 use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
 use crate::runtime::metrics::{GroupLag, GroupTopic};
+use crate::storage::partition::published::PublishedState;
 
 /// Samples the groups until `stopped` completes.
 pub(crate) async fn run_monitor(
@@ -42,14 +43,14 @@ pub(crate) async fn run_monitor(
         let listed = list_local_groups(&coordinators, &parts).await;
         backup.write(&parts, &listed).await;
         let groups: Vec<_> = listed.into_values().flatten().collect();
-        let remote = tokio::select! {
-            offsets = remote_offsets(&parts, &groups) => offsets,
+        let offsets = tokio::select! {
+            offsets = record_offsets(&parts, &groups) => offsets,
             () = &mut stopped => return,
         };
         let sampler_parts = parts.clone();
         // Record timestamps are read from the disk.
         let sampled =
-            tokio::task::spawn_blocking(move || sample_groups(&sampler_parts, &groups, &remote));
+            tokio::task::spawn_blocking(move || sample_groups(&sampler_parts, &groups, &offsets));
         let samples = sampled.await.expect("sampling does not panic");
         let now_ms = parts.clock.now().monotonic_ms;
         if let Some(findings) = windows.observe(now_ms, &samples) {
@@ -96,6 +97,40 @@ async fn list_groups(
     }
 }
 
+/// Returns the offsets from the log start to the last record, for each of the groups' partitions.
+async fn record_offsets(
+    parts: &MonitorParts,
+    groups: &[GroupDescription],
+) -> BTreeMap<PartitionKey, Range<Offset>> {
+    let mut offsets = remote_offsets(parts, groups).await;
+    let mut lagging = BTreeSet::new();
+    for (key, committed) in groups.iter().flat_map(|group| &group.offsets) {
+        if let Some(published) = local_replica(parts, *key) {
+            offsets.insert(*key, published.view.log_start()..published.high_watermark);
+        }
+        let is_lagging = |range: &Range<Offset>| committed.offset.max(range.start) < range.end;
+        if offsets.get(key).is_some_and(is_lagging) {
+            lagging.insert(*key);
+        }
+    }
+    let lookups = lagging
+        .into_iter()
+        .map(|key| async move { (key, parts.record_ends.record_end(key).await) });
+    for (key, end) in join_all(lookups).await {
+        if let Some((range, end)) = offsets.get_mut(&key).zip(end) {
+            range.end = range.end.min(end);
+        }
+    }
+    offsets
+}
+
+fn local_replica(parts: &MonitorParts, key: PartitionKey) -> Option<Arc<PublishedState>> {
+    let handle = parts.registry.get(key);
+    handle
+        .filter(|_| parts.metadata.is_replica_of(key))?
+        .published()
+}
+
 /// Returns the log start and high watermark of the groups' partitions that have no local replica.
 /// Sends one request per leader and topic.
 async fn remote_offsets(
@@ -129,7 +164,7 @@ async fn remote_offsets(
 fn sample_groups(
     parts: &MonitorParts,
     groups: &[GroupDescription],
-    remote: &BTreeMap<PartitionKey, Range<Offset>>,
+    offsets: &BTreeMap<PartitionKey, Range<Offset>>,
 ) -> BTreeMap<GroupKey, GroupSample> {
     let image = parts.metadata.image();
     let now_ms = parts.clock.now().wall_ms;
@@ -145,20 +180,12 @@ fn sample_groups(
         let mut partitions = BTreeMap::new();
         for (partition, committed) in &group.offsets {
             let topic = image.topic_by_id(TopicId(partition.topic));
-            let published = parts
-                .registry
-                .get(*partition)
-                .filter(|_| parts.metadata.is_replica_of(*partition))
-                .and_then(|handle| handle.published());
-            let local = published
-                .as_ref()
-                .map(|published| published.view.log_start()..published.high_watermark);
-            let Some((topic, offsets)) = topic.zip(local.as_ref().or(remote.get(partition))) else {
+            let Some((topic, offsets)) = topic.zip(offsets.get(partition)) else {
                 continue;
             };
             let next_offset = committed.offset.max(offsets.start);
             let lag = offsets.end.get().saturating_sub(next_offset.get());
-            let oldest_timestamp_ms = published
+            let oldest_timestamp_ms = local_replica(parts, *partition)
                 .filter(|_| lag > 0)
                 .and_then(|published| published.view.batch_timestamp(next_offset));
             let name = GroupTopic {

@@ -17,5 +17,5 @@ pub(crate) use backup::RESTORED_OFFSETS_FILE;
 pub use coordinators::Groups;
 pub(crate) use coordinators::run;
 pub(crate) use lag::run_monitor;
-pub(crate) use parts::{CoordinatorParts, MonitorParts};
+pub(crate) use parts::{CoordinatorParts, MonitorParts, RecordEnds};
 pub use watchers::AssignmentWatch;

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use headwater_core::group::{GroupConfig, GroupMemory};
 use headwater_core::node::Session;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
 use crate::metadata::MetadataHandle;
 use crate::peer::forward::Forwarding;
@@ -36,4 +38,13 @@ pub(crate) struct MonitorParts {
     pub(crate) tier: Option<Arc<BrokerTier>>,
     pub(crate) forwarding: Option<Arc<Forwarding>>,
     pub(crate) metrics: GroupMetrics,
+    pub(crate) record_ends: Arc<dyn RecordEnds>,
+}
+
+/// A compacted log can end in fillers, and most clients commit only up to the last record.
+#[tonic::async_trait]
+pub(crate) trait RecordEnds: Send + Sync {
+    /// Returns the offset after the partition's last record, or the high watermark if it has none.
+    /// Returns `None` if the partition is not compacted or its leader does not respond.
+    async fn record_end(&self, key: PartitionKey) -> Option<Offset>;
 }

@@ -146,7 +146,7 @@ impl Member {
         }
     }
 
-    async fn leave(mut self) {
+    pub(super) async fn leave(mut self) {
         self.send(ClientMessage::Leave(v1::ConsumeLeave {}));
         while let Some(message) = self.receive().await {
             message.unwrap();

@@ -15,6 +15,7 @@ mod bad_input;
 mod chart;
 mod classic_groups;
 mod cluster;
+mod compaction;
 mod consume;
 mod generated_clients;
 mod group_memory;

@@ -187,12 +187,9 @@ impl ConsumerBuilder {
         for (topic, starts) in starts.values() {
             cursors.extend(start::create_cursors(&admin, topic, starts, self.until_latest).await?);
         }
-        let until_latest = self.until_latest;
         let mut consumer = self.empty()?;
         consumer.cursors = cursors;
-        if !until_latest {
-            consumer.subscribed_topics = subscribed_topics;
-        }
+        consumer.subscribed_topics = subscribed_topics;
         Ok(consumer)
     }
 

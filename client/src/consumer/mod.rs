@@ -57,7 +57,7 @@ pub struct Consumer {
     /// Sorted by topic and partition.
     cursors: Vec<PartitionCursor>,
     /// Topics whose partitions are all subscribed. Partitions that are added to them later are also
-    /// read.
+    /// read, unless the consumer has end offsets.
     subscribed_topics: Vec<Topic>,
     /// The last time `subscribed_topics` were checked for new partitions.
     refreshed_at: Instant,
@@ -90,6 +90,22 @@ impl Consumer {
     /// consumer reconnects instead.
     pub async fn next_batch(&mut self) -> Result<Option<ConsumerBatch>, Error> {
         loop {
+            match self.next_progress().await? {
+                Some(batch) if batch.records.is_empty() => {}
+                batch => return Ok(batch),
+            }
+        }
+    }
+
+    /// Like [`next_batch`](Consumer::next_batch), but also returns a batch without records when a
+    /// partition's position has passed only offsets that compaction has removed. Use it to wait
+    /// for a position.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`next_batch`](Consumer::next_batch).
+    pub async fn next_progress(&mut self) -> Result<Option<ConsumerBatch>, Error> {
+        loop {
             let Some(data) = self.next_data().await? else {
                 return Ok(None);
             };
@@ -102,11 +118,12 @@ impl Consumer {
                 Ok(decoded) => decoded,
                 Err(error) => return Err(self.on_unreadable(data.cursor, error)),
             };
+            let previous_position = cursor.position;
             cursor.advance(next_offset.unwrap_or(data.next_offset));
             if next_offset.is_some() {
                 self.streams.push_back(data.message);
             }
-            if !records.is_empty() {
+            if cursor.position > previous_position || !records.is_empty() {
                 return Ok(Some(ConsumerBatch {
                     topic: Arc::clone(&cursor.topic),
                     partition: cursor.partition,
@@ -122,7 +139,7 @@ impl Consumer {
     /// decoding them.
     ///
     /// The first batch may start before the consumer's position, the last may extend past its end
-    /// offset, and control batches are included.
+    /// offset, and control batches are included. A compacted batch has fewer records than offsets.
     ///
     /// # Errors
     ///
@@ -208,6 +225,24 @@ impl Consumer {
             self.cursors.remove(index);
             self.streams.restart();
         }
+    }
+
+    /// Moves the end offsets to the current high watermarks. The consumer reads one topic.
+    pub(crate) async fn extend_to_latest(&mut self) -> Result<(), Error> {
+        let bounds = start::bounds(&self.admin, &self.cursors).await?;
+        for (cursor, (_, high_watermark)) in self.cursors.iter_mut().zip(bounds) {
+            cursor.end_offset = Some(high_watermark);
+        }
+        self.streams.restart();
+        Ok(())
+    }
+
+    /// Removes the end offsets, so that the consumer waits for new records.
+    pub(crate) fn follow(&mut self) {
+        for cursor in &mut self.cursors {
+            cursor.end_offset = None;
+        }
+        self.streams.follow();
     }
 
     /// Whether any partition is neither stopped nor at its end.
@@ -325,8 +360,8 @@ impl Consumer {
 
     /// Checks subscribed topics for new partitions once the refresh interval has passed.
     async fn discover_new_partitions(&mut self) -> Result<(), Error> {
-        if self.subscribed_topics.is_empty() || self.refreshed_at.elapsed() < self.refresh_interval
-        {
+        let is_growing = !self.subscribed_topics.is_empty() && !self.streams.until_latest();
+        if !is_growing || self.refreshed_at.elapsed() < self.refresh_interval {
             return Ok(());
         }
         self.refreshed_at = Instant::now();
@@ -395,7 +430,7 @@ pub struct ConsumerBatch {
     pub topic: Arc<str>,
     /// The partition number.
     pub partition: u32,
-    /// The records in offset order. Never empty.
+    /// The records in offset order. Empty only from [`Consumer::next_progress`].
     pub records: Vec<ConsumerRecord>,
     /// The offset at which reading continues after this batch.
     pub next_offset: u64,

@@ -32,6 +32,16 @@ impl Streams {
         }
     }
 
+    pub(super) fn until_latest(&self) -> bool {
+        self.settings.until_latest
+    }
+
+    /// Replaces the streams with ones that do not end at the high watermark.
+    pub(super) fn follow(&mut self) {
+        self.settings.until_latest = false;
+        *self = Streams::new(self.settings.clone());
+    }
+
     /// Closes all streams. They reopen immediately at the current positions.
     pub(super) fn restart(&mut self) {
         self.streams.iter_mut().for_each(Subscription::restart);

@@ -319,6 +319,7 @@ impl Subscription {
             heartbeat_interval_ms: heartbeat.as_millis() as i32,
             until_latest: self.settings.until_latest,
             encoding: v1::Encoding::Batches.into(),
+            accepts_gaps: true,
             max_bytes: i32::try_from(self.settings.message_bytes_max).unwrap_or(i32::MAX),
             ..v1::SubscribeRequest::default()
         }

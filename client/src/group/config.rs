@@ -35,6 +35,7 @@ impl GroupBuilder {
                 group,
                 client_id: client.config().client_id.clone(),
                 encoding: v1::Encoding::Batches.into(),
+                accepts_gaps: true,
                 credit_bytes: i64::from(limits::STREAM_WINDOW_BYTES),
                 ..v1::ConsumeOpen::default()
             },

@@ -234,19 +234,18 @@ impl Member {
             }
         };
         let next_offset = u64::try_from(data.next_offset).unwrap_or_default();
-        cursor.advance(decoded.next_offset.unwrap_or(next_offset));
-        let position = cursor.position;
+        let next_offset = decoded.next_offset.unwrap_or(next_offset);
         let high_watermark = u64::try_from(data.high_watermark).unwrap_or_default();
         match decoded.next_offset {
             Some(_) => self.queue.push_front(Queued::Data(partition.clone(), data)),
             None => self.credit_bytes += data.batches.len() as i64,
         }
         if decoded.records.is_empty() {
-            // There is nothing for the application to process, so the skipped offsets count as
-            // processed immediately.
-            owned.processed_offset = position;
+            owned.skip_to(next_offset);
             return Ok(None);
         }
+        cursor.advance(next_offset);
+        let position = cursor.position;
         self.in_progress = Some(InProgress::Batch(partition.clone(), position));
         Ok(Some(ConsumerBatch {
             topic: partition.topic,

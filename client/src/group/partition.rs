@@ -44,4 +44,14 @@ impl AssignedPartition {
             remote: None,
         }
     }
+
+    /// Advances over offsets without records. They count as processed only if all earlier records
+    /// do, because the application may still have to mark those.
+    pub(super) fn skip_to(&mut self, next_offset: u64) {
+        let is_caught_up = self.processed_offset == self.cursor.position;
+        self.cursor.advance(next_offset);
+        if is_caught_up {
+            self.processed_offset = self.cursor.position;
+        }
+    }
 }

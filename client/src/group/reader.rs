@@ -141,7 +141,7 @@ impl Worker {
                     }
                     None => return,
                 },
-                batch = self.consumer.next_batch(), if self.consumer.is_reading() => batch,
+                batch = self.consumer.next_progress(), if self.consumer.is_reading() => batch,
             };
             match batch {
                 Ok(Some(batch)) => {

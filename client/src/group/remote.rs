@@ -115,6 +115,10 @@ impl Member {
             partition: batch.partition,
         };
         let owned = self.partitions.get_mut(&partition)?;
+        if batch.records.is_empty() {
+            owned.skip_to(batch.next_offset);
+            return None;
+        }
         owned.cursor.position = batch.next_offset;
         self.set_in_progress(partition, batch.next_offset);
         Some(GroupEvent::Batch(batch))

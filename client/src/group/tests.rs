@@ -7,7 +7,7 @@ use bytes::Bytes;
 use headwater_proto::v1;
 use headwater_proto::v1::consume_request::Message as RequestMessage;
 use headwater_proto::v1::consume_response::Message as ResponseMessage;
-use headwater_record::{BatchBuilder, Compression, LeaderEpoch, Offset, Record};
+use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record};
 use tokio::time::Instant;
 
 use super::member::{Member, MemberSettings};
@@ -326,4 +326,50 @@ async fn partition_follows_its_new_leader_and_can_pause_and_seek_there() {
     deliver(&mut member, 3, ReadEvent::Started(2));
     deliver(&mut member, 3, batch(2));
     assert_eq!(first_offset(next_event(&mut member)), 2);
+}
+
+fn filler(offsets: std::ops::Range<u64>) -> ResponseMessage {
+    let range = Offset::new(offsets.start)..Offset::new(offsets.end);
+    ResponseMessage::Data(v1::PartitionData {
+        topic: "shop/orders".to_owned(),
+        next_offset: offsets.end as i64,
+        batches: Batch::filler(range, LeaderEpoch(0), None).bytes().clone(),
+        ..v1::PartitionData::default()
+    })
+}
+
+#[tokio::test]
+async fn a_filler_is_committed_only_if_the_records_before_it_are_processed() {
+    for (marked, expected) in [(6, "commits 0:90"), (5, "commits 0:5")] {
+        let mut member = member();
+        receive(&mut member, assignment(1, &[(0, 0)]));
+        requests(&mut member);
+        next_event(&mut member);
+        receive(&mut member, data(0, 5));
+        assert_eq!(first_offset(next_event(&mut member)), 5);
+        member.mark_processed(&partitions(&[0])[0], marked);
+        receive(&mut member, filler(6..90));
+        assert_eq!(next_event(&mut member), None);
+        member.begin_commit();
+        assert_eq!(requests(&mut member), [expected]);
+    }
+}
+
+#[tokio::test]
+async fn a_filler_at_the_end_of_a_remote_partition_is_committed() {
+    let mut member = member();
+    receive(&mut member, remote_assignment(1, 0, Some(5)));
+    requests(&mut member);
+    next_event(&mut member);
+    let gap = ConsumerBatch {
+        topic: "shop/orders".into(),
+        partition: 0,
+        records: Vec::new(),
+        next_offset: 90,
+        high_watermark: 90,
+    };
+    deliver(&mut member, 1, ReadEvent::Batch(gap));
+    assert_eq!(next_event(&mut member), None);
+    member.begin_commit();
+    assert_eq!(requests(&mut member), ["commits 0:90"]);
 }

@@ -1,6 +1,7 @@
 //! Tests of the SDK against in-memory brokers.
 
 mod cluster;
+mod compacted;
 mod consumer;
 mod fake;
 mod producer;

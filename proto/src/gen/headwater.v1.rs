@@ -2408,8 +2408,8 @@ pub struct GroupPartition {
     /// The offset after the last record that is committed to the log.
     #[prost(int64, tag = "6")]
     pub high_watermark: i64,
-    /// The number of records between the committed offset and the high watermark. Unset if there is no
-    /// committed offset.
+    /// The number of offsets from the committed offset to the last record, including those that
+    /// compaction has removed. 0 if no record is unread, and unset if there is no committed offset.
     #[prost(int64, optional, tag = "7")]
     pub lag: ::core::option::Option<i64>,
     /// The time since the next unread record was appended, in milliseconds. 0 if there is no such
@@ -2586,7 +2586,7 @@ pub mod reset_offsets_request {
         /// Resets every partition to this position.
         #[prost(message, tag = "4")]
         Position(super::Position),
-        /// Moves each committed offset forward by this many records, or backward if negative. The result
+        /// Moves each committed offset forward by this many offsets, or backward if negative. The result
         /// is clamped to the start and end of the log.
         #[prost(int64, tag = "5")]
         Shift(i64),
@@ -7269,6 +7269,31 @@ pub struct Partition {
     /// not valid.
     #[prost(bool, tag = "13")]
     pub unreported: bool,
+    /// The progress of compaction. Only set if the cleanup policy compacts and a leader reported.
+    #[prost(message, optional, tag = "14")]
+    pub compaction: ::core::option::Option<PartitionCompaction>,
+}
+/// The progress of compaction in one partition, on the leader's disk or in tiered storage.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PartitionCompaction {
+    /// Below this offset, each key has at most one record.
+    #[prost(int64, tag = "1")]
+    pub compacted_end_offset: i64,
+    /// Tombstones below this offset may be removed.
+    #[prost(int64, tag = "2")]
+    pub erase_end_offset: i64,
+    /// The size of the sealed segments that no pass has covered, in bytes.
+    #[prost(int64, tag = "3")]
+    pub dirty_bytes: i64,
+    /// The time at which the last pass ended, in milliseconds since the Unix epoch.
+    #[prost(int64, optional, tag = "4")]
+    pub last_pass_time_ms: ::core::option::Option<i64>,
+    /// True if tiered storage is compacted instead of the disks.
+    #[prost(bool, tag = "5")]
+    pub in_tier: bool,
+    /// True if compaction starts only after the cluster's feature level is raised.
+    #[prost(bool, tag = "6")]
+    pub awaits_feature_level: bool,
 }
 /// Request for `ListOffsets`.
 #[derive(Clone, PartialEq, ::prost::Message)]

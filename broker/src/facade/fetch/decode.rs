@@ -1,4 +1,5 @@
-//! Decodes batches for clients that want plain records, within the response's memory budget.
+//! Decodes batches for clients that want plain records or dense batches, within the response's
+//! memory budget.
 //!
 //! A well-compressed batch takes far more memory decoded than stored, so decoding stops when the
 //! memory reserved for the response is used up. If not even the first batch fits, the fetch
@@ -12,12 +13,12 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use headwater_record::{Compression, Offset, Record, RecordError, StoredRecord};
+use headwater_record::{BatchHeader, Compression, Offset, Record, RecordError, StoredRecord};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use super::super::{Broker, blocking};
-use super::{PartitionRead, Payload};
+use super::{PartitionRead, Payload, ReadFormat, dense};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
     CONCURRENT_DECODES_MAX, DECODED_BYTES_MAX, FETCH_STARVED_BYTES, PLAIN_RECORDS_MAX,
@@ -40,19 +41,20 @@ impl Broker {
     pub(super) async fn decode_reads(
         &self,
         reads: Vec<PartitionRead>,
+        format: ReadFormat,
         response_bytes: usize,
         mut memory: ResponseMemory,
         reader: &CloseHandle,
     ) -> (Vec<PartitionRead>, ResponseMemory) {
         let budget = DecodeBudget::new(memory.bytes().max(FETCH_STARVED_BYTES), response_bytes);
-        let (mut reads, mut decoded) = self.decode_within(reads, budget).await;
+        let (mut reads, mut decoded) = self.decode_within(reads, format, budget).await;
         if decoded.is_none() {
             if !self.reserve_for_largest_batch(&mut memory, reader).await {
                 reads.iter_mut().for_each(PartitionRead::omit);
                 return (reads, memory);
             }
             let budget = DecodeBudget::new(DECODED_BYTES_MAX, response_bytes);
-            (reads, decoded) = self.decode_within(reads, budget).await;
+            (reads, decoded) = self.decode_within(reads, format, budget).await;
         }
         memory.shrink_to(decoded.unwrap_or_default());
         (reads, memory)
@@ -62,13 +64,14 @@ impl Broker {
     async fn decode_within(
         &self,
         mut reads: Vec<PartitionRead>,
+        format: ReadFormat,
         budget: DecodeBudget,
     ) -> (Vec<PartitionRead>, Option<usize>) {
         // Fails only if the semaphore is closed, which never happens.
         let permit = self.shared.decode_permits.0.clone().acquire_owned().await;
         blocking(move || {
             let _permit = permit;
-            let decoded = decode_all(&mut reads, budget);
+            let decoded = decode_all(&mut reads, format, budget);
             (reads, decoded)
         })
         .await
@@ -105,18 +108,33 @@ impl PartitionRead {
 
 /// Decodes the fetched batches in partition order. Returns the decoded size, or `None` if not even
 /// one batch fits.
-fn decode_all(reads: &mut [PartitionRead], mut budget: DecodeBudget) -> Option<usize> {
+fn decode_all(
+    reads: &mut [PartitionRead],
+    format: ReadFormat,
+    mut budget: DecodeBudget,
+) -> Option<usize> {
     let bytes_max = budget.memory_bytes;
-    for read in reads {
+    let is_dense = format == ReadFormat::Dense;
+    if is_dense {
+        budget.record_overhead_bytes = BatchHeader::SIZE_BYTES;
+    }
+    for read in &mut *reads {
         let (Some((entry, from)), Ok(Payload::Batches(batches))) =
             (&read.entry, &read.fetched.result)
         else {
             continue;
         };
-        match decode(batches.clone(), *from, &mut budget) {
-            Ok(decoded) => {
-                read.fetched.result = Ok(Payload::Records(decoded.records));
-                read.fetched.next_offset = decoded.next_offset.unwrap_or(read.fetched.next_offset);
+        let decoded = if is_dense {
+            dense::split_at_gaps(batches.clone(), *from, &mut budget)
+                .map(|it| (Payload::Batches(it.batches), it.next_offset))
+        } else {
+            decode(batches.clone(), *from, &mut budget)
+                .map(|it| (Payload::Records(it.records), it.next_offset))
+        };
+        match decoded {
+            Ok((payload, next_offset)) => {
+                read.fetched.result = Ok(payload);
+                read.fetched.next_offset = next_offset.unwrap_or(read.fetched.next_offset);
             }
             Err(decode_error) if budget.is_too_small(&decode_error.error) => return None,
             Err(UndecodableBatch { range, error }) => {
@@ -129,31 +147,38 @@ fn decode_all(reads: &mut [PartitionRead], mut budget: DecodeBudget) -> Option<u
             }
         }
     }
+    if is_dense {
+        // The new batches are copies, so the decompressed data is already freed.
+        return Some(reads.iter().map(|read| read.fetched.bytes()).sum());
+    }
     Some(bytes_max - budget.memory_bytes)
 }
 
 /// The remaining capacity of a response. An empty response accepts one record of any size.
-struct DecodeBudget {
+pub(super) struct DecodeBudget {
     /// Remaining memory for decompressed data.
     memory_bytes: usize,
     /// Remaining response size. A batch that decodes to more is returned over several responses.
     response_bytes: usize,
+    /// Added to the size of each record.
+    record_overhead_bytes: usize,
     remaining_records: usize,
     is_empty: bool,
 }
 
 #[derive(Debug)]
-struct DecodedRecords {
-    records: Vec<StoredRecord>,
+pub(super) struct DecodedRecords {
+    pub(super) records: Vec<StoredRecord>,
     /// The offset to resume at, if records were omitted.
-    next_offset: Option<Offset>,
+    pub(super) next_offset: Option<Offset>,
 }
 
 impl DecodeBudget {
-    fn new(bytes: usize, response_bytes: usize) -> DecodeBudget {
+    pub(super) fn new(bytes: usize, response_bytes: usize) -> DecodeBudget {
         DecodeBudget {
             memory_bytes: bytes,
             response_bytes,
+            record_overhead_bytes: 0,
             remaining_records: PLAIN_RECORDS_MAX,
             is_empty: true,
         }
@@ -179,8 +204,12 @@ impl DecodeBudget {
     /// Reserves space for the record if it fits, and returns whether it did. Each header counts as
     /// one more record.
     fn try_reserve(&mut self, record: &Record) -> bool {
-        let size = 1 + record.headers.len();
-        let bytes = wire_bytes(record);
+        let bytes = wire_bytes(record) + self.record_overhead_bytes;
+        self.try_reserve_space(1 + record.headers.len(), bytes)
+    }
+
+    /// Reserves `size` records and `bytes` if they fit, and returns whether they did.
+    pub(super) fn try_reserve_space(&mut self, size: usize, bytes: usize) -> bool {
         let fits =
             self.is_empty || (size <= self.remaining_records && bytes <= self.response_bytes);
         if fits {
@@ -194,10 +223,10 @@ impl DecodeBudget {
 
 /// A batch that cannot be decoded.
 #[derive(Debug)]
-struct UndecodableBatch {
+pub(super) struct UndecodableBatch {
     /// Offsets of its records, starting at the first requested one.
-    range: Range<Offset>,
-    error: RecordError,
+    pub(super) range: Range<Offset>,
+    pub(super) error: RecordError,
 }
 
 /// Approximate size of a record in a response.
@@ -213,7 +242,7 @@ fn wire_bytes(record: &Record) -> usize {
 
 /// Decodes batches starting at `from` until the budget is used up. An undecodable batch is an error
 /// only if no records precede it.
-fn decode(
+pub(super) fn decode(
     batches: Bytes,
     from: Offset,
     budget: &mut DecodeBudget,

@@ -56,7 +56,7 @@ impl Broker {
             },
             bytes_max,
             wait,
-            decode_records: request.decode_records,
+            format: request.format,
         };
         let reader = &request.reader;
         let mut has_waited = false;
@@ -144,7 +144,7 @@ impl Broker {
             bytes_min: params.bytes_min,
             bytes_max: params.bytes_max,
             wait: params.wait,
-            decode_records: params.decode_records,
+            format: params.format,
             reader: reader.clone(),
         };
         // The caller has already reserved memory for the whole response.
@@ -174,7 +174,7 @@ impl FetchRequest {
             bytes_min: self.bytes_min,
             bytes_max: self.bytes_max,
             wait: self.wait,
-            decode_records: self.decode_records,
+            format: self.format,
             reader: self.reader,
         }
     }

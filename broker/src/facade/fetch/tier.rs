@@ -18,7 +18,7 @@ impl Broker {
     }
 
     /// Reads records that are only in the tier. Returns at least one batch if any is available.
-    pub(super) async fn read_tier(
+    pub(in crate::facade) async fn read_tier(
         &self,
         partition: &PartitionRef,
         from: Offset,

@@ -16,7 +16,7 @@ use crate::storage::partition::read::Position;
 pub enum ResetTo {
     /// Moves to this position in each partition.
     Position(Position),
-    /// Moves the committed offset forward by this many records, or backward if negative.
+    /// Moves the committed offset forward by this many offsets, or backward if negative.
     Shift(i64),
 }
 

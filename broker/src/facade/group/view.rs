@@ -9,6 +9,7 @@ use headwater_log::PartitionKey;
 
 use super::super::blocking;
 use crate::facade::{Broker, Route};
+use crate::group::RecordEnds as _;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::{Bounds, Position};
@@ -34,7 +35,7 @@ pub struct PartitionView {
 /// A group's lag in one partition.
 pub struct Lag {
     pub bounds: Bounds,
-    /// Number of unconsumed records, if the group has an offset.
+    /// Number of unconsumed offsets up to the last record, if the group has an offset.
     pub records: Option<u64>,
     /// Age of the oldest unconsumed record, if known.
     pub age_ms: Option<u64>,
@@ -96,10 +97,15 @@ impl Broker {
             });
         };
         let next_offset = offset.max(bounds.log_start);
-        let records = bounds
-            .high_watermark
-            .get()
-            .saturating_sub(next_offset.get());
+        let mut end = bounds.high_watermark;
+        if next_offset < end {
+            end = self
+                .record_end(partition.key())
+                .await
+                .unwrap_or(end)
+                .min(end);
+        }
+        let records = end.get().saturating_sub(next_offset.get());
         let now_ms = self.clock.now().wall_ms;
         let ms = match (records, partition) {
             (0, _) => Some(0),

@@ -14,7 +14,9 @@ use super::Forwarding;
 use crate::peer::rpc::convert;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::FORWARD_TIMEOUT;
-use crate::storage::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
+use crate::storage::partition::fetch::{
+    FetchEntry, FetchParams, FetchedPartition, Payload, ReadFormat,
+};
 use crate::storage::partition::read::{Bounds, Position, ResolvedPosition};
 use crate::storage::partition::route::RemotePartition;
 
@@ -35,10 +37,9 @@ impl Forwarding {
             max_bytes: saturate(entry.bytes_max),
             leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
         });
-        let encoding = if params.decode_records {
-            v1::Encoding::Records
-        } else {
-            v1::Encoding::Batches
+        let encoding = match params.format {
+            ReadFormat::Records => v1::Encoding::Records,
+            ReadFormat::Stored | ReadFormat::Dense => v1::Encoding::Batches,
         };
         let request = v1::FetchRequest {
             partitions: partitions.collect(),
@@ -46,6 +47,7 @@ impl Forwarding {
             min_bytes: saturate(params.bytes_min),
             max_bytes: saturate(params.bytes_max.max(1)),
             encoding: encoding.into(),
+            accepts_gaps: params.format == ReadFormat::Stored,
         };
         let fetched = async {
             let service = ConsumerServiceClient::new(self.channel(leader)?);

@@ -10,7 +10,7 @@ use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_server::ConsumerService;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::fetched::{PartitionName, encoding, partition_data};
+use super::fetched::{PartitionName, partition_data, read_format};
 use super::transport::{self, ConnectionInfo};
 use super::{Service, convert, subscribe};
 use crate::facade::{FetchEntry, FetchRequest};
@@ -40,7 +40,7 @@ impl ConsumerService for Service {
                 RESPONSE_BYTES_DEFAULT,
             )?,
             wait: deadline.map_or(wait, |deadline| wait.min(deadline)),
-            decode_records: encoding(request.encoding)?,
+            format: read_format(request.encoding, request.accepts_gaps)?,
             reader,
             entries: request
                 .partitions

@@ -14,7 +14,9 @@ use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::fetched;
-use crate::facade::{Broker, FetchEntry, FetchRequest, FetchedPartition, Payload, Route};
+use crate::facade::{
+    Broker, FetchEntry, FetchRequest, FetchedPartition, Payload, ReadFormat, Route,
+};
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT, THROTTLE_STEP};
@@ -148,8 +150,7 @@ impl Cursors {
 /// The read settings of a stream.
 pub(super) struct CursorReader {
     pub(super) principal: Principal,
-    /// Whether to return plain records instead of batches.
-    pub(super) decode_records: bool,
+    pub(super) format: ReadFormat,
     pub(super) bytes_max: usize,
     pub(super) close_handle: CloseHandle,
     /// Memory held by in-flight messages.
@@ -189,7 +190,7 @@ impl CursorReader {
             bytes_min: 0,
             bytes_max: self.bytes_max,
             wait: Duration::ZERO,
-            decode_records: self.decode_records,
+            format: self.format,
             reader: self.close_handle.clone(),
         };
         let (mut fetched, memory) = broker.fetch_for(&self.principal, fetch).await;
@@ -272,7 +273,7 @@ async fn wake_on_remote_data(
         bytes_min: 1,
         bytes_max: 1,
         wait: broker.limits().fetch_wait_max,
-        decode_records: false,
+        format: ReadFormat::Stored,
         reader: CloseHandle::default(),
     };
     drop(broker.fetch(wait).await);

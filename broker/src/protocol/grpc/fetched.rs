@@ -3,14 +3,14 @@
 use headwater_proto::v1;
 
 use super::{convert, status};
-use crate::facade::{FetchedPartition, Payload, Route};
+use crate::facade::{FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::error::BrokerError;
 
-/// Whether the encoding requests plain records.
-pub(super) fn encoding(encoding: i32) -> Result<bool, BrokerError> {
+pub(super) fn read_format(encoding: i32, accepts_gaps: bool) -> Result<ReadFormat, BrokerError> {
     match v1::Encoding::try_from(encoding) {
-        Ok(v1::Encoding::Unspecified | v1::Encoding::Records) => Ok(true),
-        Ok(v1::Encoding::Batches) => Ok(false),
+        Ok(v1::Encoding::Unspecified | v1::Encoding::Records) => Ok(ReadFormat::Records),
+        Ok(v1::Encoding::Batches) if accepts_gaps => Ok(ReadFormat::Stored),
+        Ok(v1::Encoding::Batches) => Ok(ReadFormat::Dense),
         Err(_) => Err(BrokerError::invalid(
             "encoding",
             format!("{encoding} is not in the range 0 to 2"),

@@ -16,7 +16,7 @@ use tonic::Status;
 
 use super::cursors::{Cursor, CursorReader, Cursors};
 use super::{convert, fetched, status};
-use crate::facade::{Broker, FetchedPartition, Payload, Route};
+use crate::facade::{Broker, FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
@@ -80,10 +80,10 @@ impl Subscription {
         let bytes_max = broker.limits().subscribe_buffer_bytes;
         let requested =
             convert::non_negative_or("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?;
-        let wants_records = fetched::encoding(request.encoding)?;
+        let format = fetched::read_format(request.encoding, request.accepts_gaps)?;
         let records_remaining = match request.max_records {
             0 => None,
-            count if count > 0 && wants_records => Some(count),
+            count if count > 0 && format == ReadFormat::Records => Some(count),
             _ => {
                 let message = "it counts plain records and must not be negative";
                 return Err(BrokerError::invalid("max_records", message));
@@ -125,7 +125,7 @@ impl Subscription {
         Ok(Subscription {
             reader: CursorReader {
                 principal: principal.clone(),
-                decode_records: wants_records,
+                format,
                 bytes_max: requested.min(bytes_max),
                 close_handle,
                 held_memory,

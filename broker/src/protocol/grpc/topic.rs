@@ -452,6 +452,16 @@ fn partition_to_wire(broker: &Broker, topic: &Topic, index: usize) -> v1::Partit
         wire.synced_end_offset = published.synced_end.to_i64();
         wire.size_bytes = published.size_bytes as i64;
         wire.segments = published.segment_count as i32;
+        wire.compaction = broker
+            .compaction_of(topic, index)
+            .map(|it| v1::PartitionCompaction {
+                compacted_end_offset: it.compacted_end.to_i64(),
+                erase_end_offset: it.erase_end.to_i64(),
+                dirty_bytes: it.dirty_bytes as i64,
+                last_pass_time_ms: it.last_pass_ms,
+                in_tier: it.is_in_tier,
+                awaits_feature_level: it.awaits_feature_level,
+            });
     }
     wire
 }

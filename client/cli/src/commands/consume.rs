@@ -7,14 +7,15 @@ use std::time::Instant;
 use headwater_client::ConsumerRecord;
 
 use super::group;
-use crate::failure::Outcome;
+use crate::failure::{Failure, Outcome};
 use crate::output::stdout_closed;
 use crate::position::{EndPosition, StartPosition};
 use crate::records::read::{ReadPlan, Sink, read};
 use crate::records::render::{RecordFormat, Renderer};
+use crate::records::table::read_table;
 use crate::session::Session;
 use crate::signal::interrupted;
-use crate::units::{format_bytes, format_duration, parse_count, pluralize};
+use crate::units::{format_bytes, format_duration, parse_bytes, parse_count, pluralize};
 
 /// Output is buffered up to this size while more records are available.
 const OUTPUT_BUFFER_BYTES: usize = 256 << 10;
@@ -28,6 +29,7 @@ Examples:
   headwater consume orders -f --until @18:00      existing and new records until 18:00
   headwater consume orders --from @2013-01-01T12:00-05:00 --until @2013-01-02
   headwater consume orders -g billing             as a member of a group
+  headwater consume prices --latest-per-key       the current value of each key
   headwater consume orders -p 3 --from 100 --until 200
   headwater consume orders -o template='{key}\\t{offset}'
   headwater consume orders -o ndjson > orders.ndjson   (produce --format ndjson reads it)
@@ -64,6 +66,12 @@ pub(crate) struct Args {
     /// End position (exclusive): end, @TIME, or an offset
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
     until: Option<EndPosition>,
+    /// Read one topic as a table: the latest record of each key that is not deleted, sorted by key. With -f, the changes follow
+    #[arg(long, conflicts_with_all = ["group", "from", "until"])]
+    latest_per_key: bool,
+    /// Maximum memory of that table
+    #[arg(long, value_name = "SIZE", value_parser = parse_bytes, default_value = "256MiB", requires = "latest_per_key")]
+    memory_limit: u64,
     /// Only these partitions; may be repeated
     #[arg(short, long = "partition", value_name = "N")]
     partitions: Vec<u32>,
@@ -131,6 +139,8 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
         follow: true,
         from: args.from,
         until: None,
+        latest_per_key: false,
+        memory_limit: 0,
         partitions: args.partitions,
         max: args.max,
         output: args.output,
@@ -142,6 +152,10 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
 }
 
 async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrinter)> {
+    if args.latest_per_key && args.topics.len() > 1 {
+        return Err(Failure::usage("--latest-per-key reads one topic")
+            .fix("run the command once for each topic"));
+    }
     let (client, target) = session.connect("read records").await?;
     let plan = ReadPlan {
         topics: args
@@ -184,8 +198,15 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         );
         return Ok((read.await, printer));
     }
+    let reading = async {
+        if !args.latest_per_key {
+            return read(&client, &plan, &mut printer).await;
+        }
+        let (topic, ui) = (&plan.topics[0], &session.ui);
+        read_table(&client, topic, &plan, args.memory_limit, ui, &mut printer).await
+    };
     let outcome = tokio::select! {
-        outcome = read(&client, &plan, &mut printer) => outcome,
+        outcome = reading => outcome,
         failure = stdout_closed() => Err(failure),
         stopped = interrupted() => Err(stopped),
     };

@@ -10,5 +10,6 @@ pub(crate) mod parsed;
 pub(crate) mod read;
 pub(crate) mod render;
 pub(crate) mod source;
+pub(crate) mod table;
 pub(crate) mod template;
 pub(crate) mod text;

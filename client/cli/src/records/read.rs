@@ -281,16 +281,8 @@ async fn stream_ranges(
     }
     let mut consumer: Consumer = builder.build().await.map_err(failed)?;
     loop {
-        // Flush the output only if the next batch is not ready yet.
-        let next = consumer.next_batch();
-        tokio::pin!(next);
-        let batch = match futures::poll!(&mut next) {
-            std::task::Poll::Ready(batch) => batch,
-            std::task::Poll::Pending => {
-                sink.flush()?;
-                next.await
-            }
-        };
+        // A range can end in offsets that compaction has removed.
+        let batch = flush_if_pending(sink, consumer.next_progress()).await?;
         let Some(batch) = batch.map_err(failed)? else {
             break;
         };
@@ -327,6 +319,21 @@ async fn stream_ranges(
         }
     }
     sink.flush()
+}
+
+/// Awaits `next`, and first flushes the output if it is not ready yet.
+pub(super) async fn flush_if_pending<T>(
+    sink: &mut impl Sink,
+    next: impl Future<Output = T>,
+) -> Outcome<T> {
+    tokio::pin!(next);
+    match futures::poll!(&mut next) {
+        std::task::Poll::Ready(output) => Ok(output),
+        std::task::Poll::Pending => {
+            sink.flush()?;
+            Ok(next.await)
+        }
+    }
 }
 
 /// Resolves positions to offsets.
@@ -421,7 +428,7 @@ impl OffsetResolver<'_> {
     }
 }
 
-fn read_failure(plan: &ReadPlan, error: &Error) -> Failure {
+pub(super) fn read_failure(plan: &ReadPlan, error: &Error) -> Failure {
     let failure = Failure::from_client(&format!("read {}", plan.topics.join(", ")), error);
     match error {
         Error::DataLoss { .. } => failure.exit(Exit::Partial),

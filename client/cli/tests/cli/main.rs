@@ -7,6 +7,8 @@ mod broker;
 mod closed_broker;
 #[cfg(feature = "embedded")]
 mod cluster;
+#[cfg(feature = "embedded")]
+mod compacted;
 #[cfg(all(feature = "embedded", feature = "kubernetes"))]
 mod documents;
 mod golden;

@@ -74,7 +74,7 @@ impl ConsumeOptions {
             positions: positions.collect(),
             cursor_reader: CursorReader {
                 principal: principal.clone(),
-                decode_records: fetched::encoding(open.encoding)?,
+                format: fetched::read_format(open.encoding, open.accepts_gaps)?,
                 bytes_max: convert::non_negative_or(
                     "max_bytes",
                     open.max_bytes,

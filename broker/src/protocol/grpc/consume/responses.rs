@@ -20,7 +20,7 @@ use super::super::cursors::{Cursor, CursorReader, Cursors};
 use super::super::fetched::{self, PartitionName};
 use super::super::{convert, status};
 use super::event::MemberEvent;
-use crate::facade::{Broker, FetchedPartition, RemoteRead, Route, StartPositions};
+use crate::facade::{Broker, FetchedPartition, ReadFormat, RemoteRead, Route, StartPositions};
 use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{DRAIN_RECONNECT, HEARTBEAT_DEFAULT};
@@ -242,6 +242,7 @@ impl Responses {
 
     /// Reads from the next partition that has data, round-robin.
     async fn read(&mut self) -> Option<v1::PartitionData> {
+        let is_dense = self.cursor_reader.format == ReadFormat::Dense;
         loop {
             let cursor_id = self.cursors.next_ready()?;
             let read = self
@@ -271,6 +272,11 @@ impl Responses {
                             error
                         };
                     return Some(self.fail(key, error));
+                }
+                // After a message without records, the SDK of before compaction commits its
+                // position, even if the application has not yet marked the earlier records.
+                Ok(payload) if is_dense && !payload.has_records() => {
+                    cursor.next_offset = fetched.next_offset;
                 }
                 Ok(_) => {
                     cursor.next_offset = fetched.next_offset;

@@ -62,7 +62,9 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             if args.raw {
                 while let Some(raw) = consumer.next_raw().await.map_err(measurement_failure)? {
                     for batch in &raw.batches {
-                        records += u64::from(batch.header().record_count);
+                        if !batch.header().is_control() {
+                            records += u64::from(batch.header().record_count);
+                        }
                         bytes += batch.bytes().len() as u64;
                     }
                 }

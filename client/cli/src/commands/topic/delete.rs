@@ -68,7 +68,11 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
         let records = if partitions.iter().any(|partition| partition.unreported) {
             "an unknown number of records".to_owned()
         } else {
-            pluralize(record_counts.sum::<i64>(), "record")
+            let is_compacted = partitions
+                .iter()
+                .any(|partition| partition.compaction.is_some());
+            let bound = if is_compacted { "up to " } else { "" };
+            format!("{bound}{}", pluralize(record_counts.sum::<i64>(), "record"))
         };
         descriptions.push(format!("{} with {records}", topic.name));
         topics.push(topic);

@@ -1,5 +1,6 @@
 //! `headwater topic`.
 
+mod compaction;
 mod delete;
 mod settings;
 mod tiering;

@@ -7,6 +7,7 @@ use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
+use super::compaction::{self, CompactionView};
 use crate::coverage::format_or_unknown;
 use crate::output::{Printable, columns, key_values};
 use crate::timestamp::format_utc;
@@ -162,6 +163,8 @@ struct PartitionView {
     synced_end_offset: Option<i64>,
     size_bytes: Option<i64>,
     segments: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    compaction: Option<CompactionView>,
 }
 
 impl From<Partition> for PartitionView {
@@ -180,6 +183,10 @@ impl From<Partition> for PartitionView {
             synced_end_offset: if_reported(partition.synced_end_offset),
             size_bytes: if_reported(partition.size_bytes),
             segments: if_reported(partition.segments.into()),
+            compaction: partition
+                .compaction
+                .filter(|_| !partition.unreported)
+                .map(CompactionView::from),
         }
     }
 }
@@ -200,8 +207,14 @@ impl Printable for TopicDescription {
         let records = |p: &PartitionView| Some((p.high_watermark? - p.log_start_offset?).max(0));
         let total = self.partitions.iter().map(records).sum();
         let bytes = self.partitions.iter().map(|p| p.size_bytes).sum();
+        let compacted = self.partitions.iter();
+        let compacted: Vec<_> = compacted
+            .filter_map(|p| Some((p.partition, p.compaction.as_ref()?)))
+            .collect();
+        let has_gaps = compacted.iter().any(|(_, it)| it.has_started());
+        let unit = if has_gaps { "offsets" } else { "records" };
         let summary = key_values(&[
-            ("records", count(total)),
+            (unit, count(total)),
             ("size", format_or_unknown(bytes, format_bytes)),
         ]);
         let setting = |(setting, number): (&Setting, i64)| {
@@ -239,11 +252,11 @@ impl Printable for TopicDescription {
             "in sync",
             "log start",
             "high watermark",
-            "records",
+            unit,
             "size",
             "segments",
         ];
-        format!(
+        let table = format!(
             "{}\n{summary}\n\n{}\n\n{}",
             self.topic.table(),
             columns(&["setting", "value", "source"], &[], settings),
@@ -252,7 +265,11 @@ impl Printable for TopicDescription {
                 &[0, 1, 4, 5, 6, 7, 8],
                 self.partitions.iter().map(row)
             ),
-        )
+        );
+        if compacted.is_empty() {
+            return table;
+        }
+        format!("{table}\n\n{}", compaction::table(&compacted))
     }
 
     fn names(&self) -> Vec<String> {

@@ -1,0 +1,4 @@
+//! Compacted topics.
+
+mod disk;
+mod reading;
