@@ -74,6 +74,8 @@ struct PublishedState {
     /// Followers that end with this epoch diverge. They must be told even if no append follows.
     replaced_epoch: Option<LeaderEpoch>,
     compaction: CompactionStatus,
+    /// Set on a compacted topic, where a roll without an append can make a pass due.
+    sealed_end: Option<Offset>,
     /// The log's `swap_count`.
     swap_count: u64,
     progress: Progress,
@@ -512,6 +514,7 @@ impl PublishedState {
             is_verified: local.is_verified,
             replaced_epoch: local.replaced_epoch,
             compaction: role.compaction_status(local),
+            sealed_end: local.config.log.compaction.map(|_| local.log.sealed_end()),
             swap_count: local.log.swap_count(),
             progress: local.log.compaction().clone(),
         }

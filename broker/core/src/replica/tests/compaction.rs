@@ -153,6 +153,18 @@ fn a_tombstone_stays_until_an_absent_replica_has_compacted_it() {
 }
 
 #[test]
+fn a_roll_without_an_append_is_published() {
+    let mut replica = compacted_replica();
+    replica.run(lead());
+    replica.put("key", Some("value"));
+    replica.run(Input::Tick);
+    replica.now.monotonic_ms += compacted_config().log.segment_ms;
+    let outputs = replica.step([Input::Tick]);
+    assert_eq!(replica.replica.log().sealed_end(), Offset::new(1));
+    assert!(matches!(outputs[..], [Output::Publish, ..]));
+}
+
+#[test]
 fn a_suspect_clock_ages_no_pass() {
     let mut leader = compacted_replica();
     leader.lead(1, &[]);
