@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use headwater_core::health::{self, ClusterView};
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::{CleanupPolicy, EffectiveConfig, KAFKA_LEVEL, Topic};
+use headwater_core::metadata::{EffectiveConfig, KAFKA_LEVEL};
 use headwater_core::names::TopicName;
 use headwater_core::node::ClockAnomaly;
+use headwater_log::PartitionKey;
 use headwater_settings::format_size;
-use headwater_tier::{Damage, TierStatusSnapshot};
+use headwater_tier::{CompactionStatus, Damage, TierStatusSnapshot};
 
 use super::Broker;
 use super::full_disk::{self, TierLocation};
@@ -19,13 +20,33 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::clock::format_timestamp;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason as Reason};
-use crate::runtime::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
+use crate::runtime::limits::MIB;
 use crate::storage::partition::handle::PartitionHandle;
 use crate::tier::BrokerTier;
 
 /// Maximum number of tier holds (placed by clusters restored from this one) that each get a
 /// finding. Further holds are only visible in the bucket.
 const HOLD_FINDINGS_MAX: usize = 10;
+
+fn stuck_compaction(partition: String, status: CompactionStatus) -> Option<Finding> {
+    let (message, remedy) = match status.error {
+        Some(error) => (
+            format!("passes over the tier keep failing: {error}"),
+            "check the object store; run `headwater tier verify`, and restore the objects that it \
+             names or delete the records up to their end",
+        ),
+        None => (
+            format!(
+                "the batch at offset {} in the tier is malformed or too large to decompress, so it \
+                 and all later tombstones stay",
+                status.first_unreadable?
+            ),
+            "raise the broker's memory limit, or delete the records up to the end of the batch's \
+             segment",
+        ),
+    };
+    Some(Finding::new(Reason::CompactionStuck, partition, message).with_remedy(remedy))
+}
 
 impl Broker {
     /// Returns all findings, most severe first.
@@ -73,7 +94,6 @@ impl Broker {
         findings.extend(self.security_findings());
         findings.extend(self.cluster_findings());
         findings.extend(self.topic_defaults_finding());
-        findings.extend(self.compaction_findings());
         findings.extend(self.groups.findings());
         findings.extend(self.missing_topic_findings());
         if let Some(retired) = self.metadata.decommission_message() {
@@ -225,8 +245,15 @@ impl Broker {
             );
             findings.push(tier_finding(Reason::TierBacklog, message));
         }
-        // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.
         let image = self.image();
+        let partition_name = |key: &PartitionKey| {
+            let topic = image.topic_by_id(TopicId(key.topic));
+            let name = topic.map_or_else(|| key.topic.to_string(), |topic| topic.name.to_string());
+            format!("{name}/{}", key.index)
+        };
+        let stuck = tier.state.stuck_compactions().into_iter();
+        findings.extend(stuck.filter_map(|(key, it)| stuck_compaction(partition_name(&key), it)));
+        // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.
         for (key, cause) in &status.blocked {
             let has_in_sync_follower = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
             let remedy = match cause.damage {
@@ -241,12 +268,10 @@ impl Broker {
                     "check the disk; if the segment is damaged, save its readable records, then run `headwater topic delete-records` up to its end"
                 }
             };
-            let topic = image.topic_by_id(TopicId(key.topic));
-            let name = topic.map_or_else(|| key.topic.to_string(), |topic| topic.name.to_string());
             findings.push(
                 Finding::new(
                     Reason::TierUploadBlocked,
-                    format!("{name}/{}", key.index),
+                    partition_name(key),
                     format!("uploads of this partition are blocked: {}", cause.reason),
                 )
                 .with_remedy(remedy),
@@ -275,30 +300,6 @@ impl Broker {
             let node_name = self.settings.node_name.clone();
             Finding::new(Reason::TopicDefaultsDiffer, node_name, message)
         })
-    }
-
-    /// Raised for large topics that rely on compaction to stay small.
-    fn compaction_findings(&self) -> Vec<Finding> {
-        let image = self.image();
-        let compact = Some(CleanupPolicy::Compact);
-        let topics = image
-            .topics()
-            .filter(|topic| topic.config.cleanup_policy == compact);
-        let sizes = topics.map(|topic| {
-            let partitions =
-                (0..topic.partitions.len()).filter_map(|index| self.published_state(topic, index));
-            let bytes: u64 = partitions.map(|published| published.size_bytes).sum();
-            (topic, bytes)
-        });
-        let large = sizes.filter(|(_, bytes)| *bytes > COMPACT_BYTES_TOLERATED);
-        let finding = |(topic, bytes): (&Topic, u64)| {
-            let message = format!(
-                "the topic uses {} GiB, and its old records are not removed",
-                bytes / GIB
-            );
-            Finding::new(Reason::TopicNotCompacted, topic.name.to_string(), message)
-        };
-        large.map(finding).collect()
     }
 
     fn tier_location(&self) -> Option<TierLocation> {

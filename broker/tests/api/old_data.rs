@@ -231,6 +231,99 @@ async fn a_closed_broker_of_level_10_opens_with_its_users_rules_quotas_and_issue
     harness.broker.stop().await.unwrap();
 }
 
+/// Returns a topic's records as `offset key=value`, and the timestamp of the first.
+async fn keyed_records(harness: &mut Harness, topic: &str) -> (Vec<String>, i64) {
+    let (mut records, mut next) = (Vec::new(), earliest());
+    loop {
+        let data = harness.fetch(topic, 0, next).await.unwrap();
+        assert_eq!(data.error, None);
+        records.extend(data.records);
+        if data.next_offset == data.high_watermark {
+            break;
+        }
+        next = offset(data.next_offset);
+    }
+    let text = |bytes: &Option<Bytes>| {
+        String::from_utf8_lossy(bytes.as_deref().unwrap_or(b"null")).into_owned()
+    };
+    let lines = records
+        .iter()
+        .map(|it| format!("{} {}={}", it.offset, text(&it.key), text(&it.value)));
+    (lines.collect(), records[0].timestamp_ms())
+}
+
+#[tokio::test]
+async fn a_closed_broker_of_level_11_opens_and_continues_to_compact() {
+    let settings = [
+        ("form", "false"),
+        ("tier.url", "fs:"),
+        ("tier.commit_interval", "250ms"),
+        ("compaction.check_interval", "100ms"),
+    ];
+    let mut harness = Harness::start_on(fixture("data-0.1-level-11"), &settings).await;
+    let kept = [
+        harness.values("kept", 0).await,
+        harness.values("kept", 1).await,
+    ];
+    assert_eq!(kept.map(|values| values.len()), [16, 24]);
+    let stored = [
+        "3 pear=1",
+        "6 apple=3",
+        "7 fig=null",
+        "8 lime=3",
+        "9 plum=1",
+    ];
+    for (topic, first_ms) in [("prices", 1_798_379_524_426), ("stock", 1_798_379_524_917)] {
+        let (records, timestamp_ms) = keyed_records(&mut harness, topic).await;
+        assert_eq!(records, stored);
+        assert_eq!(timestamp_ms, first_ms);
+        let listed = harness
+            .topics
+            .list_partitions(message!(ListPartitionsRequest { topic }));
+        let progress = listed.await.unwrap().into_inner().partitions[0]
+            .compaction
+            .unwrap();
+        assert_eq!(
+            (progress.compacted_end_offset, progress.in_tier),
+            (9, topic == "stock")
+        );
+
+        let pear = v1::Record {
+            key: Some("pear".into()),
+            ..record("2")
+        };
+        let request = message!(ProduceRequest {
+            topic,
+            partition: 0,
+            records: [pear]
+        });
+        harness.producer.produce(request).await.unwrap();
+        let config = message!(TopicConfig {
+            min_compaction_lag_ms: 0_i64,
+            max_compaction_lag_ms: 1_i64
+        });
+        let change = message!(UpdateTopicRequest {
+            topic: message!(Topic {
+                name: topic,
+                config
+            })
+        });
+        harness.topics.update_topic(change).await.unwrap();
+    }
+    let expected = [&stored[1..], &["10 pear=2"]].concat();
+    for topic in ["prices", "stock"] {
+        Wait::seconds(30)
+            .every_ms(100)
+            .until("a pass removes the replaced record", async || {
+                observe(keyed_records(&mut harness, topic).await.0, |it| {
+                    *it == expected
+                })
+            })
+            .await;
+    }
+    harness.broker.stop().await.unwrap();
+}
+
 /// Opens the version 0.1 directory, verifies its contents and writes one record.
 async fn open_and_verify(settings: &[(&str, &str)]) -> Harness {
     let mut harness = Harness::start_on(fixture("data-0.1"), settings).await;

@@ -253,6 +253,31 @@ fn tiering_is_changed_by_name_and_returns_to_the_default() {
 }
 
 #[test]
+fn compaction_settings_are_reset_only_if_the_spec_has_the_section() {
+    let current = actual_topic(v1::TopicConfig {
+        cleanup_policy: Some(v1::CleanupPolicy::Compact.into()),
+        min_compaction_lag_ms: Some(60_000),
+        ..v1::TopicConfig::default()
+    });
+    let step = |spec: &str| {
+        plan(
+            &valid(&format!("  partitions: 6\n{spec}")),
+            Some(current.clone()),
+        )
+    };
+    for policy in [
+        "  cleanupPolicy: compact\n",
+        "  config: {cleanup_policy: compact}\n",
+    ] {
+        assert_eq!(step(policy), Step::Nothing(current.clone()));
+    }
+    let Step::Update { summary, .. } = step("  cleanupPolicy: compact\n  compaction: {}\n") else {
+        panic!("expected an update");
+    };
+    assert_eq!(summary, "compaction.minLag from 1m to default");
+}
+
+#[test]
 fn a_topic_that_is_missing_is_created_with_all_its_settings() {
     let valid = valid("  partitions: 6\n  durability: replicated\n");
     let Step::Create(wanted) = plan(&valid, None) else {

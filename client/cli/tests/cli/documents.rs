@@ -18,6 +18,7 @@ const ONE_BROKER: &[&str] = &[
     "README.md",
     "docs/groups.md",
     "docs/records.md",
+    "docs/operations/compaction.md",
     "docs/operations/permissions.md",
     "docs/operations/sizing.md",
     "docs/operations/standalone.md",

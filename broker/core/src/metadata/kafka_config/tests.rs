@@ -47,6 +47,24 @@ fn clamping_never_shortens_retention() {
 }
 
 #[test]
+fn a_ratio_acts_as_the_nearest_percentage() {
+    let key = KafkaKey::find("min.cleanable.dirty.ratio").unwrap();
+    for (ratio, percent) in [
+        ("0.0", 0),
+        ("0.07", 7),
+        ("0.004", 0),
+        ("0.996", 100),
+        ("NaN", 100),
+    ] {
+        assert_eq!(effective(key.name, ratio).min_dirty_percent, percent);
+        assert_eq!(
+            config_with(&[(key.name, ratio)]).kafka_value(key).unwrap(),
+            ratio
+        );
+    }
+}
+
+#[test]
 fn a_topic_that_disables_copying_uploads_nothing() {
     assert!(!effective("remote.log.copy.disable", "true").tiering);
     assert!(effective("remote.log.copy.disable", "false").tiering);
@@ -63,6 +81,7 @@ fn only_values_that_older_brokers_reject_need_the_new_feature_level() {
         ("retention.ms", "1"),
         ("cleanup.policy", "delete,compact"),
         ("message.timestamp.type", "CreateTime"),
+        ("delete.retention.ms", "86400000"),
         ("min.insync.replicas", "2"),
         ("local.retention.ms", "-1"),
     ] {
@@ -72,6 +91,7 @@ fn only_values_that_older_brokers_reject_need_the_new_feature_level() {
         ("retention.ms", "0"),
         ("cleanup.policy", ""),
         ("flush.messages", "1"),
+        ("min.compaction.lag.ms", "1"),
         ("min.insync.replicas", "16"),
         ("max.message.bytes", "20971520"),
     ] {

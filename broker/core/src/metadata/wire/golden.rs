@@ -34,7 +34,9 @@ use crate::metadata::testing::{
     topic_id,
 };
 use crate::metadata::tier::{CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit};
-use crate::metadata::topic_config::{CleanupPolicy, Durability, Retention, TopicConfig};
+use crate::metadata::topic_config::{
+    CleanupPolicy, Durability, Retention, TimestampType, TopicConfig,
+};
 use crate::names::{ProducerName, TopicName};
 
 const BROKER: BrokerId = BrokerId(2);
@@ -59,6 +61,7 @@ fn tier_head() -> TierHead {
         start: Offset::new(23),
         end: Offset::new(24),
         record_epoch: None,
+        compacted_end: Offset::ZERO,
     }
 }
 
@@ -211,6 +214,38 @@ fn topic_commands() -> Vec<Command> {
     ]
 }
 
+fn compaction_settings() -> Command {
+    Command::UpdateTopic(UpdateTopic {
+        id: topic_id(1),
+        expected_revision: Revision(40),
+        partition_count: None,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config: TopicConfig {
+            delete_retention_ms: Some(0),
+            min_compaction_lag_ms: Some(15),
+            max_compaction_lag_ms: Some(Retention::Bounded(16)),
+            min_dirty_percent: Some(17),
+            timestamp_type: Some(TimestampType::AppendTime),
+            ..TopicConfig::default()
+        },
+    })
+}
+
+fn compacted_tier_head() -> Command {
+    Command::CommitTierHeads(CommitTierHeads {
+        broker: BROKER,
+        heads: vec![TierHeadCommit {
+            partition: topic_id(1).partition(PartitionIdx(9)),
+            parent: Some(0),
+            head: TierHead {
+                compacted_end: Offset::new(24),
+                ..tier_head()
+            },
+        }],
+    })
+}
+
 fn partition_commands() -> Vec<Command> {
     let (broker, partition) = (BROKER, partition_key());
     let moves = MoveReplicas {
@@ -343,6 +378,7 @@ fn commands_keep_their_bytes() {
         topic_commands(),
         partition_commands(),
         security::commands(),
+        vec![compaction_settings(), compacted_tier_head()],
     ]
     .concat();
     check("metadata.Command", &commands, encode_command, |bytes| {

@@ -205,7 +205,7 @@ impl pb::DeletionMarker {
 /// Decodes a committed head and checks that its offsets are in order.
 fn read_head(message: pb::TierHead) -> Result<TierHead, WireError> {
     let head = message.read();
-    if head.start > head.end || head.leader_epoch.0 > COUNTER_MAX {
+    if !head.is_ordered() || head.leader_epoch.0 > COUNTER_MAX {
         return Err(malformed("tier head", head));
     }
     Ok(head)
