@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::ensure;
 use clap::Parser;
 use headwater_log::planted::Bug;
-use headwater_sim::cluster::bugs::BUGS;
-use headwater_sim::cluster::{Counts, run};
+use headwater_sim::cluster::bugs::{BUGS, COMPACTION_BUGS};
+use headwater_sim::cluster::{Counts, FIRST_COMPACTION_SEED, run};
 use headwater_sim::seeds;
 
 /// From this many seeds on, every fault and every command must occur.
@@ -24,9 +24,9 @@ struct Args {
     /// Number of seeds to run.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// The first seed.
-    #[arg(long, default_value_t = 1)]
-    first: u64,
+    /// The first seed. Those from 1000001 on have compacted topics [default: 1, or 1000001 for a bug of compaction].
+    #[arg(long)]
+    first: Option<u64>,
     /// Run only this seed.
     #[arg(long, conflicts_with_all = ["seeds", "first"])]
     seed: Option<u64>,
@@ -48,20 +48,27 @@ struct Args {
 }
 
 impl Args {
-    fn range(&self) -> Range<u64> {
-        let (first, count) = self.seed.map_or((self.first, self.seeds), |seed| (seed, 1));
+    fn range(&self, default_first: u64) -> Range<u64> {
+        let first = self.first.unwrap_or(default_first);
+        let (first, count) = self.seed.map_or((first, self.seeds), |seed| (seed, 1));
         first..first.saturating_add(count)
     }
+}
+
+/// Returns each bug with its name and the seed at which a search starts.
+fn bugs() -> impl Iterator<Item = (&'static str, Bug, u64)> {
+    let lists = [(BUGS, 1), (COMPACTION_BUGS, FIRST_COMPACTION_SEED)].into_iter();
+    lists.flat_map(|(bugs, first)| bugs.iter().map(move |(name, bug)| (*name, *bug, first)))
 }
 
 fn main() -> anyhow::Result<ExitCode> {
     let args = Args::parse();
     if args.list_bugs {
-        BUGS.iter().for_each(|(name, _)| println!("{name}"));
+        bugs().for_each(|(name, ..)| println!("{name}"));
         return Ok(ExitCode::SUCCESS);
     }
     for name in &args.bug {
-        let is_known = name == "all" || BUGS.iter().any(|(known, _)| known == name);
+        let is_known = name == "all" || bugs().any(|(known, ..)| known == name);
         ensure!(is_known, "no bug is called {name}; see --list-bugs");
     }
     let has_passed = if args.bug.is_empty() {
@@ -70,9 +77,9 @@ fn main() -> anyhow::Result<ExitCode> {
         // A violation is a panic, and here it is the expected result.
         std::panic::set_hook(Box::new(|_| {}));
         let is_chosen = |name: &str| args.bug.iter().any(|it| it == name || it == "all");
-        let chosen = BUGS.iter().filter(|(name, _)| is_chosen(name));
+        let chosen = bugs().filter(|(name, ..)| is_chosen(name));
         chosen
-            .filter(|(name, bug)| !find_bug(&args, name, *bug))
+            .filter(|(name, bug, first)| !find_bug(&args, name, *bug, args.range(*first)))
             .count()
             == 0
     };
@@ -87,7 +94,7 @@ fn run_seeds(args: &Args) -> bool {
         .map(|it| Duration::from_secs(it.saturating_mul(60)));
     let mut counts = Counts::default();
     let run = |seed| run(seed, None, args.trace);
-    seeds::each(args.range(), args.threads, run, |seed, outcome| {
+    seeds::each(args.range(1), args.threads, run, |seed, outcome| {
         print!("{}", outcome.trace.text());
         counts.add(&outcome.counts);
         seed_count += 1;
@@ -120,7 +127,7 @@ fn run_seeds(args: &Args) -> bool {
 }
 
 /// Prints the first seed that fails with the bug and passes without it. Returns whether there is one.
-fn find_bug(args: &Args, name: &str, bug: Bug) -> bool {
+fn find_bug(args: &Args, name: &str, bug: Bug, range: Range<u64>) -> bool {
     let mut found = Vec::new();
     let run = |seed| {
         let outcome = run(seed, Some(bug), args.trace);
@@ -128,7 +135,7 @@ fn find_bug(args: &Args, name: &str, bug: Bug) -> bool {
         (outcome, unplanted.and_then(|it| it.failure))
     };
     seeds::each(
-        args.range(),
+        range.clone(),
         args.threads,
         run,
         |seed, (outcome, unplanted)| {
@@ -146,7 +153,7 @@ fn find_bug(args: &Args, name: &str, bug: Bug) -> bool {
     );
     match found.iter().min() {
         Some((seed, failure)) => println!("{name}: seed {seed} fails {failure}"),
-        None => println!("{name}: not found by the seeds {:?}", args.range()),
+        None => println!("{name}: not found by the seeds {range:?}"),
     }
     !found.is_empty()
 }

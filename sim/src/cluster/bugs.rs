@@ -2,7 +2,7 @@
 
 use headwater_log::planted::Bug;
 
-/// Every bug with its command-line name.
+/// The bugs that any seed can find, with their command-line names.
 pub const BUGS: &[(&str, Bug)] = &[
     ("high-watermark-ahead", Bug::HighWatermarkAhead),
     ("divergence-ignored", Bug::DivergenceIgnored),
@@ -83,4 +83,21 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("tier-start-ignored", Bug::TierStartIgnored),
     ("retired-owner-is-foreign", Bug::RetiredOwnerIsForeign),
     ("unknown-epoch-keeps-log", Bug::UnknownEpochKeepsLog),
+];
+
+/// The bugs that only the seeds with compaction can find.
+pub const COMPACTION_BUGS: &[(&str, Bug)] = &[
+    ("erase-end-ignores-absent", Bug::EraseEndIgnoresAbsent),
+    ("erase-end-from-stored", Bug::EraseEndFromStored),
+    ("tombstone-age-ignored", Bug::TombstoneAgeIgnored),
+    ("filler-not-split", Bug::FillerNotSplit),
+    ("segment-name-reused", Bug::SegmentNameReused),
+    (
+        "replaced-segment-unlinked-early",
+        Bug::ReplacedSegmentUnlinkedEarly,
+    ),
+    ("filler-drops-producer", Bug::FillerDropsProducer),
+    ("sweep-forgets-compacted", Bug::SweepForgetsCompacted),
+    ("tier-filler-overlaps", Bug::TierFillerOverlaps),
+    ("tier-pass-skips-step", Bug::TierPassSkipsStep),
 ];

@@ -1,5 +1,6 @@
 //! The checker. It records everything that is committed, and panics when a broker contradicts it.
 
+mod compaction;
 mod counts;
 mod health;
 mod history;
@@ -17,9 +18,10 @@ use headwater_core::quorum::Voters;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
+pub(super) use self::compaction::ReplicaAudit;
 pub use self::counts::Counts;
 use self::health::Health;
-pub(super) use self::history::History;
+pub(super) use self::history::{CompactionHistory, History, records_of};
 use self::liveness::Progress;
 use super::machine::MachineId;
 

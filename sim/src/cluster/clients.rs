@@ -1,11 +1,14 @@
 //! Simulated producers and consumers.
 
 mod consumer;
+mod keyed;
 mod producer;
+mod table;
 mod window;
 
 pub(super) use self::consumer::{Consumer, FetchRequest, FetchResponse};
 pub(super) use self::producer::{BatchId, ProduceRequest, ProduceResponse, Producer};
+use self::table::TableReader;
 use super::machine::MachineId;
 use super::simulation::Simulation;
 use headwater_log::PartitionKey;
@@ -31,7 +34,11 @@ impl Simulation {
                 for _ in 0..self.rng.within(1, 2) {
                     self.add_producer(key);
                 }
-                self.add_consumer(key);
+                self.add_consumer(key, None);
+                if self.scenario.compaction.is_some() {
+                    let fetch_bytes_max = *self.rng.choose(&[300, 1_000, 4_000]);
+                    self.add_consumer(key, Some(TableReader::new(fetch_bytes_max)));
+                }
             }
         }
     }

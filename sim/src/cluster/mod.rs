@@ -26,6 +26,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use headwater_log::planted::{self, Bug};
 
 pub use self::check::Counts;
+pub use self::scenario::FIRST_COMPACTION_SEED;
 use self::simulation::Simulation;
 use crate::trace::Trace;
 

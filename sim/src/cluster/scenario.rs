@@ -1,8 +1,12 @@
 //! The parameters of a run. Each seed enables a different subset of faults and actions, because
 //! one that is always on hides the bugs that appear only without it (swarm testing).
 
+mod compaction;
+
 use clap::ValueEnum as _;
 
+pub(super) use self::compaction::CompactionScenario;
+pub use self::compaction::FIRST_COMPACTION_SEED;
 use super::admin::{Action, CommandKind};
 use super::faults::Fault;
 use crate::rng::Rng;
@@ -54,6 +58,7 @@ pub(super) struct Scenario {
     pub(super) forward_memory_bytes: usize,
     /// The flow-control window of a stream of forwarded batches.
     pub(super) forward_window_bytes: usize,
+    pub(super) compaction: Option<CompactionScenario>,
 }
 
 /// Chances per mille.
@@ -66,12 +71,14 @@ pub(super) struct MessageFaults {
 
 impl Scenario {
     pub(super) fn for_seed(seed: u64, rng: &mut Rng) -> Scenario {
-        let scenario = Scenario::generate(rng);
+        let (mut scenario, mut extra) = (Scenario::generate(rng), Rng::new(seed.reverse_bits()));
         if seed.is_multiple_of(CHURN_SEED_INTERVAL) {
-            scenario.with_churn(&mut Rng::new(seed.reverse_bits()))
-        } else {
-            scenario
+            scenario = scenario.with_churn(&mut extra);
         }
+        if seed >= FIRST_COMPACTION_SEED {
+            scenario = scenario.with_compaction(&mut extra);
+        }
+        scenario
     }
 
     /// Concentrates the run on one topic with tiny segments, whose leaders and replicas change
@@ -148,6 +155,7 @@ impl Scenario {
             proxied_per_mille: *rng.choose(&[0, 300, 700]),
             forward_memory_bytes: *rng.choose(&[1_000, 4_000, 1 << 20]),
             forward_window_bytes: *rng.choose(&[50, 500, 1 << 20]),
+            compaction: None,
         }
     }
 }

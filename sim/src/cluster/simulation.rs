@@ -184,6 +184,7 @@ impl Simulation {
                 self.attach_clients();
                 self.check_liveness();
                 self.check_tier_ownership();
+                self.audit_compaction();
                 self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
             }
         }

@@ -1,6 +1,7 @@
 //! A user or operator who issues random commands, through random brokers with stale metadata.
 
 mod commands;
+mod compaction;
 mod operations;
 mod remedies;
 mod security;
@@ -35,6 +36,8 @@ pub(super) enum Action {
     DeleteRecords,
     /// `headwater quorum recover` on one broker, after all others are gone.
     RecoverQuorum,
+    /// Only in scenarios with compaction.
+    ChangeCompaction,
 }
 
 impl Action {
@@ -116,6 +119,7 @@ impl Simulation {
             Action::AddBroker => self.add_broker(),
             Action::DeleteRecords => _ = key.and_then(|key| self.delete_records(key)),
             Action::RecoverQuorum => self.recover_quorum(id),
+            Action::ChangeCompaction => _ = key.and_then(|key| self.change_compaction(id, key)),
         }
     }
 

@@ -2,7 +2,8 @@
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{
-    Command, CreateTopic, Durability, Image, ReplicaMove, TopicConfig, TopicDefaults, UpdateTopic,
+    Command, CreateTopic, Durability, Image, ReplicaMove, Topic, TopicConfig, TopicDefaults,
+    UpdateTopic,
 };
 use headwater_core::names::TopicName;
 use headwater_log::PartitionKey;
@@ -21,6 +22,18 @@ const KAFKA_VALUES: [(&str, &str); 4] = [
 
 fn name(number: u64) -> TopicName {
     TopicName::parse(&format!("sim/topic-{number}"), "").expect("the name is valid")
+}
+
+/// Returns an update that keeps all settings.
+pub(super) fn unchanged(topic: &Topic) -> UpdateTopic {
+    UpdateTopic {
+        id: topic.id,
+        expected_revision: topic.revision,
+        partition_count: None,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config: topic.config.clone(),
+    }
 }
 
 impl Simulation {
@@ -77,6 +90,7 @@ impl Simulation {
         if let Some(tier) = &self.tier {
             tier.randomize(&mut config);
         }
+        self.randomize_compaction(&mut config);
         for (key, value) in KAFKA_VALUES {
             if self.rng.below(8) == 0 {
                 config
@@ -100,14 +114,7 @@ impl Simulation {
 
     pub(super) fn generate_update_topic(&mut self, image: &Image, id: TopicId) -> Option<Command> {
         let topic = image.topic_by_id(id)?;
-        let mut update = UpdateTopic {
-            id: topic.id,
-            expected_revision: topic.revision,
-            partition_count: None,
-            replication_factor: None,
-            assignments: Vec::new(),
-            config: topic.config.clone(),
-        };
+        let mut update = unchanged(topic);
         match self.rng.below(8) {
             0 => {
                 update.partition_count = Some(PARTITIONS_MAX.min(topic.partitions.len() + 1) as u32)

@@ -1,5 +1,7 @@
 //! A partition's committed records, as first reported by any replica.
 
+mod compaction;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::ids::BrokerId;
@@ -8,6 +10,7 @@ use headwater_core::replica::Acks;
 use headwater_log::LogView;
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
+pub(in crate::cluster) use self::compaction::{CompactionHistory, is_compacted, records_of};
 use crate::cluster::clients::{BatchId, ProduceRequest};
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::ProcessId;
@@ -57,11 +60,15 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) deletable_end: Offset,
     /// The epoch and log start of the last successful request to delete records.
     pub(super) deletion: (LeaderEpoch, Offset),
+    pub(in crate::cluster) compaction: CompactionHistory,
 }
 
 impl History {
     pub(super) fn on_metadata(&mut self, before: Option<&Partition>, after: &Partition) {
         self.loss_epoch = self.loss_epoch.max(after.loss_epoch);
+        let replicas = before.iter().flat_map(|it| &it.replicas);
+        let removed = replicas.filter(|it| !after.replicas.contains(it));
+        self.compaction.former_replicas.extend(removed);
         let was_in_sync = |leader| before.is_some_and(|it| it.isr.contains(&leader));
         // The elected replica may have been fenced again within the same step.
         let has_new_isr = !after.isr.iter().copied().any(was_in_sync);
@@ -103,6 +110,12 @@ impl History {
     pub(super) fn commit(&mut self, machine: MachineId, batch: Batch) {
         let header = batch.header();
         let offset = header.base_offset;
+        if self.is_abandoned {
+            return;
+        }
+        if is_compacted(header) {
+            return self.commit_compacted(machine, &batch);
+        }
         if let Some(known) = self.batches.get(&offset) {
             let is_same = known.bytes() == batch.bytes();
             return assert!(is_same, "{machine} has committed another batch at {offset}");
@@ -142,6 +155,7 @@ impl History {
             );
         }
         self.end = header.end_offset();
+        self.compaction.add(&batch);
         self.batches.insert(offset, batch);
     }
 
@@ -155,12 +169,13 @@ impl History {
     /// Drops the records from `end` on. The new leader's log starts at `log_start`.
     pub(super) fn truncate(&mut self, end: Offset, log_start: Offset) {
         self.end = end;
-        self.batches.split_off(&end);
+        let lost = self.batches.split_off(&end).into_values().collect();
         if end <= log_start && log_start > Offset::ZERO {
             // Nothing shows whether the leader's deleted records were those of the history.
             (self.has_gap, self.end) = (true, log_start);
             self.batches.clear();
         }
+        self.compaction.truncate(&self.batches, lost, self.end);
         let kept_end = if self.batches.is_empty() {
             Offset::ZERO
         } else {
@@ -249,12 +264,9 @@ impl History {
     /// Checks a batch that a consumer at `position` has received.
     pub(in crate::cluster) fn check_read(&self, batch: &Batch, position: Offset) {
         let offsets = batch.header().base_offset..batch.header().end_offset();
-        let known = self.batches.get(&offsets.start);
-        let is_committed = known.is_some_and(|known| known.bytes() == batch.bytes());
-        assert!(
-            is_committed || self.is_in_gap(offsets.start),
-            "a consumer reads the uncommitted {offsets:?}"
-        );
+        if let Err(difference) = self.compare(batch) {
+            panic!("a consumer reads {difference}");
+        }
         assert!(
             offsets.contains(&position),
             "a consumer at {position} gets {offsets:?}"
@@ -262,7 +274,7 @@ impl History {
     }
 }
 
-/// Whether a log holds a batch, or has dropped it because it was deleted or tiered.
+/// Whether a log holds a batch, or has dropped it because it was deleted, tiered or compacted.
 pub(super) fn holds(view: &LogView, batch: &Batch) -> bool {
     let header = batch.header();
     if header.end_offset() <= view.local_start() {
@@ -270,5 +282,9 @@ pub(super) fn holds(view: &LogView, batch: &Batch) -> bool {
     }
     let read = view.read_copy(header.base_offset, 1);
     let held = read.map(|read| batches(read.bytes).next());
-    matches!(held, Ok(Some(Ok(held))) if held.bytes() == batch.bytes())
+    let Ok(Some(Ok(held))) = held else {
+        return false;
+    };
+    held.bytes() == batch.bytes()
+        || (is_compacted(held.header()) && held.header().leader_epoch == header.leader_epoch)
 }

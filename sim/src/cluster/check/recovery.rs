@@ -53,7 +53,8 @@ impl Simulation {
             }
         }
         self.check_groups_recovered()?;
-        self.has_tier_recovered()
+        self.has_tier_recovered()?;
+        self.has_compaction_finished()
     }
 
     /// Checks that a machine holds exactly the committed records, or no log if it has no replica.

@@ -5,7 +5,7 @@ use headwater_core::replica::{Outcome, Rejection};
 use headwater_log::{Disk as _, Log, PartitionKey};
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
-use super::history::holds;
+use super::history::{holds, is_compacted};
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::LocalPartition;
 use crate::cluster::simulation::Simulation;
@@ -35,10 +35,11 @@ impl Simulation {
         } else if local.compared_end.get() == Offset::ZERO {
             self.note_unrecorded_loss(id, key, &state);
         }
-        let history = self.check.history(key);
-        if history.is_abandoned {
+        if self.check.history(key).is_abandoned {
             return;
         }
+        self.observe_compacted_replica(id, local, &state);
+        let history = self.check.history(key);
         let (view, end) = (&state.view, state.high_watermark);
         let start = view.log_start();
         let is_deletable = start <= history.deletable_end || history.is_internal;
@@ -62,7 +63,9 @@ impl Simulation {
                 Err(error) => panic!("{id} cannot read {key:?} at {position}: {error}"),
             };
             for batch in batches(slice.bytes) {
-                history.commit(id, batch.expect("the log has verified the batch"));
+                let batch = batch.expect("the log has verified the batch");
+                local.audit.borrow_mut().is_due |= is_compacted(batch.header());
+                history.commit(id, batch);
             }
             position = slice.next_offset;
         }
@@ -122,6 +125,8 @@ impl Simulation {
             // After an earlier loss, the history may start beyond the end of this log.
             let end = end.min(state.view.end());
             history.truncate(end, state.view.log_start());
+            let loss_end = &mut history.compaction.loss_end;
+            *loss_end = state.view.end().max(*loss_end);
             if head.is_some_and(|it| it.end == state.view.local_start()) {
                 history.forget_producers();
             }

@@ -1,11 +1,14 @@
 //! Consumers, which read a partition from its start to the high watermark, from the current leader.
 
+use headwater_core::metadata::Image;
 use headwater_core::node::PublishedState;
 use headwater_core::peer::Destination;
 use headwater_log::{LogView, PartitionKey};
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 use super::Response;
+use super::table::TableReader;
+use crate::cluster::faults::Fault;
 use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
 use crate::cluster::process::ProcessId;
@@ -26,6 +29,7 @@ pub(in crate::cluster) struct Consumer {
     /// Number of the current request. Responses to earlier ones are stale.
     request_number: u64,
     is_waiting: bool,
+    table: Option<TableReader>,
 }
 
 #[derive(Clone)]
@@ -35,6 +39,8 @@ pub(in crate::cluster) struct FetchRequest {
     position: Offset,
     number: u64,
     is_direct: bool,
+    sent_ms: u64,
+    bytes_max: usize,
     /// The process that has forwarded the request.
     forwarder: Option<ProcessId>,
 }
@@ -53,6 +59,8 @@ struct Fetched {
     log_start: Offset,
     high_watermark: Offset,
     batches: Vec<Batch>,
+    /// Whether the broker had missed an election or a compaction of the tier.
+    is_stale: bool,
 }
 
 impl Consumer {
@@ -63,7 +71,7 @@ impl Consumer {
 }
 
 impl Simulation {
-    pub(super) fn add_consumer(&mut self, key: PartitionKey) {
+    pub(super) fn add_consumer(&mut self, key: PartitionKey, table: Option<TableReader>) {
         let (broker, proxy) = (self.random_machine(), self.choose_proxy());
         self.schedule(0, Event::Consume(self.consumers.len()));
         self.consumers.push(Consumer {
@@ -74,6 +82,7 @@ impl Simulation {
             proxy,
             request_number: 0,
             is_waiting: false,
+            table,
         });
     }
 
@@ -90,12 +99,29 @@ impl Simulation {
             consumer.broker = other;
         }
         consumer.request_number += 1;
+        let mut bytes_max = FETCH_BYTES_MAX;
+        if let Some(table) = consumer
+            .table
+            .as_mut()
+            .filter(|_| self.phase == Phase::Faults)
+        {
+            bytes_max = table.fetch_bytes_max;
+            let end = self.check.committed_end(consumer.key);
+            // Reading only the last part reaches a value just before a pass removes it.
+            if self.rng.below(if consumer.position < end { 50 } else { 5 }) == 0 {
+                let count = *self.rng.choose(&[100, 300, u64::MAX]);
+                consumer.position = Offset::new(consumer.position.get().saturating_sub(count));
+                table.clear();
+            }
+        }
         let request = FetchRequest {
             consumer: index,
             key: consumer.key,
             position: consumer.position,
             number: consumer.request_number,
             is_direct: proxy.is_none(),
+            sent_ms: self.now_ms,
+            bytes_max,
             forwarder: None,
         };
         let (key, broker) = (consumer.key, consumer.server());
@@ -157,6 +183,7 @@ impl Simulation {
     ) {
         let (log_start, high_watermark) = (state.view.log_start(), state.high_watermark);
         let range = (request.position.max(log_start), high_watermark);
+        let is_stale = self.is_stale(id, request.key);
         self.read_cold(id, request.key, range, move |simulation, slice| {
             let batches = batches(slice.bytes).collect::<Result<_, _>>();
             let batches = batches.expect("the tier has verified the batches");
@@ -165,6 +192,7 @@ impl Simulation {
                 log_start,
                 high_watermark,
                 batches,
+                is_stale,
             });
             simulation.respond_to_fetch(
                 id,
@@ -175,6 +203,20 @@ impl Simulation {
                 },
             );
         });
+    }
+
+    fn is_stale(&mut self, id: MachineId, key: PartitionKey) -> bool {
+        let version = |image: &Image| {
+            let partition = image.partition(key)?;
+            Some((
+                partition.leader_epoch,
+                partition.tier.map(|it| it.compacted_end),
+            ))
+        };
+        let known = self
+            .serving(id)
+            .and_then(|it| version(it.reconciler.image()));
+        known != version(&self.check.image)
     }
 
     fn read_local(
@@ -190,12 +232,15 @@ impl Simulation {
             log_start: view.log_start(),
             high_watermark: end,
             batches: Vec::new(),
+            is_stale: self.is_stale(id, key),
         };
         if from < end {
-            let slice = view.read(from, end, FETCH_BYTES_MAX).inspect_err(|error| {
-                let is_damaged = self.check.history(key).damaged_on == Some(id);
-                assert!(is_damaged, "{id} cannot read {key:?} at {from}: {error}");
-            });
+            let slice = view
+                .read(from, end, request.bytes_max)
+                .inspect_err(|error| {
+                    let is_damaged = self.check.history(key).damaged_on == Some(id);
+                    assert!(is_damaged, "{id} cannot read {key:?} at {from}: {error}");
+                });
             let batches = batches(slice.ok()?.bytes).collect::<Result<_, _>>();
             fetched.batches = batches.expect("the log has verified the batches");
         }
@@ -227,8 +272,13 @@ impl Simulation {
             "a consumer of {key:?} is at {position}, beyond the high watermark {end}"
         );
         consumer.position = position.max(fetched.log_start);
+        let is_timed = !fetched.is_stale && !self.scenario.faults.contains(&Fault::ClockJump);
+        let sent_ms = is_timed.then_some(response.request.sent_ms);
         for batch in fetched.batches {
             history.check_read(&batch, consumer.position);
+            if let Some(table) = &mut consumer.table {
+                table.apply(&history.compaction, &batch, sent_ms, self.now_ms);
+            }
             consumer.position = batch.header().end_offset();
         }
     }
@@ -237,6 +287,7 @@ impl Simulation {
     pub(in crate::cluster) fn rewind_consumers(&mut self, key: PartitionKey, end: Offset) {
         for consumer in self.consumers.iter_mut().filter(|it| it.key == key) {
             consumer.position = consumer.position.min(end);
+            consumer.table.iter_mut().for_each(TableReader::clear);
             consumer.request_number += 1;
         }
     }

@@ -11,12 +11,14 @@ use headwater_log::PartitionKey;
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record};
 
 use super::Response;
+use super::keyed::KeyedRecords;
 use super::window::ProduceStream;
 use crate::cluster::clock::WALL_MS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
 use crate::cluster::process::StreamWindow;
 use crate::cluster::simulation::{Event, Phase, Simulation};
+use crate::rng::Rng;
 
 const REQUEST_TIMEOUT_MS: u64 = 1_500;
 const DELIVERY_TIMEOUT_MS: u64 = 20_000;
@@ -24,7 +26,7 @@ const RETRY_BACKOFF_MS: u64 = 50;
 /// Sequence of a Kafka producer that outlived an earlier topic of the same name.
 const RESUMED_SEQUENCE: i32 = 1_000;
 
-/// Identifies a batch by its producer and the number of its first record. Each record holds both.
+/// Identifies a batch by its producer and the number of its first record. The first record holds both.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(in crate::cluster) struct BatchId {
     pub(in crate::cluster) producer: usize,
@@ -38,7 +40,12 @@ impl BatchId {
             .ok()
             .and_then(|mut it| it.next()?.ok());
         let value = first
-            .and_then(|it| it.record.value)
+            .and_then(|mut it| {
+                it.record
+                    .headers
+                    .pop()
+                    .map_or(it.record.value, |header| header.value)
+            })
             .expect("the batch is a producer's");
         let number = |at: usize| u64::from_be_bytes(value[at..at + 8].try_into().expect("8 bytes"));
         BatchId {
@@ -84,6 +91,7 @@ pub(in crate::cluster) struct Producer {
     /// Arrival time of the last request.
     last_arrival_ms: u64,
     backoff_until_ms: u64,
+    keyed: Option<KeyedRecords>,
 }
 
 struct PendingBatch {
@@ -150,7 +158,8 @@ impl Producer {
     }
 
     fn create_batch(&mut self, now_ms: u64, record_count: u64) {
-        let mut builder = BatchBuilder::new(Compression::None);
+        let keyed = self.keyed.as_ref();
+        let mut builder = BatchBuilder::new(keyed.map_or(Compression::None, |it| it.compression));
         if let Some(id) = self.id {
             builder = builder.producer(ProducerIdentity {
                 id,
@@ -161,11 +170,14 @@ impl Producer {
         let (producer, first_record) = (self.index, self.next_record);
         for number in first_record..first_record + record_count {
             let value = [(producer as u64).to_be_bytes(), number.to_be_bytes()].concat();
-            let record = Record {
+            let mut record = Record {
                 value: Some(Bytes::from(value)),
                 timestamp_ms: WALL_MS.saturating_add_unsigned(now_ms),
                 ..Record::default()
             };
+            if let Some(keyed) = &mut self.keyed {
+                keyed.convert(&mut record, number == first_record, now_ms);
+            }
             builder.push(&record).expect("the record is small");
         }
         self.next_record += record_count;
@@ -207,6 +219,7 @@ impl Simulation {
         let proxy = self.choose_proxy();
         let has_stream = proxy.is_some() && kind != Kind::Kafka;
         let records_max = self.scenario.batch_records_max;
+        let compaction = self.scenario.compaction;
         let producer = Producer {
             proxy,
             stream: has_stream.then(ProduceStream::default),
@@ -243,6 +256,7 @@ impl Simulation {
             broker: self.random_machine(),
             last_arrival_ms: 0,
             backoff_until_ms: 0,
+            keyed: compaction.map(|it| KeyedRecords::new(it, Rng::new(self.rng.bits()))),
         };
         self.producers.push(producer);
         self.schedule(0, Event::Produce(index));

@@ -1,5 +1,6 @@
 //! A broker's process: the threads, timers and sockets around `headwater_core::node`.
 
+mod compaction;
 mod forwarding;
 mod maintenance;
 mod metadata;
@@ -15,6 +16,7 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use headwater_core::compaction::{CompactionBudget, Compactor};
 use headwater_core::ids::{PartitionIdx, Peer};
 use headwater_core::metadata::Identity;
 use headwater_core::node::{IsrProposals, Reconciler, Session, Storage};
@@ -83,6 +85,9 @@ pub(super) struct Serving {
     is_altering_isr: bool,
     maintenance: Maintenance,
     pub(super) coordinators: Coordinators,
+    /// Shared with the tier's driver.
+    pub(super) compaction_budget: CompactionBudget,
+    compactor: Option<Compactor>,
 }
 
 /// Work that a process schedules for itself.
@@ -107,6 +112,7 @@ pub(super) enum Timer {
     /// The tick of all periodic work. Counts from the opening of the logs.
     Tick(u64),
     Scrub,
+    Compact,
     Coordinator(PartitionIdx),
     CoordinatorTick,
     Shutdown,
@@ -161,6 +167,7 @@ impl Simulation {
             Timer::Coordinator(partition) => self.step_coordinator(id, partition),
             Timer::CoordinatorTick => self.tick_coordinators(id),
             Timer::Scrub => self.scrub(id),
+            Timer::Compact => _ = self.compact(id),
             Timer::Shutdown => self.advance_shutdown(id),
         }
         self.exit_if_storage_failed(id);

@@ -18,6 +18,7 @@ use headwater_log::{Checkpoint, LogError, LogView, Now, PartitionKey, RecoveryRe
 use headwater_record::Offset;
 
 use super::forwarding::ForwardedBatch;
+use crate::cluster::check::ReplicaAudit;
 use crate::cluster::clients::ProduceRequest;
 use crate::cluster::clock::Clock;
 use crate::cluster::stream::StreamId;
@@ -54,6 +55,7 @@ pub(in crate::cluster) struct LocalPartition {
     pub(super) watchers: RefCell<Vec<(StreamId, usize)>>,
     /// The checker has compared all records below this offset with the committed history.
     pub(in crate::cluster) compared_end: Cell<Offset>,
+    pub(in crate::cluster) audit: RefCell<ReplicaAudit>,
 }
 
 impl LocalPartition {
@@ -289,6 +291,7 @@ impl ReplicaHost for Replicas {
                 state: RefCell::default(),
                 watchers: RefCell::default(),
                 compared_end: Cell::default(),
+                audit: RefCell::default(),
             });
             self.partitions.insert(key, partition.clone());
             self.effects.borrow_mut().push(Effect::ReplicaAdded);

@@ -258,6 +258,7 @@ impl Simulation {
             segment_bytes_divisor: self.scenario.segment_bytes_divisor.unwrap_or(divisor),
         };
         let replication = Replication::new(self.scenario.move_bytes_per_second);
+        let compaction_budget = self.compaction_budget();
         let opened = self.try_start(id, |process| {
             let startup = process.startup.take().expect("the process is starting");
             let (own_id, identity) = (registration.broker, &mut process.identity);
@@ -287,6 +288,8 @@ impl Simulation {
                 isr_proposals: IsrProposals::default(),
                 is_altering_isr: false,
                 coordinators: Coordinators::new(),
+                compaction_budget,
+                compactor: None,
                 maintenance: Maintenance::new(registration, startup.disk, clock.now()),
             });
             Ok(())
@@ -297,6 +300,7 @@ impl Simulation {
             self.flush(id);
             self.set_timer(id, 1, Timer::Tick(0));
             self.start_scrub(id);
+            self.start_compactor(id);
             self.set_timer(id, 1, Timer::CoordinatorTick);
             self.start_tier_driver(id);
         }

@@ -136,7 +136,7 @@ impl TierCheck {
 
 /// Reads a head's manifest and pages without faults, and checks that its entries are contiguous.
 /// Also returns the keys of all its objects.
-fn read_head(
+pub(super) fn read_head(
     bucket: &Bucket,
     cluster: Uuid,
     key: PartitionKey,

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use futures::FutureExt as _;
 use futures::channel::oneshot;
 use futures::future::BoxFuture;
+use headwater_core::compaction::{CompactionBudget, CompactionPermit};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Command, CommitTierHeads, Image, TierHeadResults, TypedCommand};
 use headwater_core::replica::TierView;
@@ -44,6 +45,7 @@ pub(super) struct SimHost {
     pub(super) runtime: Runtime,
     pub(super) process: ProcessId,
     pub(super) published: Arc<Mutex<Published>>,
+    pub(super) compaction_budget: CompactionBudget,
     /// The last view of each replica, which a zombie keeps using.
     pub(super) views: Arc<Mutex<BTreeMap<PartitionKey, TierView>>>,
 }
@@ -103,6 +105,14 @@ impl Host for SimHost {
             Ok(job.await)
         }
         .boxed()
+    }
+
+    async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>) {
+        work();
+    }
+
+    fn try_acquire_compaction(&self) -> Option<CompactionPermit> {
+        self.compaction_budget.try_acquire()
     }
 
     fn confirmed_at_ms(&self) -> u64 {

@@ -2,6 +2,7 @@
 //! driver in each process.
 
 mod check;
+mod compaction;
 mod faults;
 mod host;
 mod observe;

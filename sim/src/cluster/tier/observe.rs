@@ -36,21 +36,32 @@ impl Simulation {
         for (key, after) in image.all_partitions() {
             let config = topic_config(&image, key).expect("the topic exists");
             let (ms, bytes) = config.retention_limits();
-            let (world, history) = self.tier_and_history(key);
-            world.check.on_settings(key, Retention { ms, bytes });
+            self.tier_world()
+                .check
+                .on_settings(key, Retention { ms, bytes });
             if let Some(before) = before.partition(key).filter(|it| it.tier != after.tier) {
                 let head = after.tier.expect("a head is never removed");
+                self.allow_tier_compaction(key, head);
+                let (world, history) = self.tier_and_history(key);
                 world
                     .check
                     .on_head(&world.bucket, history, (key, before), head, now_ms);
                 self.check.counts.count("tier heads");
+                self.audit_tier(key, before.tier, head);
             }
-            // Without tiering, the replicas apply retention themselves.
-            if !config.tiering
-                && config.retention_limits() != EffectiveConfig::default().retention_limits()
-            {
-                self.check.history(key).deletable_end = Offset::MAX;
+            if !config.tiering {
+                self.allow_local_retention(key);
             }
+        }
+    }
+
+    /// Without tiering, the replicas apply retention themselves.
+    pub(in crate::cluster) fn allow_local_retention(&mut self, key: PartitionKey) {
+        let limits = topic_config(&self.check.image, key).map(|it| it.retention_limits());
+        if limits.is_some_and(|it| {
+            it != EffectiveConfig::default().retention_limits() && it != (None, None)
+        }) {
+            self.check.history(key).deletable_end = Offset::MAX;
         }
     }
 

@@ -79,7 +79,13 @@ impl Simulation {
         };
         let published = self.publish_to_driver(id).expect("the logs are open");
         let cluster = published.image.cluster().expect("the cluster is formed").id;
-        let registration = self.serving(id).expect("the logs are open").registration;
+        let serving = self.serving(id).expect("the logs are open");
+        let (registration, compaction_budget) =
+            (serving.registration, serving.compaction_budget.clone());
+        let divisor = self
+            .scenario
+            .compaction
+            .and(self.scenario.segment_bytes_divisor);
         let world = self.tier_world();
         let started = TierProcess {
             tier: Arc::new(world.open(process.to_string(), cluster.0)),
@@ -93,6 +99,7 @@ impl Simulation {
                 process,
                 published: started.published.clone(),
                 views: Arc::default(),
+                compaction_budget,
             }),
             tier: started.tier.clone(),
             fence: Arc::default(),
@@ -104,6 +111,8 @@ impl Simulation {
                 defaults: EffectiveConfig::default(),
                 commit_interval_ms: 1_000,
                 retention_check_interval_ms: world.settings.retention_check_interval_ms,
+                compaction_check_interval_ms: world.settings.retention_check_interval_ms,
+                segment_bytes_divisor: divisor.unwrap_or(world.settings.segment_bytes_divisor),
                 gc_grace_ms: world.settings.grace_ms,
                 gc_interval_ms: world.settings.gc_interval_ms,
                 snapshot_interval_ms: 300_000,

@@ -9,20 +9,25 @@ use crate::cluster::check;
 
 /// The committed batches by base offset. After some losses the older ones are unknown.
 #[derive(Clone, Copy)]
-pub(in crate::cluster::tier) struct History<'a>(&'a BTreeMap<Offset, Batch>);
+pub(in crate::cluster::tier) struct History<'a>(&'a BTreeMap<Offset, Batch>, &'a check::History);
 
 impl<'a> History<'a> {
     pub(in crate::cluster::tier) fn of(history: &'a check::History) -> History<'a> {
         static UNKNOWN: BTreeMap<Offset, Batch> = BTreeMap::new();
-        History(if history.is_abandoned {
+        let batches = if history.is_abandoned {
             &UNKNOWN
         } else {
             &history.batches
-        })
+        };
+        History(batches, history)
     }
 
     pub(super) fn knows(self, offset: Offset) -> bool {
         self.0.range(..=offset).next().is_some()
+    }
+
+    pub(super) fn may_be_removed(self, offset: Offset) -> bool {
+        self.1.compaction.may_be_removed(offset)
     }
 
     /// Returns the batches that have a record in `from..end`.
@@ -48,28 +53,31 @@ impl<'a> History<'a> {
         for batch in batches(bytes) {
             let batch = batch.unwrap_or_else(|error| panic!("{source} at {next}: {error}"));
             let (base, end) = (batch.header().base_offset, batch.header().end_offset());
-            let committed = self.0.get(&base).map(Batch::bytes);
             assert!(
-                (base..end).contains(&next)
-                    && (committed == Some(batch.bytes()) || !self.knows(base)),
-                "{source} has other records than were committed at {next}"
+                (base..end).contains(&next),
+                "{source} has {base}..{end} at {next}"
             );
+            if self.knows(base)
+                && let Err(difference) = self.1.compare(&batch)
+            {
+                panic!("{source} has {difference}");
+            }
             next = end;
         }
         next
     }
 
-    /// Returns the first record in `from..end` with a timestamp of at least `timestamp_ms`.
-    pub(super) fn find_time(
+    /// Returns the records in `from..end` with a timestamp of at least `timestamp_ms`.
+    pub(super) fn since_time(
         self,
         from: Offset,
         end: Offset,
         timestamp_ms: i64,
-    ) -> Option<(Offset, i64)> {
+    ) -> impl Iterator<Item = (Offset, i64)> {
         self.between(from, end)
-            .filter(|batch| batch.header().max_timestamp_ms >= timestamp_ms)
+            .filter(move |batch| batch.header().max_timestamp_ms >= timestamp_ms)
             .flat_map(|batch| batch.records(1 << 20).expect("a committed batch decodes"))
             .map(|stored| (stored.offset, stored.record.timestamp_ms))
-            .find(|&(offset, ms)| (from..end).contains(&offset) && ms >= timestamp_ms)
+            .filter(move |&(offset, ms)| (from..end).contains(&offset) && ms >= timestamp_ms)
     }
 }

@@ -43,7 +43,9 @@ impl TierCheck {
             Ok(found) => *found,
             Err(error) => return self.check_error(request, error, now_ms),
         };
-        let expected = history.find_time(request.from, request.head.end, timestamp_ms);
+        let expected = history
+            .since_time(request.from, request.head.end, timestamp_ms)
+            .find(|it| Some(*it) == found || !history.may_be_removed(it.0));
         // A lookup skips unreadable objects, so it may find a later record, but no earlier one.
         let may_skip = !self.corrupted_in_transit.is_empty()
             || !self.damaged.is_empty()

@@ -1,0 +1,255 @@
+//! Invariants of compaction that concern a whole copy of a partition. [`History::compare`] has those
+//! of a single batch.
+
+mod finished;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::EffectiveConfig;
+use headwater_core::node::PublishedState;
+use headwater_core::replica::LogMatch;
+use headwater_log::compact::CompactionConfig;
+use headwater_log::{LogView, PartitionKey};
+use headwater_record::{Batch, LeaderEpoch, Offset, StoredRecord, batches};
+
+use super::{History, records_of};
+use crate::cluster::machine::MachineId;
+use crate::cluster::process::LocalPartition;
+use crate::cluster::simulation::{Phase, Simulation};
+
+/// The checker's notes on one open replica.
+#[derive(Default)]
+pub(in crate::cluster) struct ReplicaAudit {
+    /// Whether the replica has compacted batches that no audit has covered.
+    pub(super) is_due: bool,
+    audited: Option<Version>,
+    /// The state that a slow reader holds, until this time.
+    held: Option<(Arc<PublishedState>, u64)>,
+    must_copy_again: bool,
+}
+
+/// An audit is repeated when one of these changes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Version {
+    last_pass_ms: Option<i64>,
+    erase_end: Offset,
+    tier_compacted_end: Option<Offset>,
+}
+
+impl Simulation {
+    fn compaction_config(&self, key: PartitionKey) -> Option<CompactionConfig> {
+        let image = &self.check.image;
+        image.compaction_config(
+            image.topic_by_id(TopicId(key.topic))?,
+            &EffectiveConfig::default(),
+        )
+    }
+
+    /// Returns the partitions whose producers write keys.
+    fn keyed_partitions(&self) -> Vec<PartitionKey> {
+        let keys = self
+            .scenario
+            .compaction
+            .map(|_| self.check.user_partitions());
+        keys.unwrap_or_default()
+    }
+
+    pub(super) fn observe_compaction_settings(&mut self) {
+        for key in self.keyed_partitions() {
+            let retention_ms = self.compaction_config(key).map(|it| it.delete_retention_ms);
+            let compaction = &mut self.check.history(key).compaction;
+            let known_ms = compaction.delete_retention_ms_min;
+            compaction.delete_retention_ms_min = known_ms.into_iter().chain(retention_ms).min();
+            compaction.is_keyed = true;
+            if self.tier.is_none() {
+                self.allow_local_retention(key);
+            }
+        }
+    }
+
+    pub(super) fn observe_compacted_replica(
+        &mut self,
+        id: MachineId,
+        local: &LocalPartition,
+        state: &PublishedState,
+    ) {
+        let (key, is_counted) = (local.key, self.was_always_counted(id, local.key));
+        let history = self.check.history(key);
+        if state.leading_epoch.is_some() {
+            let erase_end = &mut history.compaction.disk_erase_end;
+            *erase_end = state.view.compaction().erase_end.max(*erase_end);
+        }
+        if state.log_match != LogMatch::MustCopyAgain
+            || !history.compaction.is_keyed
+            || std::mem::replace(&mut local.audit.borrow_mut().must_copy_again, true)
+        {
+            return;
+        }
+        let event = if history.loss_epoch > LeaderEpoch::default() {
+            "compaction: replicas copied again after a loss"
+        } else {
+            let (end, progress) = (state.view.end(), state.view.compaction());
+            assert!(
+                !is_counted,
+                "{id} must copy {key:?} again, which ends at {end}: {progress:?}"
+            );
+            "compaction: old logs copied again"
+        };
+        self.check.counts.count(event);
+    }
+
+    /// Whether every leader has had to wait for this replica before it removed a tombstone.
+    fn was_always_counted(&mut self, id: MachineId, key: PartitionKey) -> bool {
+        let broker = self.machine(id).broker;
+        let former_replicas = &self.check.history(key).compaction.former_replicas;
+        broker.is_some_and(|it| !former_replicas.contains(&it))
+    }
+
+    /// Returns the open replicas that are intact, and whose claims are checked.
+    fn checked_replicas(
+        &mut self,
+        key: PartitionKey,
+    ) -> Vec<(MachineId, Rc<LocalPartition>, Arc<PublishedState>)> {
+        let ids = self.machine_ids().into_iter();
+        ids.filter_map(|id| {
+            let local = self.serving(id)?.replicas.partitions.get(&key)?.clone();
+            let (state, history) = (local.published()?, self.check.history(key));
+            let is_intact = history.damaged_on != Some(id);
+            let is_checked = history.covers(state.role_epoch) && !history.may_lose();
+            (is_intact && is_checked).then_some((id, local, state))
+        })
+        .collect()
+    }
+
+    /// Reads the copies that compaction has changed, and the views that slow readers hold.
+    pub(in crate::cluster) fn audit_compaction(&mut self) {
+        for key in self.keyed_partitions() {
+            let head = self.check.image.partition(key).and_then(|it| it.tier);
+            for (id, local, state) in self.checked_replicas(key) {
+                let version = Some(Version {
+                    last_pass_ms: state.view.compaction().last_pass_ms,
+                    erase_end: self.check.history(key).compaction.disk_erase_end,
+                    tier_compacted_end: head.map(|it| it.compacted_end),
+                });
+                let audit = &mut *local.audit.borrow_mut();
+                let audited = std::mem::replace(&mut audit.audited, version);
+                if std::mem::take(&mut audit.is_due) || audited != version {
+                    self.audit_replica(id, key, &state);
+                }
+                if let Some((held, _)) = audit.held.take_if(|it| it.1 <= self.now_ms) {
+                    self.check_held_view(id, key, &held, &state.view);
+                } else if self.phase == Phase::Faults && self.rng.below(10) == 0 {
+                    let until_ms = self.now_ms + self.rng.below(5_000);
+                    audit.held.get_or_insert((state, until_ms));
+                }
+            }
+        }
+    }
+
+    /// Only a truncation or a deletion may make a view fail.
+    fn check_held_view(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        held: &PublishedState,
+        current: &LogView,
+    ) {
+        let is_covered = self.check.history(key).covers(held.role_epoch);
+        if is_covered && held.view.generation() == current.generation() {
+            self.check.counts.count("compaction: reads of old views");
+            self.read_disk(
+                id,
+                key,
+                &held.view,
+                current.local_start()..held.high_watermark,
+            );
+        }
+    }
+
+    /// Returns the records at these offsets, whose batches must be contiguous and committed.
+    fn read_disk(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        view: &LogView,
+        offsets: Range<Offset>,
+    ) -> Vec<StoredRecord> {
+        let (history, mut records) = (self.check.history(key), Vec::new());
+        let mut position = offsets.start;
+        while position < offsets.end {
+            let slice = view.read(position, offsets.end, 1 << 20);
+            let slice = slice
+                .unwrap_or_else(|error| panic!("{id} cannot read {key:?} at {position}: {error}"));
+            for batch in batches(slice.bytes) {
+                let batch: Batch = batch.expect("the log has verified the batch");
+                history.check_read(&batch, position);
+                position = batch.header().end_offset();
+                records.extend(records_of(&batch));
+            }
+        }
+        records.retain(|it| offsets.contains(&it.offset));
+        records
+    }
+
+    /// Checks the records that a reader would get from this replica and the tier, and returns them.
+    fn audit_replica(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        state: &PublishedState,
+    ) -> Vec<StoredRecord> {
+        self.check.counts.count("compaction: audits of replicas");
+        let (view, end) = (&state.view, state.high_watermark);
+        let local = self.read_disk(id, key, view, view.local_start()..end);
+        let is_counted = self.was_always_counted(id, key);
+        let mut records = self.tiered_records(key, view.log_start()..view.local_start());
+        let history = self.check.history(key);
+        if is_counted && history.loss_epoch == LeaderEpoch::default() {
+            let erase_end = history.compaction.disk_erase_end;
+            let source = format!("{id} holds {key:?} below the erase end {erase_end}");
+            history.check_deleted(
+                local.iter().filter(|it| it.record.value.is_some()),
+                erase_end,
+                &source,
+            );
+        }
+        records.extend(local);
+        history.check_deleted(&records, end, &format!("{id} serves {key:?}"));
+        records
+    }
+}
+
+impl History {
+    /// Checks that these records leave no value for a key that was finally deleted below `end`.
+    pub(in crate::cluster) fn check_deleted<'a>(
+        &self,
+        records: impl IntoIterator<Item = &'a StoredRecord>,
+        end: Offset,
+        source: &str,
+    ) {
+        let table = table_of(records);
+        for (tombstone, key) in self.compaction.final_tombstones(Offset::ZERO..end) {
+            if let Some(offset) = table.get(key) {
+                panic!("{source} with the value at {offset}, which {tombstone} has deleted");
+            }
+        }
+    }
+}
+
+/// Returns the offset of each key's value.
+fn table_of<'a>(records: impl IntoIterator<Item = &'a StoredRecord>) -> BTreeMap<Bytes, Offset> {
+    let mut table = BTreeMap::new();
+    for StoredRecord { offset, record } in records {
+        match (&record.key, &record.value) {
+            (Some(key), Some(_)) => table.insert(key.clone(), *offset),
+            (Some(key), None) => table.remove(key),
+            (None, _) => None,
+        };
+    }
+    table
+}

@@ -1,0 +1,180 @@
+//! The records that compaction may remove from a partition, and those that it must keep.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use bytes::Bytes;
+use headwater_core::ids::BrokerId;
+use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, StoredRecord};
+
+use super::History;
+use crate::cluster::machine::MachineId;
+
+#[derive(Default)]
+pub(in crate::cluster) struct CompactionHistory {
+    /// Whether the producers write keys.
+    pub(in crate::cluster) is_keyed: bool,
+    /// The shortest delete retention time of the topic. `None` if it was never compacted.
+    pub(in crate::cluster) delete_retention_ms_min: Option<u64>,
+    /// No pass has reached this offset, so all copies of the later batches are equal.
+    pub(in crate::cluster) compacted_end: Offset,
+    /// The highest erase end of a leader.
+    pub(in crate::cluster) disk_erase_end: Offset,
+    pub(in crate::cluster) tier_erase_end: Offset,
+    /// Below this offset, records may have been removed in favour of others that were then lost.
+    pub(in crate::cluster) loss_end: Offset,
+    /// Brokers that may return with a log that no leader has counted for a while.
+    pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
+    latest: BTreeMap<Bytes, Offset>,
+    /// The records that no later one replaces. A tombstone has its key.
+    finals: BTreeMap<Offset, Option<Bytes>>,
+    /// A later unclean election may bring these batches back, compacted.
+    lost: BTreeMap<(LeaderEpoch, Offset), Batch>,
+}
+
+pub(in crate::cluster) fn is_compacted(header: &BatchHeader) -> bool {
+    header.is_filler() || header.has_gaps()
+}
+
+/// Returns nothing for a filler.
+pub(in crate::cluster) fn records_of(batch: &Batch) -> Vec<StoredRecord> {
+    if batch.header().is_filler() {
+        return Vec::new();
+    }
+    batch.records(1 << 20).expect("a stored batch decodes")
+}
+
+impl CompactionHistory {
+    /// Records that a pass covers the offsets below `end`.
+    pub(in crate::cluster) fn allow_removal(&mut self, end: Offset) {
+        assert!(
+            self.delete_retention_ms_min.is_some() || end == Offset::ZERO,
+            "a pass covers a topic that is not compacted"
+        );
+        self.compacted_end = self.compacted_end.max(end);
+    }
+
+    /// Returns the tombstones that are the last record of their key, and that no loss concerns.
+    pub(in crate::cluster) fn final_tombstones(
+        &self,
+        offsets: Range<Offset>,
+    ) -> impl Iterator<Item = (Offset, &Bytes)> {
+        self.finals_in(offsets)
+            .filter_map(|(offset, key)| Some((*offset, key.as_ref()?)))
+    }
+
+    pub(in crate::cluster) fn may_be_removed(&self, offset: Offset) -> bool {
+        let is_replaceable = self.finals.get(&offset).is_none_or(Option::is_some);
+        offset < self.compacted_end && (is_replaceable || offset < self.loss_end)
+    }
+
+    fn finals_in(&self, offsets: Range<Offset>) -> impl Iterator<Item = (&Offset, &Option<Bytes>)> {
+        let start = offsets.start.max(self.loss_end).min(offsets.end);
+        self.finals.range(start..offsets.end)
+    }
+
+    pub(super) fn add(&mut self, batch: &Batch) {
+        if !self.is_keyed {
+            return;
+        }
+        for StoredRecord { offset, record } in records_of(batch) {
+            let key = record.key.clone();
+            if let Some(replaced) = key.and_then(|key| self.latest.insert(key, offset)) {
+                self.finals.remove(&replaced);
+            }
+            let deleted = record.key.filter(|_| record.value.is_none());
+            self.finals.insert(offset, deleted);
+        }
+    }
+
+    /// Starts again from the batches that a loss has left, which end at `end`.
+    pub(super) fn truncate(
+        &mut self,
+        kept: &BTreeMap<Offset, Batch>,
+        lost: Vec<Batch>,
+        end: Offset,
+    ) {
+        let position = |it: &Batch| (it.header().leader_epoch, it.header().base_offset);
+        self.lost
+            .extend(lost.into_iter().map(|it| (position(&it), it)));
+        self.loss_end = self.loss_end.max(end);
+        self.disk_erase_end = self.disk_erase_end.min(end);
+        self.latest.clear();
+        self.finals.clear();
+        kept.values().for_each(|batch| self.add(batch));
+    }
+}
+
+impl History {
+    /// Records a filler or a thinned batch that a replica reports as committed.
+    pub(super) fn commit_compacted(&mut self, machine: MachineId, batch: &Batch) {
+        let (epoch, end) = (batch.header().leader_epoch, batch.header().end_offset());
+        while self.end < end && !self.is_abandoned {
+            assert!(
+                self.loss_epoch > LeaderEpoch::default(),
+                "{machine} has compacted the uncommitted offset {}",
+                self.end
+            );
+            match self.compaction.lost.remove(&(epoch, self.end)) {
+                Some(original) => self.commit(machine, original),
+                // The checker has not followed the leader that was deposed.
+                None => self.is_abandoned = true,
+            }
+        }
+        if let Err(difference) = self.compare(batch) {
+            panic!("{machine} has committed {difference}");
+        }
+    }
+
+    /// Checks that a batch is a committed one, or a valid result of compacting committed ones.
+    pub(in crate::cluster) fn compare(&self, batch: &Batch) -> Result<(), String> {
+        let header = batch.header();
+        let offsets = header.base_offset..header.end_offset();
+        let known = self.batches.get(&offsets.start);
+        let is_equal = known.is_some_and(|known| known.bytes() == batch.bytes());
+        if is_equal || self.is_in_gap(offsets.start) {
+            return Ok(());
+        }
+        if !is_compacted(header) {
+            return Err(format!("another batch at {offsets:?}"));
+        }
+        if self.is_abandoned {
+            return Ok(());
+        }
+        let records = records_of(batch);
+        let last = self.batches.range(..offsets.end).next_back();
+        let is_derived = known.zip(last).is_some_and(|(first, (_, last))| {
+            is_same_span(header, first.header(), last.header())
+                && (header.is_filler() || is_subset(&records, first))
+        });
+        let compaction = &self.compaction;
+        if !is_derived || compaction.compacted_end <= offsets.start {
+            return Err(format!("{header:?}, which no pass can have written"));
+        }
+        let erase_end = compaction.disk_erase_end.max(compaction.tier_erase_end);
+        for (offset, deleted) in compaction.finals_in(offsets.clone()) {
+            let is_erasable = deleted.is_some() && *offset < erase_end;
+            if !is_erasable && records.iter().all(|it| it.offset != *offset) {
+                return Err(format!(
+                    "{offsets:?} without {offset}, the last record of its key"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a compacted batch may stand for the committed batches from `first` to `last`.
+fn is_same_span(header: &BatchHeader, first: &BatchHeader, last: &BatchHeader) -> bool {
+    let is_merged = header.is_filler() && header.producer.is_none();
+    header.end_offset() == last.end_offset()
+        && [first.leader_epoch, last.leader_epoch] == [header.leader_epoch; 2]
+        && (is_merged || (first == last && header.producer == first.producer))
+}
+
+fn is_subset(records: &[StoredRecord], original: &Batch) -> bool {
+    let mut originals = records_of(original).into_iter();
+    records
+        .iter()
+        .all(|record| originals.any(|it| it == *record))
+}

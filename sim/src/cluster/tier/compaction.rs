@@ -1,0 +1,67 @@
+//! Checks the tier's objects as one compacted copy of a partition.
+
+use std::ops::Range;
+
+use headwater_log::PartitionKey;
+use headwater_record::{Offset, StoredRecord, batches};
+use headwater_tier::Head;
+
+use super::check::read_head;
+use crate::cluster::check::records_of;
+use crate::cluster::simulation::Simulation;
+
+impl Simulation {
+    /// Takes the compacted end and the erase end from a new head.
+    pub(super) fn allow_tier_compaction(&mut self, key: PartitionKey, head: Head) {
+        if head.compacted_end == Offset::ZERO {
+            return;
+        }
+        let world = self.tier_world();
+        let (manifest, ..) = read_head(&world.bucket, world.check.cluster, key, head);
+        let compaction = &mut self.check.history(key).compaction;
+        compaction.allow_removal(head.compacted_end);
+        compaction.tier_erase_end = compaction.tier_erase_end.max(manifest.progress.erase_end);
+    }
+
+    /// Checks that a head has brought no deleted value back, unless it has only added objects.
+    pub(super) fn audit_tier(&mut self, key: PartitionKey, parent: Option<Head>, head: Head) {
+        let history = self.check.history(key);
+        let is_compacted = history.compaction.compacted_end > head.start;
+        let is_upload =
+            parent.is_some_and(|it| it.end < head.end && it.compacted_end == head.compacted_end);
+        if !is_compacted || is_upload || history.is_abandoned {
+            return;
+        }
+        self.check.counts.count("compaction: audits of the tier");
+        let records = self.tiered_records(key, head.start..head.end);
+        let source = format!("{head:?} serves {key:?}");
+        self.check
+            .history(key)
+            .check_deleted(&records, head.end, &source);
+    }
+
+    /// Returns the records that the newest head has at these offsets.
+    pub(in crate::cluster) fn tiered_records(
+        &self,
+        key: PartitionKey,
+        offsets: Range<Offset>,
+    ) -> Vec<StoredRecord> {
+        let (Some(world), mut records) = (&self.tier, Vec::new()) else {
+            return Vec::new();
+        };
+        let partition = world.check.partitions.get(&key);
+        let start = partition
+            .and_then(|it| Some(it.head?.start))
+            .unwrap_or_default();
+        for entry in partition.iter().flat_map(|it| &it.entries) {
+            let served = entry.start.max(start).max(offsets.start)..entry.end.min(offsets.end);
+            let object = world.bucket.get(&entry.object_key(key));
+            if let Some(object) = object.filter(|_| !served.is_empty()) {
+                let bytes = object.bytes.slice(..entry.segment_bytes as usize);
+                let stored = batches(bytes).flatten().flat_map(|it| records_of(&it));
+                records.extend(stored.filter(|it| served.contains(&it.offset)));
+            }
+        }
+        records
+    }
+}
