@@ -10,14 +10,16 @@ use headwater_kafka::messages::fetch::{
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::LeaderEpoch;
+use tokio::time::Instant;
 
 use super::error::to_failure_or_unknown_topic;
 use super::reply::HeldResponse;
-use super::{Caller, names};
-use crate::facade::{self, FetchEntry, FetchedPartition, Payload, Route};
+use super::{Caller, fillers, names};
+use crate::facade::{self, FetchEntry, FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REQUEST_PARTITIONS_MAX;
+use crate::runtime::memory::ResponseMemory;
 use crate::storage::partition::read::Position;
 
 /// The session epochs that mark a full (not incremental) fetch: 0 requests a new session, and -1
@@ -26,7 +28,11 @@ const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
 const READ_COMMITTED: i8 = 1;
 
 /// Fetches batches, waiting for more if there are too few.
-pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldResponse {
+pub(super) async fn fetch(
+    caller: &Caller,
+    version: i16,
+    mut request: FetchRequest,
+) -> HeldResponse {
     if !FULL_REQUEST_EPOCHS.contains(&request.session_epoch) {
         let response = FetchResponse {
             error_code: ErrorCode::FetchSessionIdNotFound.into(),
@@ -39,29 +45,15 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldRes
     if partitions.sum::<usize>() > REQUEST_PARTITIONS_MAX {
         return Response::Fetch(error_response(request, ErrorCode::InvalidRequest)).into();
     }
-    let image = caller.broker.image();
-    let mut entries = Vec::new();
-    for topic in &request.topics {
-        let find = || names::topic(caller, &image, Action::Read, &topic.topic);
-        // Look the topic up once for all its partitions. A failed lookup is repeated for each
-        // partition, because each needs its own error value.
-        let cached = find().ok();
-        entries.extend(topic.partitions.iter().map(|requested| {
-            let topic = cached.map_or_else(find, Ok)?;
-            let (broker, principal) = (&caller.broker, &caller.principal);
-            let partition = broker.route_for(principal, topic, requested.partition)?;
-            Ok(fetch_entry(caller, partition, requested))
-        }));
-    }
-    let requested = facade::FetchRequest {
-        entries,
-        bytes_min: usize::try_from(request.min_bytes).unwrap_or_default(),
-        bytes_max: usize::try_from(request.max_bytes).unwrap_or_default(),
-        wait: Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or_default()),
-        decode_records: false,
-        reader: caller.close_handle.clone(),
+    let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or_default());
+    let start = Instant::now();
+    let (fetched, memory) = loop {
+        let remaining = wait.saturating_sub(start.elapsed());
+        let (mut fetched, memory) = read(caller, &request, remaining).await;
+        if version >= fillers::FETCH_VERSION_MIN || fillers::hide(&mut request, &mut fetched) {
+            break (fetched, memory);
+        }
     };
-    let (fetched, memory) = caller.broker.fetch_for(&caller.principal, requested).await;
     let mut fetched = fetched.into_iter();
     let mut partition_response = |partition: FetchPartition| {
         let fetched = fetched.next().expect("each partition has a result");
@@ -88,6 +80,36 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldRes
         ..Default::default()
     });
     HeldResponse { response, memory }
+}
+
+async fn read(
+    caller: &Caller,
+    request: &FetchRequest,
+    wait: Duration,
+) -> (Vec<FetchedPartition>, ResponseMemory) {
+    let image = caller.broker.image();
+    let mut entries = Vec::new();
+    for topic in &request.topics {
+        let find = || names::topic(caller, &image, Action::Read, &topic.topic);
+        // Look the topic up once for all its partitions. A failed lookup is repeated for each
+        // partition, because each needs its own error value.
+        let cached = find().ok();
+        entries.extend(topic.partitions.iter().map(|requested| {
+            let topic = cached.map_or_else(find, Ok)?;
+            let (broker, principal) = (&caller.broker, &caller.principal);
+            let partition = broker.route_for(principal, topic, requested.partition)?;
+            Ok(fetch_entry(caller, partition, requested))
+        }));
+    }
+    let requested = facade::FetchRequest {
+        entries,
+        bytes_min: usize::try_from(request.min_bytes).unwrap_or_default(),
+        bytes_max: usize::try_from(request.max_bytes).unwrap_or_default(),
+        wait,
+        format: ReadFormat::Stored,
+        reader: caller.close_handle.clone(),
+    };
+    caller.broker.fetch_for(&caller.principal, requested).await
 }
 
 fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {

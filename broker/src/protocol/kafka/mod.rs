@@ -16,6 +16,7 @@ mod delete_topics;
 mod elections;
 mod error;
 mod fetch;
+mod fillers;
 mod group_ids;
 mod groups;
 mod leader_hints;

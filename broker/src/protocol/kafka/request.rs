@@ -22,7 +22,7 @@ pub(super) async fn dispatch(
         caller.broker.catch_up().await;
     }
     let response = match request {
-        Request::Fetch(request) => return fetch::fetch(caller, request).await,
+        Request::Fetch(request) => return fetch::fetch(caller, header.version, request).await,
         Request::ApiVersions(_) => {
             Response::ApiVersions(ApiVersionsResponse::for_version(header.version))
         }
