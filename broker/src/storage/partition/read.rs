@@ -227,6 +227,11 @@ impl PartitionRef {
             },
             // The records have been deleted, but may still be in the cache, so skip it.
             false if from < bounds.log_start => return None,
+            // Compaction may have replaced a sealed segment since it was cached.
+            false if from < published.sealed_end => {
+                let limit = bounds.high_watermark;
+                published.view.read_nowait(from, limit, bytes_max)?
+            }
             false => {
                 let (view, limit) = (&published.view, bounds.high_watermark);
                 let key = TailRead {

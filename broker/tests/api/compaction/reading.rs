@@ -37,7 +37,8 @@ fn record_at(offset: i64) -> v1::Record {
     }
 }
 
-/// Creates the topic `t`, and waits until only its live records remain.
+/// Creates the topic `t`, and waits until only its live records remain. The first reads also fill
+/// the tail cache, which must not serve the removed records afterwards.
 async fn create_compacted(harness: &mut Harness) {
     let config = v1::TopicConfig {
         cleanup_policy: Some(v1::CleanupPolicy::Compact.into()),
@@ -55,7 +56,7 @@ async fn create_compacted(harness: &mut Harness) {
         });
         harness.producer.produce(request).await.unwrap();
     }
-    Wait::seconds(120)
+    Wait::seconds(60)
         .until("only the live records remain", async || {
             observe(read(harness, 0, Form::Stored, 0).await, |it| *it == LIVE)
         })
