@@ -153,7 +153,7 @@ impl Step<'_> {
         Ok((next, rewrite))
     }
 
-    /// Returns the end of the last entry that it has filtered.
+    /// Returns the end of the last entry that it has finished.
     async fn rewrite_entries(
         &mut self,
         from: Offset,
@@ -161,7 +161,8 @@ impl Step<'_> {
         run: &mut Option<Run>,
         done: &mut Vec<Entry>,
     ) -> Result<Offset, TierError> {
-        let mut at = from.max(self.manifest.start);
+        let start = from.max(self.manifest.start);
+        let mut at = start;
         for _ in 0..self.tier.page_entries() {
             if at >= end || self.has_read_enough() {
                 break;
@@ -188,6 +189,13 @@ impl Step<'_> {
                 }
                 Some(Run::Open(_)) => self.append(run, source, done.len()).await?,
             }
+        }
+        // The next step may find a neighbour for a small last entry.
+        if let Some(Run::Unchanged(Source { entry, .. })) = run
+            && entry.start > start
+            && at < end
+        {
+            return Ok(entry.start);
         }
         self.close(run, done).await?;
         Ok(at)

@@ -8,8 +8,9 @@ use std::collections::BTreeSet;
 
 use headwater_core::compaction::CompactionBudget;
 use headwater_log::compact::CompactionLimits;
-use headwater_record::{Batch, BatchBuilder, Compression, Offset};
-use headwater_tier::{Action, VerifyDepth};
+use headwater_record::{Batch, BatchBuilder, BatchHeader, Compression, Offset};
+use headwater_tier::limits::COMPACTION_PIECE_BYTES;
+use headwater_tier::{Action, CompactJob, VerifyDepth};
 
 use self::leader::{DELETE_RETENTION_MS, LIMITS, Leader};
 use crate::fixture::{EPOCH, KEY, at, block_on};
@@ -32,12 +33,12 @@ fn ranges(leader: &Leader) -> Vec<(u64, u64)> {
 }
 
 /// Runs until a step of a pass is planned, after `earlier_steps` others.
-fn next_step(leader: &mut Leader, mut earlier_steps: u32) -> Action {
+fn next_step(leader: &mut Leader, mut earlier_steps: u32) -> CompactJob {
     for _ in 0..100 {
         for action in leader.plan() {
-            if matches!(action, Action::Compact(_)) {
+            if let Action::Compact(job) = &action {
                 let Some(remaining) = earlier_steps.checked_sub(1) else {
-                    return action;
+                    return job.clone();
                 };
                 earlier_steps = remaining;
             }
@@ -184,6 +185,31 @@ fn a_full_key_map_takes_several_passes() {
 }
 
 #[test]
+fn objects_of_several_pieces_are_filtered_and_indexed() {
+    // Each record has more than 100 bytes.
+    let count = COMPACTION_PIECE_BYTES / 50;
+    let keys: Vec<char> = ('\u{20000}'..).take(count).collect();
+    let (first, last) = keys.split_at(count * 2 / 3);
+    let batches: Vec<String> = keys.chunks(1_000).map(String::from_iter).collect();
+    let replaced = String::from_iter(last.iter().step_by(2));
+    let mut leader = leader_with(&format!("{}/{replaced}", batches.join(" ")));
+    let map_bytes = 1 << 24;
+    leader.budget = CompactionBudget::new(CompactionLimits {
+        map_bytes,
+        ..LIMITS
+    });
+    leader.settle();
+    let kept = String::from_iter(first.iter().chain(last.iter().skip(1).step_by(2)));
+    assert!(leader.letters() == kept + &replaced);
+    let head = leader.head();
+    for offset in (0..head.end.get()).step_by(2_500).map(at) {
+        let slice = block_on(leader.tier.read(KEY, head.number, offset, head.end, 1)).unwrap();
+        let header = BatchHeader::decode(&slice.bytes).unwrap();
+        assert!((header.base_offset..header.end_offset()).contains(&offset));
+    }
+}
+
+#[test]
 fn an_entry_may_start_inside_another_replicas_filler() {
     let mut leader = Leader::new();
     let batches = ["x", "a", "a", "ab"].map(|letters| leader.batch(letters));
@@ -245,7 +271,7 @@ fn uploads_and_deletions_continue_during_a_step_and_are_not_undone() {
             (leader.head().start, leader.head().end),
             (at(log_start), at(27))
         );
-        leader.execute(step);
+        leader.execute(Action::Compact(step));
         assert_eq!(leader.status().error, None);
         leader.run_for(3 * GRACE_MS);
         assert_eq!(
@@ -290,7 +316,7 @@ fn a_pass_needs_the_permit_and_returns_it_when_compaction_is_turned_off() {
     assert!(leader.budget.try_acquire().is_none());
     leader.policy.compaction = None;
     leader.settle();
-    leader.execute(step);
+    leader.execute(Action::Compact(step));
     leader.settle();
     assert!(leader.budget.try_acquire().is_some());
     assert_eq!(leader.head(), before);

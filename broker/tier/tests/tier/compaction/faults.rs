@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use headwater_tier::Action;
+use headwater_log::planted::{self, Bug};
+use headwater_tier::{Action, Store as _};
 
 use super::leader::{DELETE_RETENTION_MS, Leader};
 use super::store::Faults;
 use super::{COMPACTED, ERASED, SEGMENTS, leader_with, next_step};
-use crate::fixture::KEY;
+use crate::fixture::{KEY, block_on};
 use crate::gc::GRACE_MS;
 
 /// Runs until the tombstones are erased, and asserts that only live objects and records remain.
@@ -97,11 +98,15 @@ fn an_abandoned_commit_may_take_effect_at_any_later_time_or_never() {
 }
 
 #[test]
-fn objects_that_wait_for_their_commit_are_not_garbage() {
+fn objects_of_a_slow_step_or_commit_are_not_garbage() {
     let mut leader = leader_with(SEGMENTS);
-    let step = next_step(&mut leader, 1);
-    leader.execute(step);
-    leader.fixture.store.wait(2 * GRACE_MS);
+    let job = next_step(&mut leader, 1);
+    let output = leader.run_step(&job);
+    drop(job);
+    leader.run_for(2 * GRACE_MS);
+    let now = leader.now();
+    leader.planner.compactor().on_step_finished(output, now, 0);
+    leader.fixture.store.wait(leader.policy.gc_interval_ms);
     let mut actions = leader.plan();
     actions.reverse();
     assert!(matches!(
@@ -130,7 +135,7 @@ fn an_uncommitted_manifest_stays_restorable_until_a_newer_one_is_committed() {
 fn a_missing_object_is_reported_and_the_pass_succeeds_once_it_is_back() {
     let mut leader = leader_with(SEGMENTS);
     let (object, before) = (leader.entries()[4].object_key(KEY), leader.head());
-    let bytes = leader.fixture.store.get(&object);
+    let bytes = leader.fixture.store.get(&object).unwrap();
     leader.fixture.store.damage(&object, None);
     for _ in 0..4 {
         leader.settle();
@@ -140,8 +145,30 @@ fn a_missing_object_is_reported_and_the_pass_succeeds_once_it_is_back() {
     assert!(error.contains(&format!("{object} is missing")), "{error}");
     assert!(leader.budget.try_acquire().is_some());
     assert_eq!(leader.head(), before);
-    leader.fixture.store.damage(&object, bytes);
+    block_on(leader.fixture.store.put_if_absent(&object, bytes)).unwrap();
     leader.run_for(11 * GRACE_MS);
     assert_eq!(leader.letters(), COMPACTED);
     assert_eq!(leader.status().error, None);
+}
+
+#[test]
+fn the_tests_catch_the_planted_bugs() {
+    let cases: [(Bug, fn()); 3] = [
+        (
+            Bug::SweepForgetsCompacted,
+            objects_of_a_slow_step_or_commit_are_not_garbage,
+        ),
+        (
+            Bug::TierPassSkipsStep,
+            an_abandoned_commit_may_take_effect_at_any_later_time_or_never,
+        ),
+        (
+            Bug::TierFillerOverlaps,
+            super::an_entry_may_start_inside_another_replicas_filler,
+        ),
+    ];
+    for (bug, test) in cases {
+        planted::plant(Some(bug));
+        assert!(std::panic::catch_unwind(test).is_err(), "{bug:?}");
+    }
 }

@@ -11,9 +11,9 @@ use headwater_log::{LogError, Now, ReadSlice, SealedSegment, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record};
 use headwater_sim::QuietStore;
 use headwater_tier::{
-    Action, CacheLimits, CompactionPolicy, CompactionStatus, Entry, FenceWatch, Head, LogState,
-    Manifest, Partition, PassHost, Policy, Proposal, Retention, SegmentSource, Tier, TierError,
-    bucket, keys,
+    Action, CacheLimits, CompactJob, CompactionPolicy, CompactionStatus, Entry, FenceWatch, Head,
+    LogState, Manifest, Partition, PassHost, Policy, Proposal, Retention, SegmentSource,
+    StepOutput, Tier, TierError, bucket, keys,
 };
 use uuid::Uuid;
 
@@ -188,9 +188,7 @@ impl Leader {
             let offset = self.history.len();
             let record = Record {
                 key: Some(letter.to_lowercase().to_string().into()),
-                value: letter
-                    .is_lowercase()
-                    .then(|| format!("{offset:0100}").into()),
+                value: (!letter.is_uppercase()).then(|| format!("{offset:0100}").into()),
                 timestamp_ms: offset as i64,
                 ..Record::default()
             };
@@ -277,12 +275,16 @@ impl Leader {
                 planner.compactor().on_surveyed(job, result, now, 0);
             }
             Action::Compact(job) => {
-                let result = block_on(tier.compact(&job, &Host(store)));
+                let result = self.run_step(&job);
                 let now = self.now();
                 self.planner.compactor().on_step_finished(result, now, 0);
             }
         }
         None
+    }
+
+    pub(super) fn run_step(&self, job: &CompactJob) -> Result<StepOutput, TierError> {
+        block_on(self.tier.compact(job, &Host(self.fixture.store.clone())))
     }
 
     /// Applies a proposal as the metadata would, without telling the planner.
