@@ -277,16 +277,16 @@ async fn a_closed_broker_of_level_11_opens_and_continues_to_compact() {
         let (records, timestamp_ms) = keyed_records(&mut harness, topic).await;
         assert_eq!(records, stored);
         assert_eq!(timestamp_ms, first_ms);
-        let listed = harness
-            .topics
-            .list_partitions(message!(ListPartitionsRequest { topic }));
-        let progress = listed.await.unwrap().into_inner().partitions[0]
-            .compaction
-            .unwrap();
-        assert_eq!(
-            (progress.compacted_end_offset, progress.in_tier),
-            (9, topic == "stock")
-        );
+        Wait::seconds(30)
+            .until("the progress is read", async || {
+                let request = message!(ListPartitionsRequest { topic });
+                let listed = harness.topics.list_partitions(request).await.unwrap();
+                let progress = listed.into_inner().partitions[0].compaction.unwrap();
+                observe(progress, |it| {
+                    (it.compacted_end_offset, it.in_tier) == (9, topic == "stock")
+                })
+            })
+            .await;
 
         let pear = v1::Record {
             key: Some("pear".into()),

@@ -3,6 +3,7 @@
 //! `HEADWATER_RELEASED` names the directory with that release's programs. `cargo xtask prove upgrade` builds them.
 
 mod classic_member;
+mod compacted;
 mod forwarded;
 
 use std::path::{Path, PathBuf};

@@ -41,6 +41,9 @@ storage:
   scrub: true  # default
   scrub_bytes_per_second: 8MiB  # default
   scrub_interval: 7d  # default
+compaction:
+  bytes_per_second: 128MiB  # default
+  check_interval: 5s  # default
 disk_guard:
   reserve_bytes: auto  # default
   low_water_bytes: auto  # default
@@ -91,7 +94,7 @@ log:
   level: info,headwater_log=debug  # broker.yaml:7
 
 # Memory: 1024.0 MiB (/sys/fs/cgroup/memory.max)
-#       24.0 MiB  the process itself
+#       18.0 MiB  the process itself
 #       78.1 MiB  partitions
 #       62.5 MiB  idle connections
 #        0.0 MiB  the tier
@@ -100,4 +103,5 @@ log:
 #      273.0 MiB  fetch in flight
 #       44.2 MiB  followers' fetch buffers
 #      124.5 MiB  consumer groups
-#      160.7 MiB  page cache
+#      126.5 MiB  compaction
+#       40.2 MiB  page cache

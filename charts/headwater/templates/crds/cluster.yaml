@@ -135,6 +135,16 @@ spec:
                 - address
                 - type
                 type: object
+              featureLevel:
+                description: |-
+                  Minimum feature level. The operator raises the level once all brokers are ready with a version
+                  that supports it; `status.pendingUpgrade` shows the effect beforehand. At level 11, topics with a
+                  compacting policy start to remove records. A level is never lowered, and versions without it
+                  can no longer run. A new cluster starts at the highest level of its version.
+                format: int32
+                minimum: 11.0
+                nullable: true
+                type: integer
               image:
                 description: |-
                   Overrides the broker image, which defaults to the operator's image. Changing it restarts the
@@ -1515,6 +1525,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              featureLevel:
+                description: The cluster's feature level. Unset until the brokers run a version that supports level 11.
+                format: int32
+                nullable: true
+                type: integer
               findings:
                 description: |-
                   Up to 16 health findings from the brokers, most severe first. Each keeps the text with which
@@ -1578,6 +1593,32 @@ spec:
                 format: int64
                 nullable: true
                 type: integer
+              pendingUpgrade:
+                description: The effect of raising `spec.featureLevel`, if the brokers' version offers a higher level.
+                nullable: true
+                properties:
+                  compactedTopicCount:
+                    description: Number of topics that start compacting, which deletes all but the latest record of each key.
+                    format: int32
+                    type: integer
+                  compactedTopics:
+                    description: The first 16 of those topics. `headwater cluster upgrade --dry-run` lists all, with their sizes.
+                    items:
+                      type: string
+                    type: array
+                  featureLevel:
+                    description: The value to set in `spec.featureLevel`.
+                    format: int32
+                    type: integer
+                  outdatedBrokers:
+                    description: The pods whose version lacks the level.
+                    items:
+                      type: string
+                    type: array
+                required:
+                - compactedTopicCount
+                - featureLevel
+                type: object
               readyReplicas:
                 default: 0
                 description: Number of brokers that are ready to serve.

@@ -357,6 +357,45 @@ spec:
                 description: The effective settings, including defaults.
                 nullable: true
                 properties:
+                  cleanupPolicy:
+                    description: Determines how the topic loses old records.
+                    nullable: true
+                    type: string
+                  compaction:
+                    description: The settings of compaction, if the policy includes it.
+                    nullable: true
+                    properties:
+                      deleteRetention:
+                        description: |-
+                          Time for which a tombstone is kept after compaction has removed the older records of its
+                          key. A consumer that reads the topic from its start must finish within this time. Defaults
+                          to `1d`.
+                        maxLength: 24
+                        nullable: true
+                        pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$
+                        type: string
+                      maxLag:
+                        description: Age of the oldest uncompacted record at which compaction starts. Defaults to `forever`.
+                        maxLength: 24
+                        nullable: true
+                        pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$
+                        type: string
+                      minDirtyPercent:
+                        description: Percentage of uncompacted bytes in a partition at which compaction starts. Defaults to 50.
+                        format: int32
+                        maximum: 100.0
+                        minimum: 0.0
+                        nullable: true
+                        type: integer
+                      minLag:
+                        description: |-
+                          Time after the append for which compaction leaves a record alone. Cannot exceed `maxLag`.
+                          Defaults to `0s`.
+                        maxLength: 24
+                        nullable: true
+                        pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$
+                        type: string
+                    type: object
                   compression:
                     description: Compression codec for batches that the broker builds itself.
                     type: string
@@ -394,6 +433,10 @@ spec:
                     description: Whether sealed segments are uploaded, if the Cluster has a tier.
                     nullable: true
                     type: boolean
+                  timestampType:
+                    description: The source of record timestamps.
+                    nullable: true
+                    type: string
                 required:
                 - compression
                 - durability
