@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use headwater_client::{Client, ClientConfig};
 
 use crate::process::remove_env_vars;
-use crate::{Process, Program, free_port};
+use crate::{Process, Program, free_port, headwater};
 
 /// Maximum time for a broker to become ready or to stop.
 const TIMEOUT: Duration = Duration::from_secs(180);
@@ -116,6 +116,20 @@ impl Broker {
         &self.data_dir
     }
 
+    /// Returns the directory of this broker's replica of a partition.
+    pub fn replica_dir(&self, topic_id: &str, partition: u32) -> PathBuf {
+        let topic = self.data_dir.join("topics").join(topic_id);
+        topic.join(partition.to_string())
+    }
+
+    /// Runs a command of `headwater` that must succeed, and returns its standard output. Arguments
+    /// are separated by spaces.
+    pub fn run(&self, line: &str) -> String {
+        let output = headwater(&self.endpoint(), &line.split(' ').collect::<Vec<_>>());
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8(output.stdout).expect("the output is text")
+    }
+
     /// Returns the time that the current process took to become ready.
     pub fn startup_time(&self) -> Duration {
         self.startup_time
@@ -169,12 +183,21 @@ impl Broker {
 
     /// Resident memory, in bytes.
     pub fn resident_bytes(&self) -> u64 {
+        self.status_bytes("VmRSS:")
+    }
+
+    /// The most resident memory of the current process so far, in bytes.
+    pub fn peak_resident_bytes(&self) -> u64 {
+        self.status_bytes("VmHWM:")
+    }
+
+    fn status_bytes(&self, label: &str) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid()))
             .expect("the process is alive and this is Linux");
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+        let line = status.lines().find_map(|line| line.strip_prefix(label));
         let kib = line
             .and_then(|line| line.trim().strip_suffix(" kB"))
-            .expect("VmRSS in kB");
+            .expect("a size in kB");
         kib.parse::<u64>().expect("a number") * 1024
     }
 

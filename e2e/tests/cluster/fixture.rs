@@ -30,9 +30,7 @@ pub(crate) fn wait_until_live(broker: &Broker, count: usize) {
 
 /// Runs a command that must succeed, and returns its standard output.
 pub(crate) fn run(broker: &Broker, line: &str) -> String {
-    let output = headwater(&broker.endpoint(), &line.split(' ').collect::<Vec<_>>());
-    assert!(output.status.success(), "{line}: {output:?}");
-    String::from_utf8(output.stdout).unwrap()
+    broker.run(line)
 }
 
 pub(crate) fn json(broker: &Broker, line: &str) -> Value {

@@ -167,10 +167,7 @@ impl Cluster {
         let topic = admin.get_topic(Cluster::TOPIC).await;
         let topic_id = topic.expect("the topic is there").topic_id;
         for partition in 0..Cluster::PARTITIONS {
-            let directory = |broker: &Broker| -> PathBuf {
-                let topic = broker.data_dir().join("topics").join(&topic_id);
-                topic.join(partition.to_string())
-            };
+            let directory = |broker: &Broker| broker.replica_dir(&topic_id, partition);
             let directories: Vec<PathBuf> = self.brokers.values().map(directory).collect();
             WAIT.until("the replicas are equal", async || {
                 difference(&directories).map_or(Ok(()), Err)

@@ -8,6 +8,7 @@
 mod admin;
 mod checker;
 mod closing;
+mod compaction;
 mod fault;
 mod findings;
 mod fixture;

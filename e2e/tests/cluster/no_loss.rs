@@ -48,7 +48,7 @@ pub(crate) fn wait_for_isr(broker: &Broker, isr: &[u32]) {
 fn directory(broker: &Broker) -> std::path::PathBuf {
     let topic = json(broker, "topic describe t");
     let id = topic["topic"]["topic_id"].as_str().unwrap();
-    broker.data_dir().join("topics").join(id).join("0")
+    broker.replica_dir(id, 0)
 }
 
 pub(crate) fn copy(from: &Path, to: &Path) {

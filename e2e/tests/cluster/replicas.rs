@@ -1,8 +1,11 @@
-//! Compares the replicas of a partition byte for byte.
+//! Compares the replicas of a partition byte for byte. The topic must not be compacted,
+//! because each replica compacts alone.
 
 use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+
+use headwater_e2e::segment_files;
 
 const CHUNK_BYTES: usize = 1 << 20;
 
@@ -48,12 +51,7 @@ fn compare(one: &Path, other: &Path) -> Option<String> {
 
 /// Returns the first segment's name, which is its base offset, and a reader over all segments.
 fn open_segments(directory: &Path) -> (String, Box<dyn Read>) {
-    let entries = fs::read_dir(directory).expect("the partition is there");
-    let mut segments: Vec<PathBuf> = entries
-        .map(|entry| entry.expect("the directory can be read").path())
-        .filter(|path| path.extension().is_some_and(|extension| extension == "log"))
-        .collect();
-    segments.sort();
+    let segments = segment_files(directory);
     let first = segments
         .first()
         .and_then(|path| path.file_stem())

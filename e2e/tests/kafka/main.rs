@@ -3,6 +3,7 @@
 
 mod client;
 mod cluster;
+mod compacted;
 mod external;
 mod failover;
 mod fixture;
@@ -34,6 +35,7 @@ macro_rules! matrix {
             );
 
             matrix!(@tests login: logs_in_with_each_mechanism);
+            matrix!(@tests compacted: reads_a_compacted_tiered_topic);
 
             mod failover {
                 use super::CLIENT;

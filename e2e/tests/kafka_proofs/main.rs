@@ -3,6 +3,7 @@
 //! These tests take too long for every change. `cargo xtask prove` installs what they need and runs them.
 #![allow(clippy::print_stderr, reason = "tests print what they measured")]
 
+mod compaction;
 mod connect;
 mod cost;
 mod debezium;

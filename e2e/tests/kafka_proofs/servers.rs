@@ -1,6 +1,7 @@
-//! One broker of Headwater, and one of Apache Kafka.
+//! Brokers of Headwater and of Apache Kafka.
 
-use headwater_e2e::{ApacheKafka, Broker, BrokerOptions, free_port, headwater};
+use headwater_e2e::{ApacheKafka, Broker, BrokerOptions, free_port, start_cluster};
+use tempfile::TempDir;
 
 pub(crate) struct Headwater {
     pub(crate) broker: Broker,
@@ -20,15 +21,8 @@ impl Headwater {
     }
 
     pub(crate) fn create_topic(&self, topic: &str, partitions: u32) {
-        let words = [
-            "topic",
-            "create",
-            topic,
-            "--partitions",
-            &partitions.to_string(),
-        ];
-        let output = headwater(&self.broker.endpoint(), &words);
-        assert!(output.status.success(), "{output:?}");
+        self.broker
+            .run(&format!("topic create {topic} --partitions {partitions}"));
     }
 
     /// The sum of a group's committed offsets; 0 if there is no such group.
@@ -49,6 +43,30 @@ impl Headwater {
     pub(crate) fn kill_and_restart(&mut self) {
         self.broker.kill();
         self.broker.restart();
+    }
+}
+
+pub(crate) struct ThreeBrokers {
+    pub(crate) brokers: Vec<Broker>,
+    pub(crate) bootstrap: String,
+    _secret: TempDir,
+}
+
+impl ThreeBrokers {
+    pub(crate) fn start(settings: &[&str]) -> ThreeBrokers {
+        let listeners = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));
+        let (brokers, secret) = start_cluster(listeners.iter().map(|listener| {
+            let shared = settings.iter().map(|setting| (*setting).to_owned());
+            BrokerOptions {
+                settings: shared.chain([format!("listen.kafka={listener}")]).collect(),
+                ..BrokerOptions::default()
+            }
+        }));
+        ThreeBrokers {
+            brokers,
+            bootstrap: listeners.join(","),
+            _secret: secret,
+        }
     }
 }
 

@@ -1,6 +1,11 @@
 //! The word count of Kafka Streams' own examples, with at-least-once processing.
 
 use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::Command;
+
+use headwater_e2e::QUICK_COMPACTION;
+use serde_json::Value;
 
 use crate::job::{Job, QUICK_JVM, java, kcat, properties};
 use crate::servers::Headwater;
@@ -8,6 +13,7 @@ use crate::servers::Headwater;
 const WORD_COUNT: &str = "org.apache.kafka.streams.examples.wordcount.WordCountDemo";
 const INPUT: &str = "streams-plaintext-input";
 const OUTPUT: &str = "streams-wordcount-output";
+const CHANGELOG: &str = "words-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog";
 /// Lines in each round.
 const LINES: i64 = 100;
 
@@ -16,21 +22,8 @@ const LINES: i64 = 100;
 fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
     crate::require_installed();
     let mut headwater = Headwater::start(&[]);
-    headwater.create_topic(INPUT, 2);
-    headwater.create_topic(OUTPUT, 1);
     let directory = tempfile::tempdir().unwrap();
-    let state = directory.path().join("state");
-    let settings = format!(
-        "bootstrap.servers={}
-         application.id=words
-         state.dir={}
-         commit.interval.ms=500
-         session.timeout.ms=10000",
-        headwater.bootstrap,
-        state.display()
-    );
-    let mut command = java(QUICK_JVM, WORD_COUNT);
-    command.arg(properties(directory.path(), &settings));
+    let mut command = word_count(&headwater, directory.path(), "");
 
     let mut application = Job::start(&mut command, "");
     count_words(&mut application, &headwater, 1);
@@ -40,8 +33,57 @@ fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
 
     // The next instance restores its store from the changelog topic.
     drop(application);
-    std::fs::remove_dir_all(state).unwrap();
+    std::fs::remove_dir_all(directory.path().join("state")).unwrap();
     count_words(&mut Job::start(&mut command, ""), &headwater, 3);
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn a_store_is_restored_from_a_compacted_tiered_changelog() {
+    crate::require_installed();
+    let headwater = Headwater::start(&[&["tier.url=fs:"], &QUICK_COMPACTION[..]].concat());
+    let directory = tempfile::tempdir().unwrap();
+    let lag = "topic.max.compaction.lag.ms=1000";
+    let mut command = word_count(&headwater, directory.path(), lag);
+    for round in 1..=3 {
+        let mut application = Job::start(&mut command, "");
+        count_words(&mut application, &headwater, round);
+        application.wait_until("the tier alone has one record per word", |_| {
+            let records = kcat(
+                &headwater.bootstrap,
+                &format!("-C -e -t {CHANGELOG} -f %k\\n"),
+                "",
+            );
+            let status = headwater
+                .broker
+                .run(&format!("tier status {CHANGELOG} -o json"));
+            let status: Value = serde_json::from_str(&status).unwrap();
+            let mut partitions = status["partitions"].as_array().unwrap().iter();
+            records.lines().count() == 2
+                && partitions.all(|it| it["local_start_offset"] == it["high_watermark"])
+        });
+        drop(application);
+        std::fs::remove_dir_all(directory.path().join("state")).unwrap();
+    }
+}
+
+/// Creates the application's topics, and returns its command. Its stores are in `directory/state`.
+fn word_count(headwater: &Headwater, directory: &Path, settings: &str) -> Command {
+    headwater.create_topic(INPUT, 2);
+    headwater.create_topic(OUTPUT, 1);
+    let settings = format!(
+        "bootstrap.servers={}
+         application.id=words
+         state.dir={}
+         commit.interval.ms=500
+         session.timeout.ms=10000
+         {settings}",
+        headwater.bootstrap,
+        directory.join("state").display()
+    );
+    let mut command = java(QUICK_JVM, WORD_COUNT);
+    command.arg(properties(directory, &settings));
+    command
 }
 
 /// Sends one round of lines and checks the totals once they are committed, so that a restart counts

@@ -10,11 +10,10 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use headwater_e2e::{
-    BrokerOptions, ClosedCluster, free_port, kafka_clients, repository, start_cluster,
-};
+use headwater_e2e::{ClosedCluster, kafka_clients, repository};
 
 use crate::job::{Job, properties};
+use crate::servers::ThreeBrokers;
 
 /// Number of tests that run concurrently. They spend most of their time waiting.
 const PARALLEL: usize = 8;
@@ -23,6 +22,8 @@ const TEST_TIME_MAX: Duration = Duration::from_secs(1200);
 
 /// librdkafka's tests of ACLs. They run `kafka-acls.sh`, and skip their checks if the client logs in.
 const ACL_TESTS: [&str; 3] = ["0109", "0115", "0119"];
+/// librdkafka's tests of the key check, LogAppendTime and compaction. The last two run `kafka-topics.sh`.
+const COMPACTION_TESTS: [&str; 3] = ["0011", "0052", "0077"];
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
@@ -95,7 +96,7 @@ fn librdkafka() {
             let (number, subject) = name.to_str()?.split_once('-')?;
             (number < "0155" && !subject.contains("mock")).then(|| number.to_owned())
         })
-        .filter(|number| !ACL_TESTS.contains(&number.as_str()))
+        .filter(|number| !needs_scripts(number))
         .collect();
     // The admin test stops at its first failure, so each API runs alone.
     tests.remove("0081");
@@ -115,6 +116,20 @@ fn librdkafka_with_acls() {
         librdkafka_has_passed(output) && output.contains("Adding ACLs for resource")
     });
     assert_eq!(skipped, 0, "a skipped test counts as failed");
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn librdkafka_with_compaction() {
+    crate::require_installed();
+    let skipped = run_librdkafka(COMPACTION_TESTS.map(str::to_owned).into(), |output| {
+        librdkafka_has_passed(output) && !output.contains("SKIPPING")
+    });
+    assert_eq!(skipped, 0, "a skipped test counts as failed");
+}
+
+fn needs_scripts(test: &str) -> bool {
+    ACL_TESTS.contains(&test) || COMPACTION_TESTS.contains(&test)
 }
 
 fn librdkafka_has_passed(output: &str) -> bool {
@@ -147,8 +162,13 @@ fn run_librdkafka(tests: BTreeSet<String>, has_run: fn(&str) -> bool) -> usize {
                 if test == "0038" {
                     command.arg("-Q");
                 }
-                if ACL_TESTS.contains(&test) {
+                // Below this version, it also produces in message format 0, which Kafka 4 has dropped too.
+                if test == "0052" {
+                    command.env("TEST_KAFKA_VERSION", "4.0.0");
+                }
+                if needs_scripts(test) {
                     command.env("KAFKA_PATH", repository().join("clients/kafka/apache"));
+                    command.env("BROKERS", bootstrap);
                 }
                 if let Some((_, api)) = test.split_once('/') {
                     command.env("SUBTESTS", format!("do_test_{api}:"));
@@ -167,15 +187,8 @@ const ADMIN_APIS: &str = "CreateTopics DeleteTopics CreatePartitions AlterConfig
     DeleteAcls UserScramCredentials";
 
 fn with_cluster<T>(settings: &[&str], work: impl FnOnce(&str) -> T) -> T {
-    let listeners = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));
-    let _cluster = start_cluster(listeners.iter().map(|listener| {
-        let shared = settings.iter().map(|setting| (*setting).to_owned());
-        BrokerOptions {
-            settings: shared.chain([format!("listen.kafka={listener}")]).collect(),
-            ..BrokerOptions::default()
-        }
-    }));
-    work(&listeners.join(","))
+    let cluster = ThreeBrokers::start(settings);
+    work(&cluster.bootstrap)
 }
 
 /// Runs the tests concurrently, and asserts that none fails and at least one passes. `has_run` gets

@@ -44,6 +44,7 @@ fn tools(proof: Proof) -> &'static str {
         Proof::Debezium => "kcat mariadb postgresql",
         Proof::Cluster
         | Proof::KafkaEcosystem
+        | Proof::KafkaCompaction
         | Proof::KafkaDifferences
         | Proof::KafkaSuites
         | Proof::KafkaCost => "kcat",
@@ -60,7 +61,10 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
     };
     let exhaustive = |command: Command| with_env(command, EXHAUSTIVE_VARIABLE, "1");
     Ok(match proof {
-        Proof::ClusterSimulation => vec![simulator(seeds)],
+        Proof::ClusterSimulation => vec![
+            simulator(1, seeds),
+            simulator(FIRST_COMPACTION_SEED, seeds.div_ceil(3)),
+        ],
         Proof::Model => vec![
             cargo("test -p headwater-model --features search"),
             cargo("run -p headwater-model --features search"),
@@ -103,7 +107,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
                 e2e(
                     "kafka",
                     4,
-                    "--skip failover:: --skip long:: --skip tour:: --skip logs_in_ --skip external::",
+                    "--skip failover:: --skip long:: --skip tour:: --skip logs_in_ --skip reads_a_compacted --skip external::",
                 )
             };
             let on_three_brokers = |brokers| with_env(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
@@ -118,6 +122,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             kafka_proofs("tools:: connect:: streams:: versioned_store:: mirror::")
         }
         Proof::Debezium => kafka_proofs("debezium::"),
+        Proof::KafkaCompaction => kafka_proofs("compaction::"),
         Proof::KafkaDifferences => kafka_proofs("differences::"),
         Proof::KafkaProtocol => vec![
             script("clients/kafka/install-proofs"),
@@ -161,9 +166,16 @@ fn kafka_proofs(filters: &str) -> Vec<Command> {
     ]
 }
 
-fn simulator(seeds: u64) -> Command {
+/// See `sim/README.md`.
+const FIRST_COMPACTION_SEED: u64 = 1_000_001;
+
+fn simulator(first: u64, seeds: u64) -> Command {
     let mut command = cargo("run -p headwater-sim");
-    command.args(["--", "--seeds", &seeds.to_string()]);
+    command.args([
+        "--",
+        &format!("--first={first}"),
+        &format!("--seeds={seeds}"),
+    ]);
     command
 }
 

@@ -61,6 +61,8 @@ pub(super) enum Proof {
     KafkaClients,
     /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
     KafkaEcosystem,
+    /// Runs Kafka's LogCompactionTester against three brokers that are killed in turn, with and without a tier.
+    KafkaCompaction,
     /// Runs Debezium with MariaDB and with PostgreSQL.
     Debezium,
     /// Compares what the Kafka clients get from Headwater and from Apache Kafka.
@@ -114,6 +116,7 @@ impl Proof {
             Proof::Chaos => [BROKER_PROCESS_SOURCES, &["e2e/chaos", "clients/kafka/java"]].concat(),
             Proof::KafkaClients => vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka"],
             Proof::KafkaEcosystem
+            | Proof::KafkaCompaction
             | Proof::Debezium
             | Proof::KafkaDifferences
             | Proof::KafkaSuites
