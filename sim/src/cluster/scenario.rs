@@ -76,6 +76,9 @@ impl Scenario {
             scenario = scenario.with_churn(&mut extra);
         }
         if seed >= FIRST_COMPACTION_SEED {
+            if matches!(seed % 4, 1 | 2) {
+                scenario = scenario.with_unstable_replicas(&mut extra);
+            }
             scenario = scenario.with_compaction(&mut extra);
         }
         scenario

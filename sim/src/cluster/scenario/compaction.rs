@@ -4,6 +4,7 @@ use headwater_log::compact::CompactionLimits;
 
 use super::Scenario;
 use crate::cluster::admin::{Action, CommandKind};
+use crate::cluster::faults::Fault;
 use crate::rng::Rng;
 
 /// The seeds from this one on compact their topics. Those below draw nothing for compaction.
@@ -27,6 +28,42 @@ pub(in crate::cluster) struct CompactionScenario {
 }
 
 impl Scenario {
+    /// Concentrates the run on one replicated topic whose replicas crash, move and lose records.
+    pub(super) fn with_unstable_replicas(self, rng: &mut Rng) -> Scenario {
+        let mut faults = vec![
+            Fault::CrashBetweenSyncs,
+            Fault::PowerLoss,
+            Fault::Blackout,
+            Fault::Isolation,
+            Fault::CleanShutdown,
+            Fault::DiskFull,
+            Fault::DiskError,
+            Fault::SegmentCorrupted,
+        ];
+        faults.retain(|_| rng.below(3) == 0);
+        faults.push(Fault::Kill);
+        let mut actions = vec![
+            Action::Command(CommandKind::ReassignPartitions),
+            Action::Command(CommandKind::ElectUncleanLeader),
+            Action::DeleteRecords,
+        ];
+        actions.retain(|_| rng.below(2) == 0);
+        actions.push(Action::Command(CommandKind::ElectLeaders));
+        Scenario {
+            broker_count: rng.within(3, 5),
+            topic_count: 1,
+            replication_factor_max: 3,
+            faults,
+            fault_interval_ms_max: Some(*rng.choose(&[4_000, 10_000])),
+            fault_duration_ms: (500, *rng.choose(&[3_000, 15_000])),
+            actions,
+            action_interval_ms_max: *rng.choose(&[1_000, 3_000]),
+            // A slow copy meets several leaders and passes.
+            move_bytes_per_second: *rng.choose(&[3_000, 100 << 20]),
+            ..self
+        }
+    }
+
     pub(super) fn with_compaction(mut self, rng: &mut Rng) -> Scenario {
         // These maps hold 7, 28 and all keys.
         let map_bytes = *rng.choose(&[0, 1 << 10, 1 << 20]);
