@@ -76,6 +76,7 @@ impl Log {
             return Ok(());
         }
         self.sync_all()?;
+        self.retry_start_producers()?;
         self.active().seal_index(&self.env);
         if !self.producers.is_empty() {
             self.write_producer_snapshot();

@@ -3,11 +3,11 @@
 
 use crate::compact::UnsavedCompaction;
 use crate::config::PartitionKey;
-use crate::files::{self, LOG, PRODUCERS, START};
+use crate::files::{self, LOG, START};
 use crate::limits::JOURNAL_RUN_BYTES_MAX;
-use crate::producers::Producers;
 use crate::shared::Shared;
 use crate::start::StartOffsets;
+use crate::start_producers::StartProducers;
 use crate::{Disk, DiskFile, LogError};
 use bytes::Bytes;
 use headwater_record::{LeaderEpoch, Offset, batches};
@@ -141,9 +141,8 @@ pub struct StartJob {
     pub log_start: Offset,
     /// At or above `log_start`.
     pub local_start: Offset,
-    /// If the job lets segments be deleted: the base offset of the first retained one, and the
-    /// producer state at the log end.
-    pub(crate) producers: Option<(Offset, Producers)>,
+    /// Set if the job lets segments be deleted.
+    pub(crate) producers: Option<Arc<StartProducers>>,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) shared: Arc<Shared>,
     /// Ancestors of the partition's directory to sync, innermost first.
@@ -156,40 +155,20 @@ impl StartJob {
     pub fn run(&self) -> Result<(), LogError> {
         self.shared.write_starts(|durable| {
             let starts = durable.merge(StartOffsets::new(self.log_start, self.local_start));
+            // The snapshot's directory is synced with the `start` file.
+            if let Some(producers) = &self.producers {
+                let pending = &self.shared.start_producers;
+                if durable.local < producers.base || pending.is_newest(producers) {
+                    pending.persist(producers, &*self.disk, self.key)?;
+                }
+            }
             if starts == durable {
                 return Ok(durable);
-            }
-            if let Some((base, producers)) = &self.producers
-                && durable.local < *base
-            {
-                self.persist_producers(*base, producers)?;
             }
             let path = files::named_path(self.key, START);
             files::replace(&*self.disk, &path, &starts.encode(), true)?;
             files::sync_dirs(&*self.disk, &self.dirs)?;
             Ok(starts)
         })
-    }
-
-    /// Makes the producer snapshot at `base` durable, because it cannot be rebuilt once the earlier
-    /// batches are deleted. Its directory is synced with the `start` file.
-    fn persist_producers(&self, base: Offset, at_end: &Producers) -> Result<(), LogError> {
-        let disk = &*self.disk;
-        let path = files::offset_path(self.key, base, PRODUCERS);
-        let stored = files::read_small(disk, &path)?;
-        if stored.is_some_and(|bytes| Producers::decode(&bytes).is_some()) {
-            let synced = disk.open(&path, false).and_then(|file| file.sync());
-            return synced.map_err(LogError::io("sync", &path));
-        }
-        // The snapshot was superseded, or a power loss has torn it.
-        let bytes = at_end.clone().truncated_to(base).encode();
-        match files::replace(disk, &path, &bytes, true) {
-            // Deleting segments is how a full disk recovers.
-            Err(error) if error.is_full() => {
-                tracing::warn!(%error, "cannot write the producer snapshot at the log start");
-                Ok(())
-            }
-            written => written,
-        }
     }
 }

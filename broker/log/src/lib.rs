@@ -41,6 +41,7 @@ mod segment;
 mod segment_name;
 mod shared;
 mod start;
+mod start_producers;
 mod trash;
 mod truncate;
 mod view;

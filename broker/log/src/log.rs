@@ -262,6 +262,7 @@ impl Log {
             });
         }
         self.invalidate_state_file();
+        self.retry_start_producers()?;
         if self.must_roll_before(&header) || self.is_active_segment_too_old(now) {
             self.roll()?;
         }

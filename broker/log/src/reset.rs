@@ -69,6 +69,7 @@ impl Log {
         // ignores the old records.
         let mut job = self.start_job();
         job.producers = None;
+        self.shared.start_producers.set(None);
         job.run()?;
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;

@@ -5,6 +5,7 @@ use crate::config::Now;
 use crate::jobs::StartJob;
 use crate::log::Log;
 use crate::segment::Segment;
+use crate::start_producers::StartProducers;
 use headwater_record::Offset;
 use std::sync::Arc;
 
@@ -98,11 +99,18 @@ impl Log {
     pub(crate) fn start_job(&self) -> StartJob {
         let base = self.first_retained_base();
         let deletes_segments = self.shared.durable_starts().local < base;
+        let producers = deletes_segments.then(|| {
+            let later = self.producers.clone();
+            let producers = Arc::new(StartProducers { base, later });
+            let pending = &self.shared.start_producers;
+            pending.set(Some(Arc::clone(&producers)));
+            producers
+        });
         StartJob {
             key: self.key,
             log_start: self.log_start,
             local_start: self.local_start,
-            producers: deletes_segments.then(|| (base, self.producers.clone())),
+            producers,
             disk: Arc::clone(&self.env.disk),
             shared: Arc::clone(&self.shared),
             dirs: self.unsynced_parent_dirs(),
@@ -158,6 +166,11 @@ impl Log {
                 .retain(|(unsynced, _)| !Arc::ptr_eq(unsynced, &segment));
             segment.remove_files(&self.env)?;
         }
+        self.retry_start_producers()?;
         Ok(self.has_reclaimable_segment())
+    }
+
+    pub(crate) fn retry_start_producers(&self) -> Result<(), LogError> {
+        self.shared.start_producers.retry(&*self.env.disk, self.key)
     }
 }

@@ -9,6 +9,7 @@ use crate::limits::{PRODUCER_SNAPSHOTS_MAX, SEGMENT_BYTES_MAX, SEGMENT_OFFSETS_M
 use crate::log::Log;
 use crate::segment::Segment;
 use crate::segment_name::SegmentName;
+use crate::start_producers::read_snapshot;
 use crate::{DiskFile, LogError};
 use headwater_record::{BatchHeader, Offset};
 use std::path::Path;
@@ -93,6 +94,12 @@ impl Log {
         let is_surplus = |at, newer_count| {
             newer_count >= PRODUCER_SNAPSHOTS_MAX && !possible_starts.contains(&at)
         };
+        // An unsynced file must not replace a synced one that cannot be rebuilt.
+        let is_kept = possible_starts.contains(&self.end)
+            && matches!(read_snapshot(disk, self.key, self.end), Ok(Some(_)));
+        if is_kept {
+            return;
+        }
         let written = files::replace(disk, &path, &self.producers.encode(), false)
             .and_then(|()| self.remove_producer_snapshots(is_surplus));
         if let Err(error) = written {

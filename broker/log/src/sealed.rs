@@ -2,10 +2,9 @@
 //! each.
 
 use crate::LogError;
-use crate::files::{self, PRODUCERS};
 use crate::limits::PRODUCERS_RETAINED_MIN;
 use crate::log::Log;
-use crate::producers::Producers;
+use crate::start_producers::read_snapshot;
 use headwater_record::{LeaderEpoch, Offset};
 
 /// A local segment that is no longer appended to.
@@ -73,9 +72,7 @@ impl Log {
                 end: self.end,
             });
         }
-        let path = files::offset_path(self.key, end, PRODUCERS);
-        let producers =
-            files::read_small(&*self.env.disk, &path)?.and_then(|bytes| Producers::decode(&bytes));
+        let producers = read_snapshot(&*self.env.disk, self.key, end)?;
         // Keep the snapshot small: every read from the tier loads the footer that holds it.
         let producers = producers.map(|mut producers| {
             producers.evict(PRODUCERS_RETAINED_MIN, Offset::MAX);

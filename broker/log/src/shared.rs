@@ -4,6 +4,7 @@ use crate::compact::PassFence;
 use crate::config::PartitionKey;
 use crate::files::{self, EPOCHS};
 use crate::start::StartOffsets;
+use crate::start_producers::PendingProducers;
 use crate::{Disk, LogError};
 use headwater_record::Offset;
 use std::ops::Range;
@@ -26,6 +27,7 @@ pub(crate) struct Shared {
     /// The end of the last known damage among deleted records.
     deleted_damage_end: AtomicU64,
     pub(crate) compaction: PassFence,
+    pub(crate) start_producers: PendingProducers,
 }
 
 impl Shared {

@@ -158,6 +158,7 @@ impl Log {
     }
 
     fn restore_producers(&mut self) -> Result<(), LogError> {
+        self.retry_start_producers()?;
         let dir = files::partition_dir(self.key);
         let names = self
             .env

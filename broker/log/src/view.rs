@@ -10,14 +10,14 @@ use crate::compact::StoredCompaction;
 use crate::config::PartitionKey;
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
-use crate::files::{self, PRODUCERS, PartitionFiles};
+use crate::files::{self, PartitionFiles};
 use crate::limits::{BATCH_BYTES_MAX, READ_NOWAIT_BYTES_MAX, SCAN_CHUNK_BYTES};
 use crate::log::Log;
 use crate::planted::{self, Bug};
-use crate::producers::Producers;
 use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::{IndexPosition, Segment};
 use crate::shared::Shared;
+use crate::start_producers::read_snapshot;
 use crate::{DiskFile, LogError};
 use bytes::Bytes;
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset};
@@ -181,6 +181,8 @@ impl LogView {
     /// [`Log::reset_to`]. Empty if there is no snapshot. Blocking.
     pub fn copy_producers(&self) -> Result<Vec<u8>, LogError> {
         let (disk, key, start) = (&*self.0.env.disk, self.0.key, self.copy_start());
+        // Taken before the listing, because it is released once its file is durable.
+        let pending = self.0.shared.start_producers.get();
         let dir = files::partition_dir(key);
         let names =
             PartitionFiles::from_listing(disk.list(&dir).map_err(LogError::io("list", &dir))?);
@@ -193,12 +195,12 @@ impl LogView {
             .into_iter()
             .filter(|at| *at >= start)
         {
-            let bytes = files::read_small(disk, &files::offset_path(key, at, PRODUCERS))?;
-            if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
+            if let Some(producers) = read_snapshot(disk, key, at)? {
                 return Ok(producers.truncated_to(start).encode());
             }
         }
-        Ok(Vec::new())
+        let pending = pending.filter(|it| it.base >= start);
+        Ok(pending.map(|it| it.encode_at(start)).unwrap_or_default())
     }
 
     /// Like [`LogView::read`], for replication: allows offsets from [`LogView::copy_start`] to the

@@ -26,10 +26,10 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Metric, Registry, Unit};
 
 use cluster::ClusterMetrics;
+pub use compaction::{CompactionMetrics, LocationMetrics};
 use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 use process::ProcessCollector;
-pub use compaction::{CompactionMetrics, LocationMetrics};
 pub use scrub::ScrubMetrics;
 pub use security::SecurityMetrics;
 pub use tls::TlsMetrics;

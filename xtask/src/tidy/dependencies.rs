@@ -186,7 +186,12 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-e2e",
-        internal: &["headwater-client", "headwater-crds", "headwater-wait"],
+        internal: &[
+            "headwater-client",
+            "headwater-crds",
+            "headwater-record",
+            "headwater-wait",
+        ],
         external: AnyBut(WIRE),
     },
     Rule {

@@ -90,6 +90,8 @@ pub struct Replica {
     role: Role,
     /// The state that was published at the end of the last step.
     published: PublishedState,
+    /// Set by a truncation, which invalidates the published view even if it removes no record.
+    is_view_stale: bool,
     /// The follower's fetch request at the end of the last step, kept so that only changes are
     /// output.
     fetch: Option<Fetch>,
@@ -110,6 +112,7 @@ impl Replica {
         let (local, role) = (LocalLog::new(log, config), Role::Idle);
         Replica {
             published: PublishedState::of(&local, &role),
+            is_view_stale: false,
             fetch: None,
             local,
             role,
@@ -154,7 +157,7 @@ impl Replica {
             outputs.extend(fetch.map(Output::Fetch));
         }
         let published = PublishedState::of(&self.local, &self.role);
-        if published != self.published {
+        if std::mem::take(&mut self.is_view_stale) || published != self.published {
             // Publish before responding, so that a client can read a record as soon as it is
             // acknowledged.
             outputs.insert(0, Output::Publish);
@@ -362,6 +365,7 @@ impl Replica {
     /// Truncates or resets the log after [`Output::NeedTruncate`]. Blocking. The next step emits
     /// the resulting outputs, even without inputs.
     pub fn truncate(&mut self) -> Result<(), LogError> {
+        self.is_view_stale = true;
         match &mut self.role {
             Role::Follower(follower) => follower.truncate(&mut self.local),
             Role::Leader(leader) => leader.reset_to_tier_end(&mut self.local),

@@ -6,12 +6,13 @@ use crate::compact::{LocalCompaction, StoredCompaction};
 use crate::config::{LogConfig, Now, PartitionKey};
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
-use crate::files::{self, APPEND_TIMES, EPOCHS, PRODUCERS, PartitionFiles, START, STATE};
+use crate::files::{self, APPEND_TIMES, EPOCHS, PartitionFiles, START, STATE};
 use crate::log::Log;
 use crate::producers::Producers;
 use crate::segment::Segment;
 use crate::shared::Shared;
 use crate::start::StartOffsets;
+use crate::start_producers::read_snapshot;
 use crate::{LogError, MarkState};
 use headwater_record::Offset;
 use std::collections::VecDeque;
@@ -150,9 +151,7 @@ impl LogOpener {
     }
 
     pub(super) fn read_producers(&self, at: Offset) -> Result<Option<Producers>, LogError> {
-        let path = files::offset_path(self.key, at, PRODUCERS);
-        let bytes = files::read_small(&*self.env.disk, &path)?;
-        Ok(bytes.and_then(|bytes| Producers::decode(&bytes)))
+        read_snapshot(&*self.env.disk, self.key, at)
     }
 
     pub(super) fn read_append_times(&self) -> Result<AppendTimes, LogError> {

@@ -5,10 +5,10 @@ use crate::append_times::AppendTimes;
 use crate::config::PartitionKey;
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
-use crate::files::{self, PRODUCERS};
 use crate::producers::Producers;
 use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
+use crate::start_producers::read_snapshot;
 use headwater_record::Offset;
 use std::sync::Arc;
 
@@ -45,9 +45,7 @@ impl Replay<'_> {
         end: Offset,
     ) -> Result<(Producers, Offset), LogError> {
         for &offset in snapshots.iter().rev().filter(|&&offset| offset <= end) {
-            let path = files::offset_path(self.key, offset, PRODUCERS);
-            let bytes = files::read_small(&*self.env.disk, &path)?;
-            if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
+            if let Some(producers) = read_snapshot(&*self.env.disk, self.key, offset)? {
                 return Ok((producers, offset));
             }
         }

@@ -2,8 +2,8 @@
 
 use crate::common::{Fixture, NOW, batch, batch_of, config};
 use headwater_log::limits::{PRODUCERS_MAX, PRODUCERS_RETAINED_MIN};
-use headwater_log::sim::{SimDisk, Survival};
-use headwater_log::{Log, LogConfig, Now, ProducerCheck, producers_after};
+use headwater_log::sim::{Fault, SimDisk, Survival};
+use headwater_log::{Log, LogConfig, Now, ProducerCheck, highest_producer_id, producers_after};
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity};
 use std::path::PathBuf;
 
@@ -270,6 +270,34 @@ fn the_snapshot_at_the_durable_start_is_kept_until_the_next_start_is_durable() {
         append(&mut log, &producer_batch(2, 0, sequence, 1), NOW);
     }
     fixture.sync(&mut log);
+    assert_known_after_power_loss(&fixture.disk, &early);
+}
+
+#[test]
+fn closing_a_log_without_records_keeps_the_synced_snapshot_at_its_start() {
+    let fixture = Fixture::new();
+    let (mut log, early) = log_after_idle_producer(&fixture);
+    log.advance_start(log.end()).unwrap().run().unwrap();
+    while log.reclaim(1).unwrap() {}
+    log.close().unwrap();
+    assert_known_after_power_loss(&fixture.disk, &early);
+}
+
+#[test]
+fn a_snapshot_that_a_full_disk_has_rejected_is_copied_from_memory_and_written_later() {
+    let fixture = Fixture::new();
+    let (mut log, early) = log_after_idle_producer(&fixture);
+    let full = Fault::every().on_path("producers").disk_full();
+    fixture.disk.inject(full);
+    let job = log.advance_start(log.end()).unwrap();
+    let copied = |log: &Log| highest_producer_id(&log.view().copy_producers().unwrap());
+    assert_eq!(copied(&log), Some(2), "before the start is durable");
+    job.run().unwrap();
+    while log.reclaim(1).unwrap() {}
+    assert_eq!(copied(&log), Some(2));
+
+    fixture.disk.clear_faults();
+    append(&mut log, &batch(1, 0), NOW);
     assert_known_after_power_loss(&fixture.disk, &early);
 }
 

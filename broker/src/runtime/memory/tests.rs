@@ -186,10 +186,10 @@ fn check_split(limit_mib: u64, expected: (u64, u64, u64)) {
 #[test]
 fn memory_above_the_minimums_is_shared() {
     check_split(221, (16, 32, 0));
-    check_split(256, (26, 42, 7));
-    check_split(512, (103, 119, 58));
-    check_split(1024, (257, 273, 160));
-    check_split(16 * 1024, (4865, 4881, 3232));
+    check_split(256, (26, 42, 1));
+    check_split(512, (103, 119, 14));
+    check_split(1024, (257, 273, 40));
+    check_split(16 * 1024, (4865, 4881, 2854));
 }
 
 #[test]

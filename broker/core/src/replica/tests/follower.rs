@@ -345,6 +345,27 @@ fn a_followers_high_watermark_and_start_are_capped_by_its_log() {
 }
 
 #[test]
+fn truncating_an_epoch_without_records_publishes_a_new_view() {
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
+    leader.lead(4, &[]);
+    leader.write(2);
+    let fetch = follower.follow(4);
+    let records = fetch_response(&leader, fetch, 100).unwrap();
+    follower.step([Input::Replicate(records)]);
+    let fetch = follower.follow(5);
+    follower.step([Input::Diverged(Diverged {
+        fetch,
+        epoch: None,
+        end: Offset::ZERO,
+        log_start: Offset::ZERO,
+        producers: Default::default(),
+    })]);
+    follower.replica.truncate().unwrap();
+    let outputs = follower.step([]);
+    assert!(matches!(outputs.first(), Some(Output::Publish)));
+}
+
+#[test]
 fn records_wait_for_the_latest_epochs_file_job() {
     let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(4, &[]);
