@@ -93,6 +93,21 @@ impl Admin {
     ///
     /// Unlike [`create_topic`](Admin::create_topic), this can also set `replication_factor`.
     pub async fn create_topic_as(&self, topic: Topic, validate_only: bool) -> Result<Topic, Error> {
+        // An older broker ignores the fields that it does not know.
+        if topic.config.as_ref().is_some_and(needs_compaction_level) {
+            let validated = self.send_create_topic(topic.clone(), true).await?;
+            let effective = validated.effective_config.as_ref();
+            if effective.is_some_and(|config| !needs_compaction_level(config)) {
+                return Err(Error::invalid_config(
+                    "the broker is too old for the compaction settings and the timestamp type; \
+                     upgrade it, or leave them out",
+                ));
+            }
+        }
+        self.send_create_topic(topic, validate_only).await
+    }
+
+    async fn send_create_topic(&self, topic: Topic, validate_only: bool) -> Result<Topic, Error> {
         let request = v1::CreateTopicRequest {
             topic: Some(topic),
             validate_only,
@@ -389,4 +404,13 @@ async fn fetch_metadata(transport: &Transport, topics: &[&str]) -> Result<(Metad
 /// Unwraps a message field that the protocol requires.
 fn required<T>(message: Option<T>, field: &str) -> Result<T, Error> {
     message.ok_or_else(|| Error::protocol(format!("{field} is absent")))
+}
+
+/// Returns whether a setting is set that brokers know since feature level 11.
+fn needs_compaction_level(config: &TopicConfig) -> bool {
+    config.delete_retention_ms.is_some()
+        || config.min_compaction_lag_ms.is_some()
+        || config.max_compaction_lag_ms.is_some()
+        || config.min_dirty_percent.is_some()
+        || config.timestamp_type() == v1::TimestampType::AppendTime
 }

@@ -73,6 +73,7 @@ struct RunningPass {
     key: PartitionKey,
     pass: Pass,
     started_ms: u64,
+    deleted_end: Offset,
     permit: CompactionPermit,
 }
 
@@ -94,6 +95,9 @@ pub struct Compactor {
     has_unfinished: bool,
     running: Option<RunningPass>,
     failed: BTreeMap<PartitionKey, FailedPass>,
+    /// For each replica in which a pass of this process has met an unreadable batch, the view's
+    /// `deleted_end` at the start of that pass.
+    unreadable: BTreeMap<PartitionKey, Offset>,
     /// Transferred bytes that have not delayed a step yet, times 1,000.
     unpaid_millibytes: u64,
     /// Monotonic time.
@@ -111,6 +115,7 @@ impl Compactor {
             has_unfinished: false,
             running: None,
             failed: BTreeMap::new(),
+            unreadable: BTreeMap::new(),
             unpaid_millibytes: 0,
             next_step_ms: 0,
         }
@@ -145,6 +150,8 @@ impl Compactor {
             self.failed.retain(|_, it| now.monotonic_ms < it.retry_ms);
             let mut keys = host.keys();
             keys.sort_unstable_by(|a, b| b.cmp(a));
+            self.unreadable
+                .retain(|key, _| keys.binary_search_by(|it| key.cmp(it)).is_ok());
             keys
         });
         while let Some(key) = remaining.pop() {
@@ -156,7 +163,7 @@ impl Compactor {
             };
             // While the tier holds the permit, the pass waits for the next round.
             if !self.failed.contains_key(&key)
-                && let Some(limit) = self.due_limit(config, &published, now)
+                && let Some(limit) = self.due_limit(key, config, &published, now)
                 && let Some(permit) = self.budget.try_acquire()
                 && let request = self.request(limit, &permit, host.secret())
                 && let Some(pass) = host.start_pass(key, request, now)
@@ -165,6 +172,7 @@ impl Compactor {
                     key,
                     pass,
                     started_ms: now.monotonic_ms,
+                    deleted_end: published.view.deleted_end(),
                     permit,
                 });
                 self.remaining = Some(remaining);
@@ -181,6 +189,7 @@ impl Compactor {
     /// Returns the end of the pass that is due, if one is.
     fn due_limit(
         &self,
+        key: PartitionKey,
         mut config: CompactionConfig,
         published: &PublishedState,
         now: Now,
@@ -194,9 +203,13 @@ impl Compactor {
         );
         let limit = view.compaction_limit(&config, durable_end, now);
         let backlog = view.compaction_backlog(limit);
-        config
-            .is_pass_due(view.compaction(), &backlog, now)
-            .then_some(limit)
+        let (progress, deleted_end) = (view.compaction(), view.deleted_end());
+        // A restart may have raised the memory limit or repaired the log.
+        let may_be_unblocked = progress.unreadable_within(limit).is_some_and(|offset| {
+            let tried = self.unreadable.get(&key);
+            tried.is_none_or(|tried| offset < deleted_end && *tried < deleted_end)
+        });
+        (may_be_unblocked || config.is_pass_due(progress, &backlog, now)).then_some(limit)
     }
 
     fn request(&self, limit: Offset, permit: &CompactionPermit, secret: u128) -> PassRequest {
@@ -232,6 +245,10 @@ impl Compactor {
             Ok(PassStep::Waiting) => self.next_step_ms += COMPACTION_INSTALL_POLL_MS,
             Ok(PassStep::Done(result)) => {
                 self.has_unfinished |= result.is_map_full;
+                match result.first_unreadable {
+                    Some(_) => self.unreadable.insert(key, running.deleted_end),
+                    None => self.unreadable.remove(&key),
+                };
                 output.completed = Some((key, result, duration_ms));
                 return self.end_pass(running, host);
             }
@@ -273,6 +290,7 @@ impl Compactor {
         let Backlog { dirty_bytes, .. } = published.view.compaction_backlog(Offset::MAX);
         self.report.dirty_bytes += dirty_bytes;
         let unreadable = published.view.compaction().first_unreadable;
+        let unreadable = unreadable.filter(|offset| *offset >= published.view.copy_start());
         let failure = self
             .failed
             .get(&key)

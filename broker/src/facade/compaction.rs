@@ -27,8 +27,14 @@ impl Broker {
         let partition = self.partition_of(topic, index as i32).ok()?;
         let published = partition.handle.published()?;
         let awaits_feature_level = self.image().feature_level() < COMPACTION_LEVEL;
-        let tiering = self.effective_config(topic).tiering;
-        if let Some(tier) = self.tier.as_ref().filter(|_| tiering) {
+        let (tiering, assignment) = (
+            self.effective_config(topic).tiering,
+            topic.partitions.get(index)?,
+        );
+        if let Some(tier) = &self.tier
+            && tiering
+            && assignment.may_use_tier(tier.is_private)
+        {
             let status = tier
                 .state
                 .compaction(partition.handle.key)

@@ -41,8 +41,8 @@ fn stuck_compaction(partition: String, status: CompactionStatus) -> Option<Findi
                  and all later tombstones stay",
                 status.first_unreadable?
             ),
-            "raise the broker's memory limit, or delete the records up to the end of the batch's \
-             segment",
+            "raise the broker's memory limit. Deleting the records up to the end of the batch's \
+             segment also deletes the keys that have no later record",
         ),
     };
     Some(Finding::new(Reason::CompactionStuck, partition, message).with_remedy(remedy))

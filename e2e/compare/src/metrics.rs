@@ -31,6 +31,7 @@ pub(crate) enum Metric {
     UploadMibPerSecond,
     ColdReadMibPerSecond,
     WritesPerGib,
+    PassSeconds,
     /// CPU steal time during the measurement, as a share of all CPU time.
     StolenPercent,
 }
@@ -58,6 +59,7 @@ impl Metric {
             Metric::UploadMibPerSecond => "upload, MiB/s",
             Metric::ColdReadMibPerSecond => "cold read, MiB/s",
             Metric::WritesPerGib => "store writes/GiB",
+            Metric::PassSeconds => "pass, s",
             Metric::StolenPercent => "stolen by the host, %",
         }
     }

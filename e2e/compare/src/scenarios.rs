@@ -745,6 +745,8 @@ pub(crate) const ALL: &[Scenario] = &[
         targets: &[],
     },
     special::TLS,
+    special::COMPACTION,
+    special::COMPACTION_BESIDE,
 ];
 
 #[cfg(test)]

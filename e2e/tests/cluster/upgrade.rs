@@ -60,6 +60,10 @@ async fn upgrade(released_dir: PathBuf) {
     let mut group_offset = 0;
     consume_as_group(&fleet, &clis[0], &mut group_offset);
     wait_for_tiered_segments(&fleet).await;
+    let endpoint = fleet.brokers[&1].endpoint();
+    let create = "topic create lagging --cleanup-policy compact --min-compaction-lag 1d";
+    let error = run(&clis[1], &endpoint, create).unwrap_err();
+    assert!(error.contains("the broker is too old"), "{error}");
 
     for id in fleet.brokers.keys().copied().collect::<Vec<_>>() {
         for level in feature_levels(&fleet).await {

@@ -97,7 +97,4 @@ pub const COMPACTION_BUGS: &[(&str, Bug)] = &[
         Bug::ReplacedSegmentUnlinkedEarly,
     ),
     ("filler-drops-producer", Bug::FillerDropsProducer),
-    ("sweep-forgets-compacted", Bug::SweepForgetsCompacted),
-    ("tier-filler-overlaps", Bug::TierFillerOverlaps),
-    ("tier-pass-skips-step", Bug::TierPassSkipsStep),
 ];

@@ -240,6 +240,11 @@ impl Partition {
             &self.moving_to
         }
     }
+
+    /// Returns whether every replica could read the tier. A private tier is one broker's directory.
+    pub fn may_use_tier(&self, is_tier_private: bool) -> bool {
+        !is_tier_private || self.replicas.len() == 1
+    }
 }
 
 /// The end of a replica's log. If one replica's `LogEnd` is greater than another's, the first

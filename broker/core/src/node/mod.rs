@@ -34,7 +34,9 @@ pub use metadata::{
     Backend, ForwardOutcome, MetadataDriver, MetadataOutput, ProposalError, QuorumBootstrap,
 };
 pub use published::PublishedState;
-pub use reconciler::{Conflict, ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost};
+pub use reconciler::{
+    Conflict, ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost, TierPlacement,
+};
 pub use replication::{
     FetchQueue, FetchResponse, FetchSession, FetchUpdate, IsrProposals, LeaderPartition,
     MoveThrottle, Payload, PlannedResponse,

@@ -30,6 +30,8 @@ pub struct Filter {
     erase_end: Offset,
     /// For each live producer, the offset from which its removed batches keep their sequences.
     producers: BTreeMap<i64, Offset>,
+    /// An unreadable batch below this offset is removed.
+    deleted_end: Offset,
     result: PassResult,
 }
 
@@ -45,11 +47,19 @@ impl Filter {
             keys,
             erase_end,
             producers: BTreeMap::new(),
+            deleted_end: Offset::ZERO,
         }
     }
 
     pub(crate) fn with_producers(self, producers: BTreeMap<i64, Offset>) -> Filter {
         Filter { producers, ..self }
+    }
+
+    pub(crate) fn with_deleted_end(self, deleted_end: Offset) -> Filter {
+        Filter {
+            deleted_end,
+            ..self
+        }
     }
 
     pub fn result(&self) -> &PassResult {
@@ -81,6 +91,7 @@ impl Filter {
                 self.result.removed_records += u64::from(removed);
                 Some(thinned)
             }
+            _ if header.end_offset() <= self.deleted_end => Some(self.filler(header)),
             Ok(Retained::Some(_)) | Err(_) => {
                 self.mark_unreadable(header.base_offset);
                 None

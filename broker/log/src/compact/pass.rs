@@ -240,7 +240,7 @@ impl Work {
 
     /// Returns the offset below which retention has deleted the records by now.
     fn deleted_end(&self) -> Offset {
-        self.shared.durable_starts().local.min(self.request.limit)
+        self.view.deleted_end().min(self.request.limit)
     }
 
     fn map(&mut self, mut keys: KeyMap) -> Result<(Phase, PassStep), PassError> {
@@ -265,7 +265,8 @@ impl Work {
         let mapped_end = keys.end();
         self.inputs.retain(|input| input.offsets.start < mapped_end);
         let mut filter = Filter::new(keys, self.stored.progress.erase_end)
-            .with_producers(std::mem::take(&mut self.producers));
+            .with_producers(std::mem::take(&mut self.producers))
+            .with_deleted_end(self.deleted_end());
         let skipped = self.inputs.iter().filter(|input| input.is_skipped);
         let damaged = self.view.damaged().into_iter();
         for range in damaged.chain(skipped.map(|input| input.offsets.clone())) {

@@ -53,6 +53,11 @@ impl Progress {
             .is_some_and(|offset| offset < self.erase_end.min(unreadable).min(end))
     }
 
+    /// Returns `first_unreadable` if a pass up to `end` would settle whether it still holds.
+    pub fn unreadable_within(&self, end: Offset) -> Option<Offset> {
+        self.first_unreadable.filter(|_| end >= self.compacted_end)
+    }
+
     /// Records a pass whose output has replaced its input.
     pub fn record_pass(&mut self, result: &PassResult, wall_ms: i64) {
         // A pass that stops below `compacted_end` has learned nothing about the rest.

@@ -50,6 +50,11 @@ impl LogView {
             .unwrap_or_default()
     }
 
+    /// Returns the offset below which the records are durably deleted from this disk.
+    pub fn deleted_end(&self) -> Offset {
+        self.0.shared.durable_starts().local
+    }
+
     pub(crate) fn sealed_segments(&self, end: Offset) -> impl Iterator<Item = &Arc<Segment>> {
         let view = &*self.0;
         let sealed = view.segments.split_last().map(|(_, sealed)| sealed);

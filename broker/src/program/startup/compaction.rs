@@ -155,8 +155,9 @@ fn finding(partition: String, obstacle: &Obstacle) -> Finding {
                 "the batch at offset {offset} is damaged, malformed or too large to decompress, so \
                  it and all later tombstones stay"
             ),
-            "repair the replica if it is damaged; otherwise raise the broker's memory limit, or \
-             delete the records up to that batch",
+            "repair the replica if it is damaged; otherwise raise the broker's memory limit. \
+             Deleting the records up to the end of that batch also deletes the keys that have no \
+             later record",
         ),
         Obstacle::Failed(error) => (
             format!("the last pass failed: {error}"),

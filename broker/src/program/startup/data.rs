@@ -12,7 +12,8 @@ use headwater_core::compaction::CompactionBudget;
 use headwater_core::ids::{IncarnationId, Peer};
 use headwater_core::metadata::{Command, Identity, TIER_LEVEL};
 use headwater_core::node::{
-    Backend, OpenedLogs, Reconciler, ReconcilerConfig, Session, StorageConfig, open_logs,
+    Backend, OpenedLogs, Reconciler, ReconcilerConfig, Session, StorageConfig, TierPlacement,
+    open_logs,
 };
 use headwater_log::{Disk, DiskGuard, JournalLimits, JournalReport, is_full, quarantined};
 use rustix::process::{Resource, getrlimit, setrlimit};
@@ -125,7 +126,7 @@ pub(super) fn open(
     directory: LockedDirectory,
     cluster_membership: ClusterMembership,
     network: Network,
-    tier_shares_disk: Option<bool>,
+    tier: Option<TierPlacement>,
 ) -> anyhow::Result<OpenData> {
     open_all(
         settings,
@@ -133,7 +134,7 @@ pub(super) fn open(
         directory,
         cluster_membership,
         network,
-        tier_shares_disk,
+        tier,
     )
     .map_err(|error| {
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
@@ -155,7 +156,7 @@ fn open_all(
     directory: LockedDirectory,
     cluster_membership: ClusterMembership,
     network: Network,
-    tier_shares_disk: Option<bool>,
+    tier: Option<TierPlacement>,
 ) -> anyhow::Result<OpenData> {
     let findings = Findings::default();
     let data_dir = settings.data_dir.display();
@@ -193,7 +194,7 @@ fn open_all(
         &findings,
     )?;
     let broker_id = own_peer.broker;
-    if tier_shares_disk.is_some() {
+    if tier.is_some() {
         // The tier needs a higher feature level than clusters of the first release have.
         let level = TIER_LEVEL;
         metadata.propose(Command::RaiseFeatureLevel { level })?;
@@ -263,7 +264,7 @@ fn open_all(
     let config = ReconcilerConfig {
         defaults: settings.topics.effective(),
         background_sync_ms: settings.storage.background_sync_interval.as_millis() as u64,
-        tier_shares_disk,
+        tier,
         index_interval_bytes: INDEX_INTERVAL_BYTES,
         segment_bytes_divisor: 1,
     };

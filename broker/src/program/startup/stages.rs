@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 use headwater_core::ids::ClusterId;
 use headwater_core::node::Admission;
+use headwater_core::node::TierPlacement;
 use prometheus_client::registry::Registry as MetricsRegistry;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
@@ -351,7 +352,10 @@ impl ClusterFormed {
                 Some(opened.context("opening the tier")?)
             }
         };
-        let tier_shares_disk = tier.as_ref().map(|tier| tier.shares_disk);
+        let placement = tier.as_ref().map(|tier| TierPlacement {
+            shares_disk: tier.shares_disk,
+            is_private: tier.is_private,
+        });
         let network = Network {
             listeners: base.advertised_addresses.clone(),
             peers: base.peers.clone(),
@@ -364,7 +368,7 @@ impl ClusterFormed {
                 directory,
                 cluster_membership,
                 network,
-                tier_shares_disk,
+                placement,
             )
         };
         let data = tokio::task::spawn_blocking(opening).await;

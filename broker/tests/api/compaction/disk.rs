@@ -74,28 +74,39 @@ async fn replaced_and_deleted_values_leave_the_directory() {
     assert_eq!(harness.values("t", 0).await, ["last"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_batch_too_large_to_decode_raises_a_finding_until_the_memory_limit_is_raised() {
-    let settings = |limit| {
-        [
-            QUICK[0],
-            ("limits.partitions_max", "100"),
-            ("limits.connections_max", "100"),
-            ("memory.limit_bytes", limit),
-        ]
-    };
-    let mut harness = start(&settings("90MiB")).await;
+fn with_memory(limit: &str) -> [(&str, &str); 4] {
+    [
+        QUICK[0],
+        ("limits.partitions_max", "100"),
+        ("limits.connections_max", "100"),
+        ("memory.limit_bytes", limit),
+    ]
+}
+
+fn is_stuck(harness: &Harness) -> bool {
+    has_finding(harness, FindingReason::CompactionStuck)
+}
+
+/// Returns a broker that has covered all records, and cannot decode the one at offset 0.
+async fn stuck_broker() -> Harness {
+    let mut harness = start(&with_memory("90MiB")).await;
     put(&mut harness, "large", Some("0".repeat(3 << 20))).await;
     put(&mut harness, "large", None).await;
     put(&mut harness, "other", Some("kept".to_owned())).await;
-    let is_stuck = |harness: &Harness| has_finding(harness, FindingReason::CompactionStuck);
     Wait::seconds(60)
-        .until("the finding", async || is_stuck(&harness))
+        .until("the finding", async || {
+            let request = message!(ListPartitionsRequest { topic: "t" });
+            let listed = harness.topics.list_partitions(request).await.unwrap();
+            let progress = listed.into_inner().partitions[0].compaction.unwrap();
+            is_stuck(&harness) && progress.compacted_end_offset == 3
+        })
         .await;
     let data = harness.fetch("t", 0, offset(1)).await.unwrap();
     assert_eq!((data.records[0].offset, &data.records[0].value), (1, &None));
+    harness
+}
 
-    let mut harness = harness.restart(&settings("1GiB")).await;
+async fn wait_until_unblocked(mut harness: Harness) {
     Wait::seconds(60)
         .until("only the other key remains", async || {
             let remaining = offsets(&mut harness).await;
@@ -104,4 +115,22 @@ async fn a_batch_too_large_to_decode_raises_a_finding_until_the_memory_limit_is_
             })
         })
         .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_batch_too_large_to_decode_raises_a_finding_until_the_memory_limit_is_raised() {
+    let harness = stuck_broker().await;
+    wait_until_unblocked(harness.restart(&with_memory("1GiB")).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn deleting_an_unreadable_batch_releases_the_later_tombstones() {
+    let mut harness = stuck_broker().await;
+    let partitions = [message!(DeleteRecordsPartition { before_offset: 1 })];
+    let request = message!(DeleteRecordsRequest {
+        topic: "t",
+        partitions
+    });
+    harness.topics.delete_records(request).await.unwrap();
+    wait_until_unblocked(harness).await;
 }

@@ -262,6 +262,16 @@ async fn every_broker_serves_a_compacted_partition_in_every_form() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replicated_partition_that_a_private_tier_cannot_hold_is_compacted_on_the_disks() {
+    let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    let settings = [&QUICK[..], &[("tier.url", "fs:")]].concat();
+    let mut brokers = cluster::start_with(dirs.into(), &settings).await;
+    create_compacted(&mut brokers[0]).await;
+    check_reads(&mut brokers[0]).await;
+    check_progress(&mut brokers[0], false).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_compacted_tier_is_served_in_every_form() {
     let mut harness = Harness::start_with(&[&tier::FS[..], &QUICK[..1]].concat()).await;
     create_compacted(&mut harness).await;

@@ -134,7 +134,7 @@ impl Driver {
             return;
         };
         let mut policy = self.policy(image, topic);
-        if self.parts.settings.is_private && partition.replicas.len() != 1 {
+        if !partition.may_use_tier(self.parts.settings.is_private) {
             (policy.tiering, policy.compaction) = (false, None);
         }
         let Some(partition_state) = self.partitions.get_mut(&key) else {

@@ -49,6 +49,8 @@ pub struct Compactor {
     survey: Option<(SurveyJob, Survey)>,
     is_surveying: bool,
     wants_permit: bool,
+    /// Until the first pass, an unreadable batch is tried again: this process may have more memory.
+    has_started_pass: bool,
     /// The pass that has steps left.
     pass: Option<ActivePass>,
     /// The manifest that the running step reads, and the ids of its objects.
@@ -95,6 +97,7 @@ impl Compactor {
             survey: None,
             is_surveying: false,
             wants_permit: false,
+            has_started_pass: false,
             pass: None,
             step: None,
             uncommitted: None,
@@ -169,7 +172,10 @@ impl Compactor {
         } else if config.lag_ms_min > 0 {
             return;
         }
-        if !config.is_pass_due(progress, &survey.backlog, now) && !survey.is_unreadable_gone {
+        let unreadable = progress.unreadable_within(survey.backlog.end);
+        let may_be_unblocked =
+            survey.is_unreadable_gone || (unreadable.is_some() && !self.has_started_pass);
+        if !may_be_unblocked && !config.is_pass_due(progress, &survey.backlog, now) {
             (self.consecutive_failures, self.error) = (0, None);
             return;
         }
@@ -177,6 +183,7 @@ impl Compactor {
             self.wants_permit = true;
             return;
         };
+        self.has_started_pass = true;
         let start = progress.compacted_end.max(head.start);
         let (dirty, secret) = (start..survey.backlog.end, new_uuid().as_u128());
         self.pass = Some(ActivePass {

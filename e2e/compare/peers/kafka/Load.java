@@ -9,18 +9,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -36,6 +41,8 @@ public final class Load {
   private static final int STAMP_BYTES = 16;
 
   private static final int CRC_BYTES = 4;
+
+  private static final int KEY_BYTES = 16;
 
   /** Outstanding records count as lost if none arrives for this long. */
   private static final Duration RECEIVE_TIMEOUT = Duration.ofSeconds(30);
@@ -70,13 +77,16 @@ public final class Load {
     Load load = new Load(arguments);
     switch (args[0]) {
       case "bulk" -> load.bulk();
+      case "compact" -> load.compact();
       case "count" -> load.count();
       case "create" -> load.create();
       case "delete" -> load.delete();
+      case "keyed" -> load.keyed();
       case "one-at-a-time" -> load.oneAtATime();
       case "paced" -> load.paced();
       case "probe" -> load.probe();
       case "verify" -> load.verify();
+      case "verify-keyed" -> load.verifyKeyed();
       default -> throw new IllegalArgumentException(args[0]);
     }
   }
@@ -133,6 +143,9 @@ public final class Load {
     if (arguments.containsKey("flush-messages")) {
       configs.put("flush.messages", arguments.get("flush-messages"));
     }
+    if (arguments.containsKey("segment-bytes")) {
+      configs.put("segment.bytes", arguments.get("segment-bytes"));
+    }
     try (Admin admin = Admin.create(common())) {
       // Use the brokers' default replication factor.
       NewTopic topic = new NewTopic(topic(), Optional.of(number("partitions")), Optional.empty()).configs(configs);
@@ -157,13 +170,75 @@ public final class Load {
     }
   }
 
-  /** Sends the same value as fast as possible, and fails unless every record is acknowledged. */
+  /** Sends the same value in each record. */
   private void bulk() {
     byte[] value = value(1, 0, number("record-bytes"));
+    sendAll(index -> new ProducerRecord<>(topic(), value));
+  }
+
+  /** Sends each record's index in its value, under a random one of the keys. */
+  private void keyed() {
+    int recordBytes = number("record-bytes");
+    int keys = number("keys");
+    sendAll(
+        index -> {
+          byte[] key = ByteBuffer.allocate(KEY_BYTES).putInt(key(index, keys)).array();
+          return new ProducerRecord<>(topic(), key, value(index, 0, recordBytes));
+        });
+  }
+
+  private static int key(int index, int keys) {
+    return new SplittableRandom(index).nextInt(keys);
+  }
+
+  private void compact() throws Exception {
+    var policy = new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), AlterConfigOp.OpType.SET);
+    var topic = new ConfigResource(ConfigResource.Type.TOPIC, topic());
+    try (Admin admin = Admin.create(common())) {
+      admin.incrementalAlterConfigs(Map.of(topic, List.of(policy))).all().get();
+    }
+  }
+
+  /** Checks that each key has its last value, and at most one record below the offset "compacted-end". */
+  private void verifyKeyed() {
+    int records = number("records");
+    int compactedEnd = number("compacted-end");
+    int[] expected = new int[number("keys")];
+    Arrays.fill(expected, -1);
+    int[] found = expected.clone();
+    for (int index = 0; index < records; index++) {
+      expected[key(index, expected.length)] = index;
+    }
+    try (KafkaConsumer<byte[], byte[]> consumer = consumer(true)) {
+      for (long next = 0; next < records; ) {
+        var polled = consumer.poll(RECEIVE_TIMEOUT);
+        // A poll also returns early if it has only skipped control batches.
+        long position = consumer.position(new TopicPartition(topic(), 0));
+        if (position == next) {
+          throw new IllegalStateException("no record was read from offset " + next);
+        }
+        next = position;
+        for (ConsumerRecord<byte[], byte[]> record : polled) {
+          int key = ByteBuffer.wrap(record.key()).getInt();
+          if (found[key] != -1 && record.offset() < compactedEnd) {
+            throw new IllegalStateException("offset " + found[key] + " was not removed");
+          }
+          found[key] = (int) ByteBuffer.wrap(record.value()).getLong();
+        }
+      }
+    }
+    if (!Arrays.equals(found, expected)) {
+      throw new IllegalStateException("key " + Arrays.mismatch(found, expected) + " has the wrong value");
+    }
+  }
+
+  /** Sends as fast as possible, and fails unless every record is acknowledged. */
+  private void sendAll(IntFunction<ProducerRecord<byte[], byte[]>> recordAt) {
+    int records = number("records");
     AtomicReference<Exception> failure = new AtomicReference<>();
     try (KafkaProducer<byte[], byte[]> producer = producer()) {
-      for (int i = number("records"); 0 < i; i--) {
-        producer.send(new ProducerRecord<>(topic(), value), (metadata, error) -> failure.compareAndSet(null, error));
+      for (int index = 0; index < records; index++) {
+        producer.send(recordAt.apply(index), (metadata, error) -> failure.compareAndSet(null, error));
       }
     }
     if (failure.get() != null) {

@@ -1,6 +1,8 @@
 //! Scenarios that need more than a single load on a running server.
 
+mod compaction;
 mod connections;
+mod java_client;
 mod memory;
 mod partitions;
 mod restart;
@@ -10,6 +12,7 @@ mod tls;
 use crate::bench::Bench;
 use crate::rounds::Rounds;
 
+pub(crate) use compaction::{COMPACTION, COMPACTION_BESIDE};
 pub(crate) use connections::connections;
 pub(crate) use memory::memory;
 pub(crate) use partitions::partitions;

@@ -153,7 +153,8 @@ fn produce_during_reads(headwater: &Headwater, duration: &str, topic: &str) -> R
     })
 }
 
-fn produce(headwater: &Headwater, duration: &str) -> Result<Sample> {
+/// Measures the latency of fsynced produce at 2,000 records/s, on a temporary topic.
+pub(super) fn produce(headwater: &Headwater, duration: &str) -> Result<Sample> {
     let produce = ["perf", "produce", "--rate", "2000", "--duration", duration];
     let report = headwater.command(&[&produce[..], &["--durability", "fsync"]].concat())?;
     let latency = |name: &str| {

@@ -1,17 +1,17 @@
 //! The server CPU that TLS costs Headwater and Kafka, under the same Java client.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::PathBuf;
-use std::process::{ChildStdin, ChildStdout, Command, Stdio};
+use std::process::Command;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use headwater_e2e::{BrokerOptions, Process, Program, free_port};
+use anyhow::{Result, anyhow};
+use headwater_e2e::{BrokerOptions, Program, free_port};
 use tempfile::TempDir;
 
+use super::java_client::JavaClient;
 use crate::bench::Bench;
 use crate::metrics::{Metric, Sample};
-use crate::process::{on_load_cpu, output, usage};
+use crate::process::{output, usage};
 use crate::progress::log_progress;
 use crate::rounds::{Rounds, catch_panic};
 use crate::scenario::{Scenario, Target, Workload};
@@ -55,17 +55,10 @@ struct Subject {
     warm_up_runs: usize,
 }
 
-/// A JVM that runs all loads, and so stays warm.
-struct JavaClient {
-    input: ChildStdin,
-    output: BufReader<ChildStdout>,
-    records: Records,
-    _process: Process,
-}
-
 struct Setup {
     subjects: [Subject; 4],
     client: JavaClient,
+    records: Records,
     _servers: (Headwater, Kafka, TempDir),
 }
 
@@ -75,7 +68,13 @@ fn run(bench: &mut Bench, rounds: &mut Rounds) {
         match &mut setup {
             Ok(setup) => {
                 for subject in &setup.subjects {
-                    measure(&mut setup.client, subject, &bench.next_topic(), rounds);
+                    measure(
+                        &mut setup.client,
+                        setup.records,
+                        subject,
+                        &bench.next_topic(),
+                        rounds,
+                    );
                 }
             }
             Err(error) => _ = rounds.measure("the servers", || Err(anyhow!("{error:#}"))),
@@ -118,87 +117,69 @@ fn start(bench: &mut Bench) -> Result<Setup> {
         subject("Kafka, TLS", &kafka, kafka_tls_port, true, jvm_runs),
     ];
     let mut client = JavaClient::start(bench)?;
+    let records = Records {
+        count: bench.scaled_count(BULK.records.count),
+        ..BULK.records
+    };
     for subject in &subjects {
         for run in 1..=subject.warm_up_runs {
             log_progress(format_args!("warming {}, run {run}", subject.name));
             let topic = bench.next_topic();
             for command in ["create", "bulk", "verify", "delete"] {
-                client.run(subject, command, &topic)?;
+                subject.run(&mut client, records, command, &topic)?;
             }
         }
     }
     Ok(Setup {
         subjects,
         client,
+        records,
         _servers: (headwater, kafka, directory),
     })
 }
 
-fn measure(client: &mut JavaClient, subject: &Subject, topic: &str, rounds: &mut Rounds) {
+fn measure(
+    client: &mut JavaClient,
+    records: Records,
+    subject: &Subject,
+    topic: &str,
+    rounds: &mut Rounds,
+) {
     rounds.measure(&format!("{}, produce", subject.name), || {
-        client.run(subject, "create", topic)?;
+        subject.run(client, records, "create", topic)?;
         Ok((
-            client.run(subject, "bulk", topic)?,
+            subject.run(client, records, "bulk", topic)?,
             "every record is acknowledged",
         ))
     });
     rounds.measure(&format!("{}, consume", subject.name), || {
-        let sample = client.run(subject, "verify", topic)?;
-        client.run(subject, "delete", topic)?;
+        let sample = subject.run(client, records, "verify", topic)?;
+        subject.run(client, records, "delete", topic)?;
         Ok((sample, "count, offsets, CRC of each batch"))
     });
 }
 
-impl JavaClient {
-    fn start(bench: &Bench) -> Result<JavaClient> {
-        let mut java = on_load_cpu("java");
-        java.args(["-Xmx1G", "-cp", &bench.tools().kafka_class_path, "Load"]);
-        java.stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null());
-        let mut process = Process::start(&mut java)?;
-        Ok(JavaClient {
-            input: process.take_stdin().context("no pipe to java")?,
-            output: BufReader::new(process.take_stdout().context("no pipe from java")?),
-            records: Records {
-                count: bench.scaled_count(BULK.records.count),
-                ..BULK.records
-            },
-            _process: process,
-        })
-    }
-
+impl Subject {
     /// Runs a command of `Load.java`, and returns the server's CPU time during it.
-    fn run(&mut self, subject: &Subject, command: &str, topic: &str) -> Result<Sample> {
-        let (port, Records { count, bytes }) = (subject.port, self.records);
-        let mut line = format!(
-            "{command} server 127.0.0.1:{port} topic {topic} partitions {} records {count} \
-             record-bytes {bytes} batch-bytes {} linger-ms {}",
+    fn run(
+        &self,
+        client: &mut JavaClient,
+        records: Records,
+        command: &str,
+        topic: &str,
+    ) -> Result<Sample> {
+        let Records { count, bytes } = records;
+        let arguments = format!(
+            "topic {topic} partitions {} records {count} record-bytes {bytes} batch-bytes {} linger-ms {}",
             BULK.partitions, BULK.batch_bytes, BULK.linger_ms
-        )
-        .replace(' ', "\t");
-        if let Some(ca_file) = &subject.ca_file {
-            line += &format!("\tca-file\t{}", ca_file.display());
-        }
-        let before = usage(&subject.pids)?;
-        writeln!(self.input, "{line}")?;
-        self.wait_until_done()?;
-        let cpu_seconds = usage(&subject.pids)?.cpu_seconds - before.cpu_seconds;
-        let gib = self.records.total_bytes() as f64 / f64::from(1 << 30);
+        );
+        let before = usage(&self.pids)?;
+        client.run(command, self.port, self.ca_file.as_deref(), &arguments)?;
+        let cpu_seconds = usage(&self.pids)?.cpu_seconds - before.cpu_seconds;
+        let gib = records.total_bytes() as f64 / f64::from(1 << 30);
         Ok(Sample::from([(
             Metric::CpuSecondsPerGib,
             cpu_seconds / gib,
         )]))
-    }
-
-    fn wait_until_done(&mut self) -> Result<()> {
-        for line in (&mut self.output).lines() {
-            let line = line?;
-            ensure!(!line.starts_with("failed: "), "the client has {line}");
-            if line == "done" {
-                return Ok(());
-            }
-        }
-        bail!("the client has exited")
     }
 }

@@ -154,6 +154,13 @@ impl Kafka {
         Kafka::start_nodes(tools, vec![node])
     }
 
+    /// Starts one node whose cleaner looks for work ten times a second.
+    pub(crate) fn start_with_eager_cleaner(tools: &Tools) -> Result<Kafka> {
+        let mut node = Node::new(1)?;
+        node.overrides = "log.cleaner.backoff.ms=100\n".to_owned();
+        Kafka::start_nodes(tools, vec![node])
+    }
+
     fn start_nodes(tools: &Tools, nodes: Vec<Node>) -> Result<Kafka> {
         let class_path = tools.kafka_class_path.clone();
         let voter = |node: &Node| format!("{}@127.0.0.1:{}", node.id, node.controller_port);
@@ -185,6 +192,10 @@ impl Kafka {
         self.nodes[0].port
     }
 
+    pub(crate) fn data_dir(&self) -> PathBuf {
+        self.nodes[0].data()
+    }
+
     fn server(&self) -> String {
         format!("127.0.0.1:{}", self.port())
     }
@@ -202,7 +213,7 @@ impl Kafka {
 
     /// Waits for background deletion to finish, so that its cost is not attributed to the next
     /// subject.
-    fn wait_until_deleted(&self, topic: &str) -> Result<()> {
+    pub(crate) fn wait_until_deleted(&self, topic: &str) -> Result<()> {
         let prefix = format!("{topic}-");
         let has_files = || -> Result<bool> {
             for node in &self.nodes {

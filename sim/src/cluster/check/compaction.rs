@@ -78,7 +78,19 @@ impl Simulation {
         local: &LocalPartition,
         state: &PublishedState,
     ) {
-        let (key, is_counted) = (local.key, self.was_always_counted(id, local.key));
+        let key = local.key;
+        let replicas = self.check.image.partition(key).map(|it| &it.replicas);
+        let is_assigned = |broker: &_| replicas.is_some_and(|it| it.contains(broker));
+        if let Some(broker) = self.machine(id).broker.filter(is_assigned)
+            && state.view.end() == Offset::ZERO
+        {
+            self.check
+                .history(key)
+                .compaction
+                .former_replicas
+                .remove(&broker);
+        }
+        let is_counted = self.was_always_counted(id, key);
         let history = self.check.history(key);
         if state.leading_epoch.is_some() {
             let erase_end = &mut history.compaction.disk_erase_end;

@@ -10,7 +10,8 @@ use headwater_core::metadata::{
 };
 use headwater_core::node::{
     Admission, IsrProposals, MetadataDriver, ProposalError, QuorumBootstrap, Reconciler,
-    ReconcilerConfig, Session, StartupError, StorageConfig, open_logs, open_metadata,
+    ReconcilerConfig, Session, StartupError, StorageConfig, TierPlacement, open_logs,
+    open_metadata,
 };
 use headwater_core::peer::{AddressBook, INTERNAL_LISTENER};
 use headwater_log::{Disk, DiskGuard, GuardLimits, JournalLimits};
@@ -253,7 +254,10 @@ impl Simulation {
         let config = ReconcilerConfig {
             defaults: EffectiveConfig::default(),
             background_sync_ms: 2_000,
-            tier_shares_disk: tier.map(|it| it.shares_disk),
+            tier: tier.map(|it| TierPlacement {
+                shares_disk: it.shares_disk,
+                is_private: false,
+            }),
             index_interval_bytes: 512,
             segment_bytes_divisor: self.scenario.segment_bytes_divisor.unwrap_or(divisor),
         };

@@ -8,6 +8,15 @@ use crate::metadata::{EffectiveConfig, Image, KAFKA_LEVEL, Partition, Topic};
 use crate::node::TieredRange;
 use crate::replica::ReplicaConfig;
 
+/// The location of a broker's tier.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TierPlacement {
+    /// Whether the tier shares the data directory's disk.
+    pub shares_disk: bool,
+    /// Whether only this broker can read the tier. It then serves no partition with several replicas.
+    pub is_private: bool,
+}
+
 /// The part of the broker's configuration that applies to replicas.
 #[derive(Clone, Debug)]
 pub struct ReconcilerConfig {
@@ -15,8 +24,8 @@ pub struct ReconcilerConfig {
     pub defaults: EffectiveConfig,
     /// Background sync interval for durability `replicated`.
     pub background_sync_ms: u64,
-    /// `None` without a tier; otherwise whether the tier shares the data directory's disk.
-    pub tier_shares_disk: Option<bool>,
+    /// `None` without a tier.
+    pub tier: Option<TierPlacement>,
     /// Bytes of a segment between two entries of its sparse indexes.
     pub index_interval_bytes: u32,
     /// Divides each topic's segment size. It is 1 in the broker; the simulator needs segments that
@@ -30,16 +39,22 @@ impl ReconcilerConfig {
         Some(TieredRange {
             start: head.start,
             // Without a tier only the local copies are readable, so none may be dropped.
-            end: match self.tier_shares_disk {
+            end: match self.tier {
                 Some(_) => head.end,
                 None => Offset::ZERO,
             },
             compacted_end: head.compacted_end,
-            eager_local_deletion: self.tier_shares_disk == Some(true),
+            eager_local_deletion: self.tier.is_some_and(|tier| tier.shares_disk),
         })
     }
 
-    pub(super) fn replica_config(&self, image: &Image, topic: &Topic) -> ReplicaConfig {
+    pub(super) fn replica_config(
+        &self,
+        image: &Image,
+        topic: &Topic,
+        partition: &Partition,
+    ) -> ReplicaConfig {
+        let has_tier = |tier: TierPlacement| partition.may_use_tier(tier.is_private);
         let effective = image.effective_config(topic, &self.defaults);
         let (retention_ms, retention_bytes) = effective.retention_limits();
         ReplicaConfig {
@@ -51,7 +66,7 @@ impl ReconcilerConfig {
             min_in_sync: effective.min_in_sync_replicas as usize,
             background_sync_ms: self.background_sync_ms,
             uses_reserve: image.groups_topic() == Some(topic.id),
-            tiering: self.tier_shares_disk.is_some() && effective.tiering,
+            tiering: self.tier.is_some_and(has_tier) && effective.tiering,
             local_retention_ms: effective.local_retention_ms.bound(),
             local_retention_bytes: effective.local_retention_bytes.bound(),
             log: LogConfig {

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use headwater_log::{LogError, PartitionKey, Trash};
 
-pub use self::config::ReconcilerConfig;
+pub use self::config::{ReconcilerConfig, TierPlacement};
 pub use self::host::{Conflict, ReconcileEvent, ReplicaHost};
 use super::changes::Changes;
 use super::shard::OpenReplica;
@@ -150,6 +150,10 @@ impl Reconciler {
             self.send_tiered_range(host, *key);
         }
         for key in &changes.changed_roles {
+            if self.config.tier.is_some_and(|tier| tier.is_private) {
+                // The number of replicas decides whether the partition is tiered.
+                self.send_config(host, *key);
+            }
             self.send_role(host, *key);
         }
         self.update_removed(host, &changes.removed_replicas);
@@ -223,10 +227,17 @@ impl Reconciler {
         let Some(topic) = self.image.topic_by_id(topic) else {
             return;
         };
-        let config = self.config.replica_config(&self.image, topic);
         for index in 0..topic.partitions.len() {
-            let key = topic.id.partition(PartitionIdx(index as u32));
-            host.send(key, Input::Configure(config.clone()));
+            self.send_config(host, topic.id.partition(PartitionIdx(index as u32)));
+        }
+    }
+
+    fn send_config(&self, host: &mut impl ReplicaHost, key: PartitionKey) {
+        if let Some(topic) = self.image.topic_by_id(TopicId(key.topic))
+            && let Some(partition) = topic.partitions.get(key.index as usize)
+        {
+            let config = self.config.replica_config(&self.image, topic, partition);
+            host.send(key, Input::Configure(config));
         }
     }
 
@@ -236,7 +247,7 @@ impl Reconciler {
             let partition = topic.partitions.get(key.index as usize)?;
             Some(OpenReplica {
                 key: *key,
-                config: self.config.replica_config(&self.image, topic),
+                config: self.config.replica_config(&self.image, topic, partition),
                 role: Role::from_metadata(&self.image, partition, self.own_id),
                 tiered: self.config.tiered_range(partition),
                 was_clean_shutdown: clean,

@@ -73,7 +73,7 @@ fn reconciler() -> Reconciler {
     let config = ReconcilerConfig {
         defaults: EffectiveConfig::default(),
         background_sync_ms: 1_000,
-        tier_shares_disk: None,
+        tier: None,
         index_interval_bytes: 4096,
         segment_bytes_divisor: 1,
     };

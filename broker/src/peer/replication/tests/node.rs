@@ -202,7 +202,7 @@ impl Node {
         let config = ReconcilerConfig {
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,
-            tier_shares_disk: None,
+            tier: None,
             index_interval_bytes: 4_096,
             segment_bytes_divisor: 1,
         };
