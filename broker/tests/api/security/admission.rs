@@ -135,8 +135,10 @@ async fn a_connection_without_a_login_is_closed_at_the_deadline() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
-async fn a_connection_without_a_login_holds_at_most_64_kib() {
+async fn a_connection_without_a_login_holds_at_most_64_kib_beside_its_tls_buffers() {
     const CONNECTIONS: usize = 100;
+    // rustls holds a record of up to 16 KiB twice: as it was received, and decrypted.
+    const TLS_BUFFERS_KIB: usize = 32;
     let files = Files::new();
     let client_hello = [
         &[0x16, 3, 1, 0x3f, 0, 1, 0, 0xff, 0xff][..],
@@ -181,7 +183,14 @@ async fn a_connection_without_a_login_holds_at_most_64_kib() {
             peaks[1].saturating_sub(peaks[0]) / CONNECTIONS,
         ));
     }
-    assert!(costs.iter().all(|it| it.2 <= 64), "{costs:?}");
+    for (listener, _, kib) in &costs {
+        let tls_kib = if *listener == "external" {
+            TLS_BUFFERS_KIB
+        } else {
+            0
+        };
+        assert!(*kib <= 64 + tls_kib, "{costs:?}");
+    }
 }
 
 #[tokio::test]

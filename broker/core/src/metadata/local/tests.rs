@@ -8,7 +8,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::*;
 use crate::ids::{BrokerId, PartitionIdx};
-use crate::metadata::command::DeleteTopic;
+use crate::metadata::command::{DeleteTopic, FEATURE_LEVEL};
 use crate::metadata::log::{FRAME_HEADER_BYTES, LOG, LOG_NEW, MARK, REMEDY, push_frame};
 use crate::metadata::testing::{
     allocate_producer_ids, create, form_cluster, init_producer, level_1, level_2, register,
@@ -468,11 +468,14 @@ fn a_newer_version_is_an_error_and_is_not_truncated() {
     let disk = SimDisk::new(1);
     let image = populated(&disk, 1).image().clone();
     let mut bytes = log(&disk);
-    let message = Outcome::encode(&image, &Image::empty_at(11), &Ok(Applied::NoChange));
+    let newer = FEATURE_LEVEL + 1;
+    let message = Outcome::encode(&image, &Image::empty_at(newer), &Ok(Applied::NoChange));
     push_frame(&mut bytes, image.next_revision().0, &message);
     disk.put(Path::new(LOG), &bytes);
-    let expected = "metadata/log was written by a newer version: feature level 11, this one knows \
-                    up to 10; start that version or a newer one";
+    let expected = format!(
+        "metadata/log was written by a newer version: feature level {newer}, this one knows up to \
+         {FEATURE_LEVEL}; start that version or a newer one"
+    );
     assert_eq!(open(&disk).unwrap_err().to_string(), expected);
     assert_eq!(log(&disk), bytes);
 }
