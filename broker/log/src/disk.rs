@@ -13,6 +13,7 @@
 //! - A removed or renamed file stays usable through its open handles.
 
 mod os;
+mod release;
 pub mod sim;
 pub mod suite;
 
@@ -52,6 +53,11 @@ pub trait Disk: Send + Sync + 'static {
     fn link(&self, from: &Path, to: &Path) -> io::Result<()>;
     /// Unlinks a file. Its contents are deleted with the last link.
     fn remove_file(&self, path: &Path) -> io::Result<()>;
+    /// Like `remove_file`, for a large file that has no readers. Unlike this default, [`OsDisk`]
+    /// frees its space in the background, so that other files can be synced meanwhile.
+    fn remove_unused_file(&self, path: &Path) -> io::Result<()> {
+        self.remove_file(path)
+    }
     /// Removes an empty directory.
     fn remove_dir(&self, path: &Path) -> io::Result<()>;
     /// Makes the entries of a directory durable (not the contents of the files in it).

@@ -86,4 +86,4 @@ pub(crate) const COMPACTION_ROLL_MS_MIN: u64 = 1000;
 
 /// A pass syncs its output after this many bytes, so that the syncs of appends never queue behind a
 /// whole segment.
-pub(crate) const COMPACTION_UNSYNCED_BYTES_MAX: u64 = 4 * 1024 * 1024;
+pub(crate) const COMPACTION_UNSYNCED_BYTES_MAX: u64 = 1024 * 1024;

@@ -337,6 +337,17 @@ impl Segment {
         self.remove_file(env, LOG)
     }
 
+    /// Like [`Segment::remove_files`], for a segment that no view holds.
+    pub(crate) fn remove_unused_files(&self, env: &LogEnv) -> Result<(), LogError> {
+        self.remove_index_files(env)?;
+        let path = self.log_path();
+        env.files.invalidate(&path);
+        match env.disk.remove_unused_file(&path) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+            result => result.map_err(LogError::io("remove", &path)),
+        }
+    }
+
     fn remove_file(&self, env: &LogEnv, extension: &str) -> Result<(), LogError> {
         let path = self.name.path(self.key, extension);
         env.files.invalidate(&path);

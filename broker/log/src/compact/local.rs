@@ -187,7 +187,7 @@ impl Log {
             return Ok(false);
         };
         let (_, segment) = self.compaction.replaced.swap_remove(at);
-        segment.remove_files(&self.env).map(|()| true)
+        segment.remove_unused_files(&self.env).map(|()| true)
     }
 
     /// Prepares a truncation to `end`, after which the segment at index `last` is appended to. All

@@ -5,6 +5,7 @@
     reason = "the only module allowed to use the file system"
 )]
 
+use super::release::Unlinked;
 use super::{Disk, DiskFile, DiskSpace, check_path};
 use bytes::Bytes;
 use rustix::buffer::spare_capacity;
@@ -176,6 +177,17 @@ impl Disk for OsDisk {
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
         std::fs::remove_file(self.resolve(path)?)
+    }
+
+    fn remove_unused_file(&self, path: &Path) -> io::Result<()> {
+        let path = self.resolve(path)?;
+        let dir = File::open(path.parent().unwrap_or(&self.root));
+        let file = open_file(&path, false);
+        std::fs::remove_file(&path)?;
+        if let (Ok(file), Ok(dir)) = (file, dir) {
+            Unlinked { file, dir }.release_in_background();
+        }
+        Ok(())
     }
 
     fn remove_dir(&self, path: &Path) -> io::Result<()> {

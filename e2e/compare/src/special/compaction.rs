@@ -202,7 +202,6 @@ impl Subject {
                 format!("listen.kafka=127.0.0.1:{port}"),
                 "topics.durability=replicated".to_owned(),
                 "compaction.check_interval=100ms".to_owned(),
-                // A pass covers synced records only.
                 "storage.background_sync_interval=100ms".to_owned(),
             ]
             .into_iter()
@@ -226,6 +225,18 @@ impl Subject {
             Server::Headwater(headwater) => headwater.pids(),
             Server::Kafka(kafka) => kafka.pids(),
         }
+    }
+
+    /// A pass covers synced records only, and the rest would be too little for a second pass.
+    fn wait_until_synced(&self, topic: &str) -> Result<()> {
+        let Server::Headwater(headwater) = &self.server else {
+            return Ok(());
+        };
+        let is_synced = || {
+            let partition = &headwater.command(&["topic", "describe", topic])?["partitions"][0];
+            Ok(partition["synced_end_offset"] == partition["log_end_offset"])
+        };
+        wait_until("the records are synced", is_synced)
     }
 
     fn partition_dir(&self, topic: &str) -> Result<PathBuf> {
@@ -260,6 +271,7 @@ impl<'a> Table<'a> {
             client.run(command, subject.port, None, &arguments)?;
         }
         rustix::fs::sync();
+        subject.wait_until_synced(&topic)?;
         let directory = subject.partition_dir(&topic)?;
         let mut sealed = segment_files(&directory);
         let active = sealed.pop().context("no segment")?;
@@ -283,11 +295,7 @@ impl<'a> Table<'a> {
     /// Waits until all sealed segments are compacted, and the files that they replace are deleted.
     fn wait_until_compacted(&self) -> Result<()> {
         let is_done = || Ok(self.has_shrunk()? && self.is_pass_recorded()?);
-        let wait = Wait::up_to(LOAD_TIMEOUT).every_ms(100);
-        wait.try_until_blocking("the pass ends", || match is_done() {
-            Ok(false) => None,
-            done => Some(done.map(drop)),
-        })?
+        wait_until("the pass ends", is_done)
     }
 
     /// Looks at files only, so that most of the waiting costs the server nothing.
@@ -329,4 +337,12 @@ impl<'a> Table<'a> {
             Server::Kafka(kafka) => kafka.wait_until_deleted(&self.topic),
         }
     }
+}
+
+fn wait_until(what: &str, is_done: impl Fn() -> Result<bool>) -> Result<()> {
+    let wait = Wait::up_to(LOAD_TIMEOUT).every_ms(100);
+    wait.try_until_blocking(what, || match is_done() {
+        Ok(false) => None,
+        done => Some(done.map(drop)),
+    })?
 }
