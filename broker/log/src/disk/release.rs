@@ -1,6 +1,12 @@
 //! Frees the blocks of unlinked files in small steps. A file system that frees and discards a whole
 //! segment at once delays the syncs of all other files by tens of milliseconds.
 
+#![expect(
+    clippy::disallowed_types,
+    clippy::disallowed_methods,
+    reason = "this is a part of `OsDisk`, which the simulator replaces"
+)]
+
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
