@@ -46,6 +46,7 @@ use headwater_core::node::Session;
 use headwater_log::Now;
 pub(crate) use login::Credential;
 pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
+pub(crate) use route::key_of;
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
 pub use verify::{VerifyEvent, VerifySummary};

@@ -123,8 +123,7 @@ impl Broker {
         partition: i32,
     ) -> Result<PartitionKey, BrokerError> {
         let image = self.image();
-        let topic = self.topic(&image, principal, action, topic)?;
-        Ok(topic.id.partition(index_of(topic, partition)?))
+        key_of(self.topic(&image, principal, action, topic)?, partition)
     }
 
     /// The keys of all partitions of a topic.
@@ -196,6 +195,11 @@ impl Broker {
             .map(|index| self.route_for(principal, topic, index))
             .collect()
     }
+}
+
+/// Returns the key of a partition of an already authorised topic.
+pub(crate) fn key_of(topic: &Topic, partition: i32) -> Result<PartitionKey, BrokerError> {
+    Ok(topic.id.partition(index_of(topic, partition)?))
 }
 
 fn index_of(topic: &Topic, partition: i32) -> Result<PartitionIdx, BrokerError> {

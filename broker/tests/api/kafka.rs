@@ -20,6 +20,7 @@ mod producers;
 mod raw;
 mod several_brokers;
 mod timestamps;
+mod topic_ids;
 mod topic_settings;
 mod user_reports;
 
@@ -36,6 +37,7 @@ use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
 pub(super) use self::client::{Client, produce, topic_name};
+pub(super) use self::topic_ids::use_topic_id;
 use super::{Harness, batch};
 
 const LISTEN: (&str, &str) = ("listen.kafka", "127.0.0.1:0");
@@ -43,6 +45,7 @@ const LISTEN: (&str, &str) = ("listen.kafka", "127.0.0.1:0");
 /// Kafka's error codes.
 const UNKNOWN_TOPIC: i16 = 3;
 const OUT_OF_ORDER: i16 = 45;
+const UNKNOWN_TOPIC_ID: i16 = 100;
 
 async fn start(settings: &[(&str, &str)]) -> (Harness, Client) {
     let mut all = vec![LISTEN];
@@ -155,7 +158,6 @@ async fn a_topic_has_one_kafka_name_and_loopback_clients_get_a_loopback_address(
 
 #[tokio::test]
 async fn a_topic_is_found_by_its_id() {
-    const UNKNOWN_TOPIC_ID: i16 = 100;
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("orders", 1).await;
     let id = metadata(&mut kafka, None).await.topics[0].topic_id;

@@ -79,7 +79,7 @@
   matches:
     - {api: ApiVersions, case: "*ClientSoftware*", field: ErrorCode, kafka: ErrorCode=42}
     - {api: JoinGroup, case: "*SessionTimeoutMs = 5999|known member, *: Protocols.Name *", headwater: GenerationId=set}
-    - {api: Fetch, case: "shared-topic: ReplicaId *|shared-topic: *LastFetchedEpoch *", headwater: "*.HighWatermark=3"}
+    - {api: Fetch, case: "shared-topic: *ReplicaId *|shared-topic: *LastFetchedEpoch *", headwater: "*.HighWatermark=3"}
     - {api: ListOffsets|OffsetForLeaderEpoch, case: "shared-topic: *LeaderEpoch minimum"}
     - {api: OffsetCommit, case: "*CommittedLeaderEpoch minimum", field: "*.CommittedLeaderEpoch"}
     - {api: CreateTopics, case: "*segment.bytes,Value:1048575}|*remote.storage.enable,Value:true}", kafka: "*ErrorCode=40"}

@@ -92,14 +92,14 @@
       skip: *expired
 
 - api: Fetch
-  versions: 4-12
+  versions: 4-18
   varies: [SessionId]
   requests:
     - states: [shared-topic, missing-topic, wrong-broker]
       body:
         MaxWaitMs: 10
         MinBytes: 1
-        Topics: [{Topic: $topic, Partitions: [{PartitionMaxBytes: 1048576}]}]
+        Topics: [{Topic: $topic, TopicId: $topic_id, Partitions: [{PartitionMaxBytes: 1048576}]}]
       values:
         /IsolationLevel: [1]
         /Topics/0/Partitions/0/FetchOffset: [1, 3, 4]
@@ -138,11 +138,11 @@
       values_only: true
 
 - api: Produce
-  versions: 3-12
+  versions: 3-13
   varies: [BaseOffset, LogAppendTimeMs]
   requests:
     - states: [written-topic, missing-topic, wrong-broker]
-      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:valid"}]}]}
+      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, TopicId: $topic_id, PartitionData: [{Records: "$batch:valid"}]}]}
       values:
         /Acks: [1]
         /TopicData/0/PartitionData/0/Records:
@@ -208,13 +208,13 @@
       body: {Groups: [$group]}
 
 - api: OffsetFetch
-  versions: 1-9
+  versions: 1-10
   requests:
     - states: [empty-group, missing-group, rebalancing-group, wrong-coordinator]
       body:
         GroupId: $group
         Topics: [{Name: $topic, PartitionIndexes: [0, 1]}]
-        Groups: [{GroupId: $group, Topics: [{Name: $topic, PartitionIndexes: [0, 1]}]}]
+        Groups: [{GroupId: $group, Topics: [{Name: $topic, TopicId: $topic_id, PartitionIndexes: [0, 1]}]}]
 
 - api: Heartbeat
   versions: 0-4
@@ -274,7 +274,7 @@
       body: {GroupId: $group, MemberId: $member, Members: [{MemberId: $member, GroupInstanceId: $instance}]}
 
 - api: OffsetCommit
-  versions: 2-9
+  versions: 2-10
   changes_group: true
   requests:
     - name: member
@@ -284,7 +284,7 @@
         GenerationIdOrMemberEpoch: $generation
         MemberId: $member
         GroupInstanceId: $instance
-        Topics: &offsets [{Name: $topic, Partitions: [{CommittedOffset: 2, CommittedMetadata: second}]}]
+        Topics: &offsets [{Name: $topic, TopicId: $topic_id, Partitions: [{CommittedOffset: 2, CommittedMetadata: second}]}]
       values:
         /Topics/0/Partitions/0/CommittedOffset: [-2]
         /Topics/0/Partitions/0/CommittedMetadata: ["$length:4096", "$length:4097"]

@@ -131,8 +131,7 @@ impl Fixture {
                 (own_topic, json!(format!("{:032x}", 1 << 40 | number)))
             }
             State::WrittenTopic | State::WrongBroker => existing(WRITTEN_TOPIC),
-            State::SharedTopic => existing(SHARED_TOPIC),
-            _ => (SHARED_TOPIC.to_owned(), Value::Null),
+            _ => existing(SHARED_TOPIC),
         };
         fixture.bind("$topic", json!(topic));
         fixture.bind("$topic_id", id);

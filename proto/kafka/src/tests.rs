@@ -65,6 +65,7 @@ fn produce_round_trip_does_not_copy_the_batch() {
 
     let response = ProduceResponse {
         responses: vec![TopicProduceResponse {
+            topic_id: Default::default(),
             name: topic.name.clone(),
             partition_responses: vec![PartitionProduceResponse {
                 index: partition.index,
@@ -94,6 +95,7 @@ fn fetch_response_does_not_copy_batches() {
     });
     let response = FetchResponse {
         responses: vec![FetchableTopicResponse {
+            topic_id: Default::default(),
             topic: "orders".into(),
             partitions: partitions.collect(),
         }],

@@ -17,16 +17,13 @@ use self::definition::{Definition, Versions};
 const DEFINITIONS: &str = "proto/kafka/definitions";
 
 /// The supported APIs and their version ranges.
-///
-/// The ranges end before the versions that identify topics by id, because a client that has seen
-/// topic ids in one response expects them in all responses.
 const SUPPORTED_APIS: [(&str, i16, i16); 41] = [
-    ("Produce", 3, 12),
-    ("Fetch", 4, 12),
+    ("Produce", 3, 13),
+    ("Fetch", 4, 18),
     ("ListOffsets", 1, 10),
     ("Metadata", 0, 12),
-    ("OffsetCommit", 2, 9),
-    ("OffsetFetch", 1, 9),
+    ("OffsetCommit", 2, 10),
+    ("OffsetFetch", 1, 10),
     ("FindCoordinator", 0, 4),
     ("JoinGroup", 0, 9),
     ("Heartbeat", 0, 4),

@@ -26,7 +26,9 @@ use headwater_record::Offset;
 use super::error::{code, coordinator_code};
 use super::fetch::parse_epoch;
 use super::group_ids::member;
+use super::topic_ref::TopicRef;
 use super::{Caller, distinct, names};
+use crate::facade::key_of;
 use crate::runtime::auth::{Action, Resource};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
@@ -37,6 +39,8 @@ const MULTI_GROUP_SINCE: i16 = 8;
 const GROUP_ERROR_SINCE: i16 = 2;
 /// Earlier OffsetCommit responses report a missing group as a wrong generation.
 const GROUP_NOT_FOUND_SINCE: i16 = 9;
+/// In both OffsetCommit and OffsetFetch.
+const TOPIC_IDS_SINCE: i16 = 10;
 
 /// Commits offsets. Each partition has its own result.
 pub(super) async fn commit(
@@ -55,15 +59,20 @@ pub(super) async fn commit(
     });
     let mut checked = CheckedPartitions::default();
     for requested in &request.topics {
+        let topic = TopicRef::new(
+            version >= TOPIC_IDS_SINCE,
+            &requested.name,
+            requested.topic_id,
+        );
         for partition in &requested.partitions {
             let key = partition_key(
                 caller,
                 &image,
                 Action::Read,
-                &requested.name,
+                &topic,
                 partition.partition_index,
             );
-            checked.add(caller, key.map(|key| (key, offset(partition))));
+            checked.add(caller, &topic, key.map(|key| (key, offset(partition))));
         }
     }
     let offsets = std::mem::take(&mut checked.accepted);
@@ -90,6 +99,7 @@ pub(super) async fn commit(
             OffsetCommitResponseTopic {
                 partitions: partitions.collect(),
                 name: requested.name,
+                topic_id: requested.topic_id,
             }
         });
     OffsetCommitResponse {
@@ -154,13 +164,13 @@ impl<T> Default for CheckedPartitions<T> {
 }
 
 impl<T> CheckedPartitions<T> {
-    fn add(&mut self, caller: &Caller, result: Result<T, BrokerError>) {
+    fn add(&mut self, caller: &Caller, topic: &TopicRef, result: Result<T, BrokerError>) {
         self.codes.push(match result {
             Ok(accepted) => {
                 self.accepted.push(accepted);
                 None
             }
-            Err(error) => Some(coordinator_code(caller, &error)),
+            Err(error) => Some(topic.failure(caller, &error).0),
         });
     }
 
@@ -192,15 +202,16 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     let image = caller.broker.image();
     let mut checked = CheckedPartitions::default();
     for requested in &request.topics {
+        let topic = TopicRef::Name(requested.name.clone());
         for partition in &requested.partitions {
             let key = partition_key(
                 caller,
                 &image,
                 Action::Read,
-                &requested.name,
+                &topic,
                 partition.partition_index,
             );
-            checked.add(caller, key);
+            checked.add(caller, &topic, key);
         }
     }
     let partitions = std::mem::take(&mut checked.accepted);
@@ -268,6 +279,7 @@ pub(super) async fn fetch(
             .map(|topic| OffsetFetchRequestTopics {
                 name: topic.name,
                 partition_indexes: topic.partition_indexes,
+                ..Default::default()
             })
             .collect()
     });
@@ -303,16 +315,20 @@ async fn fetch_group(
     group_id: Str,
     mut topics: Option<Vec<OffsetFetchRequestTopics>>,
 ) -> OffsetFetchResponseGroup {
+    let topic_ref = |topic: &OffsetFetchRequestTopics| {
+        TopicRef::new(version >= TOPIC_IDS_SINCE, &topic.name, topic.topic_id)
+    };
     let mut seen = BTreeSet::new();
     for topic in topics.iter_mut().flatten() {
-        let is_new = |index: &i32| seen.insert((topic.name.clone(), *index));
+        let requested = topic_ref(topic);
+        let is_new = |index: &i32| seen.insert((requested.clone(), *index));
         topic.partition_indexes.retain(is_new);
     }
     let image = caller.broker.image();
     // As in Kafka, a partition that does not exist is not an error. It is reported as having no
     // offset.
     let key = |topic: &OffsetFetchRequestTopics, index| {
-        partition_key(caller, &image, Action::Describe, &topic.name, index).ok()
+        partition_key(caller, &image, Action::Describe, &topic_ref(topic), index).ok()
     };
     let requested = topics.as_ref().map(|topics| {
         topics
@@ -359,7 +375,11 @@ async fn fetch_group(
         Some(topics) => topics
             .into_iter()
             .map(|topic| {
-                let error_code = match names::topic(caller, &image, Action::Describe, &topic.name) {
+                let requested = topic_ref(&topic);
+                let error_code = match requested.find(caller, &image, Action::Describe) {
+                    Err(error) if requested.is_unknown_id(&error) => {
+                        requested.failure(caller, &error).0
+                    }
                     Err(denied @ BrokerError::Denied { .. }) => coordinator_code(caller, &denied),
                     _ => error_code,
                 };
@@ -374,21 +394,23 @@ async fn fetch_group(
                 OffsetFetchResponseTopics {
                     partitions: partitions.collect(),
                     name: topic.name,
+                    topic_id: topic.topic_id,
                 }
             })
             .collect(),
         None => {
-            let mut topics: BTreeMap<String, Vec<_>> = BTreeMap::new();
+            let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
             for (key, committed) in &committed_offsets {
                 if let Some(topic) = image.topic_by_id(TopicId(key.topic)) {
                     let entry = offset_to_wire(key.index as i32, Some(committed));
                     let name = names::to_kafka(caller, &topic.name);
-                    topics.entry(name).or_default().push(entry);
+                    topics.entry((name, key.topic)).or_default().push(entry);
                 }
             }
             topics
                 .into_iter()
-                .map(|(name, partitions)| OffsetFetchResponseTopics {
+                .map(|((name, topic_id), partitions)| OffsetFetchResponseTopics {
+                    topic_id,
                     name: name.into(),
                     partitions,
                 })
@@ -435,12 +457,10 @@ fn partition_key(
     caller: &Caller,
     image: &Image,
     action: Action,
-    topic: &str,
+    topic: &TopicRef,
     partition: i32,
 ) -> Result<PartitionKey, BrokerError> {
-    let (broker, principal) = (&caller.broker, &caller.principal);
-    let topic = names::from_kafka(caller, image, topic)?;
-    broker.partition_key(principal, action, topic.as_str(), partition)
+    key_of(topic.find(caller, image, action)?, partition)
 }
 
 fn offset(partition: &OffsetCommitRequestPartition) -> CommittedOffset {

@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
+use headwater_core::ids::TopicId;
 use headwater_kafka::messages::fetch::{
-    FetchPartition, FetchTopic, FetchableTopicResponse, PartitionData,
+    FetchPartition, FetchTopic, FetchableTopicResponse, LeaderIdAndEpoch, PartitionData,
 };
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::LeaderEpoch;
 use tokio::time::Instant;
 
-use super::error::to_failure_or_unknown_topic;
+use super::leader_hints::LeaderHints;
 use super::reply::HeldResponse;
-use super::{Caller, fillers, names};
+use super::topic_ref::TopicRef;
+use super::{Caller, fillers};
 use crate::facade::{self, FetchEntry, FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
@@ -26,6 +28,8 @@ use crate::storage::partition::read::Position;
 /// requests none.
 const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
 const READ_COMMITTED: i8 = 1;
+const TOPIC_IDS_SINCE: i16 = 13;
+const LEADER_HINTS_SINCE: i16 = 16;
 
 /// Fetches batches, waiting for more if there are too few.
 pub(super) async fn fetch(
@@ -49,48 +53,75 @@ pub(super) async fn fetch(
     let start = Instant::now();
     let (fetched, memory) = loop {
         let remaining = wait.saturating_sub(start.elapsed());
-        let (mut fetched, memory) = read(caller, &request, remaining).await;
+        let (mut fetched, memory) = read(caller, version, &request, remaining).await;
         if version >= fillers::FETCH_VERSION_MIN || fillers::hide(&mut request, &mut fetched) {
             break (fetched, memory);
         }
     };
-    let mut fetched = fetched.into_iter();
-    let mut partition_response = |partition: FetchPartition| {
-        let fetched = fetched.next().expect("each partition has a result");
-        partition_data(
-            caller,
-            partition.partition,
-            request.isolation_level,
-            fetched,
-        )
-    };
-    let topics = request
-        .topics
-        .into_iter()
-        .map(|topic| FetchableTopicResponse {
-            topic: topic.topic,
-            partitions: topic
-                .partitions
-                .into_iter()
-                .map(&mut partition_response)
-                .collect(),
-        });
-    let response = Response::Fetch(FetchResponse {
-        responses: topics.collect(),
-        ..Default::default()
-    });
+    let response = Response::Fetch(response(caller, version, request, fetched));
     HeldResponse { response, memory }
+}
+
+fn topic_ref(version: i16, topic: &FetchTopic) -> TopicRef {
+    TopicRef::new(version >= TOPIC_IDS_SINCE, &topic.topic, topic.topic_id)
+}
+
+fn response(
+    caller: &Caller,
+    version: i16,
+    request: FetchRequest,
+    fetched: Vec<FetchedPartition>,
+) -> FetchResponse {
+    let (image, mut leaders) = (caller.broker.image(), LeaderHints::default());
+    let mut fetched = fetched.into_iter();
+    let mut responses = Vec::with_capacity(request.topics.len());
+    for topic in request.topics {
+        let requested = topic_ref(version, &topic);
+        let hinted = image.topic_by_id(TopicId(topic.topic_id));
+        let hinted = hinted.filter(|_| version >= LEADER_HINTS_SINCE);
+        let partitions = topic.partitions.iter().zip(&mut fetched);
+        let partitions = partitions.map(|(partition, fetched)| {
+            let index = partition.partition;
+            let mut data = partition_data(
+                caller,
+                (&requested, index),
+                request.isolation_level,
+                fetched,
+            );
+            if let Some(topic) = hinted
+                && let Some((leader_id, leader_epoch)) =
+                    leaders.add(caller, &image, (topic, index), data.error_code)
+            {
+                data.current_leader = LeaderIdAndEpoch {
+                    leader_id,
+                    leader_epoch,
+                };
+            }
+            data
+        });
+        responses.push(FetchableTopicResponse {
+            partitions: partitions.collect(),
+            topic: topic.topic,
+            topic_id: topic.topic_id,
+        });
+    }
+    FetchResponse {
+        responses,
+        node_endpoints: leaders.into_fetch_endpoints(),
+        ..Default::default()
+    }
 }
 
 async fn read(
     caller: &Caller,
+    version: i16,
     request: &FetchRequest,
     wait: Duration,
 ) -> (Vec<FetchedPartition>, ResponseMemory) {
     let image = caller.broker.image();
     let mut entries = Vec::new();
     for topic in &request.topics {
-        let find = || names::topic(caller, &image, Action::Read, &topic.topic);
+        let find = || topic_ref(version, topic).find(caller, &image, Action::Read);
         // Look the topic up once for all its partitions. A failed lookup is repeated for each
         // partition, because each needs its own error value.
         let cached = find().ok();
@@ -117,7 +148,7 @@ fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {
     for topic in topics.iter_mut().rev() {
         let partitions = &mut topic.partitions;
         partitions.reverse();
-        partitions.retain(|it| seen.insert((topic.topic.clone(), it.partition)));
+        partitions.retain(|it| seen.insert((topic.topic.clone(), topic.topic_id, it.partition)));
         partitions.reverse();
     }
     topics.retain(|topic| !topic.partitions.is_empty());
@@ -138,6 +169,7 @@ fn error_response(request: FetchRequest, code: ErrorCode) -> FetchResponse {
         .into_iter()
         .map(|topic| FetchableTopicResponse {
             topic: topic.topic,
+            topic_id: topic.topic_id,
             partitions: topic.partitions.into_iter().map(partition).collect(),
         });
     FetchResponse {
@@ -163,20 +195,24 @@ pub(super) fn parse_epoch(requested: i32) -> Option<LeaderEpoch> {
 
 fn partition_data(
     caller: &Caller,
-    partition_index: i32,
+    (topic, partition_index): (&TopicRef, i32),
     isolation_level: i8,
     fetched: FetchedPartition,
 ) -> PartitionData {
     let (error_code, records) = match fetched.result {
         Ok(Payload::Batches(batches)) => (0, batches),
         Ok(Payload::Records(_)) => unreachable!("batches were requested"),
-        Err(error) => (fetch_error_code(caller, &error), Bytes::new()),
+        Err(error) => (fetch_error_code(caller, topic, &error), Bytes::new()),
     };
     if !records.is_empty() {
         caller.records_fetched.notify_one();
     }
     let bounds = fetched.bounds;
-    let lists_aborted = error_code == i16::from(ErrorCode::UnknownTopicOrPartition)
+    let unknown_topic = [
+        ErrorCode::UnknownTopicOrPartition,
+        ErrorCode::UnknownTopicId,
+    ];
+    let lists_aborted = unknown_topic.map(i16::from).contains(&error_code)
         || (error_code == 0 && isolation_level == READ_COMMITTED);
     let high_watermark = bounds.map_or(-1, |bounds| bounds.high_watermark.to_i64());
     PartitionData {
@@ -195,12 +231,13 @@ fn partition_data(
 
 /// Returns the error code for a partition in a fetch response. Codes that Kafka's Java consumer
 /// does not expect make it fail permanently, so they are replaced with `UNKNOWN_SERVER_ERROR`.
-fn fetch_error_code(caller: &Caller, error: &BrokerError) -> i16 {
+fn fetch_error_code(caller: &Caller, topic: &TopicRef, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
     let supported = [
         Code::OffsetOutOfRange,
         Code::CorruptMessage,
         Code::UnknownTopicOrPartition,
+        Code::UnknownTopicId,
         Code::NotLeaderOrFollower,
         Code::TopicAuthorizationFailed,
         Code::KafkaStorageError,
@@ -208,7 +245,7 @@ fn fetch_error_code(caller: &Caller, error: &BrokerError) -> i16 {
         Code::UnknownLeaderEpoch,
         Code::OffsetNotAvailable,
     ];
-    let (code, _) = to_failure_or_unknown_topic(caller, error);
+    let (code, _) = topic.failure(caller, error);
     if supported
         .into_iter()
         .any(|supported| i16::from(supported) == code)

@@ -1,65 +1,61 @@
-//! The leader hints in a Produce response (KIP-951), which let a client retry without a Metadata
-//! request.
+//! The leader hints in Produce and Fetch responses (KIP-951), which let a client retry without a
+//! Metadata request.
 
 use std::collections::BTreeMap;
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Image, Topic};
-use headwater_kafka::Str;
-use headwater_kafka::messages::ProduceResponse;
-use headwater_kafka::messages::produce::{LeaderIdAndEpoch, NodeEndpoint, TopicProduceResponse};
+use headwater_kafka::messages::{fetch, produce};
+use headwater_kafka::{ErrorCode, Str};
 
 use super::Caller;
 
+/// The endpoints of the leaders that a response names.
 #[derive(Default)]
 pub(super) struct LeaderHints {
-    /// By topic name and partition.
-    leaders: BTreeMap<(Str, i32), LeaderIdAndEpoch>,
-    endpoints: BTreeMap<BrokerId, NodeEndpoint>,
+    endpoints: BTreeMap<BrokerId, produce::NodeEndpoint>,
 }
 
 impl LeaderHints {
-    /// Records a partition's leader, if it is another broker that the client can reach.
+    /// Returns the id and epoch of a partition's leader, if they help the client to recover from
+    /// `error_code`, and records the leader's endpoint.
     pub(super) fn add(
         &mut self,
         caller: &Caller,
         image: &Image,
-        (name, topic): (&Str, &Topic),
-        index: i32,
-    ) -> Option<()> {
+        (topic, index): (&Topic, i32),
+        error_code: i16,
+    ) -> Option<(i32, i32)> {
         let partition = topic.partitions.get(usize::try_from(index).ok()?)?;
-        let own_id = caller.broker.id();
-        let leader = partition
-            .leader
-            .filter(|id| *id != own_id && !caller.is_proxied())?;
+        let leader = partition.leader?;
+        let helps = error_code == i16::from(ErrorCode::FencedLeaderEpoch)
+            || (error_code == i16::from(ErrorCode::NotLeaderOrFollower)
+                && leader != caller.broker.id());
+        if !helps || caller.is_proxied() {
+            return None;
+        }
         let address = caller.address_of(image, leader)?;
-        let endpoint = NodeEndpoint {
+        let endpoint = produce::NodeEndpoint {
             node_id: leader.0 as i32,
             host: address.host.into(),
             port: address.port.into(),
             rack: Some(Str::from(image.broker(leader)?.rack.as_str())).filter(|it| !it.is_empty()),
         };
-        let hint = LeaderIdAndEpoch {
-            leader_id: endpoint.node_id,
-            leader_epoch: partition.leader_epoch.0 as i32,
-        };
         self.endpoints.insert(leader, endpoint);
-        self.leaders.insert((name.clone(), index), hint);
-        Some(())
+        Some((leader.0 as i32, partition.leader_epoch.0 as i32))
     }
 
-    pub(super) fn into_response(self, mut responses: Vec<TopicProduceResponse>) -> ProduceResponse {
-        for topic in responses.iter_mut().filter(|_| !self.leaders.is_empty()) {
-            for partition in &mut topic.partition_responses {
-                if let Some(hint) = self.leaders.get(&(topic.name.clone(), partition.index)) {
-                    partition.current_leader = hint.clone();
-                }
-            }
-        }
-        ProduceResponse {
-            responses,
-            node_endpoints: self.endpoints.into_values().collect(),
-            ..Default::default()
-        }
+    pub(super) fn into_produce_endpoints(self) -> Vec<produce::NodeEndpoint> {
+        self.endpoints.into_values().collect()
+    }
+
+    pub(super) fn into_fetch_endpoints(self) -> Vec<fetch::NodeEndpoint> {
+        let convert = |endpoint: produce::NodeEndpoint| fetch::NodeEndpoint {
+            node_id: endpoint.node_id,
+            host: endpoint.host,
+            port: endpoint.port,
+            rack: endpoint.rack,
+        };
+        self.endpoints.into_values().map(convert).collect()
     }
 }

@@ -38,6 +38,7 @@ mod request;
 mod sasl;
 mod security;
 mod settings;
+mod topic_ref;
 mod users;
 
 use std::collections::BTreeSet;

@@ -93,25 +93,32 @@ pub(super) fn partition(topic: Option<&Topic>, index: i32) -> Result<PartitionKe
     Ok(topic.id.partition(PartitionIdx(index)))
 }
 
-/// Looks up a topic by id.
+/// Looks up a topic by id, if the caller may describe it.
 pub(super) fn topic_by_id<'a>(
     caller: &Caller,
     image: &'a Image,
     id: Uuid,
 ) -> Result<&'a Topic, BrokerError> {
+    let topic = any_topic_by_id(image, id)?;
+    let resource = Resource::Topic(&topic.name);
+    let is_visible = caller.broker.may_describe(&caller.principal, resource);
+    is_visible.then_some(topic).ok_or_else(|| unknown_id(id))
+}
+
+/// Looks up a topic by id, without checking a permission.
+pub(super) fn any_topic_by_id(image: &Image, id: Uuid) -> Result<&Topic, BrokerError> {
     let found = image.topic_by_id(TopicId(id));
     // The groups topic has an id too, but is hidden from clients.
     found
         .filter(|topic| image.topic(&topic.name).is_some())
-        .filter(|topic| {
-            caller
-                .broker
-                .may_describe(&caller.principal, Resource::Topic(&topic.name))
-        })
-        .ok_or_else(|| BrokerError::TopicNotFound {
-            topic: format!("with id {id}"),
-            similar_topics: Vec::new(),
-        })
+        .ok_or_else(|| unknown_id(id))
+}
+
+fn unknown_id(id: Uuid) -> BrokerError {
+    BrokerError::TopicNotFound {
+        topic: format!("with id {id}"),
+        similar_topics: Vec::new(),
+    }
 }
 
 /// Looks up a topic by its Kafka name and authorises `action` on it.

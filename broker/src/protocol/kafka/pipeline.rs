@@ -18,16 +18,18 @@ use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::produce::PartitionProduceResponse;
 use headwater_record::{BatchHeader, ProducerIdentity};
 
+use super::topic_ref::TopicRef;
 use crate::runtime::limits::KAFKA_REJECTED_PRODUCERS_MAX;
 
 /// Errors after which clients resend a batch with the same sequence.
-const RETRYABLE: [ErrorCode; 7] = [
+const RETRYABLE: [ErrorCode; 8] = [
     ErrorCode::NotLeaderOrFollower,
     ErrorCode::NotEnoughReplicas,
     ErrorCode::NotEnoughReplicasAfterAppend,
     ErrorCode::RequestTimedOut,
     ErrorCode::KafkaStorageError,
     ErrorCode::UnknownTopicOrPartition,
+    ErrorCode::UnknownTopicId,
     ErrorCode::CorruptMessage,
 ];
 
@@ -47,7 +49,7 @@ impl Pipelines {
     /// Registers a batch. [`Pipelines::complete`] must follow.
     pub(super) fn begin(
         &mut self,
-        topic: &str,
+        topic: &TopicRef,
         partition: i32,
         header: &BatchHeader,
     ) -> PipelinePosition {
@@ -64,7 +66,7 @@ impl Pipelines {
     /// or is resent without its predecessor, still reports the gap.
     pub(super) fn complete(
         &mut self,
-        topic: &str,
+        topic: &TopicRef,
         header: &BatchHeader,
         response: &mut PartitionProduceResponse,
     ) {
@@ -98,7 +100,7 @@ impl Pipelines {
         self.rejected_count > KAFKA_REJECTED_PRODUCERS_MAX
     }
 
-    fn key(&self, topic: &str, partition: i32, producer: ProducerIdentity) -> u64 {
+    fn key(&self, topic: &TopicRef, partition: i32, producer: ProducerIdentity) -> u64 {
         let key = (topic, partition, producer.id, producer.epoch);
         self.hasher.hash_one(key)
     }

@@ -4,17 +4,21 @@ use bytes::Bytes;
 use futures::future::join_all;
 use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition, Rejection};
 use headwater_kafka::messages::produce::{
-    BatchIndexAndErrorMessage, PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
+    BatchIndexAndErrorMessage, LeaderIdAndEpoch, PartitionProduceData, PartitionProduceResponse,
+    TopicProduceResponse,
 };
-use headwater_kafka::messages::{InitProducerIdRequest, InitProducerIdResponse, ProduceRequest};
+use headwater_kafka::messages::{
+    InitProducerIdRequest, InitProducerIdResponse, ProduceRequest, ProduceResponse,
+};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::{BatchHeader, Compression, Offset};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::error::{Failure, coordinator_code, failure, to_failure, to_failure_or_unknown_topic};
+use super::Caller;
+use super::error::{Failure, coordinator_code, failure, to_failure};
 use super::leader_hints::LeaderHints;
 use super::reply::Reply;
-use super::{Caller, names};
+use super::topic_ref::TopicRef;
 use crate::facade::{self, Broker, Route};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
@@ -23,6 +27,7 @@ use crate::storage::partition::reply::ReplyRoute;
 
 /// The first version of `Produce` whose clients can read zstd.
 const ZSTD_VERSION: i16 = 7;
+const TOPIC_IDS_SINCE: i16 = 13;
 
 /// An in-flight append.
 struct PendingAppend {
@@ -54,7 +59,8 @@ pub(super) async fn append(
         if data.partition_data.is_empty() {
             continue;
         }
-        let topic = names::topic(caller, &image, Action::Write, &data.name);
+        let requested = TopicRef::new(version >= TOPIC_IDS_SINCE, &data.name, data.topic_id);
+        let topic = requested.find(caller, &image, Action::Write);
         let stamps = topic.as_ref().is_ok_and(|it| image.stamps_append_time(it));
         // Decode the headers first, so that the producer's pipeline also tracks batches that are
         // rejected before they are verified.
@@ -64,12 +70,12 @@ pub(super) async fn append(
         for (part, header) in data.partition_data.into_iter().zip(&headers) {
             let pipeline = header.map_or(PipelinePosition::Unknown, |header| {
                 let mut pipelines = caller.pipelines.lock();
-                pipelines.begin(&data.name, part.index, &header)
+                pipelines.begin(&requested, part.index, &header)
             });
             let header_error = header.and_then(|it| check_header(&it, version, stamps).err());
             let mut record_errors = Vec::new();
             let submitted = match (&acks, &topic, header_error) {
-                (_, Err(error), _) => Err(to_failure_or_unknown_topic(caller, error)),
+                (_, Err(error), _) => Err(requested.failure(caller, error)),
                 (Err(code), ..) => Err((i16::from(*code), None)),
                 (.., Some(failure)) => Err(failure),
                 (Ok(acks), Ok(topic), None) => {
@@ -91,23 +97,30 @@ pub(super) async fn append(
                     })
                 }
             };
-            if let (Err((code, _)), Ok(topic)) = (&submitted, &topic)
-                && *code == i16::from(ErrorCode::NotLeaderOrFollower)
-            {
-                leaders.add(caller, &image, (&data.name, topic), part.index);
-            }
-            parts.push(submitted.map_err(|failure| PartitionProduceResponse {
-                record_errors,
-                ..rejected(part.index, failure)
+            parts.push(submitted.map_err(|failure| {
+                let mut response = PartitionProduceResponse {
+                    record_errors,
+                    ..rejected(part.index, failure)
+                };
+                if let Ok(topic) = topic
+                    && let Some((leader_id, leader_epoch)) =
+                        leaders.add(caller, &image, (topic, part.index), response.error_code)
+                {
+                    response.current_leader = LeaderIdAndEpoch {
+                        leader_id,
+                        leader_epoch,
+                    };
+                }
+                response
             }));
         }
-        topics.push((data.name, parts, headers));
+        topics.push((requested, (data.name, data.topic_id), parts, headers));
     }
     let broker = caller.broker.clone();
     let pipelines = caller.pipelines.clone();
     async move {
         let mut responses = Vec::with_capacity(topics.len());
-        for (name, parts, headers) in topics {
+        for (requested, (name, topic_id), parts, headers) in topics {
             let outcomes = parts.into_iter().map(async |part| match part {
                 Ok(pending) => await_outcome(&broker, pending).await,
                 Err(response) => response,
@@ -116,7 +129,7 @@ pub(super) async fn append(
             let mut pipelines = pipelines.lock();
             for (header, response) in headers.iter().zip(&mut partition_responses) {
                 if let Some(header) = header {
-                    pipelines.complete(&name, header, response);
+                    pipelines.complete(&requested, header, response);
                 }
             }
             if pipelines.is_over_limit() {
@@ -124,6 +137,7 @@ pub(super) async fn append(
             }
             responses.push(TopicProduceResponse {
                 name,
+                topic_id,
                 partition_responses,
             });
         }
@@ -134,7 +148,11 @@ pub(super) async fn append(
             Ok(Acks::None) if parts.any(|part| part.error_code != 0) => Reply::Close,
             Ok(Acks::None) => Reply::NoResponse,
             _ => {
-                let response = Response::Produce(leaders.into_response(responses));
+                let response = Response::Produce(ProduceResponse {
+                    responses,
+                    node_endpoints: leaders.into_produce_endpoints(),
+                    ..Default::default()
+                });
                 Reply::Respond(Box::new(response.into()))
             }
         }

@@ -213,3 +213,27 @@ async fn a_commit_for_a_denied_group_reveals_nothing_about_its_topics() {
     let response = cluster.kafka(0, &login).await.call(8, &request).await;
     assert_eq!(kafka_errors(&response), GROUP_AUTHORIZATION_FAILED);
 }
+
+#[tokio::test]
+async fn a_topic_id_needs_the_same_permissions_as_the_name() {
+    const TOPIC_DENIED: i16 = 29;
+    const UNKNOWN_TOPIC_ID: i16 = 100;
+    let (cluster, login) = start(1).await;
+    let image = cluster.brokers[0].broker.facade().image();
+    let id_of = |name| {
+        image
+            .topic(&headwater_core::names::TopicName::parse(name, "default").unwrap())
+            .unwrap()
+            .id
+            .0
+    };
+    let mut client = cluster.kafka(0, &login).await;
+    for (id, code) in [
+        (id_of("t"), 0),
+        (id_of("hidden"), TOPIC_DENIED),
+        (image.groups_topic().unwrap().id.0, UNKNOWN_TOPIC_ID),
+    ] {
+        let results = crate::kafka::use_topic_id(&mut client, id, "z").await;
+        assert_eq!(results.error_codes, [code; 4]);
+    }
+}

@@ -24,13 +24,17 @@
   response:
     ErrorCode: 16
 - cases:
+    '10':
+    - 'wrong-coordinator: Groups.Topics.TopicId unknown'
+    - 'wrong-coordinator: Groups.Topics.TopicId zero'
     8 9:
-    - 'wrong-coordinator: Groups.Topics empty'
-    - 'wrong-coordinator: Groups.Topics null'
-    - 'wrong-coordinator: Groups.Topics repeated'
     - 'wrong-coordinator: Groups.Topics.Name empty'
     - 'wrong-coordinator: Groups.Topics.Name maximum'
     - 'wrong-coordinator: Groups.Topics.Name unknown'
+    8 9 10:
+    - 'wrong-coordinator: Groups.Topics empty'
+    - 'wrong-coordinator: Groups.Topics null'
+    - 'wrong-coordinator: Groups.Topics repeated'
     - 'wrong-coordinator: Groups.Topics.PartitionIndexes empty'
     - 'wrong-coordinator: Groups.Topics.PartitionIndexes repeated'
     - 'wrong-coordinator: Groups.Topics.PartitionIndexes[0] maximum'
@@ -40,7 +44,7 @@
     - 'wrong-coordinator: RequireStable true'
     - 'wrong-coordinator: unknown tag'
     - 'wrong-coordinator: valid'
-    '9':
+    9 10:
     - 'wrong-coordinator: Groups.MemberEpoch maximum'
     - 'wrong-coordinator: Groups.MemberEpoch minimum'
     - 'wrong-coordinator: Groups.MemberEpoch unknown'
@@ -53,21 +57,21 @@
     Groups[0].ErrorCode: 16
     Groups[0].GroupId: $group
 - cases:
-    8 9:
+    8 9 10:
     - 'wrong-coordinator: Groups.GroupId maximum'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 16
     Groups[0].GroupId: $length:32767
 - cases:
-    8 9:
+    8 9 10:
     - 'wrong-coordinator: Groups.GroupId unknown'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 16
     Groups[0].GroupId: $unknown
 - cases:
-    8 9:
+    8 9 10:
     - 'wrong-coordinator: Groups.GroupId empty'
   response:
     Groups.length: 1
@@ -263,6 +267,130 @@
     Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
     Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
 - cases:
+    '10':
+    - 'empty-group: Groups.Topics null'
+    - 'rebalancing-group: Groups.Topics null'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 1
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: 1
+    Groups[0].Topics[0].Partitions[0].Metadata: first
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.TopicId unknown'
+    - 'missing-group: Groups.Topics.TopicId unknown'
+    - 'rebalancing-group: Groups.Topics.TopicId unknown'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].ErrorCode: 100
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[1].ErrorCode: 100
+    Groups[0].Topics[0].TopicId: $unknown_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.TopicId zero'
+    - 'missing-group: Groups.Topics.TopicId zero'
+    - 'rebalancing-group: Groups.Topics.TopicId zero'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].ErrorCode: 100
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[1].ErrorCode: 100
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.PartitionIndexes[0] negative'
+    - 'missing-group: Groups.Topics.PartitionIndexes[0] negative'
+    - 'rebalancing-group: Groups.Topics.PartitionIndexes[0] negative'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: -1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[1].PartitionIndex: 1
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.PartitionIndexes[0] minimum'
+    - 'missing-group: Groups.Topics.PartitionIndexes[0] minimum'
+    - 'rebalancing-group: Groups.Topics.PartitionIndexes[0] minimum'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: -2147483648
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[1].PartitionIndex: 1
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.PartitionIndexes[0] maximum'
+    - 'missing-group: Groups.Topics.PartitionIndexes[0] maximum'
+    - 'rebalancing-group: Groups.Topics.PartitionIndexes[0] maximum'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[1].PartitionIndex: 2147483647
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.PartitionIndexes[0] unknown'
+    - 'missing-group: Groups.Topics.PartitionIndexes[0] unknown'
+    - 'rebalancing-group: Groups.Topics.PartitionIndexes[0] unknown'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[1].PartitionIndex: 7
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'missing-group: Groups.MemberEpoch maximum'
+    - 'missing-group: Groups.MemberEpoch minimum'
+    - 'missing-group: Groups.MemberEpoch unknown'
+    - 'missing-group: Groups.MemberEpoch zero'
+    - 'missing-group: Groups.MemberId empty'
+    - 'missing-group: Groups.MemberId maximum'
+    - 'missing-group: Groups.MemberId unknown'
+    - 'missing-group: RequireStable true'
+    - 'missing-group: unknown tag'
+    - 'missing-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
     8 9:
     - 'empty-group: Groups.Topics.Name empty'
     - 'missing-group: Groups.Topics.Name empty'
@@ -275,6 +403,73 @@
     Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
     Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
     Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+- cases:
+    '10':
+    - 'empty-group: Groups.MemberEpoch maximum'
+    - 'empty-group: Groups.MemberEpoch minimum'
+    - 'empty-group: Groups.MemberEpoch unknown'
+    - 'empty-group: Groups.MemberEpoch zero'
+    - 'empty-group: Groups.MemberId empty'
+    - 'empty-group: Groups.MemberId maximum'
+    - 'empty-group: Groups.MemberId unknown'
+    - 'empty-group: RequireStable true'
+    - 'empty-group: unknown tag'
+    - 'empty-group: valid'
+    - 'rebalancing-group: Groups.MemberEpoch maximum'
+    - 'rebalancing-group: Groups.MemberEpoch minimum'
+    - 'rebalancing-group: Groups.MemberEpoch unknown'
+    - 'rebalancing-group: Groups.MemberEpoch zero'
+    - 'rebalancing-group: Groups.MemberId empty'
+    - 'rebalancing-group: Groups.MemberId maximum'
+    - 'rebalancing-group: Groups.MemberId unknown'
+    - 'rebalancing-group: RequireStable true'
+    - 'rebalancing-group: unknown tag'
+    - 'rebalancing-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: 1
+    Groups[0].Topics[0].Partitions[1].Metadata: first
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'missing-group: Groups.Topics.PartitionIndexes repeated'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.PartitionIndexes repeated'
+    - 'rebalancing-group: Groups.Topics.PartitionIndexes repeated'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: 1
+    Groups[0].Topics[0].Partitions[0].Metadata: first
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: 1
+    Groups[0].Topics[0].Partitions[1].Metadata: first
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics.PartitionIndexes empty'
+    - 'missing-group: Groups.Topics.PartitionIndexes empty'
+    - 'rebalancing-group: Groups.Topics.PartitionIndexes empty'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].TopicId: $topic_id
 - cases:
     8 9:
     - 'missing-group: Groups.Topics repeated'
@@ -313,7 +508,44 @@
     Groups[0].Topics[1].Partitions[1].CommittedOffset: 1
     Groups[0].Topics[1].Partitions[1].Metadata: first
 - cases:
-    8 9:
+    '10':
+    - 'missing-group: Groups.Topics repeated'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 2
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].TopicId: $topic_id
+    Groups[0].Topics[1].Partitions.length: 2
+    Groups[0].Topics[1].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[1].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[1].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[1].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups.Topics repeated'
+    - 'rebalancing-group: Groups.Topics repeated'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 2
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: 1
+    Groups[0].Topics[0].Partitions[1].Metadata: first
+    Groups[0].Topics[0].TopicId: $topic_id
+    Groups[0].Topics[1].Partitions.length: 2
+    Groups[0].Topics[1].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[1].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[1].Partitions[1].CommittedOffset: 1
+    Groups[0].Topics[1].Partitions[1].Metadata: first
+    Groups[0].Topics[1].TopicId: $topic_id
+- cases:
+    8 9 10:
     - 'empty-group: Groups.Topics empty'
     - 'missing-group: Groups.Topics empty'
     - 'missing-group: Groups.Topics null'
@@ -336,6 +568,20 @@
     Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
     Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
 - cases:
+    '10':
+    - 'empty-group: Groups.GroupId maximum'
+    - 'missing-group: Groups.GroupId maximum'
+    - 'rebalancing-group: Groups.GroupId maximum'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $length:32767
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
     8 9:
     - 'empty-group: Groups.GroupId unknown'
     - 'missing-group: Groups.GroupId unknown'
@@ -350,6 +596,20 @@
     Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
     Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
 - cases:
+    '10':
+    - 'empty-group: Groups.GroupId unknown'
+    - 'missing-group: Groups.GroupId unknown'
+    - 'rebalancing-group: Groups.GroupId unknown'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $unknown
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
     8 9:
     - 'empty-group: Groups.GroupId empty'
     - 'missing-group: Groups.GroupId empty'
@@ -363,7 +623,20 @@
     Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
     Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
 - cases:
-    8 9:
+    '10':
+    - 'empty-group: Groups.GroupId empty'
+    - 'missing-group: Groups.GroupId empty'
+    - 'rebalancing-group: Groups.GroupId empty'
+  response:
+    Groups.length: 1
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].TopicId: $topic_id
+- cases:
+    8 9 10:
     - 'wrong-coordinator: Groups repeated'
   response:
     Groups.length: 2
@@ -412,6 +685,47 @@
     Groups[1].Topics[0].Partitions[0].PartitionIndex: 1
     Groups[1].Topics[0].Partitions[1].CommittedOffset: 1
     Groups[1].Topics[0].Partitions[1].Metadata: first
+- cases:
+    '10':
+    - 'missing-group: Groups repeated'
+  response:
+    Groups.length: 2
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[0].Topics[0].TopicId: $topic_id
+    Groups[1].GroupId: $group
+    Groups[1].Topics.length: 1
+    Groups[1].Topics[0].Partitions.length: 2
+    Groups[1].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[1].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[1].Topics[0].Partitions[1].CommittedOffset: -1
+    Groups[1].Topics[0].TopicId: $topic_id
+- cases:
+    '10':
+    - 'empty-group: Groups repeated'
+    - 'rebalancing-group: Groups repeated'
+  response:
+    Groups.length: 2
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Partitions.length: 2
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[0].Topics[0].Partitions[1].CommittedOffset: 1
+    Groups[0].Topics[0].Partitions[1].Metadata: first
+    Groups[0].Topics[0].TopicId: $topic_id
+    Groups[1].GroupId: $group
+    Groups[1].Topics.length: 1
+    Groups[1].Topics[0].Partitions.length: 2
+    Groups[1].Topics[0].Partitions[0].CommittedOffset: -1
+    Groups[1].Topics[0].Partitions[0].PartitionIndex: 1
+    Groups[1].Topics[0].Partitions[1].CommittedOffset: 1
+    Groups[1].Topics[0].Partitions[1].Metadata: first
+    Groups[1].Topics[0].TopicId: $topic_id
 - cases:
     '1':
     - 'wrong-coordinator: Topics.Name maximum'
@@ -755,7 +1069,7 @@
     - 'rebalancing-group: Topics empty'
     2 3 4 5 6 7:
     - 'missing-group: Topics null'
-    8 9:
+    8 9 10:
     - 'empty-group: Groups empty'
     - 'missing-group: Groups empty'
     - 'rebalancing-group: Groups empty'

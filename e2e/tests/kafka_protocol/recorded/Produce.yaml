@@ -27,6 +27,33 @@
     Responses[0].PartitionResponses[0].CurrentLeader.LeaderId: 1
     Responses[0].PartitionResponses[0].ErrorCode: 6
 - cases:
+    '13':
+    - 'wrong-broker: TimeoutMs maximum'
+    - 'wrong-broker: TimeoutMs minimum'
+    - 'wrong-broker: TimeoutMs negative'
+    - 'wrong-broker: TimeoutMs unknown'
+    - 'wrong-broker: TimeoutMs zero'
+    - 'wrong-broker: TopicData repeated'
+    - 'wrong-broker: TopicData.PartitionData repeated'
+    - 'wrong-broker: TransactionalId empty'
+    - 'wrong-broker: TransactionalId maximum'
+    - 'wrong-broker: TransactionalId unknown'
+    - 'wrong-broker: unknown tag'
+    - 'wrong-broker: valid'
+  response:
+    NodeEndpoints.length: 1
+    NodeEndpoints[0].Host: 127.0.0.1
+    NodeEndpoints[0].NodeId: 1
+    NodeEndpoints[0].Port: of broker 1
+    NodeEndpoints[0].Rack: zone-1
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].CurrentLeader.LeaderEpoch: 0
+    Responses[0].PartitionResponses[0].CurrentLeader.LeaderId: 1
+    Responses[0].PartitionResponses[0].ErrorCode: 6
+    Responses[0].TopicId: $topic_id
+- cases:
     3 4 5 6 7 8 9 10 11 12:
     - 'missing-topic: TopicData.Name maximum'
     - 'written-topic: TopicData.Name maximum'
@@ -384,6 +411,215 @@
     Responses[0].PartitionResponses[0].BaseOffset: -1
     Responses[0].PartitionResponses[0].ErrorCode: 3
 - cases:
+    '13':
+    - 'written-topic: Acks = 1'
+    - 'written-topic: TimeoutMs maximum'
+    - 'written-topic: TimeoutMs minimum'
+    - 'written-topic: TimeoutMs negative'
+    - 'written-topic: TimeoutMs unknown'
+    - 'written-topic: TimeoutMs zero'
+    - 'written-topic: TopicData repeated'
+    - 'written-topic: TopicData.PartitionData repeated'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:append-time'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:first-sequence'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:future-max-timestamp'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:gzip-unset-max-timestamp'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:gzip-valid'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:later-sequence'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:same-offsets'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:trailing-bytes'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:unset-max-timestamp'
+    - 'written-topic: TransactionalId empty'
+    - 'written-topic: TransactionalId maximum'
+    - 'written-topic: TransactionalId unknown'
+    - 'written-topic: unknown tag'
+    - 'written-topic: valid'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: set
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Records = $batch:claims-gzip'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:gzip-same-offsets'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:unknown-codec'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: -1
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'missing-topic: TopicData.PartitionData.Index negative'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 100
+    Responses[0].PartitionResponses[0].Index: -1
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'missing-topic: TopicData.PartitionData.Index minimum'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 100
+    Responses[0].PartitionResponses[0].Index: -2147483648
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'missing-topic: TopicData.PartitionData.Index maximum'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 100
+    Responses[0].PartitionResponses[0].Index: 2147483647
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'missing-topic: TopicData.PartitionData.Index unknown'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 100
+    Responses[0].PartitionResponses[0].Index: 7
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'missing-topic: Acks maximum'
+    - 'missing-topic: Acks minimum'
+    - 'missing-topic: Acks unknown'
+    - 'missing-topic: TimeoutMs maximum'
+    - 'missing-topic: TimeoutMs minimum'
+    - 'missing-topic: TimeoutMs negative'
+    - 'missing-topic: TimeoutMs unknown'
+    - 'missing-topic: TimeoutMs zero'
+    - 'missing-topic: TopicData repeated'
+    - 'missing-topic: TopicData.PartitionData repeated'
+    - 'missing-topic: TopicData.PartitionData.Records empty'
+    - 'missing-topic: TopicData.PartitionData.Records unknown'
+    - 'missing-topic: TransactionalId empty'
+    - 'missing-topic: TransactionalId maximum'
+    - 'missing-topic: TransactionalId unknown'
+    - 'missing-topic: unknown tag'
+    - 'missing-topic: valid'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 100
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'missing-topic: TopicData.TopicId unknown'
+    - 'written-topic: TopicData.TopicId unknown'
+    - 'wrong-broker: TopicData.TopicId unknown'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 100
+    Responses[0].TopicId: $unknown_id
+- cases:
+    '13':
+    - 'missing-topic: TopicData.TopicId zero'
+    - 'written-topic: TopicData.TopicId zero'
+    - 'wrong-broker: TopicData.TopicId zero'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 100
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Records = $batch:magic-3'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:wrong-crc'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 2
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: Acks maximum'
+    - 'written-topic: Acks minimum'
+    - 'written-topic: Acks unknown'
+    - 'wrong-broker: Acks maximum'
+    - 'wrong-broker: Acks minimum'
+    - 'wrong-broker: Acks unknown'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 21
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Index negative'
+    - 'wrong-broker: TopicData.PartitionData.Index negative'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 3
+    Responses[0].PartitionResponses[0].Index: -1
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Index minimum'
+    - 'wrong-broker: TopicData.PartitionData.Index minimum'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 3
+    Responses[0].PartitionResponses[0].Index: -2147483648
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Index maximum'
+    - 'wrong-broker: TopicData.PartitionData.Index maximum'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 3
+    Responses[0].PartitionResponses[0].Index: 2147483647
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Index unknown'
+    - 'wrong-broker: TopicData.PartitionData.Index unknown'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 3
+    Responses[0].PartitionResponses[0].Index: 7
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Records = $batch:future-record'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:gzip-future-record'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 32
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+    Responses[0].PartitionResponses[0].RecordErrors.length: 1
+    Responses[0].PartitionResponses[0].RecordErrors[0].BatchIndex: 1
+    Responses[0].TopicId: $topic_id
+- cases:
     3 4 5 6 7 8 9 10 11 12:
     - 'missing-topic: TopicData.Name empty'
     - 'written-topic: TopicData.Name empty'
@@ -394,18 +630,50 @@
     Responses[0].PartitionResponses[0].BaseOffset: -1
     Responses[0].PartitionResponses[0].ErrorCode: 3
 - cases:
-    3 4 5 6 7 8 9 10 11 12:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Records = $batch:base-offset'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:control'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:fewer-records'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:gzip-fewer-records'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:gzip-more-records'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:more-records'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:negative-sequence'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:no-records'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:wrong-last-offset'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 87
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'written-topic: TopicData.PartitionData.Records = $batch:truncated'
+    - 'written-topic: TopicData.PartitionData.Records = $batch:twice'
+    - 'written-topic: TopicData.PartitionData.Records empty'
+    - 'written-topic: TopicData.PartitionData.Records unknown'
+    - 'wrong-broker: TopicData.PartitionData.Records empty'
+    - 'wrong-broker: TopicData.PartitionData.Records unknown'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 87
+    Responses[0].TopicId: $topic_id
+- cases:
+    3 4 5 6 7 8 9 10 11 12 13:
     - 'missing-topic: Acks zero'
     - 'wrong-broker: Acks zero'
   response:
     outcome: connection closed
 - cases:
-    3 4 5 6 7 8 9 10 11 12:
+    3 4 5 6 7 8 9 10 11 12 13:
     - 'written-topic: Acks zero'
   response:
     outcome: no response
 - cases:
-    3 4 5 6 7 8 9 10 11 12:
+    3 4 5 6 7 8 9 10 11 12 13:
     - 'missing-topic: TopicData empty'
     - 'missing-topic: TopicData.PartitionData empty'
     - 'written-topic: TopicData empty'

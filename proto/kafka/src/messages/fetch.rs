@@ -2,18 +2,22 @@
 
 use bytes::Bytes;
 use bytes_utils::Str;
+use uuid::Uuid;
 
 use crate::error::CodecError;
 use crate::wire::{Field, Tagged, Wire};
 
-/// `FetchRequest`, versions 4 to 12.
+/// `FetchRequest`, versions 4 to 18.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FetchRequest {
     /// The clusterId if known. This is used to validate metadata fetches prior to broker
     /// registration. From version 12 on.
     pub cluster_id: Option<Str>,
-    /// The broker ID of the follower, of -1 if this request is from a consumer.
+    /// The broker ID of the follower, of -1 if this request is from a consumer. Up to version
+    /// 14.
     pub replica_id: i32,
+    /// The state of the replica in the follower. From version 15 on.
+    pub replica_state: ReplicaState,
     /// The maximum time in milliseconds to wait for the response.
     pub max_wait_ms: i32,
     /// The minimum bytes to accumulate in the response.
@@ -45,6 +49,7 @@ impl Default for FetchRequest {
         Self {
             cluster_id: Default::default(),
             replica_id: -1,
+            replica_state: Default::default(),
             max_wait_ms: Default::default(),
             min_bytes: Default::default(),
             max_bytes: 0x7fffffff,
@@ -61,7 +66,9 @@ impl Default for FetchRequest {
 impl Field for FetchRequest {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
-        wire.field("replica_id", &mut self.replica_id)?;
+        if version <= 14 {
+            wire.field("replica_id", &mut self.replica_id)?;
+        }
         wire.field("max_wait_ms", &mut self.max_wait_ms)?;
         wire.field("min_bytes", &mut self.min_bytes)?;
         wire.field("max_bytes", &mut self.max_bytes)?;
@@ -78,28 +85,71 @@ impl Field for FetchRequest {
             wire.field("rack_id", &mut self.rack_id)?;
         }
         let default = Self::default();
-        wire.tags(&mut [Tagged {
-            tag: 0,
-            since: 12,
-            name: "cluster_id",
-            is_default: self.cluster_id == default.cluster_id,
-            value: &mut self.cluster_id,
-        }])
+        wire.tags(&mut [
+            Tagged {
+                tag: 0,
+                since: 12,
+                name: "cluster_id",
+                is_default: self.cluster_id == default.cluster_id,
+                value: &mut self.cluster_id,
+            },
+            Tagged {
+                tag: 1,
+                since: 15,
+                name: "replica_state",
+                is_default: self.replica_state == default.replica_state,
+                value: &mut self.replica_state,
+            },
+        ])
+    }
+}
+
+/// The state of the replica in the follower.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ReplicaState {
+    /// The replica ID of the follower, or -1 if this request is from a consumer.
+    pub replica_id: i32,
+    /// The epoch of this follower, or -1 if not available.
+    pub replica_epoch: i64,
+}
+
+impl Default for ReplicaState {
+    fn default() -> Self {
+        Self {
+            replica_id: -1,
+            replica_epoch: -1,
+        }
+    }
+}
+
+impl Field for ReplicaState {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+        wire.field("replica_id", &mut self.replica_id)?;
+        wire.field("replica_epoch", &mut self.replica_epoch)?;
+        wire.tags(&mut [])
     }
 }
 
 /// The topics to fetch.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct FetchTopic {
-    /// The name of the topic to fetch.
+    /// The name of the topic to fetch. Up to version 12.
     pub topic: Str,
+    /// The unique topic ID. From version 13 on.
+    pub topic_id: Uuid,
     /// The partitions to fetch.
     pub partitions: Vec<FetchPartition>,
 }
 
 impl Field for FetchTopic {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("topic", &mut self.topic)?;
+        let version = wire.version();
+        if version <= 12 {
+            wire.field("topic", &mut self.topic)?;
+        }
+        if version >= 13 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
     }
@@ -122,6 +172,11 @@ pub struct FetchPartition {
     /// The maximum bytes to fetch from this partition. See KIP-74 for cases where this limit may
     /// not be honored.
     pub partition_max_bytes: i32,
+    /// The directory id of the follower fetching. From version 17 on.
+    pub replica_directory_id: Uuid,
+    /// The high-watermark known by the replica. -1 if the high-watermark is not known and
+    /// 9223372036854775807 if the feature is not supported. From version 18 on.
+    pub high_watermark: i64,
 }
 
 impl Default for FetchPartition {
@@ -133,6 +188,8 @@ impl Default for FetchPartition {
             last_fetched_epoch: -1,
             log_start_offset: -1,
             partition_max_bytes: Default::default(),
+            replica_directory_id: Default::default(),
+            high_watermark: 9223372036854775807,
         }
     }
 }
@@ -152,28 +209,52 @@ impl Field for FetchPartition {
             wire.field("log_start_offset", &mut self.log_start_offset)?;
         }
         wire.field("partition_max_bytes", &mut self.partition_max_bytes)?;
-        wire.tags(&mut [])
+        let default = Self::default();
+        wire.tags(&mut [
+            Tagged {
+                tag: 0,
+                since: 17,
+                name: "replica_directory_id",
+                is_default: self.replica_directory_id == default.replica_directory_id,
+                value: &mut self.replica_directory_id,
+            },
+            Tagged {
+                tag: 1,
+                since: 18,
+                name: "high_watermark",
+                is_default: self.high_watermark == default.high_watermark,
+                value: &mut self.high_watermark,
+            },
+        ])
     }
 }
 
 /// In an incremental fetch request, the partitions to remove.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct ForgottenTopic {
-    /// The topic name.
+    /// The topic name. Up to version 12.
     pub topic: Str,
+    /// The unique topic ID. From version 13 on.
+    pub topic_id: Uuid,
     /// The partitions indexes to forget.
     pub partitions: Vec<i32>,
 }
 
 impl Field for ForgottenTopic {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("topic", &mut self.topic)?;
+        let version = wire.version();
+        if version <= 12 {
+            wire.field("topic", &mut self.topic)?;
+        }
+        if version >= 13 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
     }
 }
 
-/// `FetchResponse`, versions 4 to 12.
+/// `FetchResponse`, versions 4 to 18.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct FetchResponse {
     /// The duration in milliseconds for which the request was throttled due to a quota
@@ -185,6 +266,9 @@ pub struct FetchResponse {
     pub session_id: i32,
     /// The response topics.
     pub responses: Vec<FetchableTopicResponse>,
+    /// Endpoints for all current-leaders enumerated in PartitionData, with errors
+    /// NOT_LEADER_OR_FOLLOWER & FENCED_LEADER_EPOCH. From version 16 on.
+    pub node_endpoints: Vec<NodeEndpoint>,
 }
 
 impl Field for FetchResponse {
@@ -196,22 +280,37 @@ impl Field for FetchResponse {
             wire.field("session_id", &mut self.session_id)?;
         }
         wire.field("responses", &mut self.responses)?;
-        wire.tags(&mut [])
+        let default = Self::default();
+        wire.tags(&mut [Tagged {
+            tag: 0,
+            since: 16,
+            name: "node_endpoints",
+            is_default: self.node_endpoints == default.node_endpoints,
+            value: &mut self.node_endpoints,
+        }])
     }
 }
 
 /// The response topics.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct FetchableTopicResponse {
-    /// The topic name.
+    /// The topic name. Up to version 12.
     pub topic: Str,
+    /// The unique topic ID. From version 13 on.
+    pub topic_id: Uuid,
     /// The topic partitions.
     pub partitions: Vec<PartitionData>,
 }
 
 impl Field for FetchableTopicResponse {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("topic", &mut self.topic)?;
+        let version = wire.version();
+        if version <= 12 {
+            wire.field("topic", &mut self.topic)?;
+        }
+        if version >= 13 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
     }
@@ -404,6 +503,30 @@ impl Field for AbortedTransaction {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("producer_id", &mut self.producer_id)?;
         wire.field("first_offset", &mut self.first_offset)?;
+        wire.tags(&mut [])
+    }
+}
+
+/// Endpoints for all current-leaders enumerated in PartitionData, with errors
+/// NOT_LEADER_OR_FOLLOWER & FENCED_LEADER_EPOCH.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct NodeEndpoint {
+    /// The ID of the associated node.
+    pub node_id: i32,
+    /// The node's hostname.
+    pub host: Str,
+    /// The node's port.
+    pub port: i32,
+    /// The rack of the node, or null if it has not been assigned to a rack.
+    pub rack: Option<Str>,
+}
+
+impl Field for NodeEndpoint {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+        wire.field("node_id", &mut self.node_id)?;
+        wire.field("host", &mut self.host)?;
+        wire.field("port", &mut self.port)?;
+        wire.field("rack", &mut self.rack)?;
         wire.tags(&mut [])
     }
 }

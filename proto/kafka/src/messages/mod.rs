@@ -197,12 +197,12 @@ impl ApiKey {
     /// Returns the supported versions.
     pub fn versions(self) -> RangeInclusive<i16> {
         match self {
-            ApiKey::Produce => 3..=12,
-            ApiKey::Fetch => 4..=12,
+            ApiKey::Produce => 3..=13,
+            ApiKey::Fetch => 4..=18,
             ApiKey::ListOffsets => 1..=10,
             ApiKey::Metadata => 0..=12,
-            ApiKey::OffsetCommit => 2..=9,
-            ApiKey::OffsetFetch => 1..=9,
+            ApiKey::OffsetCommit => 2..=10,
+            ApiKey::OffsetFetch => 1..=10,
             ApiKey::FindCoordinator => 0..=4,
             ApiKey::JoinGroup => 0..=9,
             ApiKey::Heartbeat => 0..=4,

@@ -1,11 +1,12 @@
 //! `OffsetCommitRequest` and `OffsetCommitResponse`. Made by `cargo xtask codegen` from Kafka's definitions.
 
 use bytes_utils::Str;
+use uuid::Uuid;
 
 use crate::error::CodecError;
 use crate::wire::{Field, Wire};
 
-/// `OffsetCommitRequest`, versions 2 to 9.
+/// `OffsetCommitRequest`, versions 2 to 10.
 #[derive(Debug, Clone, PartialEq)]
 pub struct OffsetCommitRequest {
     /// The unique group identifier.
@@ -59,15 +60,23 @@ impl Field for OffsetCommitRequest {
 /// The topics to commit offsets for.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OffsetCommitRequestTopic {
-    /// The topic name.
+    /// The topic name. Up to version 9.
     pub name: Str,
+    /// The topic ID. From version 10 on.
+    pub topic_id: Uuid,
     /// Each partition to commit offsets for.
     pub partitions: Vec<OffsetCommitRequestPartition>,
 }
 
 impl Field for OffsetCommitRequestTopic {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("name", &mut self.name)?;
+        let version = wire.version();
+        if version <= 9 {
+            wire.field("name", &mut self.name)?;
+        }
+        if version >= 10 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
     }
@@ -110,7 +119,7 @@ impl Field for OffsetCommitRequestPartition {
     }
 }
 
-/// `OffsetCommitResponse`, versions 2 to 9.
+/// `OffsetCommitResponse`, versions 2 to 10.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OffsetCommitResponse {
     /// The duration in milliseconds for which the request was throttled due to a quota
@@ -134,15 +143,23 @@ impl Field for OffsetCommitResponse {
 /// The responses for each topic.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OffsetCommitResponseTopic {
-    /// The topic name.
+    /// The topic name. Up to version 9.
     pub name: Str,
+    /// The topic ID. From version 10 on.
+    pub topic_id: Uuid,
     /// The responses for each partition in the topic.
     pub partitions: Vec<OffsetCommitResponsePartition>,
 }
 
 impl Field for OffsetCommitResponseTopic {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("name", &mut self.name)?;
+        let version = wire.version();
+        if version <= 9 {
+            wire.field("name", &mut self.name)?;
+        }
+        if version >= 10 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
     }

@@ -1,11 +1,12 @@
 //! `OffsetFetchRequest` and `OffsetFetchResponse`. Made by `cargo xtask codegen` from Kafka's definitions.
 
 use bytes_utils::Str;
+use uuid::Uuid;
 
 use crate::error::CodecError;
 use crate::wire::{Field, Wire};
 
-/// `OffsetFetchRequest`, versions 1 to 9.
+/// `OffsetFetchRequest`, versions 1 to 10.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OffsetFetchRequest {
     /// The group to fetch offsets for. Up to version 7.
@@ -98,21 +99,29 @@ impl Field for OffsetFetchRequestGroup {
 /// Each topic we would like to fetch offsets for, or null to fetch offsets for all topics.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OffsetFetchRequestTopics {
-    /// The topic name.
+    /// The topic name. Up to version 9.
     pub name: Str,
+    /// The topic ID. From version 10 on.
+    pub topic_id: Uuid,
     /// The partition indexes we would like to fetch offsets for.
     pub partition_indexes: Vec<i32>,
 }
 
 impl Field for OffsetFetchRequestTopics {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("name", &mut self.name)?;
+        let version = wire.version();
+        if version <= 9 {
+            wire.field("name", &mut self.name)?;
+        }
+        if version >= 10 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partition_indexes", &mut self.partition_indexes)?;
         wire.tags(&mut [])
     }
 }
 
-/// `OffsetFetchResponse`, versions 1 to 9.
+/// `OffsetFetchResponse`, versions 1 to 10.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OffsetFetchResponse {
     /// The duration in milliseconds for which the request was throttled due to a quota
@@ -226,15 +235,23 @@ impl Field for OffsetFetchResponseGroup {
 /// The responses per topic.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct OffsetFetchResponseTopics {
-    /// The topic name.
+    /// The topic name. Up to version 9.
     pub name: Str,
+    /// The topic ID. From version 10 on.
+    pub topic_id: Uuid,
     /// The responses per partition.
     pub partitions: Vec<OffsetFetchResponsePartitions>,
 }
 
 impl Field for OffsetFetchResponseTopics {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("name", &mut self.name)?;
+        let version = wire.version();
+        if version <= 9 {
+            wire.field("name", &mut self.name)?;
+        }
+        if version >= 10 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
     }

@@ -2,11 +2,12 @@
 
 use bytes::Bytes;
 use bytes_utils::Str;
+use uuid::Uuid;
 
 use crate::error::CodecError;
 use crate::wire::{Field, Tagged, Wire};
 
-/// `ProduceRequest`, versions 3 to 12.
+/// `ProduceRequest`, versions 3 to 13.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct ProduceRequest {
     /// The transactional ID, or null if the producer is not transactional.
@@ -34,15 +35,23 @@ impl Field for ProduceRequest {
 /// Each topic to produce to.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct TopicProduceData {
-    /// The topic name.
+    /// The topic name. Up to version 12.
     pub name: Str,
+    /// The unique topic ID From version 13 on.
+    pub topic_id: Uuid,
     /// Each partition to produce to.
     pub partition_data: Vec<PartitionProduceData>,
 }
 
 impl Field for TopicProduceData {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("name", &mut self.name)?;
+        let version = wire.version();
+        if version <= 12 {
+            wire.field("name", &mut self.name)?;
+        }
+        if version >= 13 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partition_data", &mut self.partition_data)?;
         wire.tags(&mut [])
     }
@@ -65,7 +74,7 @@ impl Field for PartitionProduceData {
     }
 }
 
-/// `ProduceResponse`, versions 3 to 12.
+/// `ProduceResponse`, versions 3 to 13.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct ProduceResponse {
     /// Each produce response.
@@ -96,15 +105,23 @@ impl Field for ProduceResponse {
 /// Each produce response.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct TopicProduceResponse {
-    /// The topic name.
+    /// The topic name. Up to version 12.
     pub name: Str,
+    /// The unique topic ID From version 13 on.
+    pub topic_id: Uuid,
     /// Each partition that we produced to within the topic.
     pub partition_responses: Vec<PartitionProduceResponse>,
 }
 
 impl Field for TopicProduceResponse {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
-        wire.field("name", &mut self.name)?;
+        let version = wire.version();
+        if version <= 12 {
+            wire.field("name", &mut self.name)?;
+        }
+        if version >= 13 {
+            wire.field("topic_id", &mut self.topic_id)?;
+        }
         wire.field("partition_responses", &mut self.partition_responses)?;
         wire.tags(&mut [])
     }
