@@ -390,7 +390,7 @@ impl Admin {
 /// Fetches the metadata. The returned flag is true if the responding broker has lost the quorum.
 async fn fetch_metadata(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
-    let request = transport.unary_request(v1::GetMetadataRequest { topics });
+    let request = transport.unary_request(v1::GetMetadataRequest { topics, rack: String::new() });
     let response = transport
         .cluster_service()
         .get_metadata(request)

@@ -277,15 +277,20 @@ async fn verify_connection(
     }
 }
 
+/// Returns the known addresses by broker id.
+pub(crate) fn addresses(brokers: &[v1::Broker]) -> HashMap<i32, Arc<str>> {
+    let known = brokers.iter().filter(|broker| !broker.address.is_empty());
+    known
+        .map(|broker| (broker.broker_id, broker.address.as_str().into()))
+        .collect()
+}
+
 /// Returns the leader of each of a topic's partitions, in partition order.
 pub(crate) fn leaders(brokers: &[v1::Broker], topic: &v1::TopicMetadata) -> Vec<Leader> {
     if brokers.len() < 2 {
         return vec![None; topic.partitions.len()];
     }
-    let known = brokers.iter().filter(|broker| !broker.address.is_empty());
-    let addresses: HashMap<i32, Arc<str>> = known
-        .map(|broker| (broker.broker_id, broker.address.as_str().into()))
-        .collect();
+    let addresses = addresses(brokers);
     topic
         .partitions
         .iter()

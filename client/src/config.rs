@@ -59,6 +59,9 @@ pub struct ClientConfig {
     pub internal_listener: bool,
     /// An identifier sent with every request, for the broker's logs. Default: `headwater-rust`.
     pub client_id: String,
+    /// The client's rack or zone. Consumers then read from an in-sync replica on a broker with this
+    /// `rack`, and from the leader if there is none. Default: none.
+    pub rack: Option<String>,
     /// Maximum time to establish a connection. Default: 10 s.
     pub connect_timeout: Duration,
     /// Maximum duration of a request. Also the maximum time a batch waits for its acknowledgement
@@ -86,6 +89,7 @@ impl ClientConfig {
             tls_terminated_elsewhere: false,
             internal_listener: false,
             client_id: "headwater-rust".to_owned(),
+            rack: None,
             connect_timeout: Duration::from_secs(10),
             request_timeout: Duration::from_secs(30),
             keepalive_interval: Duration::from_secs(15),
@@ -140,6 +144,12 @@ impl ClientConfig {
     /// Sets the client id that is sent with every request.
     pub fn client_id(mut self, client_id: impl Into<String>) -> ClientConfig {
         self.client_id = client_id.into();
+        self
+    }
+
+    /// Sets the client's rack, so that consumers read from the nearest replica.
+    pub fn rack(mut self, rack: impl Into<String>) -> ClientConfig {
+        self.rack = Some(rack.into());
         self
     }
 

@@ -72,5 +72,8 @@ pub(crate) const LEADER_DIAL_INTERVAL: Duration = Duration::from_secs(1);
 /// If a broker does not return metadata within this time, another one is queried too.
 pub(crate) const METADATA_HEDGE_DELAY: Duration = Duration::from_millis(500);
 
+/// Maximum duration of a lookup of the nearest replicas. The consumer reads nothing meanwhile.
+pub(crate) const FOLLOWER_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Maximum topics in one metadata lookup.
 pub(crate) const TOPICS_MAX: usize = 1_000;

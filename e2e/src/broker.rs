@@ -206,6 +206,17 @@ impl Broker {
         http_get(self.http_port, path)
     }
 
+    /// Returns the sum of a metric's values.
+    pub fn metric(&self, name: &str) -> f64 {
+        let metrics = self.http_get("/metrics").expect("the broker runs");
+        metrics
+            .lines()
+            .filter_map(|line| line.strip_prefix(name))
+            .filter(|rest| rest.starts_with([' ', '{']))
+            .filter_map(|rest| rest.rsplit(' ').next()?.parse::<f64>().ok())
+            .sum()
+    }
+
     /// Returns the log output of all runs so far.
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.scratch.path().join(LOG_FILE_NAME)).unwrap_or_default()

@@ -24,7 +24,7 @@ struct Args {
     /// Number of seeds to run.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// The first seed. Those from 1000001 on have compacted topics [default: 1, or 1000001 for a bug of compaction].
+    /// The first seed. Those from 1000001 on have compacted topics, and those from 2000001 on also racks [default: 1, or 1000001 for a bug of compaction].
     #[arg(long)]
     first: Option<u64>,
     /// Run only this seed.

@@ -5,6 +5,7 @@
 //! - [`health`]: findings about the cluster, and the report that merges them.
 //! - [`lease`]: how long a broker may act without confirmation from the quorum.
 //! - [`metadata`]: cluster metadata (brokers, topics, leaders) and the data directory's identity.
+//! - [`nearest`]: reads from a follower in the consumer's rack.
 //! - [`node`]: the decisions of one broker process, which tie the other modules together.
 //! - [`peer`]: addresses of other brokers, routing and forwarding.
 //! - [`placement`]: replica and leader placement.
@@ -28,6 +29,7 @@ pub mod limits;
 pub mod metadata;
 pub mod monitor;
 pub mod names;
+pub mod nearest;
 pub mod node;
 mod pb;
 pub mod peer;

@@ -266,8 +266,20 @@ pub const SHARD_TICK_FOLLOWERS_MS: u64 = 1_000;
 /// segments are freed soon.
 pub const SHARD_TICK_FULL_MS: u64 = 1_000;
 /// Maximum delay before followers are notified of a new high watermark or log start offset, if no
-/// response with records delivers the update sooner.
+/// response with records delivers the update sooner. A follower with consumers does not wait.
 pub const REPLICATION_HIGH_WATERMARK_DELAY_MS: u64 = 500;
+/// A follower stops serving consumers if its high watermark has stayed below its log end for this
+/// long. Longer than it takes to fence another follower that holds up the commit.
+pub const FOLLOWER_READ_STALL_MS: u64 = 5_000;
+/// A follower gets each new high watermark without delay for this long after it has served a
+/// consumer. Longer than the default maximum wait of a fetch.
+pub const FOLLOWER_READERS_MS: u64 = 60_000;
+/// A leader redirects a connection at most once per partition in this time. Longer than it takes to
+/// remove a failed follower from the ISR.
+pub const REDIRECT_INTERVAL_MS: u64 = 3 * REPLICA_LAG_MS_MAX;
+/// Maximum redirects that one connection remembers, about 64 KiB. Its other partitions are
+/// redirected in later intervals.
+pub const REDIRECTS_MAX: usize = 1_000;
 /// Delay before a follower refetches a response that it could not append because its disk was full.
 pub const REPLICATION_REFETCH_DELAY_MS: u64 = 1_000;
 /// Delay after which pending sync marks are synced on their own, if no later sync round has

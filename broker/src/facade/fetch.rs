@@ -171,7 +171,7 @@ impl Broker {
         }
     }
 
-    /// Fetches from partitions that this broker leads.
+    /// Fetches from partitions that this broker leads, or serves as a follower.
     async fn fetch_local(
         &self,
         request: FetchRequest<PartitionRef>,
@@ -254,7 +254,8 @@ impl Broker {
         let resolve = |entry: Result<FetchEntry<PartitionRef>, BrokerError>| async {
             let entry = entry?;
             entry.partition.handle.publisher.wait_opened().await;
-            entry.partition.check_epoch(entry.leader_epoch)?;
+            let checked = entry.partition.check_epoch(entry.leader_epoch);
+            checked.map_err(|error| self.defer_to_leader(&entry.partition, error))?;
             let resolved = self.resolve_local(&entry.partition, entry.position).await?;
             Ok((entry, resolved))
         };
@@ -274,6 +275,14 @@ impl Broker {
         // the original offset.
         if let (Some((_, from)), Err(_)) = (&entry, &fetched.result) {
             fetched.next_offset = *from;
+        }
+        if let Some((FetchEntry { partition, .. }, _)) = &entry
+            && partition.is_follower_read()
+        {
+            let bytes = fetched.bytes() as u64;
+            self.metrics.follower_fetched_bytes.inc_by(bytes);
+            let defer = |error| self.defer_to_leader(partition, error);
+            fetched.result = fetched.result.map_err(defer);
         }
         if let Some((FetchEntry { partition, .. }, _)) = entry
             && let Err(BrokerError::LogRead {

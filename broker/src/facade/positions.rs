@@ -45,7 +45,8 @@ impl Broker {
             return self.find_last_records(partition, count).await;
         }
         let Position::Timestamp(target_ms) = position else {
-            return partition.resolve(position);
+            let resolved = partition.resolve(position);
+            return resolved.map_err(|error| self.defer_to_leader(partition, error));
         };
         loop {
             let local_start = partition.published()?.view.local_start();

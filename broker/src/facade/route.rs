@@ -40,6 +40,7 @@ impl Broker {
                 topic: topic.name.as_str().into(),
                 partition: index.0,
                 handle,
+                follower_rack: None,
             })),
             (Destination::Forward(leader), _) => Ok(Route::Remote(remote(leader))),
             (Destination::Redirect(leader), _) => Err(self.not_leader_error(&remote(leader))),
@@ -110,6 +111,7 @@ impl Broker {
             topic: self.topic_of(key)?.into(),
             partition: key.index,
             handle: self.registry.get(key)?,
+            follower_rack: None,
         })
     }
 

@@ -201,6 +201,10 @@ pub const HEARTBEAT_DEFAULT: Duration = Duration::from_secs(5);
 /// Minimum heartbeat interval that a client may request, because a heartbeat lists every partition.
 pub const HEARTBEAT_MIN: Duration = Duration::from_millis(100);
 
+/// Interval at which a subscription checks that its followers may still serve. It is short compared
+/// with the broker's lease.
+pub const FOLLOWER_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
 /// A long poll ends a tenth of the caller's timeout early, and at least this much, so that the
 /// response arrives in time.
 pub const DEADLINE_MARGIN: Duration = Duration::from_millis(50);

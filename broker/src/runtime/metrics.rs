@@ -56,6 +56,7 @@ struct VersionLabel {
 pub struct Metrics {
     produced: TrafficMetrics,
     fetched: TrafficMetrics,
+    pub follower_fetched_bytes: Counter,
     /// Produced batches that were rejected.
     rejected_batches: Counter,
     errors: Family<ReasonLabel, Counter>,
@@ -158,6 +159,10 @@ impl Metrics {
         let metrics = Metrics {
             produced: TrafficMetrics::register(registrar, "produced", "appended for clients"),
             fetched: TrafficMetrics::register(registrar, "fetched", "sent to clients"),
+            follower_fetched_bytes: registrar.add_bytes(
+                "follower_fetched",
+                "Bytes that this broker has sent as a follower to clients in its rack",
+            ),
             rejected_batches: registrar
                 .add("refused_batches", "Produced batches that were rejected"),
             errors: registrar.add("errors", "Errors returned to clients, by reason"),

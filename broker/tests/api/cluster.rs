@@ -122,6 +122,7 @@ pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32
                 .cluster
                 .get_metadata(v1::GetMetadataRequest {
                     topics: vec![topic.to_owned()],
+                    ..Default::default()
                 })
                 .await
                 .unwrap()

@@ -14,6 +14,7 @@ mod frames;
 mod full_fetch;
 mod keys;
 mod limits;
+mod nearest;
 mod next_offset;
 mod pipelined;
 mod producers;
@@ -37,6 +38,7 @@ use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
 pub(super) use self::client::{Client, produce, topic_name};
+pub(super) use self::nearest::{RACK, set_rack};
 pub(super) use self::topic_ids::use_topic_id;
 use super::{Harness, batch};
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use super::followers::FollowerLookup;
 use super::start::{self, Topic};
 use super::streams::Streams;
 use super::subscription::StreamSettings;
@@ -140,7 +141,8 @@ impl ConsumerBuilder {
         self
     }
 
-    /// Sets how often subscribed topics are checked for new partitions.
+    /// Sets how often subscribed topics are checked for new partitions, and how often a client with
+    /// a rack looks up its nearest replicas.
     ///
     /// Default: 10 s.
     pub fn refresh_interval(mut self, interval: Duration) -> ConsumerBuilder {
@@ -212,6 +214,7 @@ impl ConsumerBuilder {
             subscribed_topics: Vec::new(),
             refreshed_at: Instant::now(),
             refresh_interval: self.refresh_interval,
+            follower_lookup: FollowerLookup::new(self.client.brokers()),
             on_out_of_range: self.on_out_of_range,
             skip_data_loss: self.skip_data_loss,
             decoded_bytes_max: self.decoded_bytes_max,

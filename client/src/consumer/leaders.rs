@@ -22,16 +22,17 @@ impl Consumer {
 
     /// Switches a partition to the leader named in a `NOT_LEADER` error.
     pub(super) fn follow_leader_hint(&mut self, error: &Error) {
-        let hint = || {
-            let broker = error.broker()?;
-            let partition = broker.metadata.get("partition")?.parse().ok()?;
-            let index = self.cursor_index(broker.metadata.get("topic")?, partition)?;
-            Some((index, error.leader()?))
-        };
-        if let Some((index, leader)) = hint() {
+        if let Some((index, leader)) = self.cursor_named_in(error).zip(error.leader()) {
             let leader = Some(leader.into());
             self.streams.restart_leader(&leader);
             self.cursors[index].leader = leader;
         }
+    }
+
+    /// Returns the index of the partition that a broker's error is about.
+    pub(super) fn cursor_named_in(&self, error: &Error) -> Option<usize> {
+        let details = &error.broker()?.metadata;
+        let partition = details.get("partition")?.parse().ok()?;
+        self.cursor_index(details.get("topic")?, partition)
     }
 }

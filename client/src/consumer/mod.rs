@@ -2,6 +2,7 @@
 
 mod config;
 mod failure;
+mod followers;
 mod leaders;
 mod partition;
 mod start;
@@ -18,6 +19,7 @@ use headwater_record::Batch;
 
 pub use config::{ConsumerBuilder, OnOutOfRange};
 
+use self::followers::FollowerLookup;
 use self::partition::DecodedRecords;
 pub(crate) use self::partition::PartitionCursor;
 use self::start::Topic;
@@ -32,6 +34,8 @@ use crate::record::{ConsumerRecord, Position};
 /// Records of a partition are returned in offset order. The consumer keeps one stream to each
 /// leader, and after a connection failure it reconnects and resumes at the same position. It does
 /// not commit offsets; use a [`GroupConsumer`](crate::GroupConsumer) for that.
+///
+/// With a [`rack`](crate::ClientConfig::rack), it reads from the nearest in-sync replica.
 ///
 /// Created by [`Client::consumer`](crate::Client::consumer).
 ///
@@ -62,6 +66,8 @@ pub struct Consumer {
     /// The last time `subscribed_topics` were checked for new partitions.
     refreshed_at: Instant,
     refresh_interval: Duration,
+    /// `None` if the client has no rack.
+    follower_lookup: Option<FollowerLookup>,
     on_out_of_range: OnOutOfRange,
     skip_data_loss: bool,
     decoded_bytes_max: usize,
@@ -289,9 +295,11 @@ impl Consumer {
                 self.retry_excluded();
             }
             self.discover_new_partitions().await?;
+            self.refresh_followers().await;
             let event = match self.streams.next_event(&self.cursors).await {
                 Ok(Some(event)) => event,
                 Ok(None) => continue,
+                Err(error) if self.leave_followers(&error) => continue,
                 Err(error) => {
                     self.on_stream_error(error).await?;
                     continue;
@@ -384,6 +392,7 @@ impl Consumer {
     }
 
     fn add_cursors(&mut self, cursors: Vec<PartitionCursor>) {
+        self.follower_lookup.iter_mut().for_each(FollowerLookup::make_due);
         self.cursors.extend(cursors);
         self.cursors
             .sort_by(|a, b| (&a.full_name, a.partition).cmp(&(&b.full_name, b.partition)));

@@ -12,7 +12,7 @@ use crate::limits;
 use crate::record::ConsumerRecord;
 
 /// The read state of one partition. Invariant: `position <= high_watermark`, unless the broker lost
-/// records.
+/// records or is a follower.
 #[derive(Debug)]
 pub(crate) struct PartitionCursor {
     /// The topic name as given by the application.
@@ -23,6 +23,8 @@ pub(crate) struct PartitionCursor {
     pub(super) topic_id: Arc<str>,
     pub(super) partition: u32,
     pub(super) leader: Leader,
+    /// The address of the follower that is read instead of the leader.
+    pub(super) follower: Option<Arc<str>>,
     /// Next offset to be read.
     pub(crate) position: u64,
     /// The exclusive end offset, if any.
@@ -74,6 +76,7 @@ impl PartitionCursor {
             topic_id: "".into(),
             partition,
             leader: None,
+            follower: None,
             position,
             end_offset: None,
             log_start_offset: None,
@@ -81,6 +84,18 @@ impl PartitionCursor {
             stop_error: None,
             is_excluded: false,
         }
+    }
+
+    /// The broker to read from.
+    pub(super) fn broker(&self) -> &Leader {
+        match self.follower {
+            Some(_) => &self.follower,
+            None => &self.leader,
+        }
+    }
+
+    pub(super) fn is_read_from_follower(&self, broker: &Leader) -> bool {
+        self.is_subscribed() && self.follower.is_some() && self.follower == *broker
     }
 
     pub(super) fn is_at_end(&self) -> bool {

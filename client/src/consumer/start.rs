@@ -82,6 +82,7 @@ pub(super) async fn create_cursors(
         topic_id: Arc::clone(&topic.id),
         partition: *partition,
         leader: topic.leaders[*partition as usize].clone(),
+        follower: None,
         position,
         end_offset: until,
         log_start_offset: None,

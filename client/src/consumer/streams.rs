@@ -1,4 +1,4 @@
-//! A consumer's streams: one from each broker that leads some of its partitions.
+//! A consumer's streams: one from each broker that serves some of its partitions.
 
 use std::collections::BTreeSet;
 
@@ -10,13 +10,13 @@ use super::subscription::{Event, StreamSettings, Subscription};
 use crate::brokers::Leader;
 use crate::error::Error;
 
-/// One stream per leader, opened on demand.
+/// One stream per broker, opened on demand.
 #[derive(Debug)]
 pub(super) struct Streams {
     settings: StreamSettings,
     /// Polled round-robin: the stream that most recently yielded an event is moved to the end.
     streams: Vec<Subscription>,
-    /// Whether `streams` matches the current set of leaders.
+    /// Whether `streams` matches the current set of brokers.
     is_reconciled: bool,
     /// A response that was only partly decoded.
     leftover: Option<v1::PartitionData>,
@@ -54,7 +54,7 @@ impl Streams {
     pub(super) fn restart_leader(&mut self, leader: &Leader) {
         self.streams
             .iter_mut()
-            .filter(|stream| stream.leader() == leader)
+            .filter(|stream| stream.broker() == leader)
             .for_each(Subscription::restart);
         self.is_reconciled = false;
     }
@@ -71,6 +71,11 @@ impl Streams {
         if let Some(last) = self.streams.last_mut() {
             last.close(Some(error));
         }
+    }
+
+    /// The address of the stream that yielded the most recent event or error.
+    pub(super) fn last_broker(&self) -> Option<&Leader> {
+        self.streams.last().map(Subscription::broker)
     }
 
     /// Reopens the streams without backoff. Used once the failed partition has been excluded, so
@@ -111,11 +116,11 @@ impl Streams {
 
     fn reconcile(&mut self, cursors: &[PartitionCursor]) {
         let subscribed = cursors.iter().filter(|cursor| cursor.is_subscribed());
-        let mut leaders: BTreeSet<_> = subscribed.map(|cursor| &cursor.leader).collect();
+        let mut brokers: BTreeSet<_> = subscribed.map(PartitionCursor::broker).collect();
         self.streams
-            .retain(|stream| leaders.remove(stream.leader()));
-        let new = leaders.into_iter().cloned();
-        let new = new.map(|leader| Subscription::new(self.settings.clone(), leader));
+            .retain(|stream| brokers.remove(stream.broker()));
+        let new = brokers.into_iter().cloned();
+        let new = new.map(|broker| Subscription::new(self.settings.clone(), broker));
         self.streams.extend(new);
         self.is_reconciled = true;
     }

@@ -1,6 +1,8 @@
 //! One subscription stream of a consumer. It opens at the current positions and reopens when it
 //! ends.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_proto::framing::Receiving;
@@ -59,7 +61,8 @@ pub(super) struct StreamSettings {
 #[derive(Debug)]
 pub(super) struct Subscription {
     settings: StreamSettings,
-    leader: Leader,
+    /// The leader or nearest follower of the stream's partitions.
+    broker: Leader,
     stream: Option<(Transport, ResponseStream)>,
     /// The task that is opening the stream. A spawned task keeps running if the caller cancels its
     /// future.
@@ -91,12 +94,12 @@ enum OpenOutcome {
 }
 
 impl Subscription {
-    pub(super) fn new(settings: StreamSettings, leader: Leader) -> Subscription {
+    pub(super) fn new(settings: StreamSettings, broker: Leader) -> Subscription {
         let now = Instant::now();
         Subscription {
             backoff: settings.backoff,
             settings,
-            leader,
+            broker,
             stream: None,
             opening: None,
             open_at: now,
@@ -107,8 +110,8 @@ impl Subscription {
         }
     }
 
-    pub(super) fn leader(&self) -> &Leader {
-        &self.leader
+    pub(super) fn broker(&self) -> &Leader {
+        &self.broker
     }
 
     /// Closes the stream. It reopens immediately at the current positions.
@@ -127,7 +130,7 @@ impl Subscription {
                 .is_none_or(|broker| broker.reason == "NOT_LEADER")
         };
         let leader_may_change =
-            self.leader.is_some() || self.settings.brokers.has_multiple_brokers();
+            self.broker.is_some() || self.settings.brokers.has_multiple_brokers();
         self.needs_leader_lookup = leader_may_change && error.is_some_and(suggests_leader_change);
         if self.needs_leader_lookup {
             delay = delay.min(limits::LEADER_LOOKUP_INTERVAL);
@@ -170,7 +173,7 @@ impl Subscription {
             }
             self.reset_deadlines();
         }
-        if self.leader.is_none() {
+        if self.broker.is_none() {
             self.response_deadline = Instant::now() + self.settings.request_timeout;
         }
         let message = loop {
@@ -179,7 +182,7 @@ impl Subscription {
             let may_check_leader = self.leader_check.is_none() && brokers.has_multiple_brokers();
             tokio::select! {
                 biased;
-                () = brokers.direct_route_ready(transport, self.leader.as_deref()) => {
+                () = brokers.direct_route_ready(transport, self.broker.as_deref()) => {
                     self.restart();
                     return Ok(None);
                 }
@@ -188,7 +191,11 @@ impl Subscription {
                     Err(_elapsed) => return Err(transport.timeout_error()),
                 },
                 () = sleep_until(self.leader_check_at), if may_check_leader => {
-                    self.leader_check = Some(Task::spawn(self.find_new_leaders(&self.build_request(cursors))));
+                    // A silent follower is not worth waiting for, because the leader can serve.
+                    if cursors.iter().any(|it| it.is_read_from_follower(&self.broker)) {
+                        return Err(transport.timeout_error());
+                    }
+                    self.leader_check = Some(Task::spawn(self.find_new_leaders(cursors)));
                 }
                 lookup_result = await_if_some(&mut self.leader_check) => {
                     self.leader_check = None;
@@ -244,8 +251,8 @@ impl Subscription {
             let request = self.build_request(cursors);
             let lookup = self
                 .needs_leader_lookup
-                .then(|| self.find_new_leaders(&request));
-            let (brokers, leader) = (self.settings.brokers.clone(), self.leader.clone());
+                .then(|| self.find_new_leaders(cursors));
+            let (brokers, leader) = (self.settings.brokers.clone(), self.broker.clone());
             self.opening = Some(Task::spawn(async move {
                 if let Some(lookup) = lookup
                     && let Some(metadata) = lookup.await?
@@ -264,33 +271,36 @@ impl Subscription {
         opened.unwrap_or(Err(Error::Closed))
     }
 
-    /// Looks up the leaders of a request's partitions. Returns the metadata if any of them is no
-    /// longer led by this stream's broker.
+    /// Looks up the leaders of this stream's partitions. Returns the metadata if any has changed.
     fn find_new_leaders(
         &self,
-        request: &v1::SubscribeRequest,
-    ) -> impl Future<Output = Result<Option<Metadata>, Error>> + Send + 'static {
-        let (admin, leader) = (self.settings.admin.clone(), self.leader.clone());
-        let subscriptions = request.subscriptions.clone();
+        cursors: &[PartitionCursor],
+    ) -> impl Future<Output = Result<Option<Metadata>, Error>> + Send + use<> {
+        let admin = self.settings.admin.clone();
+        let mut known: BTreeMap<Arc<str>, Vec<(u32, Leader)>> = BTreeMap::new();
+        for cursor in self.included(cursors) {
+            let partitions = known.entry(Arc::clone(&cursor.full_name)).or_default();
+            partitions.push((cursor.partition, cursor.leader.clone()));
+        }
         async move {
-            let topics: Vec<&str> = subscriptions.iter().map(|it| &*it.topic).collect();
+            let topics: Vec<&str> = known.keys().map(|it| &**it).collect();
             let metadata = admin.metadata(&topics).await?;
             let is_moved = metadata.topics.iter().any(|topic| {
                 let leaders = leaders(&metadata.brokers, topic);
-                subscriptions
-                    .iter()
-                    .filter(|it| it.topic == topic.name)
-                    .flat_map(|it| &it.partitions)
-                    .any(|it| leaders.get(it.partition as usize) != Some(&leader))
+                let mut partitions = known.get(&*topic.name).into_iter().flatten();
+                partitions.any(|(index, leader)| leaders.get(*index as usize) != Some(leader))
             });
             Ok(is_moved.then_some(metadata))
         }
     }
 
+    fn included<'a>(&'a self, cursors: &'a [PartitionCursor]) -> impl Iterator<Item = &'a PartitionCursor> {
+        cursors.iter().filter(|it| it.is_subscribed() && *it.broker() == self.broker)
+    }
+
     fn build_request(&self, cursors: &[PartitionCursor]) -> v1::SubscribeRequest {
         let mut subscriptions: Vec<v1::Subscription> = Vec::new();
-        let is_included = |it: &&PartitionCursor| it.is_subscribed() && it.leader == self.leader;
-        for cursor in cursors.iter().filter(is_included) {
+        for cursor in self.included(cursors) {
             let offset = v1::position::Position::Offset(wire_offset(cursor.position));
             let start = v1::PartitionPosition {
                 partition: partition_number(cursor.partition),
@@ -314,19 +324,22 @@ impl Subscription {
             HEARTBEAT_INTERVAL_MAX
         };
         let heartbeat = heartbeat_max.min(self.settings.request_timeout / MISSED_HEARTBEATS_MAX);
+        let rack = self.settings.brokers.config().rack.as_ref();
+        let has_followers = cursors.iter().any(|it| it.is_read_from_follower(&self.broker));
         v1::SubscribeRequest {
             subscriptions,
             heartbeat_interval_ms: heartbeat.as_millis() as i32,
             until_latest: self.settings.until_latest,
             encoding: v1::Encoding::Batches.into(),
             accepts_gaps: true,
+            rack: rack.filter(|_| has_followers).cloned().unwrap_or_default(),
             max_bytes: i32::try_from(self.settings.message_bytes_max).unwrap_or(i32::MAX),
             ..v1::SubscribeRequest::default()
         }
     }
 }
 
-/// Opens a stream from a leader.
+/// Opens a stream from a leader or a follower.
 async fn subscribe(
     brokers: &Brokers,
     leader: Option<&str>,

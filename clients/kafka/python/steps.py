@@ -1,6 +1,7 @@
 """Command-line parsing and JSON input and output, shared by the Python clients."""
 
 import json
+import os
 import sys
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
@@ -8,6 +9,7 @@ from typing import Any, NamedTuple
 # Large enough for a record of 1 MiB.
 REQUEST_BYTES_MAX = 2 << 20
 COMMIT_INTERVAL_MS = 200
+RACK = os.environ.get("CLIENT_RACK", "")
 
 
 class InputRecord(NamedTuple):

@@ -9,7 +9,15 @@ from threading import Thread
 from typing import NamedTuple
 
 import login
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, InputRecord, input_records, print_json, run
+from steps import (
+    COMMIT_INTERVAL_MS,
+    RACK,
+    REQUEST_BYTES_MAX,
+    InputRecord,
+    input_records,
+    print_json,
+    run,
+)
 
 # Without setpriv, kcat would keep running when this process is killed.
 KCAT = ["setpriv", "--pdeathsig", "KILL", "kcat"]
@@ -95,7 +103,7 @@ def follow(bootstrap: str, topic: str, group: str) -> None:
 
 
 def print_records(arguments: list[str]) -> None:
-    command = [*KCAT, "-E", "-J", "-u", "-q", *arguments]
+    command = [*KCAT, "-E", "-J", "-u", "-q", f"-Xclient.rack={RACK}", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, encoding="utf-8") as kcat:
         assert kcat.stdout
         for line in kcat.stdout:

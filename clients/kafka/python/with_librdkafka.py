@@ -23,7 +23,7 @@ from confluent_kafka.admin import (
 )
 
 import login
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
+from steps import COMMIT_INTERVAL_MS, RACK, REQUEST_BYTES_MAX, input_records, print_json, run, text
 
 # The time after which librdkafka needs a new token.
 TOKEN_SECONDS = 600
@@ -80,6 +80,7 @@ def consumer(bootstrap: str, group: str, auto_commit: bool = False) -> Consumer:
         {
             **LOGIN,
             "bootstrap.servers": bootstrap,
+            "client.rack": RACK,
             "group.id": group,
             "auto.offset.reset": "earliest",
             "enable.auto.commit": auto_commit,

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use crate::harness::WAIT;
 use crate::quorum::{await_voters, set};
 
-const PARTITIONS: u32 = 3;
+pub(crate) const PARTITIONS: u32 = 3;
 /// Enough groups for their names to hash to every coordinator.
 const GROUPS: usize = 6;
 const TIMEOUT: Duration = Duration::from_secs(40);
@@ -46,16 +46,16 @@ pub(crate) async fn relay(port: u16, target: String, is_open: watch::Receiver<bo
     });
 }
 
-fn kcat(port: u16) -> Command {
+pub(crate) fn kcat(port: u16) -> Command {
     let mut kcat = Command::new("kcat");
     kcat.args(["-b", &format!("127.0.0.1:{port}")]);
     kcat.args(["-C", "-u", "-q", "-t", "t", "-o", "beginning"]);
     kcat
 }
 
-/// Starts three brokers, of which the third is reached by its peers through a relay. Also returns
+/// Starts three brokers, of which the third is in `zone-3`, and is reached by its peers through a relay. Also returns
 /// its Kafka port.
-async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempfile::TempDir, u16) {
+pub(crate) async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempfile::TempDir, u16) {
     let with_kafka = |mut options: BrokerOptions, port: u16| {
         let address = format!("127.0.0.1:{port}");
         set(&mut options, "listen.kafka", &address);
@@ -69,6 +69,7 @@ async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempfile::TempDi
     let mut options = with_kafka(brokers[1].options().clone(), kafka);
     let listener = format!("127.0.0.1:{internal}");
     set(&mut options, "node_name", "broker-3");
+    set(&mut options, "rack", "zone-3");
     set(&mut options, "listen.internal", &listener);
     set(
         &mut options,
@@ -147,7 +148,7 @@ async fn clients_leave_an_isolated_broker() {
 }
 
 /// Creates a topic with one partition that the third broker leads, and returns that partition.
-async fn create_topic(client: &Client) -> usize {
+pub(crate) async fn create_topic(client: &Client) -> usize {
     let admin = client.admin();
     WAIT.until("all brokers are live", async || {
         let brokers = admin.brokers().await.unwrap();

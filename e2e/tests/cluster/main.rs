@@ -23,6 +23,7 @@ mod load;
 mod lost_disk;
 mod metadata_cost;
 mod moves;
+mod nearest;
 mod no_loss;
 mod quorum;
 mod reader;

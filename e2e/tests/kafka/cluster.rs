@@ -28,15 +28,24 @@ impl Cluster {
     }
 
     pub(crate) async fn start_on(ports: [u16; 3], advertised: [u16; 3]) -> Cluster {
+        Cluster::start_with(ports, advertised, |_| Vec::new()).await
+    }
+
+    /// `settings` returns the further settings for a broker id.
+    pub(crate) async fn start_with(
+        ports: [u16; 3],
+        advertised: [u16; 3],
+        settings: impl Fn(u32) -> Vec<String>,
+    ) -> Cluster {
         let advertised = advertised.map(|port| format!("127.0.0.1:{port}"));
-        let options = ports.iter().zip(&advertised);
-        let (brokers, secret) = start_cluster(options.map(|(port, advertised)| BrokerOptions {
-            settings: vec![
+        let options = (1..).zip(ports.iter().zip(&advertised));
+        let (brokers, secret) = start_cluster(options.map(|(id, (port, advertised))| BrokerOptions {
+            settings: [
                 format!("listen.kafka=127.0.0.1:{port}"),
                 format!("listen.kafka_advertised={advertised}"),
                 "listen.kafka_brokers=all".to_owned(),
                 "groups.first_rebalance_delay=0s".to_owned(),
-            ],
+            ].into_iter().chain(settings(id)).collect(),
             ..Default::default()
         }));
         let endpoints: Vec<String> = brokers.iter().map(Broker::endpoint).collect();

@@ -10,6 +10,7 @@ mod fixture;
 mod kafkajs_offsets;
 mod login;
 mod long;
+mod nearest;
 mod proxy;
 mod scenarios;
 mod tour;

@@ -261,13 +261,7 @@ impl TieredBroker {
 
     /// The sum of a metric's values.
     pub(crate) fn metric(&self, name: &str) -> f64 {
-        let metrics = self.broker.http_get("/metrics").unwrap();
-        metrics
-            .lines()
-            .filter_map(|line| line.strip_prefix(name))
-            .filter(|rest| rest.starts_with([' ', '{']))
-            .map(|rest| rest.rsplit(' ').next().unwrap().parse::<f64>().unwrap())
-            .sum()
+        self.broker.metric(name)
     }
 
     /// Everything the broker exposes: log, metrics, findings and tier status.

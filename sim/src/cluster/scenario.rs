@@ -15,6 +15,9 @@ use crate::rng::Rng;
 /// have a tier.
 const CHURN_SEED_INTERVAL: u64 = 8;
 
+/// In the seeds from this one on, brokers and consumers have racks.
+const FIRST_RACK_SEED: u64 = 2_000_001;
+
 #[derive(Debug)]
 pub(super) struct Scenario {
     pub(super) broker_count: u64,
@@ -59,6 +62,8 @@ pub(super) struct Scenario {
     /// The flow-control window of a stream of forwarded batches.
     pub(super) forward_window_bytes: usize,
     pub(super) compaction: Option<CompactionScenario>,
+    /// Whether consumers read from the nearest replica.
+    pub(super) has_racks: bool,
 }
 
 /// Chances per mille.
@@ -81,7 +86,16 @@ impl Scenario {
             }
             scenario = scenario.with_compaction(&mut extra);
         }
+        scenario.has_racks = seed >= FIRST_RACK_SEED;
         scenario
+    }
+
+    /// Returns the rack of the broker or consumer with this number, or an empty string.
+    pub(super) fn rack(&self, number: usize) -> String {
+        match self.has_racks {
+            true => format!("zone-{}", number % 3),
+            false => String::new(),
+        }
     }
 
     /// Concentrates the run on one topic with tiny segments, whose leaders and replicas change
@@ -159,6 +173,7 @@ impl Scenario {
             forward_memory_bytes: *rng.choose(&[1_000, 4_000, 1 << 20]),
             forward_window_bytes: *rng.choose(&[50, 500, 1 << 20]),
             compaction: None,
+            has_racks: false,
         }
     }
 }

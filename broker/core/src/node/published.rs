@@ -22,6 +22,9 @@ pub struct PublishedState {
     pub role_epoch: LeaderEpoch,
     /// For a follower, how its log compares with the leader's in `role_epoch`.
     pub log_match: LogMatch,
+    /// For a follower with records above its high watermark, the monotonic time since which that
+    /// has not advanced. The shard sets it.
+    pub uncommitted_since_ms: Option<u64>,
     /// Set while the replica leads but no other replica has confirmed its log, which may be a stale
     /// copy.
     pub unverified: Option<UnverifiedLeader>,
@@ -45,6 +48,7 @@ impl PublishedState {
             serving_epoch: replica.leader_epoch(),
             role_epoch: role.epoch(),
             log_match: replica.log_match(),
+            uncommitted_since_ms: None,
             unverified: replica.unverified_leader(),
             size_bytes: log.size_bytes(),
             segment_count: log.segment_count(),

@@ -14,6 +14,7 @@ mod in_sync;
 mod lag;
 mod leadership;
 mod produce;
+mod readers;
 mod rejection;
 mod storage;
 mod support;

@@ -67,7 +67,7 @@ pub(super) fn read_now(
             slices.push(None);
             continue;
         };
-        let is_at_end = entry.partition.bounds().ok()?.high_watermark == *from;
+        let is_at_end = entry.partition.is_at_end(*from, entry.partition.bounds().ok()?);
         partitions_read += usize::from(!is_at_end);
         if partitions_read > READ_NOW_PARTITIONS_MAX {
             return None;

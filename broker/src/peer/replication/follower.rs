@@ -114,7 +114,7 @@ impl Followers {
         *was_connected = true;
         queue.queue.lock().reset();
         tokio::select! {
-            ended = send_fetches(queue, requests) => ended,
+            ended = self.send_fetches(queue, requests) => ended,
             ended = self.receive_responses(queue, responses) => ended,
             ended = refetch_periodically(queue, &self.clock) => ended,
         }
@@ -156,26 +156,32 @@ impl Followers {
         }
         Err(Status::unavailable("the leader has closed the stream"))
     }
-}
 
-/// Sends fetch updates to the leader.
-async fn send_fetches(
-    queue: &SharedFetchQueue,
-    requests: mpsc::Sender<v1::ReplicateRequest>,
-) -> Result<std::convert::Infallible, Status> {
-    loop {
-        // Reserve the slot before building the message, so that changes in the meantime are
-        // coalesced.
-        let permit = requests
-            .reserve()
-            .await
-            .map_err(|_| Status::unavailable("the connection is closed"))?;
-        let updates = queue.next_updates(REPLICATION_FETCHES_PER_MESSAGE).await;
-        permit.send(v1::ReplicateRequest {
-            follower: None,
-            fetches: updates.iter().map(wire::encode_fetch).collect(),
-            padding: Default::default(),
-        });
+    /// Sends fetch updates to the leader.
+    async fn send_fetches(
+        &self,
+        queue: &SharedFetchQueue,
+        requests: mpsc::Sender<v1::ReplicateRequest>,
+    ) -> Result<std::convert::Infallible, Status> {
+        loop {
+            // Reserve the slot before building the message, so that changes in the meantime are
+            // coalesced.
+            let permit = requests
+                .reserve()
+                .await
+                .map_err(|_| Status::unavailable("the connection is closed"))?;
+            let mut updates = queue.next_updates(REPLICATION_FETCHES_PER_MESSAGE).await;
+            let now_ms = self.clock.now().monotonic_ms;
+            for update in updates.iter_mut().filter(|it| it.wants_records) {
+                let handle = self.registry.get(update.key);
+                update.has_readers = handle.is_some_and(|it| it.has_follower_readers(now_ms));
+            }
+            permit.send(v1::ReplicateRequest {
+                follower: None,
+                fetches: updates.iter().map(wire::encode_fetch).collect(),
+                padding: Default::default(),
+            });
+        }
     }
 }
 

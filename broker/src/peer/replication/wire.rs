@@ -18,6 +18,7 @@ pub(super) fn encode_fetch(update: &FetchUpdate) -> v1::ReplicateFetch {
         key,
         fetch,
         wants_records,
+        has_readers,
     } = *update;
     v1::ReplicateFetch {
         topic_id: key.topic.into_bytes().to_vec().into(),
@@ -31,6 +32,7 @@ pub(super) fn encode_fetch(update: &FetchUpdate) -> v1::ReplicateFetch {
         refused_truncation: fetch.rejected_truncation.map(Offset::to_i64),
         leaving: fetch.is_leaving,
         aged_end: fetch.aged_end.to_i64(),
+        has_readers,
     }
 }
 
@@ -49,6 +51,7 @@ pub(super) fn decode_fetch(fetch: &v1::ReplicateFetch) -> Result<FetchUpdate, Wi
             aged_end: offset(fetch.aged_end)?,
         },
         wants_records: fetch.asks,
+        has_readers: fetch.has_readers,
     })
 }
 

@@ -7,12 +7,13 @@ use std::sync::Arc;
 use futures::Stream;
 use headwater_core::metadata::{AdminState, Image, Topic};
 use headwater_core::placement::Operation;
+use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterService;
 use tonic::{Request, Response, Status};
 
 use super::{Service, convert};
-use crate::facade::Broker;
+use crate::facade::{Broker, nearest_follower};
 use crate::peer::fan_out::report_timeout;
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
@@ -72,10 +73,11 @@ impl ClusterService for Service {
         request: Request<v1::GetMetadataRequest>,
     ) -> Result<Response<v1::GetMetadataResponse>, Status> {
         let principal = self.principal(&request);
-        let topics = request.into_inner().topics;
-        let metadata = Some(metadata(&self.broker, &principal, &topics)?);
+        let v1::GetMetadataRequest { topics, rack } = request.into_inner();
+        let metadata = metadata(&self.broker, &principal, &topics)?;
         Ok(Response::new(v1::GetMetadataResponse {
-            metadata,
+            nearest_replicas: nearest_replicas(&self.broker, &principal, &metadata, &rack),
+            metadata: Some(metadata),
             quorum_lost: self.broker.has_lost_quorum(),
         }))
     }
@@ -317,6 +319,30 @@ fn metadata(
         }
     }
     Ok(metadata)
+}
+
+fn nearest_replicas(
+    broker: &Broker,
+    principal: &Principal,
+    metadata: &v1::Metadata,
+    rack: &str,
+) -> Vec<v1::NearestReplica> {
+    let (image, mut replicas) = (broker.image(), Vec::new());
+    for topic in metadata.topics.iter().filter(|_| !rack.is_empty()) {
+        let Ok(id) = topic.topic_id.parse() else {
+            continue;
+        };
+        replicas.extend((0..topic.partitions.len() as u32).filter_map(|index| {
+            let key = PartitionKey { topic: id, index };
+            let follower = nearest_follower(&image, principal, key, rack)?;
+            Some(v1::NearestReplica {
+                topic: topic.name.clone(),
+                partition: index as i32,
+                broker_id: follower.0 as i32,
+            })
+        }));
+    }
+    replicas
 }
 
 fn topic_to_wire(broker: &Broker, topic: &Topic) -> v1::TopicMetadata {

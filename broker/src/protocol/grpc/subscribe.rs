@@ -7,11 +7,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::Stream;
+use futures::future::OptionFuture;
 use headwater_core::ids::Revision;
 use headwater_proto::v1;
 use headwater_proto::v1::subscribe_response::Message;
 use headwater_record::Offset;
 use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until};
 use tonic::Status;
 
 use super::cursors::{Cursor, CursorReader, Cursors};
@@ -20,7 +22,7 @@ use crate::facade::{Broker, FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
-    DRAIN_RECONNECT, HEARTBEAT_DEFAULT, HEARTBEAT_MIN, REQUEST_PARTITIONS_MAX,
+    DRAIN_RECONNECT, FOLLOWER_CHECK_INTERVAL, HEARTBEAT_DEFAULT, HEARTBEAT_MIN, REQUEST_PARTITIONS_MAX,
     RESPONSE_BYTES_DEFAULT,
 };
 use crate::runtime::memory::HeldMemory;
@@ -38,6 +40,8 @@ struct Subscription {
     security: watch::Receiver<Revision>,
     records_remaining: Option<i64>,
     heartbeat_interval: Duration,
+    /// The next check that the followers may still serve. `None` if the client has no rack.
+    follower_check_at: Option<Instant>,
     /// Whether to skip unreadable records instead of failing.
     skip_unreadable: bool,
     ended: bool,
@@ -97,7 +101,8 @@ impl Subscription {
             if is_whole_topic {
                 topics.push(subscription.topic.clone());
             }
-            queries.extend(requested_partitions(&broker, &principal, subscription)?);
+            let requested = requested_partitions(&broker, &principal, subscription, &request.rack);
+            queries.extend(requested?);
         }
         convert::check_count("subscriptions.partitions", queries.len())?;
         let partitions: Vec<_> = queries
@@ -144,6 +149,7 @@ impl Subscription {
             records_remaining,
             skip_unreadable: request.skip_unreadable,
             heartbeat_interval: heartbeat,
+            follower_check_at: (!request.rack.is_empty()).then(Instant::now),
         })
     }
 
@@ -162,12 +168,16 @@ impl Subscription {
                 let draining = v1::SubscribeDraining { reconnect_after_ms };
                 return Some(message(Message::Draining(draining)));
             }
+            if let Err(error) = self.check_followers() {
+                return Some(self.fail(error).map_err(|error| status::status(&error)));
+            }
             if let Some(data) = self.read().await {
                 return Some(data.map_err(|error| status::status(&error)));
             }
             if self.is_done() {
                 return None;
             }
+            let follower_check = OptionFuture::from(self.follower_check_at.map(sleep_until));
             tokio::select! {
                 () = self.cursors.wait_for_data() => {}
                 () = &mut heartbeat => {
@@ -179,6 +189,7 @@ impl Subscription {
                         return Some(self.fail(error).map_err(|error| status::status(&error)));
                     }
                 }
+                Some(()) = follower_check => {}
                 _ = draining.changed() => {}
             }
         }
@@ -191,6 +202,16 @@ impl Subscription {
             self.broker
                 .reauthorize(&self.principal, Action::Read, cursor.partition.key())
         })
+    }
+
+    /// A follower that is cut off has no event to report, so this check is periodic.
+    fn check_followers(&mut self) -> Result<(), BrokerError> {
+        if self.follower_check_at.is_none_or(|at| Instant::now() < at) {
+            return Ok(());
+        }
+        self.follower_check_at = Some(Instant::now() + FOLLOWER_CHECK_INTERVAL);
+        let mut cursors = self.cursors.iter();
+        cursors.try_for_each(|cursor| self.broker.check_follower_read(&cursor.partition))
     }
 
     fn is_done(&self) -> bool {
@@ -292,6 +313,7 @@ fn requested_partitions(
     broker: &Broker,
     principal: &Principal,
     subscription: v1::Subscription,
+    rack: &str,
 ) -> Result<Vec<(Route, Position)>, BrokerError> {
     let start = match subscription.start {
         None => Position::Earliest,
@@ -308,17 +330,18 @@ fn requested_partitions(
             .collect());
     }
     let parse_entry = |requested: v1::PartitionPosition| {
-        let partition = broker.authorized_route(
-            principal,
-            Action::Read,
-            &subscription.topic,
-            requested.partition,
-        )?;
-        partition.check_topic(&subscription.topic_id)?;
         let position = match requested.position {
             None => start,
             position => convert::position(position)?,
         };
+        // Only the leader resolves other positions, because a follower may lag.
+        let rack = match position {
+            Position::Offset(_) => rack,
+            _ => "",
+        };
+        let (topic, index) = (&subscription.topic, requested.partition);
+        let partition = broker.authorized_read_route(principal, topic, index, rack)?;
+        partition.check_topic(&subscription.topic_id)?;
         Ok((partition, position))
     };
     subscription

@@ -126,6 +126,7 @@ async fn serve_client(
         client_address: Some(client),
         close_handle: close_handle.clone(),
         pipelines: Arc::default(),
+        redirects: Default::default(),
         records_fetched: Notify::new(),
         broker,
         settings,

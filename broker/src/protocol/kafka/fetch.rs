@@ -1,10 +1,10 @@
 //! `Fetch`. Fetch sessions are never created: each response covers all requested partitions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use headwater_core::ids::TopicId;
+use headwater_core::ids::{BrokerId, TopicId};
 use headwater_kafka::messages::fetch::{
     FetchPartition, FetchTopic, FetchableTopicResponse, LeaderIdAndEpoch, PartitionData,
 };
@@ -14,6 +14,7 @@ use headwater_record::LeaderEpoch;
 use tokio::time::Instant;
 
 use super::leader_hints::LeaderHints;
+use super::redirect::take_redirects;
 use super::reply::HeldResponse;
 use super::topic_ref::TopicRef;
 use super::{Caller, fillers};
@@ -30,6 +31,13 @@ const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
 const READ_COMMITTED: i8 = 1;
 const TOPIC_IDS_SINCE: i16 = 13;
 const LEADER_HINTS_SINCE: i16 = 16;
+
+/// The results of a request's partitions, in request order.
+struct Results {
+    fetched: Vec<FetchedPartition>,
+    /// The preferred read replicas, by index in `fetched`.
+    followers: BTreeMap<usize, BrokerId>,
+}
 
 /// Fetches batches, waiting for more if there are too few.
 pub(super) async fn fetch(
@@ -51,14 +59,14 @@ pub(super) async fn fetch(
     }
     let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or_default());
     let start = Instant::now();
-    let (fetched, memory) = loop {
+    let (results, memory) = loop {
         let remaining = wait.saturating_sub(start.elapsed());
-        let (mut fetched, memory) = read(caller, version, &request, remaining).await;
-        if version >= fillers::FETCH_VERSION_MIN || fillers::hide(&mut request, &mut fetched) {
-            break (fetched, memory);
+        let (mut results, memory) = read(caller, version, &request, remaining).await;
+        if version >= fillers::FETCH_VERSION_MIN || fillers::hide(&mut request, &mut results.fetched) {
+            break (results, memory);
         }
     };
-    let response = Response::Fetch(response(caller, version, request, fetched));
+    let response = Response::Fetch(response(caller, version, request, results));
     HeldResponse { response, memory }
 }
 
@@ -70,17 +78,17 @@ fn response(
     caller: &Caller,
     version: i16,
     request: FetchRequest,
-    fetched: Vec<FetchedPartition>,
+    Results { fetched, followers }: Results,
 ) -> FetchResponse {
     let (image, mut leaders) = (caller.broker.image(), LeaderHints::default());
-    let mut fetched = fetched.into_iter();
+    let mut fetched = fetched.into_iter().enumerate();
     let mut responses = Vec::with_capacity(request.topics.len());
     for topic in request.topics {
         let requested = topic_ref(version, &topic);
         let hinted = image.topic_by_id(TopicId(topic.topic_id));
         let hinted = hinted.filter(|_| version >= LEADER_HINTS_SINCE);
         let partitions = topic.partitions.iter().zip(&mut fetched);
-        let partitions = partitions.map(|(partition, fetched)| {
+        let partitions = partitions.map(|(partition, (position, fetched))| {
             let index = partition.partition;
             let mut data = partition_data(
                 caller,
@@ -88,6 +96,9 @@ fn response(
                 request.isolation_level,
                 fetched,
             );
+            if let Some(follower) = followers.get(&position) {
+                data.preferred_read_replica = follower.0 as i32;
+            }
             if let Some(topic) = hinted
                 && let Some((leader_id, leader_epoch)) =
                     leaders.add(caller, &image, (topic, index), data.error_code)
@@ -117,7 +128,7 @@ async fn read(
     version: i16,
     request: &FetchRequest,
     wait: Duration,
-) -> (Vec<FetchedPartition>, ResponseMemory) {
+) -> (Results, ResponseMemory) {
     let image = caller.broker.image();
     let mut entries = Vec::new();
     for topic in &request.topics {
@@ -128,19 +139,27 @@ async fn read(
         entries.extend(topic.partitions.iter().map(|requested| {
             let topic = cached.map_or_else(find, Ok)?;
             let (broker, principal) = (&caller.broker, &caller.principal);
-            let partition = broker.route_for(principal, topic, requested.partition)?;
+            let (index, rack) = (requested.partition, &request.rack_id);
+            let partition = broker.read_route_for(principal, topic, index, rack)?;
             Ok(fetch_entry(caller, partition, requested))
         }));
     }
+    let redirects = take_redirects(caller, &image, &request.rack_id, &mut entries);
     let requested = facade::FetchRequest {
         entries,
         bytes_min: usize::try_from(request.min_bytes).unwrap_or_default(),
         bytes_max: usize::try_from(request.max_bytes).unwrap_or_default(),
-        wait,
+        wait: if redirects.is_empty() { wait } else { Duration::ZERO },
         format: ReadFormat::Stored,
         reader: caller.close_handle.clone(),
     };
-    caller.broker.fetch_for(&caller.principal, requested).await
+    let (mut fetched, memory) = caller.broker.fetch_for(&caller.principal, requested).await;
+    let mut followers = BTreeMap::new();
+    for redirect in redirects {
+        followers.insert(redirect.index, redirect.follower);
+        fetched.insert(redirect.index, redirect.fetched);
+    }
+    (Results { fetched, followers }, memory)
 }
 
 fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {

@@ -33,6 +33,7 @@ mod producers;
 mod quorum;
 mod quotas;
 mod reassignments;
+mod redirect;
 mod reply;
 mod request;
 mod sasl;
@@ -46,6 +47,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use futures::StreamExt as _;
+use headwater_core::nearest::Redirects;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -74,6 +76,8 @@ struct Caller {
     /// The state of this connection's pipelined produce requests. Shared with their pending
     /// responses.
     pipelines: Arc<Mutex<Pipelines>>,
+    /// The partitions for which this connection was recently sent to a follower.
+    redirects: Mutex<Redirects>,
     /// Notified when a fetch returns records.
     records_fetched: Notify,
 }

@@ -1,7 +1,9 @@
 //! A cheap handle to a partition. Readers use its published state, and writers its shard's mailbox.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
+use headwater_core::limits::FOLLOWER_READERS_MS;
 #[cfg(test)]
 use headwater_core::replica::Acks;
 use headwater_core::replica::{Append, Input, Outcome, Rejection, Replica, TierView};
@@ -20,6 +22,8 @@ pub struct PartitionHandle {
     /// The state published to readers.
     pub publisher: Arc<Publisher>,
     mailbox: ShardMailbox,
+    /// The monotonic time until which this replica counts as a follower with consumers.
+    follower_readers_until_ms: AtomicU64,
 }
 
 impl PartitionHandle {
@@ -29,12 +33,23 @@ impl PartitionHandle {
             key,
             publisher: Arc::new(Publisher::new(key)),
             mailbox,
+            follower_readers_until_ms: AtomicU64::new(0),
         })
     }
 
     /// Returns the published state, or `None` while the partition is not open.
     pub fn published(&self) -> Option<Arc<PublishedState>> {
         self.publisher.published()
+    }
+
+    /// Records that a consumer reads from this replica as a follower.
+    pub fn note_follower_reader(&self, now_ms: u64) {
+        self.follower_readers_until_ms
+            .store(now_ms + FOLLOWER_READERS_MS, Ordering::Relaxed);
+    }
+
+    pub fn has_follower_readers(&self, now_ms: u64) -> bool {
+        now_ms < self.follower_readers_until_ms.load(Ordering::Relaxed)
     }
 
     /// Sends a batch to the owning shard. The outcome arrives through `reply`.

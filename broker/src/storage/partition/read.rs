@@ -35,6 +35,8 @@ pub struct PartitionRef {
     pub topic: Arc<str>,
     pub partition: u32,
     pub handle: Arc<PartitionHandle>,
+    /// The consumer's rack, if the replica is read as a follower. Otherwise only a leader serves.
+    pub follower_rack: Option<Arc<str>>,
 }
 
 /// A partition's offsets, as reported in responses.
@@ -63,7 +65,7 @@ impl Bounds {
         Bounds {
             log_start: published.view.log_start(),
             high_watermark: published.high_watermark,
-            leader_epoch: published.serving_epoch.unwrap_or_default(),
+            leader_epoch: published.serving_epoch.unwrap_or(published.role_epoch),
         }
     }
 
@@ -80,9 +82,9 @@ impl Bounds {
 }
 
 impl PartitionRef {
-    /// Returns the published state, if this broker leads the partition.
+    /// Returns the published state, if this broker leads the partition or serves it as a follower.
     pub fn published(&self) -> Result<Arc<PublishedState>, BrokerError> {
-        self.published_as_leader()
+        self.published_if_serving()
             .ok_or_else(|| self.offline_error())
     }
 
@@ -94,11 +96,22 @@ impl PartitionRef {
         }
     }
 
-    /// Returns the published state only on the leader. A follower may lag behind what readers have
-    /// already seen.
-    fn published_as_leader(&self) -> Option<Arc<PublishedState>> {
-        let published = self.handle.published();
-        published.filter(|published| published.serving_epoch.is_some())
+    /// A follower may lag behind what readers have already seen, so it serves only on request.
+    fn published_if_serving(&self) -> Option<Arc<PublishedState>> {
+        self.handle.published().filter(|published| {
+            published.serving_epoch.is_some()
+                || (self.is_follower_read() && published.leading_epoch.is_none())
+        })
+    }
+
+    pub fn is_follower_read(&self) -> bool {
+        self.follower_rack.is_some()
+    }
+
+    /// Whether a reader at `from` must wait for a higher high watermark. It is ahead of a follower's
+    /// if it has read from another replica before.
+    pub fn is_at_end(&self, from: Offset, bounds: Bounds) -> bool {
+        from == bounds.high_watermark || (self.is_follower_read() && from > bounds.high_watermark)
     }
 
     /// Returns the partition's offsets.
@@ -153,7 +166,7 @@ impl PartitionRef {
             bounds,
         };
         match position {
-            Position::Offset(requested) => self.in_range(requested, bounds).map(at),
+            Position::Offset(requested) => self.in_range(requested, &published).map(at),
             Position::Earliest => Ok(at(bounds.log_start)),
             Position::Latest => Ok(at(bounds.high_watermark)),
             Position::Last(count) => {
@@ -177,9 +190,14 @@ impl PartitionRef {
         }
     }
 
-    fn in_range(&self, requested: i64, bounds: Bounds) -> Result<Offset, BrokerError> {
+    fn in_range(&self, requested: i64, published: &PublishedState) -> Result<Offset, BrokerError> {
+        let bounds = Bounds::of(published);
+        let end = match self.is_follower_read() {
+            true => published.view.end(),
+            false => bounds.high_watermark,
+        };
         Offset::from_i64(requested)
-            .filter(|offset| (bounds.log_start..=bounds.high_watermark).contains(offset))
+            .filter(|offset| (bounds.log_start..=end).contains(offset))
             .ok_or_else(|| BrokerError::OffsetOutOfRange {
                 topic: self.topic.to_string(),
                 partition: self.partition,
@@ -194,8 +212,8 @@ impl PartitionRef {
     pub fn read(&self, from: Offset, bytes_max: usize) -> Result<(ReadSlice, Bounds), BrokerError> {
         let published = self.published()?;
         let bounds = Bounds::of(&published);
-        self.in_range(from.to_i64(), bounds)?;
-        if from == bounds.high_watermark {
+        self.in_range(from.to_i64(), &published)?;
+        if self.is_at_end(from, bounds) {
             let empty = ReadSlice {
                 bytes: bytes::Bytes::new(),
                 next_offset: from,
@@ -218,9 +236,9 @@ impl PartitionRef {
         bytes_max: usize,
         tails: &TailCache,
     ) -> Option<(ReadSlice, Bounds)> {
-        let published = self.published_as_leader()?;
+        let published = self.published_if_serving()?;
         let bounds = Bounds::of(&published);
-        let slice = match from == bounds.high_watermark {
+        let slice = match self.is_at_end(from, bounds) {
             true => ReadSlice {
                 bytes: bytes::Bytes::new(),
                 next_offset: from,

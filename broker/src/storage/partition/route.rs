@@ -11,7 +11,7 @@ use crate::runtime::error::BrokerError;
 /// The location of a partition's leader.
 #[derive(Clone)]
 pub enum Route {
-    /// This broker leads the partition.
+    /// This broker leads the partition, or serves a consumer as its follower.
     Local(PartitionRef),
     /// Another broker leads the partition.
     Remote(RemotePartition),

@@ -280,3 +280,27 @@ async fn a_namespace_cannot_exceed_its_partitions() {
         );
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_follower_checks_permissions_and_charges_the_consume_quota() {
+    let mut cluster = TestCluster::closed(2, &[("listen.kafka_brokers", "all")]).await;
+    cluster.brokers[0].create_replicated("t", 1, 2).await;
+    let limit = quota(BOB, QuotaKind::ConsumeBytes, RATE);
+    cluster.change(allow_all(BOB).into_iter().chain([limit])).await;
+    let leader = cluster.leader("t").unwrap();
+    crate::kafka::set_rack(&cluster.brokers, 1 - leader).await;
+    let value = "x".repeat(RATE);
+    cluster.brokers[leader].produce("t", 0, &[&value]).await;
+    let request = kafka_fetch("t", 0).with_rack_id(crate::kafka::RACK.into());
+
+    let mut kafka = cluster.kafka(1 - leader, &cluster.token("eve")).await;
+    let denied = kafka.call(12, &request).await.responses.remove(0);
+    assert_eq!(denied.partitions[0].error_code, 29);
+
+    let mut kafka = cluster.kafka(1 - leader, &cluster.token("bob")).await;
+    WAIT.until("the follower throttles", async || {
+        let response = kafka.call(12, &request).await;
+        observe(response.throttle_time_ms, |ms| *ms > 0)
+    })
+    .await;
+}

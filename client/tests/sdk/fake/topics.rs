@@ -174,7 +174,7 @@ impl ClusterService for Cluster {
         }
         Ok(Response::new(v1::GetMetadataResponse {
             metadata: Some(metadata),
-            quorum_lost: false,
+            ..Default::default()
         }))
     }
 

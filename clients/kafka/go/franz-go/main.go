@@ -34,6 +34,7 @@ func main() {
 func (c client) connect(options ...kgo.Opt) *kgo.Client {
 	// A producer retries a rejected login forever, and only logs it.
 	options = append(options, kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)))
+	options = append(options, kgo.Rack(os.Getenv("CLIENT_RACK")))
 	login := steps.ReadLogin()
 	switch login.Mechanism {
 	case "SCRAM-SHA-256":

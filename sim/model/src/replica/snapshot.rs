@@ -120,6 +120,7 @@ fn respond(broker: &Broker, follower: Peer, fetch: Fetch) -> Option<FetchRespons
         key: KEY,
         fetch,
         wants_records: true,
+        has_readers: false,
     };
     session.add_fetch(update, |_| Some(Published(Arc::clone(&published))));
     // An empty image has no moves, so nothing is throttled.

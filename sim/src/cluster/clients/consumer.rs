@@ -1,6 +1,11 @@
-//! Consumers, which read a partition from its start to the high watermark, from the current leader.
+//! Consumers, which read a partition from its start to the high watermark, from the current leader or
+//! the nearest replica.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use headwater_core::metadata::Image;
+use headwater_core::nearest::{self, Redirects};
 use headwater_core::node::PublishedState;
 use headwater_core::peer::Destination;
 use headwater_log::{LogView, PartitionKey};
@@ -22,8 +27,10 @@ pub(in crate::cluster) struct Consumer {
     pub(in crate::cluster) position: Offset,
     /// The latest leader epoch seen. Earlier leaders may have a lower high watermark.
     epoch: LeaderEpoch,
-    /// The presumed leader.
+    /// The presumed leader, or the follower that it has named.
     broker: MachineId,
+    /// The state of this consumer's connection to each broker.
+    redirects: BTreeMap<MachineId, Redirects>,
     /// The only broker that the consumer reaches, unless it connects to leaders directly.
     proxy: Option<MachineId>,
     /// Number of the current request. Responses to earlier ones are stale.
@@ -39,6 +46,8 @@ pub(in crate::cluster) struct FetchRequest {
     position: Offset,
     number: u64,
     is_direct: bool,
+    /// Empty if the consumer has no rack, or reaches only one broker.
+    rack: String,
     sent_ms: u64,
     bytes_max: usize,
     /// The process that has forwarded the request.
@@ -50,7 +59,8 @@ pub(in crate::cluster) struct FetchResponse {
     request: FetchRequest,
     /// `None` if the broker cannot serve the request.
     fetched: Option<Fetched>,
-    leader_hint: Option<MachineId>,
+    /// The leader, or the preferred read replica.
+    next_broker: Option<MachineId>,
 }
 
 #[derive(Clone)]
@@ -61,6 +71,7 @@ struct Fetched {
     batches: Vec<Batch>,
     /// Whether the broker had missed an election or a compaction of the tier.
     is_stale: bool,
+    is_from_follower: bool,
 }
 
 impl Consumer {
@@ -79,6 +90,7 @@ impl Simulation {
             position: Offset::ZERO,
             epoch: LeaderEpoch::default(),
             broker,
+            redirects: BTreeMap::new(),
             proxy,
             request_number: 0,
             is_waiting: false,
@@ -120,6 +132,7 @@ impl Simulation {
             position: consumer.position,
             number: consumer.request_number,
             is_direct: proxy.is_none(),
+            rack: proxy.map_or_else(|| self.scenario.rack(index), |_| String::new()),
             sent_ms: self.now_ms,
             bytes_max,
             forwarder: None,
@@ -141,7 +154,20 @@ impl Simulation {
         mut request: FetchRequest,
     ) -> Option<()> {
         let state = match self.route(id, request.key, request.is_direct)? {
-            Destination::Local => self.serving(id)?.replicas.state(request.key),
+            Destination::Local => {
+                if let Some(follower) = self.redirect(id, &request) {
+                    self.check.counts.count("redirects to a follower");
+                    let response = FetchResponse {
+                        request,
+                        fetched: None,
+                        next_broker: Some(follower),
+                    };
+                    self.respond_to_fetch(id, response);
+                    return Some(());
+                }
+                let state = self.serving(id)?.replicas.state(request.key);
+                state.filter(|it| it.serving_epoch.is_some())
+            }
             Destination::Forward(leader) => {
                 let target = self.resolve(id, leader)?;
                 (request.is_direct, request.forwarder) = (true, Some(self.process(id)?.id));
@@ -149,22 +175,44 @@ impl Simulation {
                 self.send(id, target, Message::Fetch(request));
                 return Some(());
             }
-            Destination::Redirect(_) | Destination::Offline => None,
+            Destination::Redirect(_) => self.follower_state(id, &request),
+            Destination::Offline => None,
         };
         let is_cold = |view: &LogView| request.position.max(view.log_start()) < view.local_start();
-        if let Some(state) = &state
-            && let Some(epoch) = state.serving_epoch.filter(|_| is_cold(&state.view))
-        {
-            self.fetch_cold(id, request, epoch, state);
+        if let Some(state) = state.as_ref().filter(|it| is_cold(&it.view)) {
+            self.fetch_cold(id, request, state);
             return Some(());
         }
         let response = FetchResponse {
             fetched: state.and_then(|state| self.read_local(id, &request, &state)),
-            leader_hint: self.leader_hint(id, request.key),
+            next_broker: self.leader_hint(id, request.key),
             request,
         };
         self.respond_to_fetch(id, response);
         Some(())
+    }
+
+    /// Returns the follower to which a leader sends the consumer.
+    fn redirect(&mut self, id: MachineId, request: &FetchRequest) -> Option<MachineId> {
+        let image = &self.metadata(id)?.image;
+        let follower = nearest::follower(image, image.partition(request.key)?, &request.rack)?;
+        let follower = self.machine_of(follower)?;
+        let consumer = &mut self.consumers[request.consumer];
+        let redirects = consumer.redirects.entry(id).or_default();
+        redirects.expire(self.now_ms);
+        redirects.try_add(request.key, self.now_ms).then_some(follower)
+    }
+
+    /// Returns a follower's state, if it serves the request.
+    fn follower_state(&mut self, id: MachineId, request: &FetchRequest) -> Option<Arc<PublishedState>> {
+        let process = self.process(id)?;
+        let (metadata, serving) = process.metadata.as_ref().zip(process.serving.as_ref())?;
+        let (image, state) = (&metadata.image, serving.replicas.state(request.key)?);
+        let chosen = nearest::follower(image, image.partition(request.key)?, &request.rack)?;
+        let serves = chosen == metadata.own_id
+            && nearest::is_current(&state, &process.session, process.clock.now().monotonic_ms)
+            && (state.view.log_start()..=state.view.end()).contains(&request.position);
+        serves.then_some(state)
     }
 
     fn respond_to_fetch(&mut self, id: MachineId, response: FetchResponse) {
@@ -178,9 +226,9 @@ impl Simulation {
         &mut self,
         id: MachineId,
         request: FetchRequest,
-        epoch: LeaderEpoch,
         state: &PublishedState,
     ) {
+        let (epoch, is_from_follower) = (state.role_epoch, state.serving_epoch.is_none());
         let (log_start, high_watermark) = (state.view.log_start(), state.high_watermark);
         let range = (request.position.max(log_start), high_watermark);
         let is_stale = self.is_stale(id, request.key);
@@ -193,13 +241,14 @@ impl Simulation {
                 high_watermark,
                 batches,
                 is_stale,
+                is_from_follower,
             });
             simulation.respond_to_fetch(
                 id,
                 FetchResponse {
                     request,
                     fetched,
-                    leader_hint: None,
+                    next_broker: None,
                 },
             );
         });
@@ -226,13 +275,14 @@ impl Simulation {
         state: &PublishedState,
     ) -> Option<Fetched> {
         let (key, view, end) = (request.key, &state.view, state.high_watermark);
-        let (epoch, from) = (state.serving_epoch?, request.position.max(view.log_start()));
+        let (epoch, from) = (state.role_epoch, request.position.max(view.log_start()));
         let mut fetched = Fetched {
             epoch,
             log_start: view.log_start(),
             high_watermark: end,
             batches: Vec::new(),
             is_stale: self.is_stale(id, key),
+            is_from_follower: state.serving_epoch.is_none(),
         };
         if from < end {
             let slice = view
@@ -262,18 +312,19 @@ impl Simulation {
         let history = self.check.history(key);
         let is_current = |it: &Fetched| it.epoch >= consumer.epoch && history.covers(it.epoch);
         let Some(fetched) = response.fetched.filter(is_current) else {
-            consumer.broker = response.leader_hint.unwrap_or(other);
+            consumer.broker = response.next_broker.unwrap_or(other);
             return;
         };
         consumer.epoch = fetched.epoch;
         let (position, end) = (consumer.position, fetched.high_watermark);
         assert!(
-            position <= end,
+            position <= end || fetched.is_from_follower,
             "a consumer of {key:?} is at {position}, beyond the high watermark {end}"
         );
         consumer.position = position.max(fetched.log_start);
         let is_timed = !fetched.is_stale && !self.scenario.faults.contains(&Fault::ClockJump);
         let sent_ms = is_timed.then_some(response.request.sent_ms);
+        let follower_batches = if fetched.is_from_follower { fetched.batches.len() } else { 0 };
         for batch in fetched.batches {
             history.check_read(&batch, consumer.position);
             if let Some(table) = &mut consumer.table {
@@ -281,6 +332,7 @@ impl Simulation {
             }
             consumer.position = batch.header().end_offset();
         }
+        self.check.counts.count_many("batches read from a follower", follower_batches as u64);
     }
 
     /// Rewinds consumers after an allowed loss of the records from `end` on.

@@ -58,6 +58,7 @@ pub(super) struct Process {
     pub(super) session: Session,
     identity: Identity,
     address: Address,
+    rack: String,
     addresses: AddressBook,
     /// `Some` if the process has started as a member of a quorum.
     discovery: Option<Discovery>,

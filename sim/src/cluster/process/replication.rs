@@ -133,11 +133,15 @@ impl Simulation {
         for leader in unconnected {
             self.open_replication_stream(id, leader);
         }
+        let has_racks = self.scenario.has_racks;
         let serving = self.serving(id).expect("the logs are open");
         let mut frames = Vec::new();
         for follower in serving.replication.followers.values_mut() {
             while let Some(stream) = follower.stream {
-                let updates = follower.queue.take_updates(FETCHES_PER_FRAME_MAX);
+                let mut updates = follower.queue.take_updates(FETCHES_PER_FRAME_MAX);
+                for update in &mut updates {
+                    update.has_readers = has_racks && update.key.index % 2 == 0;
+                }
                 if updates.is_empty() {
                     break;
                 }

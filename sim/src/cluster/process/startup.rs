@@ -56,7 +56,7 @@ impl Process {
             feature_level_max: FEATURE_LEVEL,
             addresses: BTreeMap::from([(INTERNAL_LISTENER.to_owned(), self.address.to_string())]),
             lost_writes: self.identity.startup_state().lost_writes(),
-            rack: String::new(),
+            rack: self.rack.clone(),
         }
     }
 
@@ -112,6 +112,7 @@ impl Simulation {
             session: Session::never_expiring(),
             identity,
             address: self.machine(id).address.clone(),
+            rack: self.scenario.rack(id.0),
             addresses: AddressBook::default(),
             discovery: None,
             startup: Some(Startup {

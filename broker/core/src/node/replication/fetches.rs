@@ -33,6 +33,9 @@ pub struct FetchUpdate {
     pub fetch: Fetch,
     /// Whether it requests records, rather than only reporting how far the follower has stored.
     pub wants_records: bool,
+    /// Whether consumers read from the follower, and so wait for its high watermark. The sender
+    /// sets it.
+    pub has_readers: bool,
 }
 
 impl FetchQueue {
@@ -90,6 +93,7 @@ impl FetchQueue {
                     key,
                     fetch,
                     wants_records,
+                    has_readers: false,
                 });
             }
         }

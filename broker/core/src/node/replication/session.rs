@@ -54,6 +54,10 @@ struct FollowedPartition<P> {
     is_watched: bool,
     /// The [`bounds`] last sent to the follower.
     sent_bounds: Option<[Offset; 3]>,
+    /// See [`FetchUpdate::has_readers`].
+    has_readers: bool,
+    /// Unlike `sent_bounds`, a new fetch does not reset it.
+    sent_high_watermark: Offset,
     /// Whether a read has failed, so that the error is logged only once.
     has_failed: bool,
     /// The log end offset when the follower started copying the partition for a replica move. Only
@@ -85,7 +89,7 @@ impl<P: LeaderPartition> FetchSession<P> {
 
     /// Registers a follower's request for records. `lookup` finds a local partition.
     pub fn add_fetch(&mut self, update: FetchUpdate, lookup: impl Fn(PartitionKey) -> Option<P>) {
-        let FetchUpdate { key, fetch, .. } = update;
+        let FetchUpdate { key, fetch, has_readers, .. } = update;
         // The follower may have ignored earlier responses, or could not apply their high watermark
         // yet, so it gets the bounds again. A leaving follower needs a response in any case.
         let sent_bounds = (!fetch.is_leaving).then_some([Offset::ZERO; 3]);
@@ -94,6 +98,7 @@ impl<P: LeaderPartition> FetchSession<P> {
         {
             if partition.handle.published().is_some() {
                 partition.fetch = Some(fetch);
+                partition.has_readers = has_readers;
                 partition.sent_bounds = planted::substitute(
                     Bug::BoundsSentOnce,
                     sent_bounds,
@@ -118,6 +123,8 @@ impl<P: LeaderPartition> FetchSession<P> {
             fetch: Some(fetch),
             is_watched: false,
             sent_bounds,
+            has_readers,
+            sent_high_watermark: Offset::ZERO,
             has_failed: false,
             backlog_end: None,
         };
@@ -192,7 +199,9 @@ impl<P: LeaderPartition> FetchSession<P> {
                 partition.backlog_end = is_move.then_some(backlog_end);
                 is_move && fetch.fetch_offset < backlog_end
             };
-            if (matches!(update, Update::Bounds) && !is_overdue)
+            let is_awaited =
+                partition.has_readers && published.high_watermark > partition.sent_high_watermark;
+            if (matches!(update, Update::Bounds) && !is_overdue && !is_awaited)
                 || (is_throttled && !throttle.has_budget(now_ms))
             {
                 self.defer(token, now_ms);
@@ -247,6 +256,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             batches,
         };
         partition.sent_bounds = Some(bounds(&planned.published));
+        partition.sent_high_watermark = response.high_watermark;
         if response.completes_fetch() {
             partition.fetch = None;
         }

@@ -5,6 +5,7 @@ use headwater_log::{Log, LogEnv, LogError, PartitionKey, RecoveryReport};
 use headwater_record::Offset;
 
 use super::{ReplicaSlot, Shard, ShardHost};
+use crate::nearest::CommitWait;
 use crate::replica::{Input, Replica, ReplicaConfig};
 use crate::role::Role;
 
@@ -60,6 +61,7 @@ impl<H: ShardHost> Shard<H> {
             publisher,
             inbox: Vec::new(),
             sync_wanted: false,
+            commit_wait: CommitWait::default(),
         };
         self.slots.insert(key, Box::new(slot));
         if let Some(tiered) = request.tiered {

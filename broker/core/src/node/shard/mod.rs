@@ -22,6 +22,7 @@ use super::published::PublishedState;
 use super::round::{SyncRound, SyncRoundResult};
 use super::session::Session;
 use super::storage::Storage;
+use crate::nearest::CommitWait;
 use crate::replica::{Append, Fetch, Input, Output, Peer, Rejection, Replica, StepContext, Ticket};
 use crate::role::Role;
 
@@ -37,6 +38,7 @@ struct ReplicaSlot<P> {
     inbox: Vec<Input>,
     /// Whether the partition is listed in `unsynced`.
     sync_wanted: bool,
+    commit_wait: CommitWait,
 }
 
 /// The replicas of one storage thread.
@@ -236,8 +238,13 @@ impl<H: ShardHost> Shard<H> {
     }
 
     fn publish(&mut self, key: PartitionKey) {
-        if let Some(slot) = self.slots.get(&key) {
-            let state = PublishedState::of(&slot.replica, &slot.role);
+        if let Some(slot) = self.slots.get_mut(&key) {
+            let mut state = PublishedState::of(&slot.replica, &slot.role);
+            if state.leading_epoch.is_none() {
+                let now_ms = || self.host.now().monotonic_ms;
+                state.uncommitted_since_ms =
+                    slot.commit_wait.update(state.high_watermark, state.view.end(), now_ms);
+            }
             self.host.publish(&slot.publisher, Some(state));
         }
     }

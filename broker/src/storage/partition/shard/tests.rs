@@ -266,6 +266,7 @@ fn the_tail_cache_does_not_serve_deleted_records() {
         topic: "default/orders".into(),
         partition: 0,
         handle: fixture.handle.clone(),
+        follower_rack: None,
     };
     let tails = TailCache::default();
     let read = |from| {

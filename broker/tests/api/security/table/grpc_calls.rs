@@ -42,7 +42,7 @@ pub(super) async fn call(
         "GetMetadata" => showing(
             &send!(
                 ClusterServiceClient.get_metadata,
-                v1::GetMetadataRequest { topics }
+                message!(GetMetadataRequest { topics })
             ),
             topic,
         ),

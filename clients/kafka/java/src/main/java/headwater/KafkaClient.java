@@ -53,6 +53,7 @@ public final class KafkaClient {
     private KafkaClient(String bootstrap) throws IOException {
         settings = Login.settings();
         settings.put("bootstrap.servers", bootstrap);
+        settings.put("client.rack", System.getenv().getOrDefault("CLIENT_RACK", ""));
     }
 
     public static void main(String[] arguments) throws Exception {

@@ -1,0 +1,59 @@
+//! The delay with which a follower learns of a commit.
+
+use super::follower::FOLLOWER;
+use super::support::{at, fetch_at, leader_with};
+use super::*;
+use crate::metadata::Image;
+use crate::node::{FetchSession, FetchUpdate, LeaderPartition, MoveThrottle, PublishedState};
+
+struct Published(Arc<PublishedState>);
+
+impl LeaderPartition for Published {
+    fn published(&self) -> Option<Arc<PublishedState>> {
+        Some(self.0.clone())
+    }
+
+    fn is_opening(&self) -> bool {
+        false
+    }
+
+    fn watch(&self, _: usize) {}
+}
+
+/// Returns the high watermarks that two fetches at the log end get without delay.
+fn prompt_high_watermarks(has_readers: bool) -> Vec<Offset> {
+    let leader = leader_with(&[], &[3]);
+    let role = crate::role::Role::Lead {
+        epoch: LeaderEpoch(1),
+        partition_epoch: 0,
+        in_sync: Vec::new(),
+        followers: vec![FOLLOWER],
+        absent: Vec::new(),
+        successors: None,
+        unclean: None,
+    };
+    let published = Arc::new(PublishedState::of(&leader.replica, &role));
+    let update = FetchUpdate {
+        key: PartitionKey {
+            topic: Uuid::nil(),
+            index: 0,
+        },
+        fetch: fetch_at(1, 3),
+        wants_records: true,
+        has_readers,
+    };
+    let (mut session, throttle) = (FetchSession::new(FOLLOWER.broker), MoveThrottle::new(1));
+    let respond = |()| {
+        session.add_fetch(update, |_| Some(Published(published.clone())));
+        let planned = session.plan_response(0, &Image::default(), &throttle)?;
+        let response = session.complete(&planned, planned.read(1), leader.now, &throttle)?;
+        Some(response.high_watermark)
+    };
+    [(); 2].into_iter().filter_map(respond).collect()
+}
+
+#[test]
+fn only_a_follower_with_readers_gets_a_new_high_watermark_without_delay() {
+    assert_eq!(prompt_high_watermarks(false), []);
+    assert_eq!(prompt_high_watermarks(true), [at(3)]);
+}

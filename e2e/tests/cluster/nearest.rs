@@ -1,0 +1,137 @@
+//! Consumers with a rack read from the broker there, and from the leaders while it is cut off,
+//! frozen or dead.
+
+use std::time::Duration;
+
+use headwater_client::{
+    Client, ClientConfig, Consumer, Position, Producer, ProducerConfig, ProducerRecord,
+};
+use headwater_e2e::{Broker, Process, Tool, require};
+use headwater_wait::observe;
+use rustix::process::{Pid, Signal, kill_process};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use crate::harness::WAIT;
+use crate::isolation::{PARTITIONS, create_topic, kcat, start};
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+const FOLLOWER_BYTES: &str = "headwater_follower_fetched_bytes_total";
+
+/// Returns the bytes that the brokers outside the consumer's rack have served.
+fn remote_bytes(brokers: &[Broker]) -> f64 {
+    let remote = brokers[..2].iter();
+    remote.map(|it| it.metric("headwater_fetched_bytes_total")).sum()
+}
+
+/// Appends one record to each partition.
+async fn produce(producer: &Producer, value: u64) {
+    for partition in 0..PARTITIONS {
+        let record = ProducerRecord::new("t", value.to_string()).partition(partition);
+        producer.send(record).await.unwrap().await.unwrap();
+    }
+}
+
+struct Rounds {
+    producer: Producer,
+    consumer: Consumer,
+    next_offset: u64,
+}
+
+impl Rounds {
+    /// Asserts that the consumer gets one new record of each partition, and nothing else.
+    async fn run(&mut self) {
+        produce(&self.producer, self.next_offset).await;
+        let mut read = Vec::new();
+        while read.len() < PARTITIONS as usize {
+            let batch = timeout(TIMEOUT, self.consumer.next_batch()).await.unwrap();
+            let records = batch.unwrap().unwrap().records;
+            read.extend(records.iter().map(|it| (it.partition, it.offset)));
+        }
+        read.sort_unstable();
+        let expected = (0..PARTITIONS).map(|partition| (partition, self.next_offset));
+        assert_eq!(read, Vec::from_iter(expected));
+        self.next_offset += 1;
+    }
+
+    async fn run_until_nearest_serves_all(&mut self, brokers: &[Broker]) {
+        WAIT.until("only the nearest broker serves", async || {
+            let before = remote_bytes(brokers);
+            self.run().await;
+            observe(remote_bytes(brokers), |after| *after == before)
+        })
+        .await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
+    let link = watch::Sender::new(true);
+    let (mut brokers, _secret, _) = start(link.subscribe()).await;
+    let config = ClientConfig::new(brokers[0].endpoint()).rack("zone-3");
+    let client = Client::connect(config).await.unwrap();
+    create_topic(&client).await;
+    let consumer = client.consumer().topic("t", Position::Earliest);
+    let consumer = consumer.refresh_interval(Duration::from_secs(1));
+    let mut rounds = Rounds {
+        producer: client.producer(ProducerConfig::new()).unwrap(),
+        consumer: consumer.build().await.unwrap(),
+        next_offset: 0,
+    };
+    rounds.run_until_nearest_serves_all(&brokers).await;
+    assert!(brokers[2].metric(FOLLOWER_BYTES) > 0.0);
+
+    link.send_replace(false);
+    WAIT.until("the leaders serve", async || {
+        let before = remote_bytes(&brokers);
+        rounds.run().await;
+        remote_bytes(&brokers) > before
+    })
+    .await;
+    link.send_replace(true);
+    rounds.run_until_nearest_serves_all(&brokers).await;
+
+    let pid = Pid::from_raw(brokers[2].pid() as i32).unwrap();
+    kill_process(pid, Signal::STOP).unwrap();
+    rounds.run().await;
+    kill_process(pid, Signal::CONT).unwrap();
+    rounds.run_until_nearest_serves_all(&brokers).await;
+
+    brokers[2].kill();
+    rounds.run().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kcat"]
+async fn kcat_leaves_a_follower_that_is_cut_off() {
+    require(&[Tool::Kcat]);
+    let link = watch::Sender::new(true);
+    let (brokers, _secret, port) = start(link.subscribe()).await;
+    let client = brokers[0].client().await;
+    create_topic(&client).await;
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    let output = tempfile::NamedTempFile::new().unwrap();
+    let mut command = kcat(port);
+    command.arg("-Xclient.rack=zone-3");
+    let _kcat = Process::start(command.stdout(output.reopen().unwrap())).unwrap();
+    let mut expected = String::new();
+    let mut round = async |value| {
+        produce(&producer, value).await;
+        expected += &format!("{value}\n").repeat(PARTITIONS as usize);
+        WAIT.until("kcat prints the records", async || {
+            let printed = std::fs::read_to_string(output.path()).unwrap();
+            observe(printed, |printed| *printed == expected)
+        })
+        .await;
+    };
+    round(0).await;
+    assert!(brokers[2].metric(FOLLOWER_BYTES) > 0.0);
+    link.send_replace(false);
+    WAIT.until("it is unready", async || {
+        brokers[2].http_get("/readyz").is_none()
+    })
+    .await;
+    let before = remote_bytes(&brokers);
+    round(1).await;
+    assert!(remote_bytes(&brokers) > before);
+}
