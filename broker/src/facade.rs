@@ -7,6 +7,7 @@
 
 mod access;
 mod admin;
+mod calls;
 mod cluster;
 mod compaction;
 mod fetch;
@@ -28,6 +29,7 @@ mod replicas;
 mod route;
 mod security;
 mod tier;
+mod transaction;
 mod validate;
 mod verify;
 
@@ -51,6 +53,7 @@ pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
 pub(crate) use route::key_of;
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
+pub use transaction::TransactionOffsets;
 pub use verify::{VerifyEvent, VerifySummary};
 
 use crate::config::{Limits, Settings};

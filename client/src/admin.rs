@@ -5,6 +5,7 @@ mod operations;
 mod partitions;
 mod reporter;
 mod security;
+mod transactions;
 
 use futures::future::select_all;
 use futures::{Stream, StreamExt};
@@ -390,7 +391,10 @@ impl Admin {
 /// Fetches the metadata. The returned flag is true if the responding broker has lost the quorum.
 async fn fetch_metadata(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
-    let request = transport.unary_request(v1::GetMetadataRequest { topics, rack: String::new() });
+    let request = transport.unary_request(v1::GetMetadataRequest {
+        topics,
+        rack: String::new(),
+    });
     let response = transport
         .cluster_service()
         .get_metadata(request)

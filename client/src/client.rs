@@ -14,6 +14,7 @@ use crate::group::GroupBuilder;
 use crate::producer::{Producer, ProducerConfig};
 use crate::record::BatchAck;
 use crate::table::TableBuilder;
+use crate::transaction::{TransactionConfig, TransactionalProducer};
 use crate::wire::{partition_number, wire_offset};
 
 /// A handle to a Headwater cluster, used to create producers, consumers and admin clients.
@@ -92,6 +93,19 @@ impl Client {
     /// Returns [`Error::InvalidConfig`] if `config` is invalid.
     pub fn producer(&self, config: ProducerConfig) -> Result<Producer, Error> {
         Producer::start(&self.inner.config, config)
+    }
+
+    /// Starts a [`TransactionalProducer`]. Earlier producers with the same id are fenced, and their
+    /// open transaction is aborted.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the broker rejects the id or the timeout, or stays unreachable.
+    pub async fn transactional_producer(
+        &self,
+        config: TransactionConfig,
+    ) -> Result<TransactionalProducer, Error> {
+        TransactionalProducer::start(self.brokers(), config).await
     }
 
     /// Returns a builder for a [`Consumer`](crate::Consumer). Select topics or partitions, then

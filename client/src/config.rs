@@ -62,6 +62,8 @@ pub struct ClientConfig {
     /// The client's rack or zone. Consumers then read from an in-sync replica on a broker with this
     /// `rack`, and from the leader if there is none. Default: none.
     pub rack: Option<String>,
+    /// Whether consumers also read the records of open and aborted transactions. Default: `false`.
+    pub read_uncommitted: bool,
     /// Maximum time to establish a connection. Default: 10 s.
     pub connect_timeout: Duration,
     /// Maximum duration of a request. Also the maximum time a batch waits for its acknowledgement
@@ -90,6 +92,7 @@ impl ClientConfig {
             internal_listener: false,
             client_id: "headwater-rust".to_owned(),
             rack: None,
+            read_uncommitted: false,
             connect_timeout: Duration::from_secs(10),
             request_timeout: Duration::from_secs(30),
             keepalive_interval: Duration::from_secs(15),
@@ -151,6 +154,22 @@ impl ClientConfig {
     pub fn rack(mut self, rack: impl Into<String>) -> ClientConfig {
         self.rack = Some(rack.into());
         self
+    }
+
+    /// Sets [`read_uncommitted`](ClientConfig#structfield.read_uncommitted).
+    pub fn read_uncommitted(mut self, read_uncommitted: bool) -> ClientConfig {
+        self.read_uncommitted = read_uncommitted;
+        self
+    }
+
+    pub(crate) fn isolation(&self) -> i32 {
+        use headwater_proto::v1::Isolation::{Committed, Uncommitted};
+        if self.read_uncommitted {
+            Uncommitted
+        } else {
+            Committed
+        }
+        .into()
     }
 
     /// Sets the maximum time to establish a connection.

@@ -356,6 +356,18 @@ impl Error {
         }
     }
 
+    /// The error for a commit that the broker has turned into an abort.
+    pub(crate) fn transaction_aborted() -> Error {
+        Error::Broker(Box::new(BrokerError {
+            code: Code::Aborted,
+            reason: "TRANSACTION_ABORTED".to_owned(),
+            message: "the transaction was aborted by its timeout or by an administrator".to_owned(),
+            metadata: BTreeMap::new(),
+            retriable: false,
+            retry_after: None,
+        }))
+    }
+
     pub(crate) fn protocol(message: impl Into<String>) -> Error {
         Error::Protocol {
             message: message.into(),

@@ -147,6 +147,7 @@ mod record;
 mod status;
 mod table;
 mod task;
+mod transaction;
 mod transport;
 mod wire;
 
@@ -166,6 +167,7 @@ pub use headwater_record::{Batch, BatchBuilder, Compression, Header, Record, Rec
 pub use producer::{Acks, BatchDelivery, Delivery, Producer, ProducerConfig};
 pub use record::{BatchAck, ConsumerRecord, Position, ProducerRecord, RecordMetadata};
 pub use table::{Table, TableBuilder};
+pub use transaction::{CommitOutcome, Transaction, TransactionConfig, TransactionalProducer};
 
 /// Protobuf messages used by [`Admin`]: topics, partitions, groups, health findings and tiered
 /// storage.
@@ -174,6 +176,9 @@ pub mod types {
     pub use headwater_proto::v1::Assignor as GroupAssignor;
     /// The compression setting of a topic, as used in [`TopicConfig`].
     pub use headwater_proto::v1::Compression as CompressionSetting;
+    /// A transactional id and its transaction, see [`Admin::describe_transaction`](crate::Admin::describe_transaction).
+    pub use headwater_proto::v1::Transaction as TransactionDescription;
+    pub use headwater_proto::v1::TransactionState;
     /// One change for [`Admin::change_security`](crate::Admin::change_security).
     pub use headwater_proto::v1::security_change::Change as SecurityChangeKind;
     /// An event in the stream returned by [`Admin::verify_tier`](crate::Admin::verify_tier).

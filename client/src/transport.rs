@@ -11,6 +11,7 @@ use headwater_proto::v1::producer_service_client::ProducerServiceClient;
 use headwater_proto::v1::security_service_client::SecurityServiceClient;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
+use headwater_proto::v1::transaction_service_client::TransactionServiceClient;
 use http::Uri;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
@@ -206,6 +207,11 @@ impl Transport {
 
     pub(crate) fn group_service(&self) -> GroupServiceClient<ClientChannel> {
         GroupServiceClient::new(self.service()).max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn transaction_service(&self) -> TransactionServiceClient<ClientChannel> {
+        TransactionServiceClient::new(self.service())
+            .max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 
     pub(crate) fn security_service(&self) -> SecurityServiceClient<ClientChannel> {

@@ -15,6 +15,7 @@
 //! - [`role`]: the role that the metadata assigns to a replica.
 //! - [`scrub`]: the background search for damaged records.
 //! - [`security`]: users, rules, quotas, and the decisions about logins and permissions.
+//! - [`transaction`]: the messages between producers, partitions and coordinators.
 
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
@@ -41,3 +42,4 @@ pub mod role;
 pub mod scrub;
 pub mod security;
 mod shared_map;
+pub mod transaction;

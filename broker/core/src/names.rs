@@ -110,6 +110,15 @@ impl TopicName {
         TopicName(Arc::from("headwater/__headwater_groups"))
     }
 
+    /// Returns the name under which Kafka clients, which have no namespaces, see the topic.
+    pub fn for_kafka(&self, default_namespace: &str) -> String {
+        if self.namespace() == default_namespace {
+            self.name().to_owned()
+        } else {
+            format!("{}.{}", self.namespace(), self.name())
+        }
+    }
+
     /// Whether the name exceeds the limit when its namespace is included. Brokers below feature
     /// level 8 reject such names.
     pub fn exceeds_legacy_length(&self) -> bool {

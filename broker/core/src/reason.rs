@@ -119,7 +119,15 @@ reasons! {
     ControlBatch "CONTROL_BATCH" Invalid No,
         "only brokers write control batches", "";
     TransactionalBatch "TRANSACTIONAL_BATCH" Invalid No,
-        "transactions are not supported", "";
+        "a transactional batch needs a producer and a transactional id", "";
+    TransactionBusy "TRANSACTION_BUSY" Unavailable Soon,
+        "the transaction's coordinator is unavailable, or the previous transaction is still ending", "";
+    TransactionAborted "TRANSACTION_ABORTED" Conflict No,
+        "the transaction was aborted by its timeout or by an administrator", "";
+    InvalidTransactionState "INVALID_TRANSACTION_STATE" Precondition No,
+        "the request does not match the state of the producer's transaction", "";
+    TransactionNotFound "TRANSACTION_NOT_FOUND" NotFound No,
+        "the transactional id does not exist", "";
     TopicNotFound "TOPIC_NOT_FOUND" NotFound No,
         "the topic does not exist; `nearest` suggests names", "";
     TopicReplaced "TOPIC_REPLACED" NotFound No,

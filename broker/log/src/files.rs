@@ -17,6 +17,7 @@ pub(crate) const COMPACTION: &str = "compaction";
 pub(crate) const LOG: &str = "log";
 pub(crate) const INDEX: &str = "index";
 pub(crate) const TIME_INDEX: &str = "timeindex";
+pub(crate) const ABORTS: &str = "aborts";
 pub(crate) const PRODUCERS: &str = "producers";
 /// Extension of an incomplete file. Such files are removed when a log is opened.
 pub(crate) const TEMPORARY: &str = "tmp";
@@ -193,7 +194,7 @@ impl PartitionFiles {
                 _ if name.ends_with(".tmp") => names.temporary.push(name),
                 _ => match SegmentName::parse_compacted(&name) {
                     Some((segment, LOG)) => names.segments.push(segment),
-                    Some((segment, INDEX | TIME_INDEX)) => {
+                    Some((segment, INDEX | TIME_INDEX | ABORTS)) => {
                         names.compacted_extras.push((segment, name))
                     }
                     _ => {}

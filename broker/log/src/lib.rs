@@ -7,6 +7,7 @@
 //! [`Disk`].
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
+mod aborted;
 mod append_times;
 mod checksum;
 mod close;
@@ -42,10 +43,12 @@ mod segment_name;
 mod shared;
 mod start;
 mod start_producers;
+mod transactions;
 mod trash;
 mod truncate;
 mod view;
 
+pub use aborted::{AbortedTransaction, AbortedTransactions, transactional_range};
 pub use append_times::AppendedBatch;
 pub use checksum::{crc32c, crc32c_append};
 pub use config::{LogConfig, Now, PartitionKey};
@@ -66,5 +69,6 @@ pub use producers::{ActiveProducer, ProducerCheck, highest_producer_id, producer
 pub use recovery::{RecoveryReport, TailTruncation};
 pub use sealed::{SealedSegment, SegmentContext};
 pub use seed::LogSeed;
+pub use transactions::{LastMarker, OpenTransaction, Transactions};
 pub use trash::{TopicDisposition, Trash, TrashStep, quarantined};
 pub use view::{LogView, ReadSlice, Verification, VerifyCursor};

@@ -87,3 +87,21 @@ pub(crate) const COMPACTION_ROLL_MS_MIN: u64 = 1000;
 /// A pass syncs its output after this many bytes, so that the syncs of appends never queue behind a
 /// whole segment.
 pub(crate) const COMPACTION_UNSYNCED_BYTES_MAX: u64 = 1024 * 1024;
+
+/// Maximum number of open transactions in a partition. Each takes 26 bytes in a producer snapshot.
+pub const OPEN_TRANSACTIONS_MAX: usize = 20_000;
+
+/// Maximum number of producers whose last marker is remembered. Each takes 26 bytes in a producer
+/// snapshot.
+pub(crate) const LAST_MARKERS_MAX: usize = 50_000;
+
+/// Maximum number of markers that are tracked above the high watermark. Beyond it the oldest are
+/// merged, which only delays the stable end.
+pub(crate) const UNCOMMITTED_MARKERS_MAX: usize = 1024;
+
+/// A segment rolls once it has aborted this many transactions, which keeps its abort index within
+/// 384 KiB.
+pub(crate) const SEGMENT_ABORTS_MAX: usize = 16 * 1024;
+
+/// The abort index of a sealed segment stays in memory if it has at most this many entries.
+pub(crate) const ABORTS_CACHED_MAX: usize = 64;

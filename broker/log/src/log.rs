@@ -277,11 +277,17 @@ impl Log {
         let max_timestamp_ms = batch.max_timestamp_ms();
         segment.with_index(|index| index.add_batch(relative_offset, position, max_timestamp_ms));
         segment.set_end(header.end_offset(), position + header.size_bytes as u64);
+        let marker = batch.marker();
+        let mut aborts = segment.aborts();
+        if aborts.end == header.base_offset {
+            aborts.add(&header, position, marker);
+        }
+        drop(aborts);
         self.end = header.end_offset();
         self.active_since_ms.get_or_insert(now.monotonic_ms);
         let append_time_ms = self.record_append_time(header.base_offset, now);
         self.producers
-            .apply(&header, self.config.producers_max, append_time_ms);
+            .apply(&header, marker, self.config.producers_max, append_time_ms);
         Ok(AppendedBatch {
             base_offset: header.base_offset,
             last_offset: header.last_offset(),

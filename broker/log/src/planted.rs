@@ -181,6 +181,36 @@ pub enum Bug {
     TierFillerOverlaps,
     /// A pass over the tier continues after the output of a step was not committed.
     TierPassSkipsStep,
+    /// A leader appends a transaction's first batch without asking the coordinator.
+    NoEnrolment,
+    /// A leader accepts an enrolment in a transaction whose marker it already has.
+    EnrolmentSerialIgnored,
+    /// A leader writes a marker again, and so ends the producer's next transaction.
+    MarkerSerialIgnored,
+    /// The stable end passes a transaction whose marker is not committed.
+    StableBeforeCommit,
+    /// A producer snapshot that is wound back keeps the transactions that were opened later.
+    SnapshotKeepsLaterTransactions,
+    /// A read considers only the markers in its own segment.
+    AbortsOfOneSegment,
+    /// A segment without an abort index counts as having no aborts.
+    MissingAbortIndexIsEmpty,
+    /// Compaction removes a marker that another replica still needs.
+    MarkerErasedEarly,
+    /// A segment is uploaded while one of its transactions is open.
+    UploadUnstable,
+    /// A fetch of stable offsets ignores pending ones.
+    PendingOffsetsIgnored,
+    /// A group accepts offsets of a transaction that has ended.
+    OffsetsSerialIgnored,
+    /// A rewrite of the groups log omits transactions.
+    RewriteForgetsTransactions,
+    /// Markers are sent before the decision is committed.
+    MarkersBeforeDecision,
+    /// A Kafka consumer's new epoch releases its revoked partitions.
+    ConsumerEpochReleases,
+    /// A partition that was granted and revoked between two heartbeats waits for a report.
+    ConsumerUnseenStaysRevoking,
 }
 
 #[cfg(feature = "planted")]

@@ -6,10 +6,13 @@ use crate::frame::{frame, unframe};
 use crate::limits::{
     PRODUCER_BATCHES_MAX, PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN, PRODUCERS_RETAINED_MIN,
 };
-use headwater_record::{BatchHeader, Offset, ProducerIdentity};
+use crate::transactions::Transactions;
+use headwater_record::{BatchHeader, Marker, Offset, ProducerIdentity};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const MAGIC: [u8; 4] = *b"HWPR";
+/// The magic of a snapshot that starts with the state of transactions.
+const TRANSACTIONS_MAGIC: [u8; 4] = *b"HWPT";
 
 /// In a snapshot, these bytes take the place of the epoch and batch count, and mean that the
 /// preceding producer id is the highest expired id.
@@ -60,7 +63,7 @@ pub enum ProducerCheck {
 ///
 /// Input and output are the bytes of a `.producers` file; a snapshot that fails verification is
 /// treated as empty. Batch headers carry no append time, so the newest append time in the snapshot
-/// is used for them.
+/// is used for them. The result has no transactions.
 pub fn producers_after(
     snapshot: Option<&[u8]>,
     headers: impl Iterator<Item = BatchHeader>,
@@ -69,7 +72,7 @@ pub fn producers_after(
     let mut producers = snapshot.and_then(Producers::decode).unwrap_or_default();
     let newest_ms = producers.by_id.values().map(Producer::idle_since_ms).max();
     for header in headers {
-        producers.apply(&header, producers_max, newest_ms.unwrap_or(i64::MIN));
+        producers.apply_sequence(&header, producers_max, newest_ms.unwrap_or(i64::MIN));
     }
     producers.encode()
 }
@@ -83,6 +86,8 @@ pub struct ActiveProducer {
     pub last_sequence: i32,
     /// The append time of its last batch, in milliseconds since the epoch.
     pub append_time_ms: i64,
+    /// The first offset of its open transaction.
+    pub transaction_start: Option<Offset>,
 }
 
 /// Returns the highest producer id in the bytes of a `.producers` file, or `None` if there is none
@@ -114,6 +119,7 @@ pub(crate) struct Producers {
     /// A log end offset and the monotonic time at which it was sampled. A producer whose newest
     /// batch is below that offset has been idle at least since that time.
     idle_sample: Option<(Offset, u64)>,
+    pub(crate) transactions: Transactions,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -168,17 +174,25 @@ fn identity(header: &BatchHeader) -> Option<ProducerIdentity> {
 
 impl Producers {
     pub(crate) fn is_empty(&self) -> bool {
-        self.by_id.is_empty()
+        self.by_id.is_empty() && self.transactions.is_empty()
     }
 
     pub(crate) fn active(&self) -> Vec<ActiveProducer> {
         let active = |(id, producer): (&i64, &Producer)| ActiveProducer {
             id: *id,
-            epoch: producer.epoch,
+            epoch: self.fencing_epoch(*id).max(producer.epoch),
+            transaction_start: self.transactions.open(*id).map(|it| it.first_offset),
             last_sequence: (producer.newest().next_sequence() - 1) & i32::MAX,
             append_time_ms: producer.newest().append_time_ms,
         };
         self.by_id.iter().map(active).collect()
+    }
+
+    /// Returns the epoch of the producer's last marker, or 0.
+    fn fencing_epoch(&self, id: i64) -> i16 {
+        self.transactions
+            .last_marker(id)
+            .map_or(0, |it| it.producer_epoch)
     }
 
     /// Returns for each producer the offset from which a follower must see its batches to build this
@@ -197,10 +211,18 @@ impl Producers {
             producer.batches.retain(|batch| batch.base_offset < end);
             !producer.batches.is_empty()
         });
-        Producers::new(self.by_id, self.expired_id_max)
+        Producers::new(
+            self.by_id,
+            self.expired_id_max,
+            self.transactions.truncated_to(end),
+        )
     }
 
-    fn new(by_id: BTreeMap<i64, Producer>, expired_id_max: Option<i64>) -> Producers {
+    fn new(
+        by_id: BTreeMap<i64, Producer>,
+        expired_id_max: Option<i64>,
+        transactions: Transactions,
+    ) -> Producers {
         let recency = |(id, producer): (&i64, &Producer)| (producer.newest().base_offset, *id);
         let history = |producer: &Producer| producer.batches.len() - 1;
         Producers {
@@ -208,6 +230,7 @@ impl Producers {
             older_batch_count: by_id.values().map(history).sum(),
             by_id,
             expired_id_max,
+            transactions,
             ..Producers::default()
         }
     }
@@ -223,6 +246,10 @@ impl Producers {
             return ProducerCheck::Fresh;
         };
         let got = identity.base_sequence;
+        let current_epoch = self.fencing_epoch(identity.id);
+        if identity.epoch < current_epoch {
+            return ProducerCheck::Fenced { current_epoch };
+        }
         let Some(producer) = self.by_id.get(&identity.id) else {
             return self.check_new(identity, producers_max, wall_ms);
         };
@@ -283,13 +310,19 @@ impl Producers {
     }
 
     /// Applies a batch that is stored in the log. The log is authoritative, so the batch is not
-    /// validated.
+    /// validated. `marker` is its contents, if it is one.
     pub(crate) fn apply(
         &mut self,
         header: &BatchHeader,
+        marker: Option<Marker>,
         producers_max: usize,
         append_time_ms: i64,
     ) {
+        self.transactions.apply(header, marker);
+        self.apply_sequence(header, producers_max, append_time_ms);
+    }
+
+    fn apply_sequence(&mut self, header: &BatchHeader, producers_max: usize, append_time_ms: i64) {
         let Some(identity) = identity(header) else {
             return;
         };
@@ -365,19 +398,25 @@ impl Producers {
     /// always keeps the [`PRODUCERS_RETAINED_MIN`] most recent ones. Idle time is measured on the
     /// monotonic clock and not from stored append times, because a crash can lose those.
     pub(crate) fn expire(&mut self, log_end: Offset, monotonic_ms: u64) {
-        if self.by_id.len() <= PRODUCERS_RETAINED_MIN {
+        if self.by_id.len().max(self.transactions.marker_count()) <= PRODUCERS_RETAINED_MIN {
             self.idle_sample = None;
             return;
         }
         let (below, since_ms) = *self.idle_sample.get_or_insert((log_end, monotonic_ms));
         if monotonic_ms.saturating_sub(since_ms) >= PRODUCER_IDLE_MS_MIN.unsigned_abs() {
             self.evict(PRODUCERS_RETAINED_MIN, below);
+            self.transactions
+                .evict_markers(PRODUCERS_RETAINED_MIN, below);
             self.idle_sample = Some((log_end, monotonic_ms));
         }
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut payload = Vec::new();
+        let (mut payload, mut magic) = (Vec::new(), MAGIC);
+        if !self.transactions.is_empty() {
+            self.transactions.encode(&mut payload);
+            magic = TRANSACTIONS_MAGIC;
+        }
         if let Some(id) = self.expired_id_max {
             payload.extend_from_slice(&id.to_le_bytes());
             payload.extend_from_slice(&EXPIRED_ID_MARKER);
@@ -394,12 +433,21 @@ impl Producers {
                 payload.extend_from_slice(&batch.append_time_ms.to_le_bytes());
             }
         }
-        frame(MAGIC, &payload)
+        frame(magic, &payload)
     }
 
     /// Returns `None` unless the bytes are an output of [`Producers::encode`].
     pub(crate) fn decode(bytes: &[u8]) -> Option<Producers> {
-        let mut fields = FieldReader(unframe(MAGIC, bytes).ok()?);
+        let (transactions, mut fields) = match unframe(TRANSACTIONS_MAGIC, bytes) {
+            Ok(payload) => {
+                let mut fields = FieldReader(payload);
+                (Transactions::decode(&mut fields)?, fields)
+            }
+            Err(_) => (
+                Transactions::default(),
+                FieldReader(unframe(MAGIC, bytes).ok()?),
+            ),
+        };
         let (mut by_id, mut expired_id_max) = (BTreeMap::new(), None);
         while !fields.is_empty() {
             let id = fields.i64()?;
@@ -424,6 +472,6 @@ impl Producers {
             }
             by_id.insert(id, Producer { epoch, batches });
         }
-        Some(Producers::new(by_id, expired_id_max))
+        Some(Producers::new(by_id, expired_id_max, transactions))
     }
 }

@@ -5,7 +5,9 @@ use crate::config::Now;
 use crate::env::LogEnv;
 use crate::files::{self, LOG, PRODUCERS};
 use crate::index::SegmentIndex;
-use crate::limits::{PRODUCER_SNAPSHOTS_MAX, SEGMENT_BYTES_MAX, SEGMENT_OFFSETS_MAX};
+use crate::limits::{
+    PRODUCER_SNAPSHOTS_MAX, SEGMENT_ABORTS_MAX, SEGMENT_BYTES_MAX, SEGMENT_OFFSETS_MAX,
+};
 use crate::log::Log;
 use crate::segment::Segment;
 use crate::segment_name::SegmentName;
@@ -50,6 +52,7 @@ impl Log {
         let size_max = self.config.segment_bytes.min(SEGMENT_BYTES_MAX);
         size_bytes > 0
             && (size_bytes + header.size_bytes as u64 > size_max
+                || (header.is_marker() && segment.aborts().aborted.len() >= SEGMENT_ABORTS_MAX)
                 || header.end_offset().since(segment.base_offset()) > SEGMENT_OFFSETS_MAX)
     }
 

@@ -1,10 +1,10 @@
 //! Sealed segments as the tier sees them: the candidates for upload, and the metadata uploaded with
 //! each.
 
-use crate::LogError;
 use crate::limits::PRODUCERS_RETAINED_MIN;
 use crate::log::Log;
 use crate::start_producers::read_snapshot;
+use crate::{LogError, Transactions};
 use headwater_record::{LeaderEpoch, Offset};
 
 /// A local segment that is no longer appended to.
@@ -76,6 +76,8 @@ impl Log {
         // Keep the snapshot small: every read from the tier loads the footer that holds it.
         let producers = producers.map(|mut producers| {
             producers.evict(PRODUCERS_RETAINED_MIN, Offset::MAX);
+            // A restored log starts without transactions.
+            producers.transactions = Transactions::default();
             producers.encode()
         });
         Ok(SegmentContext {

@@ -3,16 +3,18 @@
 use crate::config::PartitionKey;
 use crate::env::LogEnv;
 use crate::epochs::Epochs;
-use crate::files::{self, INDEX, LOG, TIME_INDEX};
+use crate::files::{self, ABORTS, INDEX, LOG, TIME_INDEX};
+use crate::index::aborts::AbortIndex;
 use crate::index::file::{self as index_file, IndexFile};
 use crate::index::{Entry, SegmentIndex};
+use crate::limits::ABORTS_CACHED_MAX;
 use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment_name::SegmentName;
 use crate::{DiskFile, LogError};
 use headwater_record::Offset;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 /// A segment, shared between the log that writes it and the views that read it. Holds no
 /// descriptor: files are opened through the cache.
@@ -24,6 +26,7 @@ pub(crate) struct Segment {
     /// In memory while the segment is active; otherwise the index files are used. The lock is never
     /// held during I/O.
     index: RwLock<Option<SegmentIndex>>,
+    aborts: Mutex<AbortIndex>,
 }
 
 /// The result of an index lookup: the position to start reading at, and that of the next index
@@ -53,6 +56,7 @@ impl Segment {
             end_offset: AtomicU64::new(end_offset.get()),
             size_bytes: AtomicU64::new(size_bytes),
             index: RwLock::new(index),
+            aborts: Mutex::new(AbortIndex::new(name.base)),
         }
     }
 
@@ -308,8 +312,38 @@ impl Segment {
         }
     }
 
-    /// Writes the in-memory index to its files and frees it.
+    /// Locks the abort index. The lock is never held during I/O.
+    pub(crate) fn aborts(&self) -> MutexGuard<'_, AbortIndex> {
+        self.aborts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn aborts_path(&self) -> PathBuf {
+        self.name.path(self.key, ABORTS)
+    }
+
+    /// Writes an abort index that has met no damage. A failure is only logged.
+    pub(crate) fn write_aborts(&self, env: &LogEnv, index: &AbortIndex) {
+        if index.undecided.is_empty()
+            && let Err(error) =
+                files::replace(&*env.disk, &self.aborts_path(), &index.encode(), false)
+        {
+            tracing::warn!(%error, "cannot write the abort index; it will be rebuilt when needed");
+        }
+    }
+
+    fn seal_aborts(&self, env: &LogEnv) {
+        let index = self.aborts().clone();
+        if index.stable_end > Offset::ZERO || !index.aborted.is_empty() {
+            self.write_aborts(env, &index);
+        }
+        if index.aborted.len() > ABORTS_CACHED_MAX {
+            *self.aborts() = AbortIndex::new(self.name.base);
+        }
+    }
+
+    /// Writes the in-memory indexes to their files and frees them.
     pub(crate) fn seal_index(&self, env: &LogEnv) {
+        self.seal_aborts(env);
         let mut guard = self.index.write().unwrap_or_else(PoisonError::into_inner);
         let index = guard.take();
         drop(guard);
@@ -326,7 +360,8 @@ impl Segment {
 
     /// Unlinks the index files. Call this before truncating the segment.
     pub(crate) fn remove_index_files(&self, env: &LogEnv) -> Result<(), LogError> {
-        [INDEX, TIME_INDEX]
+        *self.aborts() = AbortIndex::new(self.name.base);
+        [INDEX, TIME_INDEX, ABORTS]
             .iter()
             .try_for_each(|extension| self.remove_file(env, extension))
     }

@@ -1,5 +1,6 @@
 //! The read path: a snapshot of a log that never waits for the writer.
 
+mod aborted;
 mod compaction;
 mod verify;
 
@@ -105,6 +106,11 @@ impl LogView {
     /// removed them from one.
     pub fn generation(&self) -> u64 {
         self.0.generation
+    }
+
+    /// Returns whether the log was truncated after the view was taken.
+    pub fn is_stale(&self) -> bool {
+        self.0.is_stale()
     }
 
     /// Reads whole batches, starting with the one that contains `from` and omitting those that

@@ -407,6 +407,12 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         help: "Time that a new Kafka group waits for more members before its first rebalance.",
     },
     Key {
+        name: "transactions.timeout_max",
+        default: "15m",
+        form: Some(Form::Time(1_000, 24 * HOUR)),
+        help: "The longest transaction timeout that a producer may choose. An open transaction delays readers of committed records.",
+    },
+    Key {
         name: "replication.reclaim_leadership",
         default: "true",
         form: Some(Form::Switch),

@@ -50,6 +50,8 @@ pub struct Settings {
     pub offsets_retention: Duration,
     /// Time that a new classic group waits for more members before its first rebalance.
     pub first_rebalance_delay: Duration,
+    /// The longest timeout that a transactional producer may choose.
+    pub transaction_timeout_max: Duration,
     /// Whether the broker takes back the leadership of partitions for which it is the preferred
     /// leader.
     pub reclaim_leadership: bool,

@@ -108,7 +108,7 @@ fn skip_fillers(reads: &mut [PartitionRead]) -> bool {
         let (next_offset, bounds) = (fetched.next_offset, fetched.bounds);
         if let Some((_, from)) = entry
             && *from < next_offset
-            && bounds.is_some_and(|bounds| next_offset < bounds.high_watermark)
+            && bounds.is_some_and(|bounds| next_offset < bounds.read_end())
         {
             *from = next_offset;
             *fetched = FetchedPartition::empty(next_offset, bounds);

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use headwater_core::group::{Rejection, Response};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::OrderStream;
+use headwater_core::transaction::Decision;
 use headwater_log::PartitionKey;
 use headwater_record::Batch;
 use tokio::sync::OwnedSemaphorePermit;
@@ -40,6 +41,7 @@ impl ForwardHandler for Broker {
             order: options.order,
             duplicate_match: options.duplicate_match,
             pipeline: options.pipeline,
+            transaction: options.transaction,
         };
         Broker::append(self, request, route, memory);
     }
@@ -50,6 +52,10 @@ impl ForwardHandler for Broker {
 
     fn close_stream(&self, stream: OrderStream, keys: BTreeSet<PartitionKey>) {
         Broker::close_stream(self, stream, keys);
+    }
+
+    async fn append_marker(&self, key: PartitionKey, decision: Decision) -> bool {
+        Broker::append_marker(self, key, decision).await
     }
 
     async fn call_coordinator(

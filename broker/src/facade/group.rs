@@ -1,6 +1,7 @@
 //! Consumer groups: authorises requests and routes them to the group's coordinator.
 
 mod classic;
+mod consumer;
 mod offsets;
 mod reset;
 mod start;
@@ -65,7 +66,9 @@ impl Broker {
             | Request::Heartbeat(_)
             | Request::Leave(_)
             | Request::Commit { .. }
-            | Request::Classic(_) => Action::Read,
+            | Request::CommitInTransaction(_)
+            | Request::Classic(_)
+            | Request::Consumer(_) => Action::Read,
             Request::FetchOffsets { .. } | Request::Describe => Action::Describe,
             Request::DeleteOffsets(_) | Request::Delete => Action::Delete,
         };
@@ -73,20 +76,27 @@ impl Broker {
         let route = match group::look_up(&self.image(), group, &request) {
             Lookup::Coordinator(route) => route,
             Lookup::Respond(response) => return Ok(response?),
+            Lookup::NeedsUpgrade(rejected) => return Err(rejected.into()),
         };
+        self.prepare_route(route).await?;
+        let query = CoordinatorRequest::Group(group.clone(), request);
+        self.query_coordinator(principal, route.partition, query)
+            .await
+    }
+
+    /// Raises the feature level and creates the groups topic, as far as the route needs it.
+    pub(super) async fn prepare_route(&self, route: group::Route) -> Result<(), BrokerError> {
         if let Some(level) = route.feature_level {
             self.metadata.raise_feature_level(level).await?;
         }
         if route.creates_topic {
             self.create_groups_topic().await?;
         }
-        let query = CoordinatorRequest::Group(group.clone(), request);
-        self.query_coordinator(principal, route.partition, query)
-            .await
+        Ok(())
     }
 
     /// Sends a query to the local or remote coordinator of a partition of the groups topic.
-    async fn query_coordinator(
+    pub(super) async fn query_coordinator(
         &self,
         principal: &Principal,
         partition: PartitionIdx,

@@ -1,6 +1,7 @@
 //! Health findings: problems, their causes and their remedies.
 
 mod resolve;
+mod transactions;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -95,6 +96,7 @@ impl Broker {
         findings.extend(self.cluster_findings());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.groups.findings());
+        findings.extend(self.stalled_partition_findings());
         findings.extend(self.missing_topic_findings());
         if let Some(retired) = self.metadata.decommission_message() {
             let node_name = self.settings.node_name.clone();

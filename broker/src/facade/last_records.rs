@@ -1,8 +1,8 @@
-//! Finds the last records of a compacted partition, whose offsets do not count its records.
+//! Finds the last records of a partition whose offsets do not count its records.
 
 use bytes::Bytes;
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::CleanupPolicy;
+use headwater_core::metadata::{CleanupPolicy, TRANSACTIONS_LEVEL};
 use headwater_log::{LogError, PartitionKey, ReadSlice};
 use headwater_record::{Batch, Offset};
 use tokio::sync::Semaphore;
@@ -27,7 +27,7 @@ impl Default for SearchPermits {
 }
 
 impl Broker {
-    /// Whether compaction may have removed records from the partition.
+    /// Whether compaction or transactions may have left offsets without a record.
     pub(super) fn may_have_gaps(&self, key: PartitionKey) -> bool {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic));
@@ -35,7 +35,9 @@ impl Broker {
         let replica = self.registry.get(key).and_then(|handle| handle.published());
         topic.is_some_and(|it| self.effective_config(it).cleanup_policy != CleanupPolicy::Delete)
             || head.is_some_and(|head| head.compacted_end > head.start)
-            || replica.is_some_and(|it| it.view.compaction().compacted_end > it.view.log_start())
+            || replica.is_some_and(|it| {
+                it.has_transactions || it.view.compaction().compacted_end > it.view.log_start()
+            })
     }
 
     /// Resolves [`Position::Last`] by counting the records in the batches' headers.
@@ -45,7 +47,7 @@ impl Broker {
         count: u64,
     ) -> Result<ResolvedPosition, BrokerError> {
         let mut resolved = partition.resolve(Position::Last(count))?;
-        let (log_start, end) = (resolved.bounds.log_start, resolved.bounds.high_watermark);
+        let (log_start, end) = (resolved.bounds.log_start, resolved.bounds.read_end());
         if count == 0 || count > end.since(log_start) {
             return Ok(resolved);
         }
@@ -90,15 +92,18 @@ impl Broker {
 #[tonic::async_trait]
 impl RecordEnds for Broker {
     async fn record_end(&self, key: PartitionKey) -> Option<Offset> {
-        if !self.may_have_gaps(key) {
+        let image = self.image();
+        // Only a replica knows whether the partition has transactions.
+        let may_have_markers =
+            image.feature_level() >= TRANSACTIONS_LEVEL && self.registry.get(key).is_none();
+        if !may_have_markers && !self.may_have_gaps(key) {
             return None;
         }
-        let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic))?;
         let partition = self.route(topic, key.index as i32, false).ok()?;
         let last = self.resolve_at(&partition, Position::Last(1));
         let last = timeout(RECORD_END_TIMEOUT, last).await.ok()?.ok()?;
-        Some(last.offset.plus(1).min(last.bounds.high_watermark))
+        Some(last.offset.plus(1).min(last.bounds.read_end()))
     }
 }
 

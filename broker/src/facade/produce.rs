@@ -9,8 +9,9 @@ use headwater_core::metadata::KAFKA_LEVEL;
 use headwater_core::names::ProducerName;
 use headwater_core::replica::{
     Acks, Append, DuplicateMatch, Input, Order, OrderStream, Outcome, PipelinePosition, Rejection,
-    Ticket,
+    Ticket, TransactionRole,
 };
+use headwater_core::transaction::TransactionRef;
 use headwater_log::PartitionKey;
 use headwater_record::{
     Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record, partition_for_key,
@@ -39,6 +40,8 @@ pub struct ProduceRequest {
     /// Position of the batch among the producer's in-flight batches. It decides whether a producer
     /// that the partition has no state for may resume with this batch.
     pub pipeline: PipelinePosition,
+    /// From [`Broker::authorize_transaction`].
+    pub transaction: Option<TransactionRef>,
 }
 
 /// Plain records for a topic.
@@ -54,6 +57,7 @@ pub struct RecordsRequest {
     pub compression: Option<Compression>,
     /// Makes a retry idempotent.
     pub producer: Option<ProducerIdentity>,
+    pub transaction: Option<TransactionRef>,
     pub acks: Acks,
     /// Append only if this is the log end offset.
     pub expected_offset: Option<Offset>,
@@ -140,7 +144,14 @@ impl Broker {
             order,
             duplicate_match,
             pipeline,
+            transaction,
         } = request;
+        // gRPC clients need not set the flag. It does not change a batch that has it.
+        let batch = if transaction.is_some() {
+            batch.with_transactional(true)
+        } else {
+            batch
+        };
         let append = Append {
             ticket: Ticket(0),
             batch,
@@ -149,6 +160,7 @@ impl Broker {
             order,
             duplicate_match,
             pipeline,
+            transaction: transaction.map(TransactionRole::Records),
         };
         let reply = ReplyTo::new(route, Some(memory));
         match partition {
@@ -210,6 +222,7 @@ impl Broker {
                 order: None,
                 duplicate_match,
                 pipeline: PipelinePosition::Unknown,
+                transaction: request.transaction.clone(),
             })
         };
         parts.into_iter().map(append).collect()

@@ -8,7 +8,7 @@ use headwater_log::PartitionKey;
 use super::{Broker, CLIENT_LISTENER};
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
-use crate::storage::partition::read::PartitionRef;
+use crate::storage::partition::read::{Isolation, PartitionRef};
 use crate::storage::partition::route::{RemotePartition, Route};
 
 impl Broker {
@@ -33,6 +33,7 @@ impl Broker {
             topic: topic.name.as_str().into(),
             key,
             leader,
+            isolation: Isolation::default(),
         };
         let destination = self.router().route(leader, handle.is_some(), is_direct);
         match (destination, handle) {
@@ -41,6 +42,7 @@ impl Broker {
                 partition: index.0,
                 handle,
                 follower_rack: None,
+                isolation: Isolation::default(),
             })),
             (Destination::Forward(leader), _) => Ok(Route::Remote(remote(leader))),
             (Destination::Redirect(leader), _) => Err(self.not_leader_error(&remote(leader))),
@@ -112,6 +114,7 @@ impl Broker {
             partition: key.index,
             handle: self.registry.get(key)?,
             follower_rack: None,
+            isolation: Isolation::default(),
         })
     }
 
@@ -177,6 +180,7 @@ impl Broker {
                     topic: partition.topic.clone(),
                     key,
                     leader,
+                    isolation: Isolation::default(),
                 })
             }
             _ => error,

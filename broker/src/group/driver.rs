@@ -12,6 +12,7 @@ use headwater_core::group::{
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::{Append, StepContext, Ticket};
+use headwater_core::transaction::CallResult;
 use headwater_record::Offset;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::spawn_blocking;
@@ -20,6 +21,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::coordinators::Groups;
 use super::parts::CoordinatorParts;
 use super::query::Query;
+use crate::storage::calls::CallOrigin;
 use crate::storage::partition::handle::PartitionHandle;
 use crate::storage::partition::published::PublishedState;
 use crate::storage::partition::reply::{ReplyRoute, ReplyTo, StreamReply, StreamSlot};
@@ -42,6 +44,8 @@ pub(super) struct DriverTask {
     next_ticket: u64,
     outcome_sender: mpsc::UnboundedSender<StreamReply>,
     outcomes: mpsc::UnboundedReceiver<StreamReply>,
+    call_result_sender: mpsc::UnboundedSender<CallResult>,
+    call_results: mpsc::UnboundedReceiver<CallResult>,
 }
 
 impl DriverTask {
@@ -51,6 +55,7 @@ impl DriverTask {
         partition: PartitionIdx,
     ) -> DriverTask {
         let (outcome_sender, outcomes) = mpsc::unbounded_channel();
+        let (call_result_sender, call_results) = mpsc::unbounded_channel();
         DriverTask {
             driver: Driver::new(partition, parts.config, parts.state_memory.clone()),
             groups,
@@ -61,6 +66,8 @@ impl DriverTask {
             next_ticket: 0,
             outcome_sender,
             outcomes,
+            call_result_sender,
+            call_results,
         }
     }
 
@@ -94,6 +101,11 @@ impl DriverTask {
                 }
                 Some(StreamReply { result, .. }) = self.outcomes.recv() => {
                     self.inputs.push(DriverInput::Appended(result.map(drop)));
+                }
+                Some(result) = self.call_results.recv() => {
+                    let more = std::iter::from_fn(|| self.call_results.try_recv().ok());
+                    let input = |result| DriverInput::Coordinator(Input::CallCompleted(Box::new(result)));
+                    self.inputs.extend(std::iter::once(result).chain(more).map(input));
                 }
                 Ok(()) = topology.changed() => if self.driver.is_active() {
                     let input = Input::Topology(self.topology());
@@ -149,6 +161,10 @@ impl DriverTask {
                 }
                 DriverOutput::Assigned { group, member } => {
                     self.groups.watchers.notify(group, member);
+                }
+                DriverOutput::Call(call) => {
+                    let origin = CallOrigin::Coordinator(self.call_result_sender.clone());
+                    self.parts.calls.send(call, origin);
                 }
                 DriverOutput::AdvanceLogStart(start) => advance_log_start(replica(), start),
                 DriverOutput::ReleaseReserve => {

@@ -12,6 +12,7 @@ use crate::peer::forward::Forwarding;
 use crate::runtime::clock::Clock;
 use crate::runtime::memory::PeerBudget;
 use crate::runtime::metrics::GroupMetrics;
+use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
 use crate::tier::BrokerTier;
@@ -27,6 +28,7 @@ pub(crate) struct CoordinatorParts {
     pub(crate) state_memory: GroupMemory,
     /// Memory budget for batches that are appended but not yet committed.
     pub(crate) append_memory: PeerBudget,
+    pub(crate) calls: Arc<CallQueue>,
 }
 
 /// Dependencies of the task that measures the groups' lag and backs up their offsets.
@@ -41,10 +43,10 @@ pub(crate) struct MonitorParts {
     pub(crate) record_ends: Arc<dyn RecordEnds>,
 }
 
-/// A compacted log can end in fillers, and most clients commit only up to the last record.
+/// A log can end in fillers, markers or aborted records, and most clients commit only up to the last record.
 #[tonic::async_trait]
 pub(crate) trait RecordEnds: Send + Sync {
     /// Returns the offset after the partition's last record, or the high watermark if it has none.
-    /// Returns `None` if the partition is not compacted or its leader does not respond.
+    /// Returns `None` if every offset has a record, or if the partition's leader does not respond.
     async fn record_end(&self, key: PartitionKey) -> Option<Offset>;
 }

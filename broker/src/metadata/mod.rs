@@ -358,6 +358,15 @@ impl MetadataHandle {
         drop(tokio::time::timeout(CATCH_UP_TIMEOUT, barrier).await);
     }
 
+    /// Returns `true` once the image contains every change committed before this call, or `false` if
+    /// the quorum does not confirm that.
+    pub async fn confirm_image(&self) -> bool {
+        let level = self.image().feature_level();
+        self.propose(Command::RaiseFeatureLevel { level })
+            .await
+            .is_ok()
+    }
+
     /// Waits until the partitions have been opened and closed to match the current image.
     pub async fn wait_reconciled(&self) {
         let revision = self.image().revision().0;

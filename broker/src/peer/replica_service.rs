@@ -8,6 +8,7 @@ use headwater_log::{ActiveProducer, PartitionKey};
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::replica_service_client::ReplicaServiceClient;
 use headwater_proto::internal::v1::replica_service_server::ReplicaService;
+use headwater_record::Offset;
 use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
@@ -71,6 +72,7 @@ impl ReplicaService for ReplicaServer {
             epoch: producer.epoch.into(),
             last_sequence: producer.last_sequence,
             append_time_ms: producer.append_time_ms,
+            transaction_start: producer.transaction_start.map(Offset::to_i64),
         };
         let producers = producers.into_iter().map(to_wire).collect();
         Ok(Response::new(v1::ListProducersResponse { producers }))
@@ -124,6 +126,7 @@ impl RemoteBrokers<'_> {
         let from_wire = |producer: v1::ActiveProducer| ActiveProducer {
             id: producer.id,
             epoch: producer.epoch as i16,
+            transaction_start: producer.transaction_start.and_then(Offset::from_i64),
             last_sequence: producer.last_sequence,
             append_time_ms: producer.append_time_ms,
         };

@@ -11,6 +11,7 @@ use headwater_core::names::NameError;
 use headwater_core::reason::{ErrorDetails, Reason};
 use headwater_core::replica::Rejection;
 use headwater_core::security::LoginError;
+use headwater_core::transaction::TransactionError;
 use headwater_log::LogError;
 use headwater_record::{LeaderEpoch, Offset, RecordError};
 use headwater_tier::TierError;
@@ -217,6 +218,12 @@ pub enum BrokerError {
     },
 }
 
+impl From<TransactionError> for BrokerError {
+    fn from(error: TransactionError) -> BrokerError {
+        group::Rejection::from(error).into()
+    }
+}
+
 impl From<group::Rejection> for BrokerError {
     fn from(rejection: group::Rejection) -> BrokerError {
         BrokerError::Group(Box::new(rejection))
@@ -224,6 +231,21 @@ impl From<group::Rejection> for BrokerError {
 }
 
 impl BrokerError {
+    /// Returns the cause, if a coordinator or a partition has rejected a part of a transaction.
+    pub fn transaction_error(&self) -> Option<TransactionError> {
+        match self {
+            BrokerError::Rejected {
+                rejection: Rejection::Transaction(error),
+                ..
+            } => Some(*error),
+            BrokerError::Group(rejection) => match **rejection {
+                group::Rejection::Transaction(error) => Some(error),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
     /// Creates an error for an invalid request field.
     pub fn invalid(field: impl Into<String>, message: impl Into<String>) -> BrokerError {
         BrokerError::InvalidField {

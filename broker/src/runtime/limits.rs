@@ -490,3 +490,11 @@ pub const DIRECTORY_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Time that a stopping embedded broker waits for its last threads to release the data directory.
 /// They may be starved of CPU.
 pub const RELEASE_WAIT: Duration = Duration::from_secs(30);
+
+/// Maximum time that a gRPC member waits for pending offsets before its stream fails. It is short,
+/// because the member sends no heartbeats meanwhile.
+pub(crate) const PENDING_OFFSETS_WAIT: Duration = Duration::from_millis(500);
+pub(crate) const PENDING_OFFSETS_POLL: Duration = Duration::from_millis(20);
+
+/// Maximum number of transactional ids that one coordinator lists at a time.
+pub(crate) const TRANSACTIONS_PAGE_MAX: usize = 1_000;

@@ -1,9 +1,11 @@
 //! Gives the tier's driver access to a local replica and its segments.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use headwater_core::replica::TierView;
+use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, LogView, PartitionKey, ReadSlice, SegmentContext};
 use headwater_record::Offset;
 use headwater_tier::driver::{LocalReplica, ServingState};
@@ -59,6 +61,12 @@ impl SegmentSource for LocalSegment {
         let context = self.handle.segment_context(self.base, self.end).await;
         // `None` means that the partition was closed.
         context.unwrap_or(Err(LogError::Failed))
+    }
+
+    async fn aborted(&mut self, offsets: Range<Offset>) -> Result<AbortedTransactions, LogError> {
+        let view = self.view.clone();
+        let aborted = tokio::task::spawn_blocking(move || view.aborted(offsets));
+        aborted.await.unwrap_or(Err(LogError::Failed))
     }
 
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {

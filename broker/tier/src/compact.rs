@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use headwater_log::AbortedTransactions;
 use headwater_log::PartitionKey;
 use headwater_log::compact::{CompactionConfig, PassResult};
 use headwater_record::{LeaderEpoch, Offset};
@@ -169,9 +170,12 @@ impl Step<'_> {
                 return Ok(Position::Mapping(at));
             }
             let entry = self.tier.entry_at(&self.manifest, at).await?;
-            let batches = self.read(at, &entry).await?;
+            let (batches, aborted) = self.read(at, &entry).await?;
             at = end_of(&batches);
-            if !self.compute(move |pass| pass.map(&batches)).await? {
+            if !self
+                .compute(move |pass| pass.map(&aborted.hide(batches)))
+                .await?
+            {
                 break;
             }
         }
@@ -182,8 +186,13 @@ impl Step<'_> {
         self.work.read_bytes >= COMPACTION_STEP_BYTES
     }
 
-    /// Reads one or more batches of an entry, starting with the one that contains `from`.
-    async fn read(&mut self, from: Offset, entry: &Entry) -> Result<Bytes, TierError> {
+    /// Reads one or more batches of an entry, starting with the one that contains `from`, and the aborted
+    /// transactions that overlap them.
+    async fn read(
+        &mut self,
+        from: Offset,
+        entry: &Entry,
+    ) -> Result<(Bytes, AbortedTransactions), TierError> {
         let (key, number) = (self.job.key, self.job.manifest);
         let read = self
             .tier
@@ -191,7 +200,8 @@ impl Step<'_> {
         let batches = read.await?.bytes;
         self.work.read_bytes += batches.len() as u64;
         self.throttle.pace(batches.len() as u64).await?;
-        Ok(batches)
+        let aborted = self.tier.aborted(key, number, &batches).await?;
+        Ok((batches, aborted))
     }
 
     /// Runs CPU-bound work outside the async threads.

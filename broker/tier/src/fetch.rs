@@ -1,5 +1,6 @@
 //! Reads batches from the tier, with the same semantics as the local log.
 
+mod aborted;
 mod time;
 
 use std::sync::Arc;

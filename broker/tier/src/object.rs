@@ -1,7 +1,7 @@
 //! A segment object: batches, footer, trailer. See `docs/format/tier.md`.
 
 use bytes::Bytes;
-use headwater_log::{Epochs, PartitionKey};
+use headwater_log::{AbortedTransaction, AbortedTransactions, Epochs, PartitionKey};
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset};
 use uuid::Uuid;
 
@@ -60,6 +60,8 @@ pub struct Footer {
     pub latest_append_ms: Option<i64>,
     /// The producer state snapshot at the end of the segment, if the log had one.
     pub producers: Option<Vec<u8>>,
+    /// The aborted transactions that overlap its batches. All others are committed.
+    pub aborted: AbortedTransactions,
 }
 
 impl Footer {
@@ -94,6 +96,16 @@ impl Footer {
                 .collect(),
             latest_append_ms: self.latest_append_ms,
             producers: self.producers.clone(),
+            aborted_transactions: self
+                .aborted
+                .as_slice()
+                .iter()
+                .map(|it| wire::AbortedTransaction {
+                    producer_id: it.producer_id,
+                    first_offset: it.first_offset.get(),
+                    marker_offset: it.marker_offset.get(),
+                })
+                .collect(),
         };
         frame::encode(FOOTER_MAGIC, &message)
     }
@@ -118,6 +130,13 @@ impl Footer {
             return Err("has an index that is not strictly increasing".to_owned());
         }
         let mark = |mark: &wire::AppendMark| Ok((offset(mark.offset)?, mark.time_ms));
+        let aborted = |it: &wire::AbortedTransaction| {
+            Ok(AbortedTransaction {
+                producer_id: it.producer_id,
+                first_offset: offset(it.first_offset)?,
+                marker_offset: offset(it.marker_offset)?,
+            })
+        };
         Ok(Footer {
             cluster: uuid(&message.cluster)?,
             key: PartitionKey {
@@ -136,6 +155,11 @@ impl Footer {
                 .map(mark)
                 .collect::<Result<_, String>>()?,
             latest_append_ms: message.latest_append_ms,
+            aborted: message
+                .aborted_transactions
+                .iter()
+                .map(aborted)
+                .collect::<Result<_, String>>()?,
             producers: message.producers,
         })
     }
@@ -269,6 +293,11 @@ mod tests {
             append_markers: vec![(Offset::new(100), 5)],
             latest_append_ms: Some(6),
             producers: Some(vec![1, 2]),
+            aborted: AbortedTransactions::from_iter([AbortedTransaction {
+                producer_id: 4,
+                first_offset: Offset::new(90),
+                marker_offset: Offset::new(210),
+            }]),
         };
         assert_eq!(Footer::decode(&footer.encode()), Ok(footer.clone()));
         let at = |offset| footer.locate(Offset::new(offset));

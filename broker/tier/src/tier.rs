@@ -82,6 +82,7 @@ impl Weighter<MetaKey, Meta> for MetaWeight {
             Meta::Footer(footer) => {
                 size_of_val(&*footer.index)
                     + size_of_val(&*footer.append_markers)
+                    + size_of_val(footer.aborted.as_slice())
                     + footer.producers.as_ref().map_or(0, Vec::len)
             }
         };

@@ -1,11 +1,16 @@
 //! Step 1 of an upload in `docs/format/tier.md`: writes a local segment as an object, then reads it
 //! back to verify it. Committing it to a manifest is a separate step.
 
+use std::ops::Range;
+
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use headwater_log::planted::{self, Bug};
-use headwater_log::{Epochs, LogError, PartitionKey, ReadSlice, SegmentContext, crc32c_append};
+use headwater_log::{
+    AbortedTransactions, Epochs, LogError, PartitionKey, ReadSlice, SegmentContext, crc32c_append,
+    transactional_range,
+};
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
@@ -58,6 +63,7 @@ impl UploadJob {
             append_markers: Vec::new(),
             latest_append_ms: None,
             producers: None,
+            aborted: AbortedTransactions::default(),
         }
     }
 }
@@ -71,6 +77,9 @@ pub trait SegmentSource: Send {
     /// Reads whole, verified batches from `from` up to the segment's end. The segment may start
     /// below the log start, so use `LogView::read_sealed`, not `LogView::read`.
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError>;
+
+    /// See `LogView::aborted`. Called only for a segment with transactional batches.
+    async fn aborted(&mut self, offsets: Range<Offset>) -> Result<AbortedTransactions, LogError>;
 }
 
 /// An uploaded and verified object that no manifest references yet.
@@ -93,13 +102,14 @@ impl Tier {
         let context = source.context().await?;
         let epochs = Epochs::from_entries(&context.epochs).unwrap_or_default();
         let mut writer = self.create_segment(job).await?;
-        let (index, max_timestamp_ms) = match copy_batches(job, source, &mut writer).await {
-            Ok(indexer) => indexer.finish(),
-            Err(error) => {
-                writer.abort().await;
-                return Err(error);
-            }
-        };
+        let ((index, max_timestamp_ms), aborted) =
+            match copy_batches(job, source, &mut writer).await {
+                Ok((indexer, aborted)) => (indexer.finish(), aborted),
+                Err(error) => {
+                    writer.abort().await;
+                    return Err(error);
+                }
+            };
         let footer = Footer {
             epochs: epochs.clone(),
             index,
@@ -107,6 +117,7 @@ impl Tier {
             append_markers: context.append_markers,
             latest_append_ms: context.latest_append_ms,
             producers: context.producers,
+            aborted,
             ..job.empty_footer(self.cluster())
         };
         let entry = writer.finish(job, footer).await?;
@@ -196,9 +207,10 @@ async fn copy_batches(
     job: &UploadJob,
     source: &mut dyn SegmentSource,
     writer: &mut SegmentWriter,
-) -> Result<Indexer, TierError> {
+) -> Result<(Indexer, AbortedTransactions), TierError> {
     let mut indexer = Indexer::new(job.base_offset);
     let mut at = job.base_offset;
+    let mut first_transactional = None;
     while at < job.end_offset {
         let slice = source.read(at).await?;
         if slice.next_offset <= at {
@@ -206,10 +218,16 @@ async fn copy_batches(
             return Err(LogError::DataLoss { range }.into());
         }
         indexer.add_batches(&slice.bytes);
+        first_transactional =
+            first_transactional.or_else(|| Some(transactional_range(&slice.bytes)?.start));
         at = slice.next_offset;
         writer.write(slice.bytes).await?;
     }
-    Ok(indexer)
+    let aborted = match first_transactional {
+        Some(first) => source.aborted(first..job.end_offset).await?,
+        None => AbortedTransactions::default(),
+    };
+    Ok((indexer, aborted))
 }
 
 /// A segment object being written.

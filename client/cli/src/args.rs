@@ -51,6 +51,9 @@ pub(crate) enum Command {
     /// Show and change consumer groups
     #[command(subcommand)]
     Group(commands::group::Command),
+    /// Show and abort transactions
+    #[command(subcommand)]
+    Transaction(commands::transaction::Command),
     /// Inspect or rebalance a cluster, or start a local one
     #[command(subcommand)]
     Cluster(commands::cluster::Command),

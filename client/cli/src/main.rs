@@ -100,6 +100,9 @@ async fn run(command: Command, session: &Session) -> Outcome {
         #[cfg(feature = "embedded")]
         Command::Quickstart(args) => commands::quickstart::run(args, session).await,
         Command::Group(command) => interruptible(commands::group::run(command, session)).await,
+        Command::Transaction(command) => {
+            interruptible(commands::transaction::run(command, session)).await
+        }
         Command::Topic(command) => interruptible(commands::topic::run(command, session)).await,
         Command::Produce(args) => commands::produce::run(args, session).await,
         Command::Consume(args) => commands::consume::run(args, session).await,

@@ -47,6 +47,7 @@ impl Admin {
         let request = self.transport().unary_request(v1::ListOffsetsRequest {
             topic: topic.to_owned(),
             partitions: queries.iter().map(to_wire).collect(),
+            isolation: self.brokers.config().isolation(),
         });
         let response = self.transport().topic_service().list_offsets(request).await;
         check_entry_count(queries.len(), self.unwrap_response(response)?.offsets)

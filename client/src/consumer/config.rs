@@ -214,7 +214,7 @@ impl ConsumerBuilder {
             subscribed_topics: Vec::new(),
             refreshed_at: Instant::now(),
             refresh_interval: self.refresh_interval,
-            follower_lookup: FollowerLookup::new(self.client.brokers()),
+            follower_lookup: FollowerLookup::new(&self.client.brokers()),
             on_out_of_range: self.on_out_of_range,
             skip_data_loss: self.skip_data_loss,
             decoded_bytes_max: self.decoded_bytes_max,

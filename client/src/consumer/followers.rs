@@ -92,8 +92,7 @@ impl Consumer {
         else {
             return false;
         };
-        let is_affected =
-            |it: &PartitionCursor| it.is_read_from_follower(broker);
+        let is_affected = |it: &PartitionCursor| it.is_read_from_follower(broker);
         if !self.cursors.iter().any(is_affected) {
             return false;
         }

@@ -392,7 +392,9 @@ impl Consumer {
     }
 
     fn add_cursors(&mut self, cursors: Vec<PartitionCursor>) {
-        self.follower_lookup.iter_mut().for_each(FollowerLookup::make_due);
+        self.follower_lookup
+            .iter_mut()
+            .for_each(FollowerLookup::make_due);
         self.cursors.extend(cursors);
         self.cursors
             .sort_by(|a, b| (&a.full_name, a.partition).cmp(&(&b.full_name, b.partition)));

@@ -294,8 +294,13 @@ impl Subscription {
         }
     }
 
-    fn included<'a>(&'a self, cursors: &'a [PartitionCursor]) -> impl Iterator<Item = &'a PartitionCursor> {
-        cursors.iter().filter(|it| it.is_subscribed() && *it.broker() == self.broker)
+    fn included<'a>(
+        &'a self,
+        cursors: &'a [PartitionCursor],
+    ) -> impl Iterator<Item = &'a PartitionCursor> {
+        cursors
+            .iter()
+            .filter(|it| it.is_subscribed() && *it.broker() == self.broker)
     }
 
     fn build_request(&self, cursors: &[PartitionCursor]) -> v1::SubscribeRequest {
@@ -325,13 +330,16 @@ impl Subscription {
         };
         let heartbeat = heartbeat_max.min(self.settings.request_timeout / MISSED_HEARTBEATS_MAX);
         let rack = self.settings.brokers.config().rack.as_ref();
-        let has_followers = cursors.iter().any(|it| it.is_read_from_follower(&self.broker));
+        let has_followers = cursors
+            .iter()
+            .any(|it| it.is_read_from_follower(&self.broker));
         v1::SubscribeRequest {
             subscriptions,
             heartbeat_interval_ms: heartbeat.as_millis() as i32,
             until_latest: self.settings.until_latest,
             encoding: v1::Encoding::Batches.into(),
             accepts_gaps: true,
+            isolation: self.settings.brokers.config().isolation(),
             rack: rack.filter(|_| has_followers).cloned().unwrap_or_default(),
             max_bytes: i32::try_from(self.settings.message_bytes_max).unwrap_or(i32::MAX),
             ..v1::SubscribeRequest::default()

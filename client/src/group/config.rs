@@ -36,6 +36,7 @@ impl GroupBuilder {
                 client_id: client.config().client_id.clone(),
                 encoding: v1::Encoding::Batches.into(),
                 accepts_gaps: true,
+                isolation: client.config().isolation(),
                 credit_bytes: i64::from(limits::STREAM_WINDOW_BYTES),
                 ..v1::ConsumeOpen::default()
             },
@@ -143,7 +144,10 @@ impl GroupBuilder {
         let member = Member::new(self.open_message, self.settings);
         let decoded_bytes_max = self.settings.decoded_bytes_max;
         let shared = Shared::start(member, self.client.clone(), decoded_bytes_max);
-        let consumer = GroupConsumer { shared };
+        let consumer = GroupConsumer {
+            shared,
+            batch_epoch: 0,
+        };
         let admin = self.client.admin();
         // Discover the other brokers, so that the coordinator can be found again if this one fails.
         let (joined, _cluster, _brokers) = tokio::join!(

@@ -256,6 +256,23 @@ impl Member {
         }))
     }
 
+    pub(super) fn assigned_epoch(&self) -> i64 {
+        self.assigned_epoch
+    }
+
+    /// Returns the part of an offsets request that names this member, unless it commits by itself.
+    pub(super) fn transaction_request(&self) -> Option<v1::AddTransactionOffsetsRequest> {
+        self.settings
+            .auto_commit
+            .is_none()
+            .then(|| v1::AddTransactionOffsetsRequest {
+                namespace: self.open_message.namespace.clone(),
+                group: self.open_message.group.clone(),
+                member_id: self.id().to_owned(),
+                ..v1::AddTransactionOffsetsRequest::default()
+            })
+    }
+
     /// Marks all records below `next_offset` as processed. If the batch in progress is from this
     /// partition, it is no longer marked as processed automatically.
     pub(super) fn mark_processed(&mut self, partition: &GroupPartition, next_offset: u64) {

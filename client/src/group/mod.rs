@@ -13,6 +13,8 @@ use std::sync::Arc;
 
 pub use config::GroupBuilder;
 
+use headwater_proto::v1;
+
 use self::task::Shared;
 use crate::consumer::ConsumerBatch;
 use crate::error::Error;
@@ -76,6 +78,8 @@ pub struct GroupPartition {
 #[derive(Debug)]
 pub struct GroupConsumer {
     shared: Arc<Shared>,
+    /// The assignment epoch under which the last batch was read.
+    batch_epoch: i64,
 }
 
 impl GroupConsumer {
@@ -110,7 +114,25 @@ impl GroupConsumer {
     /// The same as for [`next_batch`](GroupConsumer::next_batch).
     pub async fn next_event(&mut self) -> Result<GroupEvent, Error> {
         self.shared.update(|member| member.finish_current());
-        self.shared.wait(|member| member.poll_event()).await
+        let poll = |member: &mut member::Member| {
+            let event = member.poll_event()?;
+            Some(event.map(|event| (event, member.assigned_epoch())))
+        };
+        let (event, epoch) = self.shared.wait(poll).await?;
+        if let GroupEvent::Batch(_) = event {
+            self.batch_epoch = epoch;
+        }
+        Ok(event)
+    }
+
+    /// Returns a request without offsets that proves the ownership of the last batch's partition.
+    pub(crate) fn transaction_request(&self) -> Result<v1::AddTransactionOffsetsRequest, Error> {
+        let request = self.shared.read(|member| member.transaction_request());
+        let message = "a consumer whose offsets are part of transactions needs auto_commit(None)";
+        Ok(v1::AddTransactionOffsetsRequest {
+            member_epoch: self.batch_epoch,
+            ..request.ok_or_else(|| Error::invalid_config(message))?
+        })
     }
 
     /// Marks a record, and all earlier records of its partition, as processed.

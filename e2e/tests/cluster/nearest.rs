@@ -21,7 +21,9 @@ const FOLLOWER_BYTES: &str = "headwater_follower_fetched_bytes_total";
 /// Returns the bytes that the brokers outside the consumer's rack have served.
 fn remote_bytes(brokers: &[Broker]) -> f64 {
     let remote = brokers[..2].iter();
-    remote.map(|it| it.metric("headwater_fetched_bytes_total")).sum()
+    remote
+        .map(|it| it.metric("headwater_fetched_bytes_total"))
+        .sum()
 }
 
 /// Appends one record to each partition.

@@ -39,14 +39,19 @@ impl Cluster {
     ) -> Cluster {
         let advertised = advertised.map(|port| format!("127.0.0.1:{port}"));
         let options = (1..).zip(ports.iter().zip(&advertised));
-        let (brokers, secret) = start_cluster(options.map(|(id, (port, advertised))| BrokerOptions {
-            settings: [
-                format!("listen.kafka=127.0.0.1:{port}"),
-                format!("listen.kafka_advertised={advertised}"),
-                "listen.kafka_brokers=all".to_owned(),
-                "groups.first_rebalance_delay=0s".to_owned(),
-            ].into_iter().chain(settings(id)).collect(),
-            ..Default::default()
+        let (brokers, secret) = start_cluster(options.map(|(id, (port, advertised))| {
+            BrokerOptions {
+                settings: [
+                    format!("listen.kafka=127.0.0.1:{port}"),
+                    format!("listen.kafka_advertised={advertised}"),
+                    "listen.kafka_brokers=all".to_owned(),
+                    "groups.first_rebalance_delay=0s".to_owned(),
+                ]
+                .into_iter()
+                .chain(settings(id))
+                .collect(),
+                ..Default::default()
+            }
         }));
         let endpoints: Vec<String> = brokers.iter().map(Broker::endpoint).collect();
         let client = Client::connect(ClientConfig::new(endpoints.join(","))).await;

@@ -130,6 +130,20 @@ impl<T: Field + Default> Field for Option<Vec<T>> {
     }
 }
 
+/// Visits a nullable struct, which starts with -1 for null and with 1 otherwise.
+pub(crate) fn visit_nullable<T: Field + Default>(
+    value: &mut Option<T>,
+    wire: &mut dyn Wire,
+) -> Result<(), CodecError> {
+    let mut marker: i8 = if value.is_some() { 1 } else { -1 };
+    marker.visit(wire)?;
+    if marker < 0 {
+        *value = None;
+        return Ok(());
+    }
+    value.get_or_insert_default().visit(wire)
+}
+
 impl Field for Str {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         visit_non_nullable(self, wire)

@@ -14,7 +14,7 @@ pub(crate) const CRC_RANGE_START: usize = 21;
 
 const CODEC_MASK: u16 = 0b0000_0111;
 pub(crate) const APPEND_TIME: u16 = 1 << 3;
-const TRANSACTIONAL: u16 = 1 << 4;
+pub(crate) const TRANSACTIONAL: u16 = 1 << 4;
 pub(crate) const CONTROL: u16 = 1 << 5;
 const KNOWN_MASK: u16 = CODEC_MASK | APPEND_TIME | TRANSACTIONAL | CONTROL;
 

@@ -124,7 +124,7 @@ impl Batch {
 
     /// Returns the batch with this header and a matching CRC. Copies the bytes only if the header
     /// differs.
-    fn with_header(&self, mut header: BatchHeader) -> Batch {
+    pub(crate) fn with_header(&self, mut header: BatchHeader) -> Batch {
         if header == *self.header() {
             return self.clone();
         }

@@ -1009,280 +1009,6 @@ pub mod finding_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
-/// The conditions under which a forwarded batch is appended and acknowledged.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AppendOptions {
-    #[prost(enumeration = "AppendAcks", tag = "1")]
-    pub acks: i32,
-    /// The batch is appended only if the log ends at this offset.
-    #[prost(uint64, optional, tag = "2")]
-    pub expected_offset: ::core::option::Option<u64>,
-    /// Absent for a batch outside a produce stream.
-    #[prost(message, optional, tag = "3")]
-    pub order: ::core::option::Option<StreamOrder>,
-    #[prost(message, optional, tag = "4")]
-    pub duplicate_match: ::core::option::Option<DuplicateMatch>,
-    #[prost(enumeration = "PipelinePosition", tag = "5")]
-    pub pipeline: i32,
-}
-/// A batch is appended only if the previous position of the same window was.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct StreamOrder {
-    /// Unique within the forwarding broker's process.
-    #[prost(uint64, tag = "1")]
-    pub stream: u64,
-    #[prost(uint32, tag = "2")]
-    pub window: u32,
-    #[prost(uint64, tag = "3")]
-    pub position: u64,
-}
-/// The test that recognises a batch with a known sequence as a retry.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct DuplicateMatch {
-    #[prost(oneof = "duplicate_match::Kind", tags = "1, 2, 3")]
-    pub kind: ::core::option::Option<duplicate_match::Kind>,
-}
-/// Nested message and enum types in `DuplicateMatch`.
-pub mod duplicate_match {
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum Kind {
-        #[prost(message, tag = "1")]
-        Bytes(super::Empty),
-        /// The records match, apart from this timestamp, which the broker gave to records without one.
-        #[prost(int64, tag = "2")]
-        RecordsExceptTimestampMs(i64),
-        #[prost(message, tag = "3")]
-        Sequences(super::Empty),
-    }
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AppendResult {
-    #[prost(oneof = "append_result::Kind", tags = "1, 2")]
-    pub kind: ::core::option::Option<append_result::Kind>,
-}
-/// Nested message and enum types in `AppendResult`.
-pub mod append_result {
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum Kind {
-        #[prost(message, tag = "1")]
-        Success(super::AppendSuccess),
-        #[prost(message, tag = "2")]
-        Error(super::AppendError),
-    }
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AppendSuccess {
-    #[prost(oneof = "append_success::Kind", tags = "1, 2")]
-    pub kind: ::core::option::Option<append_success::Kind>,
-}
-/// Nested message and enum types in `AppendSuccess`.
-pub mod append_success {
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct Appended {
-        #[prost(message, optional, tag = "1")]
-        pub batch: ::core::option::Option<super::AppendedBatch>,
-        /// An earlier attempt had stored the batch.
-        #[prost(bool, tag = "2")]
-        pub duplicate: bool,
-        /// The append time has replaced the timestamps of the records. Set from feature level 11 on.
-        #[prost(bool, tag = "3")]
-        pub has_append_time: bool,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum Kind {
-        #[prost(message, tag = "1")]
-        Appended(Appended),
-        /// The log start offset after a deletion of records.
-        #[prost(uint64, tag = "2")]
-        LogStartOffset(u64),
-    }
-}
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AppendedBatch {
-    #[prost(uint64, tag = "1")]
-    pub base_offset: u64,
-    #[prost(uint64, tag = "2")]
-    pub last_offset: u64,
-    #[prost(int64, tag = "3")]
-    pub append_time_ms: i64,
-}
-/// The batch was not stored, unless the error is `outcome_unknown`.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AppendError {
-    #[prost(
-        oneof = "append_error::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19"
-    )]
-    pub kind: ::core::option::Option<append_error::Kind>,
-}
-/// Nested message and enum types in `AppendError`.
-pub mod append_error {
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct TooLarge {
-        #[prost(uint64, tag = "1")]
-        pub bytes: u64,
-        #[prost(uint64, tag = "2")]
-        pub bytes_max: u64,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct InvalidTimestamp {
-        #[prost(int64, tag = "1")]
-        pub timestamp_ms: i64,
-        /// The topic's limit for the difference from the broker's clock.
-        #[prost(uint64, tag = "2")]
-        pub difference_ms_max: u64,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct OffsetMismatch {
-        #[prost(uint64, tag = "1")]
-        pub expected: u64,
-        #[prost(uint64, tag = "2")]
-        pub actual: u64,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct ProducerFenced {
-        #[prost(int32, tag = "1")]
-        pub current_epoch: i32,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct OutOfOrderSequence {
-        #[prost(int32, tag = "1")]
-        pub expected: i32,
-        #[prost(int32, tag = "2")]
-        pub actual: i32,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct SequenceReused {
-        #[prost(int32, tag = "1")]
-        pub base_sequence: i32,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct LimitExceeded {
-        #[prost(uint64, tag = "1")]
-        pub max: u64,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct NotEnoughReplicas {
-        #[prost(uint64, tag = "1")]
-        pub in_sync: u64,
-        #[prost(uint64, tag = "2")]
-        pub min_in_sync: u64,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-    pub struct AboveHighWatermark {
-        #[prost(uint64, tag = "1")]
-        pub offset: u64,
-        #[prost(uint64, tag = "2")]
-        pub high_watermark: u64,
-    }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum Kind {
-        #[prost(message, tag = "1")]
-        NotLeader(super::Empty),
-        #[prost(message, tag = "2")]
-        TooLarge(TooLarge),
-        #[prost(message, tag = "3")]
-        ControlBatch(super::Empty),
-        #[prost(message, tag = "4")]
-        Transactional(super::Empty),
-        #[prost(message, tag = "5")]
-        TimestampTooNew(InvalidTimestamp),
-        #[prost(message, tag = "6")]
-        TimestampTooOld(InvalidTimestamp),
-        #[prost(message, tag = "7")]
-        OffsetMismatch(OffsetMismatch),
-        #[prost(message, tag = "8")]
-        OrderBroken(super::Empty),
-        #[prost(message, tag = "9")]
-        ProducerFenced(ProducerFenced),
-        #[prost(message, tag = "10")]
-        OutOfOrderSequence(OutOfOrderSequence),
-        #[prost(message, tag = "11")]
-        SequenceReused(SequenceReused),
-        #[prost(message, tag = "12")]
-        UnknownProducer(super::Empty),
-        #[prost(message, tag = "13")]
-        TooManyProducers(LimitExceeded),
-        #[prost(message, tag = "14")]
-        TooManyUnacknowledged(LimitExceeded),
-        #[prost(message, tag = "15")]
-        NotEnoughReplicas(NotEnoughReplicas),
-        #[prost(message, tag = "16")]
-        StorageFull(super::Empty),
-        #[prost(message, tag = "17")]
-        AboveHighWatermark(AboveHighWatermark),
-        #[prost(message, tag = "18")]
-        StorageFailed(super::Empty),
-        #[prost(message, tag = "19")]
-        OutcomeUnknown(super::Empty),
-    }
-}
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum AppendAcks {
-    Unspecified = 0,
-    None = 1,
-    Leader = 2,
-    All = 3,
-}
-impl AppendAcks {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "APPEND_ACKS_UNSPECIFIED",
-            Self::None => "APPEND_ACKS_NONE",
-            Self::Leader => "APPEND_ACKS_LEADER",
-            Self::All => "APPEND_ACKS_ALL",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "APPEND_ACKS_UNSPECIFIED" => Some(Self::Unspecified),
-            "APPEND_ACKS_NONE" => Some(Self::None),
-            "APPEND_ACKS_LEADER" => Some(Self::Leader),
-            "APPEND_ACKS_ALL" => Some(Self::All),
-            _ => None,
-        }
-    }
-}
-/// The position of a batch among its producer's unacknowledged batches on a Kafka connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum PipelinePosition {
-    /// The batch came through gRPC.
-    Unspecified = 0,
-    Later = 1,
-    First = 2,
-    Resent = 3,
-}
-impl PipelinePosition {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "PIPELINE_POSITION_UNSPECIFIED",
-            Self::Later => "PIPELINE_POSITION_LATER",
-            Self::First => "PIPELINE_POSITION_FIRST",
-            Self::Resent => "PIPELINE_POSITION_RESENT",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "PIPELINE_POSITION_UNSPECIFIED" => Some(Self::Unspecified),
-            "PIPELINE_POSITION_LATER" => Some(Self::Later),
-            "PIPELINE_POSITION_FIRST" => Some(Self::First),
-            "PIPELINE_POSITION_RESENT" => Some(Self::Resent),
-            _ => None,
-        }
-    }
-}
 /// Identifies a partition.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplicaKey {
@@ -1351,6 +1077,9 @@ pub struct ActiveProducer {
     /// The append time of its last batch, in milliseconds since the epoch.
     #[prost(int64, tag = "4")]
     pub append_time_ms: i64,
+    /// The first offset of its open transaction.
+    #[prost(int64, optional, tag = "5")]
+    pub transaction_start: ::core::option::Option<i64>,
 }
 /// Generated client implementations.
 pub mod replica_service_client {
@@ -1746,9 +1475,572 @@ pub mod replica_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionProducer {
+    #[prost(int64, tag = "1")]
+    pub id: i64,
+    #[prost(int32, tag = "2")]
+    pub epoch: i32,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionDecision {
+    #[prost(message, optional, tag = "1")]
+    pub producer: ::core::option::Option<TransactionProducer>,
+    #[prost(uint64, tag = "2")]
+    pub serial: u64,
+    #[prost(enumeration = "TransactionOutcome", tag = "3")]
+    pub outcome: i32,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionRef {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// The request adds its participant to the transaction.
+    #[prost(bool, tag = "2")]
+    pub adds: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionParticipant {
+    #[prost(oneof = "transaction_participant::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<transaction_participant::Kind>,
+}
+/// Nested message and enum types in `TransactionParticipant`.
+pub mod transaction_participant {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Partition(super::ReplicaKey),
+        /// A partition of the groups topic.
+        #[prost(uint32, tag = "2")]
+        Offsets(u32),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionEndProtocol {
+    #[prost(oneof = "transaction_end_protocol::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<transaction_end_protocol::Kind>,
+}
+/// Nested message and enum types in `TransactionEndProtocol`.
+pub mod transaction_end_protocol {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct V1 {
+        /// The transaction of the last enrolment on the client's connection.
+        #[prost(uint64, optional, tag = "1")]
+        pub serial: ::core::option::Option<u64>,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct V2 {
+        /// An unused producer id.
+        #[prost(int64, optional, tag = "1")]
+        pub fresh_id: ::core::option::Option<i64>,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        V1(V1),
+        #[prost(message, tag = "2")]
+        V2(V2),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TransactionRequest {
+    #[prost(oneof = "transaction_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
+    pub kind: ::core::option::Option<transaction_request::Kind>,
+}
+/// Nested message and enum types in `TransactionRequest`.
+pub mod transaction_request {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Init {
+        #[prost(string, tag = "1")]
+        pub id: ::prost::alloc::string::String,
+        #[prost(uint32, tag = "2")]
+        pub timeout_ms: u32,
+        #[prost(message, optional, tag = "3")]
+        pub current: ::core::option::Option<super::TransactionProducer>,
+        #[prost(int64, tag = "4")]
+        pub fresh_id: i64,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Enrol {
+        #[prost(message, optional, tag = "1")]
+        pub transaction: ::core::option::Option<super::TransactionRef>,
+        #[prost(message, optional, tag = "2")]
+        pub producer: ::core::option::Option<super::TransactionProducer>,
+        #[prost(message, repeated, tag = "3")]
+        pub participants: ::prost::alloc::vec::Vec<super::TransactionParticipant>,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct End {
+        #[prost(string, tag = "1")]
+        pub id: ::prost::alloc::string::String,
+        #[prost(message, optional, tag = "2")]
+        pub producer: ::core::option::Option<super::TransactionProducer>,
+        #[prost(enumeration = "super::TransactionOutcome", tag = "3")]
+        pub outcome: i32,
+        #[prost(message, optional, tag = "4")]
+        pub protocol: ::core::option::Option<super::TransactionEndProtocol>,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct List {
+        /// The last id of the previous page.
+        #[prost(string, optional, tag = "1")]
+        pub after: ::core::option::Option<::prost::alloc::string::String>,
+        #[prost(uint64, tag = "2")]
+        pub limit: u64,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct FindOwner {
+        #[prost(int64, tag = "1")]
+        pub producer_id: i64,
+        #[prost(message, optional, tag = "2")]
+        pub participant: ::core::option::Option<super::TransactionParticipant>,
+        /// The coordinator commits a record before a negative response.
+        #[prost(bool, tag = "3")]
+        pub confirms: bool,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Init(Init),
+        #[prost(message, tag = "2")]
+        Enrol(Enrol),
+        #[prost(message, tag = "3")]
+        End(End),
+        #[prost(string, tag = "4")]
+        Abort(::prost::alloc::string::String),
+        #[prost(string, tag = "5")]
+        Describe(::prost::alloc::string::String),
+        #[prost(message, tag = "6")]
+        List(List),
+        #[prost(message, tag = "7")]
+        FindOwner(FindOwner),
+        #[prost(message, tag = "8")]
+        EndOffsets(super::TransactionDecision),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TransactionResponse {
+    #[prost(oneof = "transaction_response::Kind", tags = "1, 2, 3, 4, 5")]
+    pub kind: ::core::option::Option<transaction_response::Kind>,
+}
+/// Nested message and enum types in `TransactionResponse`.
+pub mod transaction_response {
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Transactions {
+        #[prost(message, repeated, tag = "1")]
+        pub transactions: ::prost::alloc::vec::Vec<super::TransactionDescription>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Producer(super::TransactionProducer),
+        /// The transaction's serial.
+        #[prost(uint64, tag = "2")]
+        Enrolled(u64),
+        #[prost(message, tag = "3")]
+        Done(super::Empty),
+        #[prost(bool, tag = "4")]
+        Owned(bool),
+        #[prost(message, tag = "5")]
+        Transactions(Transactions),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionPhase {
+    #[prost(oneof = "transaction_phase::Kind", tags = "1, 2, 3")]
+    pub kind: ::core::option::Option<transaction_phase::Kind>,
+}
+/// Nested message and enum types in `TransactionPhase`.
+pub mod transaction_phase {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Idle {
+        #[prost(enumeration = "super::TransactionOutcome", optional, tag = "1")]
+        pub last: ::core::option::Option<i32>,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Idle(Idle),
+        /// The transaction's serial.
+        #[prost(uint64, tag = "2")]
+        Open(u64),
+        #[prost(message, tag = "3")]
+        Ending(super::TransactionDecision),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TransactionDescription {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "2")]
+    pub producer: ::core::option::Option<TransactionProducer>,
+    #[prost(uint32, tag = "3")]
+    pub timeout_ms: u32,
+    #[prost(message, optional, tag = "4")]
+    pub phase: ::core::option::Option<TransactionPhase>,
+    #[prost(int64, tag = "5")]
+    pub since_ms: i64,
+    #[prost(message, repeated, tag = "6")]
+    pub participants: ::prost::alloc::vec::Vec<TransactionParticipant>,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionError {
+    #[prost(
+        oneof = "transaction_error::Kind",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11"
+    )]
+    pub kind: ::core::option::Option<transaction_error::Kind>,
+}
+/// Nested message and enum types in `TransactionError`.
+pub mod transaction_error {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct InvalidTimeout {
+        #[prost(uint32, tag = "1")]
+        pub timeout_ms: u32,
+        #[prost(uint32, tag = "2")]
+        pub max_ms: u32,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct CoordinatorFull {
+        #[prost(uint64, tag = "1")]
+        pub bytes_max: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Unavailable(super::Empty),
+        #[prost(message, tag = "2")]
+        StillEnding(super::Empty),
+        #[prost(message, tag = "3")]
+        NotFound(super::Empty),
+        #[prost(message, tag = "4")]
+        UnknownProducer(super::Empty),
+        #[prost(message, tag = "5")]
+        Fenced(super::Empty),
+        #[prost(message, tag = "6")]
+        Aborted(super::Empty),
+        #[prost(message, tag = "7")]
+        NotEnrolled(super::Empty),
+        #[prost(message, tag = "8")]
+        InvalidState(super::Empty),
+        #[prost(message, tag = "9")]
+        StaleEnd(super::Empty),
+        #[prost(message, tag = "10")]
+        InvalidTimeout(InvalidTimeout),
+        #[prost(message, tag = "11")]
+        CoordinatorFull(CoordinatorFull),
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum TransactionOutcome {
+    Unspecified = 0,
+    Abort = 1,
+    Commit = 2,
+}
+impl TransactionOutcome {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "TRANSACTION_OUTCOME_UNSPECIFIED",
+            Self::Abort => "TRANSACTION_OUTCOME_ABORT",
+            Self::Commit => "TRANSACTION_OUTCOME_COMMIT",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "TRANSACTION_OUTCOME_UNSPECIFIED" => Some(Self::Unspecified),
+            "TRANSACTION_OUTCOME_ABORT" => Some(Self::Abort),
+            "TRANSACTION_OUTCOME_COMMIT" => Some(Self::Commit),
+            _ => None,
+        }
+    }
+}
+/// The conditions under which a forwarded batch is appended and acknowledged.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendOptions {
+    #[prost(enumeration = "AppendAcks", tag = "1")]
+    pub acks: i32,
+    /// The batch is appended only if the log ends at this offset.
+    #[prost(uint64, optional, tag = "2")]
+    pub expected_offset: ::core::option::Option<u64>,
+    /// Absent for a batch outside a produce stream.
+    #[prost(message, optional, tag = "3")]
+    pub order: ::core::option::Option<StreamOrder>,
+    #[prost(message, optional, tag = "4")]
+    pub duplicate_match: ::core::option::Option<DuplicateMatch>,
+    #[prost(enumeration = "PipelinePosition", tag = "5")]
+    pub pipeline: i32,
+    #[prost(message, optional, tag = "6")]
+    pub transaction: ::core::option::Option<TransactionRef>,
+}
+/// A batch is appended only if the previous position of the same window was.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StreamOrder {
+    /// Unique within the forwarding broker's process.
+    #[prost(uint64, tag = "1")]
+    pub stream: u64,
+    #[prost(uint32, tag = "2")]
+    pub window: u32,
+    #[prost(uint64, tag = "3")]
+    pub position: u64,
+}
+/// The test that recognises a batch with a known sequence as a retry.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DuplicateMatch {
+    #[prost(oneof = "duplicate_match::Kind", tags = "1, 2, 3")]
+    pub kind: ::core::option::Option<duplicate_match::Kind>,
+}
+/// Nested message and enum types in `DuplicateMatch`.
+pub mod duplicate_match {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Bytes(super::Empty),
+        /// The records match, apart from this timestamp, which the broker gave to records without one.
+        #[prost(int64, tag = "2")]
+        RecordsExceptTimestampMs(i64),
+        #[prost(message, tag = "3")]
+        Sequences(super::Empty),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendResult {
+    #[prost(oneof = "append_result::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<append_result::Kind>,
+}
+/// Nested message and enum types in `AppendResult`.
+pub mod append_result {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Success(super::AppendSuccess),
+        #[prost(message, tag = "2")]
+        Error(super::AppendError),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendSuccess {
+    #[prost(oneof = "append_success::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<append_success::Kind>,
+}
+/// Nested message and enum types in `AppendSuccess`.
+pub mod append_success {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Appended {
+        #[prost(message, optional, tag = "1")]
+        pub batch: ::core::option::Option<super::AppendedBatch>,
+        /// An earlier attempt had stored the batch.
+        #[prost(bool, tag = "2")]
+        pub duplicate: bool,
+        /// The append time has replaced the timestamps of the records. Set from feature level 11 on.
+        #[prost(bool, tag = "3")]
+        pub has_append_time: bool,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Appended(Appended),
+        /// The log start offset after a deletion of records.
+        #[prost(uint64, tag = "2")]
+        LogStartOffset(u64),
+    }
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendedBatch {
+    #[prost(uint64, tag = "1")]
+    pub base_offset: u64,
+    #[prost(uint64, tag = "2")]
+    pub last_offset: u64,
+    #[prost(int64, tag = "3")]
+    pub append_time_ms: i64,
+}
+/// The batch was not stored, unless the error is `outcome_unknown`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendError {
+    #[prost(
+        oneof = "append_error::Kind",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20"
+    )]
+    pub kind: ::core::option::Option<append_error::Kind>,
+}
+/// Nested message and enum types in `AppendError`.
+pub mod append_error {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct TooLarge {
+        #[prost(uint64, tag = "1")]
+        pub bytes: u64,
+        #[prost(uint64, tag = "2")]
+        pub bytes_max: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct InvalidTimestamp {
+        #[prost(int64, tag = "1")]
+        pub timestamp_ms: i64,
+        /// The topic's limit for the difference from the broker's clock.
+        #[prost(uint64, tag = "2")]
+        pub difference_ms_max: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct OffsetMismatch {
+        #[prost(uint64, tag = "1")]
+        pub expected: u64,
+        #[prost(uint64, tag = "2")]
+        pub actual: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct ProducerFenced {
+        #[prost(int32, tag = "1")]
+        pub current_epoch: i32,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct OutOfOrderSequence {
+        #[prost(int32, tag = "1")]
+        pub expected: i32,
+        #[prost(int32, tag = "2")]
+        pub actual: i32,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct SequenceReused {
+        #[prost(int32, tag = "1")]
+        pub base_sequence: i32,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct LimitExceeded {
+        #[prost(uint64, tag = "1")]
+        pub max: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct NotEnoughReplicas {
+        #[prost(uint64, tag = "1")]
+        pub in_sync: u64,
+        #[prost(uint64, tag = "2")]
+        pub min_in_sync: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct AboveHighWatermark {
+        #[prost(uint64, tag = "1")]
+        pub offset: u64,
+        #[prost(uint64, tag = "2")]
+        pub high_watermark: u64,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        NotLeader(super::Empty),
+        #[prost(message, tag = "2")]
+        TooLarge(TooLarge),
+        #[prost(message, tag = "3")]
+        ControlBatch(super::Empty),
+        #[prost(message, tag = "4")]
+        Transactional(super::Empty),
+        #[prost(message, tag = "5")]
+        TimestampTooNew(InvalidTimestamp),
+        #[prost(message, tag = "6")]
+        TimestampTooOld(InvalidTimestamp),
+        #[prost(message, tag = "7")]
+        OffsetMismatch(OffsetMismatch),
+        #[prost(message, tag = "8")]
+        OrderBroken(super::Empty),
+        #[prost(message, tag = "9")]
+        ProducerFenced(ProducerFenced),
+        #[prost(message, tag = "10")]
+        OutOfOrderSequence(OutOfOrderSequence),
+        #[prost(message, tag = "11")]
+        SequenceReused(SequenceReused),
+        #[prost(message, tag = "12")]
+        UnknownProducer(super::Empty),
+        #[prost(message, tag = "13")]
+        TooManyProducers(LimitExceeded),
+        #[prost(message, tag = "14")]
+        TooManyUnacknowledged(LimitExceeded),
+        #[prost(message, tag = "15")]
+        NotEnoughReplicas(NotEnoughReplicas),
+        #[prost(message, tag = "16")]
+        StorageFull(super::Empty),
+        #[prost(message, tag = "17")]
+        AboveHighWatermark(AboveHighWatermark),
+        #[prost(message, tag = "18")]
+        StorageFailed(super::Empty),
+        #[prost(message, tag = "19")]
+        OutcomeUnknown(super::Empty),
+        #[prost(message, tag = "20")]
+        Transaction(super::TransactionError),
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum AppendAcks {
+    Unspecified = 0,
+    None = 1,
+    Leader = 2,
+    All = 3,
+}
+impl AppendAcks {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "APPEND_ACKS_UNSPECIFIED",
+            Self::None => "APPEND_ACKS_NONE",
+            Self::Leader => "APPEND_ACKS_LEADER",
+            Self::All => "APPEND_ACKS_ALL",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "APPEND_ACKS_UNSPECIFIED" => Some(Self::Unspecified),
+            "APPEND_ACKS_NONE" => Some(Self::None),
+            "APPEND_ACKS_LEADER" => Some(Self::Leader),
+            "APPEND_ACKS_ALL" => Some(Self::All),
+            _ => None,
+        }
+    }
+}
+/// The position of a batch among its producer's unacknowledged batches on a Kafka connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum PipelinePosition {
+    /// The batch came through gRPC.
+    Unspecified = 0,
+    Later = 1,
+    First = 2,
+    Resent = 3,
+}
+impl PipelinePosition {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "PIPELINE_POSITION_UNSPECIFIED",
+            Self::Later => "PIPELINE_POSITION_LATER",
+            Self::First => "PIPELINE_POSITION_FIRST",
+            Self::Resent => "PIPELINE_POSITION_RESENT",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "PIPELINE_POSITION_UNSPECIFIED" => Some(Self::Unspecified),
+            "PIPELINE_POSITION_LATER" => Some(Self::Later),
+            "PIPELINE_POSITION_FIRST" => Some(Self::First),
+            "PIPELINE_POSITION_RESENT" => Some(Self::Resent),
+            _ => None,
+        }
+    }
+}
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CoordinatorRequest {
-    #[prost(oneof = "coordinator_request::Kind", tags = "1, 2")]
+    #[prost(oneof = "coordinator_request::Kind", tags = "1, 2, 3")]
     pub kind: ::core::option::Option<coordinator_request::Kind>,
 }
 /// Nested message and enum types in `CoordinatorRequest`.
@@ -1776,6 +2068,8 @@ pub mod coordinator_request {
         Group(Group),
         #[prost(message, tag = "2")]
         List(List),
+        #[prost(message, tag = "3")]
+        Transaction(super::TransactionRequest),
     }
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1795,7 +2089,7 @@ pub mod coordinator_result {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupRequest {
-    #[prost(oneof = "group_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
+    #[prost(oneof = "group_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11")]
     pub kind: ::core::option::Option<group_request::Kind>,
 }
 /// Nested message and enum types in `GroupRequest`.
@@ -1813,6 +2107,8 @@ pub mod group_request {
         /// Absent for all partitions that have an offset.
         #[prost(message, optional, tag = "1")]
         pub partitions: ::core::option::Option<super::PartitionList>,
+        #[prost(bool, tag = "2")]
+        pub requires_stable: bool,
     }
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Kind {
@@ -1834,11 +2130,55 @@ pub mod group_request {
         Describe(super::Empty),
         #[prost(message, tag = "9")]
         Delete(super::Empty),
+        #[prost(message, tag = "10")]
+        Consumer(super::KafkaHeartbeat),
+        #[prost(message, tag = "11")]
+        CommitInTransaction(super::CommitInTransaction),
+    }
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CommitInTransaction {
+    #[prost(message, optional, tag = "1")]
+    pub transaction: ::core::option::Option<EnrolledTransaction>,
+    #[prost(message, optional, tag = "2")]
+    pub member: ::core::option::Option<TransactionMember>,
+    #[prost(message, repeated, tag = "3")]
+    pub offsets: ::prost::alloc::vec::Vec<PartitionOffset>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EnrolledTransaction {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    #[prost(int64, tag = "2")]
+    pub producer_id: i64,
+    #[prost(uint64, tag = "3")]
+    pub serial: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionMember {
+    #[prost(oneof = "transaction_member::Kind", tags = "1, 2")]
+    pub kind: ::core::option::Option<transaction_member::Kind>,
+}
+/// Nested message and enum types in `TransactionMember`.
+pub mod transaction_member {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Grpc {
+        #[prost(string, tag = "1")]
+        pub member_id: ::prost::alloc::string::String,
+        #[prost(uint64, tag = "2")]
+        pub epoch: u64,
+    }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Kafka(super::ClassicIdentity),
+        #[prost(message, tag = "2")]
+        Grpc(Grpc),
     }
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupResponse {
-    #[prost(oneof = "group_response::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
+    #[prost(oneof = "group_response::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10")]
     pub kind: ::core::option::Option<group_response::Kind>,
 }
 /// Nested message and enum types in `GroupResponse`.
@@ -1887,6 +2227,10 @@ pub mod group_response {
         Groups(Groups),
         #[prost(message, tag = "8")]
         Classic(super::ClassicResponse),
+        #[prost(message, tag = "9")]
+        Consumer(super::KafkaHeartbeatResponse),
+        #[prost(message, tag = "10")]
+        Transaction(super::TransactionResponse),
     }
 }
 /// One result for each partition or member of the request, in its order.
@@ -1943,7 +2287,7 @@ pub struct PartitionProgress {
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GroupProgress {
-    #[prost(oneof = "group_progress::Kind", tags = "1, 2, 3")]
+    #[prost(oneof = "group_progress::Kind", tags = "1, 2, 3, 4")]
     pub kind: ::core::option::Option<group_progress::Kind>,
 }
 /// Nested message and enum types in `GroupProgress`.
@@ -1958,6 +2302,9 @@ pub mod group_progress {
         /// The partition was added after the group began to read its topic, so it is read from the start.
         #[prost(message, tag = "3")]
         NewPartition(super::Empty),
+        /// A transaction that has not ended has an offset for the partition.
+        #[prost(message, tag = "4")]
+        Pending(super::Empty),
     }
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2013,6 +2360,56 @@ pub struct ConsumerAssignment {
     pub epoch: u64,
     #[prost(message, repeated, tag = "2")]
     pub partitions: ::prost::alloc::vec::Vec<ReplicaKey>,
+}
+/// An absent field is unchanged.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct KafkaHeartbeat {
+    #[prost(string, tag = "1")]
+    pub member_id: ::prost::alloc::string::String,
+    /// 0 joins, -1 leaves, and -2 stops a static member.
+    #[prost(int32, tag = "2")]
+    pub epoch: i32,
+    #[prost(string, optional, tag = "3")]
+    pub instance_id: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(message, optional, tag = "4")]
+    pub client: ::core::option::Option<GroupClient>,
+    #[prost(uint32, tag = "5")]
+    pub session_timeout_ms: u32,
+    #[prost(uint32, optional, tag = "6")]
+    pub rebalance_timeout_ms: ::core::option::Option<u32>,
+    #[prost(message, optional, tag = "7")]
+    pub topics: ::core::option::Option<TopicList>,
+    #[prost(string, optional, tag = "8")]
+    pub pattern: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(bool, tag = "9")]
+    pub clears_pattern: bool,
+    #[prost(enumeration = "GroupAssignor", optional, tag = "10")]
+    pub assignor: ::core::option::Option<i32>,
+    #[prost(message, optional, tag = "11")]
+    pub owned: ::core::option::Option<PartitionList>,
+    /// Partitions that the broker has left out of the member's assignments.
+    #[prost(message, repeated, tag = "12")]
+    pub withheld: ::prost::alloc::vec::Vec<ReplicaKey>,
+    /// Lets a join convert a classic group that is at this epoch.
+    #[prost(uint64, optional, tag = "13")]
+    pub converts_epoch: ::core::option::Option<u64>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TopicList {
+    #[prost(string, repeated, tag = "1")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct KafkaHeartbeatResponse {
+    #[prost(int32, tag = "1")]
+    pub epoch: i32,
+    #[prost(uint32, tag = "2")]
+    pub interval_ms: u32,
+    /// Absent if the member has the latest assignment.
+    #[prost(message, optional, tag = "3")]
+    pub assignment: ::core::option::Option<PartitionList>,
+    #[prost(message, repeated, tag = "4")]
+    pub revoking: ::prost::alloc::vec::Vec<ReplicaKey>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ClassicRequest {
@@ -2114,6 +2511,9 @@ pub struct ClassicJoin {
     /// KIP-814.
     #[prost(bool, tag = "10")]
     pub supports_skip_assignment: bool,
+    /// The partitions that the member keeps reading, if the forwarding broker could parse them.
+    #[prost(message, repeated, tag = "11")]
+    pub owned: ::prost::alloc::vec::Vec<ReplicaKey>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClassicProtocol {
@@ -2176,7 +2576,7 @@ pub struct ClassicAssignment {
     #[prost(message, repeated, tag = "2")]
     pub partitions: ::prost::alloc::vec::Vec<ReplicaKey>,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ClassicSynced {
     #[prost(string, tag = "1")]
     pub protocol_type: ::prost::alloc::string::String,
@@ -2184,6 +2584,9 @@ pub struct ClassicSynced {
     pub protocol: ::prost::alloc::string::String,
     #[prost(bytes = "bytes", tag = "3")]
     pub assignment: ::prost::bytes::Bytes,
+    /// Present instead of `assignment` in a shared group.
+    #[prost(message, optional, tag = "4")]
+    pub partitions: ::core::option::Option<PartitionList>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClassicLeave {
@@ -2266,9 +2669,11 @@ pub struct MemberDescription {
     pub assigned: ::prost::alloc::vec::Vec<ReplicaKey>,
     #[prost(message, repeated, tag = "9")]
     pub revoking: ::prost::alloc::vec::Vec<ReplicaKey>,
-    /// Only in a classic group.
+    /// Only for a classic member.
     #[prost(message, optional, tag = "10")]
     pub classic: ::core::option::Option<ClassicMemberData>,
+    #[prost(message, repeated, tag = "11")]
+    pub incoming: ::prost::alloc::vec::Vec<ReplicaKey>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClassicMemberData {
@@ -2282,7 +2687,7 @@ pub struct ClassicMemberData {
 pub struct GroupError {
     #[prost(
         oneof = "group_error::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30"
     )]
     pub kind: ::core::option::Option<group_error::Kind>,
 }
@@ -2404,6 +2809,16 @@ pub mod group_error {
         #[prost(uint64, tag = "2")]
         pub bytes_max: u64,
     }
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Member {
+        #[prost(string, tag = "1")]
+        pub member_id: ::prost::alloc::string::String,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct TooManyTopics {
+        #[prost(uint64, tag = "1")]
+        pub count: u64,
+    }
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Kind {
         #[prost(message, tag = "1")]
@@ -2456,6 +2871,16 @@ pub mod group_error {
         TooManyMembers(Group),
         #[prost(message, tag = "25")]
         CoordinatorFull(CoordinatorFull),
+        #[prost(message, tag = "26")]
+        FencedMemberEpoch(Member),
+        #[prost(message, tag = "27")]
+        StaleMemberEpoch(Member),
+        #[prost(message, tag = "28")]
+        UnreleasedInstance(FencedInstance),
+        #[prost(message, tag = "29")]
+        TooManyTopics(TooManyTopics),
+        #[prost(message, tag = "30")]
+        Transaction(super::TransactionError),
     }
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -2496,6 +2921,7 @@ pub enum GroupType {
     Unspecified = 0,
     Consumer = 1,
     Classic = 2,
+    Shared = 3,
 }
 impl GroupType {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -2507,6 +2933,7 @@ impl GroupType {
             Self::Unspecified => "GROUP_TYPE_UNSPECIFIED",
             Self::Consumer => "GROUP_TYPE_CONSUMER",
             Self::Classic => "GROUP_TYPE_CLASSIC",
+            Self::Shared => "GROUP_TYPE_SHARED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -2515,6 +2942,7 @@ impl GroupType {
             "GROUP_TYPE_UNSPECIFIED" => Some(Self::Unspecified),
             "GROUP_TYPE_CONSUMER" => Some(Self::Consumer),
             "GROUP_TYPE_CLASSIC" => Some(Self::Classic),
+            "GROUP_TYPE_SHARED" => Some(Self::Shared),
             _ => None,
         }
     }
@@ -2624,6 +3052,23 @@ pub struct AskCoordinatorResponse {
     /// Set if the request had `request`.
     #[prost(message, optional, tag = "2")]
     pub result: ::core::option::Option<CoordinatorResult>,
+}
+/// The marker for one partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WriteMarkerRequest {
+    /// The partition.
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    /// The contents of the marker.
+    #[prost(message, optional, tag = "2")]
+    pub decision: ::core::option::Option<TransactionDecision>,
+}
+/// The result of a marker.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WriteMarkerResponse {
+    /// If false, the marker must be sent again.
+    #[prost(bool, tag = "1")]
+    pub is_committed: bool,
 }
 /// Generated client implementations.
 pub mod forward_service_client {
@@ -2780,6 +3225,37 @@ pub mod forward_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Appends a transaction's marker to a partition that this broker leads. It does not queue behind
+        /// batches, which may be waiting for it.
+        pub async fn write_marker(
+            &mut self,
+            request: impl tonic::IntoRequest<super::WriteMarkerRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::WriteMarkerResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.ForwardService/WriteMarker",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.internal.v1.ForwardService",
+                        "WriteMarker",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -2813,6 +3289,15 @@ pub mod forward_service_server {
             request: tonic::Request<super::AskCoordinatorRequest>,
         ) -> std::result::Result<
             tonic::Response<super::AskCoordinatorResponse>,
+            tonic::Status,
+        >;
+        /// Appends a transaction's marker to a partition that this broker leads. It does not queue behind
+        /// batches, which may be waiting for it.
+        async fn write_marker(
+            &self,
+            request: tonic::Request<super::WriteMarkerRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::WriteMarkerResponse>,
             tonic::Status,
         >;
     }
@@ -2977,6 +3462,51 @@ pub mod forward_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = AskCoordinatorSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.ForwardService/WriteMarker" => {
+                    #[allow(non_camel_case_types)]
+                    struct WriteMarkerSvc<T: ForwardService>(pub Arc<T>);
+                    impl<
+                        T: ForwardService,
+                    > tonic::server::UnaryService<super::WriteMarkerRequest>
+                    for WriteMarkerSvc<T> {
+                        type Response = super::WriteMarkerResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::WriteMarkerRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ForwardService>::write_marker(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = WriteMarkerSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -4556,6 +5086,10 @@ pub struct ReplicateFetch {
     /// values that they delete for the topic's delete retention time.
     #[prost(int64, tag = "11")]
     pub aged_end: i64,
+    /// True if consumers read from the follower. The leader then sends each new high watermark without
+    /// delay.
+    #[prost(bool, tag = "12")]
+    pub has_readers: bool,
 }
 /// A message from the leader's broker.
 #[derive(Clone, PartialEq, ::prost::Message)]

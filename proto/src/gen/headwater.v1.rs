@@ -329,6 +329,39 @@ impl Bound {
         }
     }
 }
+/// The records of transactions that a reader sees.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Isolation {
+    /// The same as ISOLATION_COMMITTED.
+    Unspecified = 0,
+    /// Only those of committed transactions. Reads stop at the stable end.
+    Committed = 1,
+    /// All records below the high watermark, also those of open and aborted transactions.
+    Uncommitted = 2,
+}
+impl Isolation {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ISOLATION_UNSPECIFIED",
+            Self::Committed => "ISOLATION_COMMITTED",
+            Self::Uncommitted => "ISOLATION_UNCOMMITTED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ISOLATION_UNSPECIFIED" => Some(Self::Unspecified),
+            "ISOLATION_COMMITTED" => Some(Self::Committed),
+            "ISOLATION_UNCOMMITTED" => Some(Self::Uncommitted),
+            _ => None,
+        }
+    }
+}
 /// Request for `GetCluster`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetClusterRequest {}
@@ -429,6 +462,9 @@ pub struct GetMetadataRequest {
     /// The topics, each as `name` or `namespace/name`. If empty, all topics are included.
     #[prost(string, repeated, tag = "1")]
     pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The client's rack, for `nearest_replicas`.
+    #[prost(string, tag = "2")]
+    pub rack: ::prost::alloc::string::String,
 }
 /// Response for `GetMetadata`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -440,6 +476,23 @@ pub struct GetMetadataResponse {
     /// prefer another broker's.
     #[prost(bool, tag = "2")]
     pub quorum_lost: bool,
+    /// The partitions that a follower serves to consumers in `rack`, with `SubscribeRequest.rack`. Read
+    /// all others from their leaders. Only set on calls with the `headwater-direct` header.
+    #[prost(message, repeated, tag = "3")]
+    pub nearest_replicas: ::prost::alloc::vec::Vec<NearestReplica>,
+}
+/// An in-sync follower in the client's rack.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NearestReplica {
+    /// The topic, as `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// The partition index.
+    #[prost(int32, tag = "2")]
+    pub partition: i32,
+    /// The follower's broker id.
+    #[prost(int32, tag = "3")]
+    pub broker_id: i32,
 }
 /// Request for `WatchMetadata`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3531,6 +3584,9 @@ pub struct FetchRequest {
     /// than offsets. It must then take each record's offset from its offset delta.
     #[prost(bool, tag = "6")]
     pub accepts_gaps: bool,
+    /// The records of transactions that are read.
+    #[prost(enumeration = "Isolation", tag = "7")]
+    pub isolation: i32,
 }
 /// A partition to fetch from.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3594,6 +3650,9 @@ pub struct PartitionData {
     /// The topic's UUID. It changes if the topic is deleted and recreated.
     #[prost(string, tag = "9")]
     pub topic_id: ::prost::alloc::string::String,
+    /// All transactions that start below this offset have ended. Absent from older brokers.
+    #[prost(int64, optional, tag = "10")]
+    pub stable_end: ::core::option::Option<i64>,
     /// Concatenated complete batches, with `ENCODING_BATCHES`.
     #[prost(bytes = "bytes", tag = "15")]
     pub batches: ::prost::bytes::Bytes,
@@ -3631,6 +3690,16 @@ pub struct SubscribeRequest {
     /// than offsets. It must then take each record's offset from its offset delta.
     #[prost(bool, tag = "8")]
     pub accepts_gaps: bool,
+    /// The client's rack. With the header `headwater-direct`, this broker then also serves partitions
+    /// that it follows, if `GetMetadataResponse.nearest_replicas` names it for that rack and they are
+    /// listed with an offset. Their high watermark, also for `until_latest`, may trail the leader's.
+    /// Once the follower cannot serve, the stream ends with `NOT_LEADER` or `PARTITION_OFFLINE`: resume
+    /// at the leader.
+    #[prost(string, tag = "9")]
+    pub rack: ::prost::alloc::string::String,
+    /// The records of transactions that are read.
+    #[prost(enumeration = "Isolation", tag = "10")]
+    pub isolation: i32,
 }
 /// A topic to read, and the start positions in its partitions.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -3803,6 +3872,9 @@ pub struct ConsumeOpen {
     /// than offsets. It must then take each record's offset from its offset delta.
     #[prost(bool, tag = "17")]
     pub accepts_gaps: bool,
+    /// The records of transactions that are read.
+    #[prost(enumeration = "Isolation", tag = "18")]
+    pub isolation: i32,
 }
 /// Keeps the member's session alive and acknowledges an assignment.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4521,6 +4593,10 @@ pub struct ProduceRequest {
     /// total.
     #[prost(message, repeated, tag = "8")]
     pub records: ::prost::alloc::vec::Vec<Record>,
+    /// Makes the records part of the open transaction of this id, or of a new one. It needs the producer
+    /// from TransactionService, and implies ACKS_ALL.
+    #[prost(string, tag = "9")]
+    pub transactional_id: ::prost::alloc::string::String,
     /// One encoded Kafka record batch (format v2). The broker overwrites its base offset and leader
     /// epoch.
     #[prost(bytes = "bytes", tag = "15")]
@@ -4588,6 +4664,9 @@ pub struct ProduceStreamOpen {
     /// The codec for batches that the broker builds from plain records.
     #[prost(enumeration = "Compression", tag = "3")]
     pub compression: i32,
+    /// As in ProduceRequest, for all batches of the stream.
+    #[prost(string, tag = "4")]
+    pub transactional_id: ::prost::alloc::string::String,
 }
 /// A batch on a produce stream. Exactly one of `records` and `batch` must be set.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -7304,6 +7383,9 @@ pub struct ListOffsetsRequest {
     /// The lookups to perform. At least one is required.
     #[prost(message, repeated, tag = "2")]
     pub partitions: ::prost::alloc::vec::Vec<ListOffsetsPartition>,
+    /// Selects the end of the log: the stable end, or the high watermark.
+    #[prost(enumeration = "Isolation", tag = "3")]
+    pub isolation: i32,
 }
 /// An offset lookup in one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -7347,6 +7429,9 @@ pub struct PartitionOffset {
     /// The offset after the last committed record.
     #[prost(int64, tag = "7")]
     pub high_watermark: i64,
+    /// All transactions that start below this offset have ended. Absent from older brokers.
+    #[prost(int64, optional, tag = "8")]
+    pub stable_end: ::core::option::Option<i64>,
 }
 /// Request for `DeleteRecords`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -8237,6 +8322,995 @@ pub mod topic_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "headwater.v1.TopicService";
     impl<T> tonic::server::NamedService for TopicServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// Starts a transactional producer.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct InitTransactionsRequest {
+    /// The producer's stable name.
+    #[prost(string, tag = "1")]
+    pub transactional_id: ::prost::alloc::string::String,
+    /// A transaction that is open for longer is aborted. 0 means 60 s.
+    #[prost(int32, tag = "2")]
+    pub timeout_ms: i32,
+    /// Set by a running producer that has lost track of its transaction. The call then fails if another
+    /// producer has taken over.
+    #[prost(message, optional, tag = "3")]
+    pub producer: ::core::option::Option<Producer>,
+}
+/// The started producer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct InitTransactionsResponse {
+    /// The identity for the first transaction.
+    #[prost(message, optional, tag = "1")]
+    pub producer: ::core::option::Option<Producer>,
+}
+/// The consumed offsets of one group.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AddTransactionOffsetsRequest {
+    /// The producer's stable name.
+    #[prost(string, tag = "1")]
+    pub transactional_id: ::prost::alloc::string::String,
+    /// Its current identity.
+    #[prost(message, optional, tag = "2")]
+    pub producer: ::core::option::Option<Producer>,
+    /// The group's namespace; empty for the default.
+    #[prost(string, tag = "3")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The group's name.
+    #[prost(string, tag = "4")]
+    pub group: ::prost::alloc::string::String,
+    /// The member that has read the records. If set, it must still own the partitions.
+    #[prost(string, tag = "5")]
+    pub member_id: ::prost::alloc::string::String,
+    /// The epoch of the assignment under which it has read them.
+    #[prost(int64, tag = "6")]
+    pub member_epoch: i64,
+    /// The next offset to read in each partition. If one is rejected, the call fails, and the transaction
+    /// must be aborted.
+    #[prost(message, repeated, tag = "7")]
+    pub offsets: ::prost::alloc::vec::Vec<TransactionOffset>,
+}
+/// A group's position in one partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionOffset {
+    /// `name` or `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// Partition index.
+    #[prost(int32, tag = "2")]
+    pub partition: i32,
+    /// The next offset to read.
+    #[prost(int64, tag = "3")]
+    pub offset: i64,
+    /// If set, the call fails if the topic was deleted and created again.
+    #[prost(string, tag = "4")]
+    pub topic_id: ::prost::alloc::string::String,
+}
+/// All offsets are pending.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AddTransactionOffsetsResponse {}
+/// Ends the producer's open transaction.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndTransactionRequest {
+    /// The producer's stable name.
+    #[prost(string, tag = "1")]
+    pub transactional_id: ::prost::alloc::string::String,
+    /// Its current identity.
+    #[prost(message, optional, tag = "2")]
+    pub producer: ::core::option::Option<Producer>,
+    /// Commit or abort.
+    #[prost(enumeration = "TransactionOutcome", tag = "3")]
+    pub outcome: i32,
+}
+/// The final outcome.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndTransactionResponse {
+    /// Aborted even after a request to commit, if the timeout or an administrator came first.
+    #[prost(enumeration = "TransactionOutcome", tag = "1")]
+    pub outcome: i32,
+    /// The identity for the next transaction.
+    #[prost(message, optional, tag = "2")]
+    pub producer: ::core::option::Option<Producer>,
+}
+/// Selects transactional ids.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListTransactionsRequest {
+    /// Only ids in this namespace; empty for all.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// Also lists the ids without an open or ending transaction.
+    #[prost(bool, tag = "2")]
+    pub includes_idle: bool,
+    /// At most this many; 0 means 1,000, which is also the limit.
+    #[prost(int32, tag = "3")]
+    pub page_size: i32,
+    /// From the previous response.
+    #[prost(string, tag = "4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// One page of transactional ids.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListTransactionsResponse {
+    /// Without their partitions.
+    #[prost(message, repeated, tag = "1")]
+    pub transactions: ::prost::alloc::vec::Vec<Transaction>,
+    /// Empty on the last page.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// Names a transactional id.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DescribeTransactionRequest {
+    /// The producer's stable name.
+    #[prost(string, tag = "1")]
+    pub transactional_id: ::prost::alloc::string::String,
+}
+/// The state of a transactional id.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DescribeTransactionResponse {
+    /// With its partitions.
+    #[prost(message, optional, tag = "1")]
+    pub transaction: ::core::option::Option<Transaction>,
+}
+/// Names the id whose transaction is aborted.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AbortTransactionRequest {
+    /// The producer's stable name.
+    #[prost(string, tag = "1")]
+    pub transactional_id: ::prost::alloc::string::String,
+}
+/// The abort is decided.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AbortTransactionResponse {}
+/// A transactional id and its transaction.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Transaction {
+    /// `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub transactional_id: ::prost::alloc::string::String,
+    /// The identity of its producer.
+    #[prost(message, optional, tag = "2")]
+    pub producer: ::core::option::Option<Producer>,
+    /// The state of its transaction.
+    #[prost(enumeration = "TransactionState", tag = "3")]
+    pub state: i32,
+    /// The timeout that the producer has chosen.
+    #[prost(int32, tag = "4")]
+    pub timeout_ms: i32,
+    /// The start of the transaction or of the idle time, in milliseconds since the Unix epoch.
+    #[prost(int64, tag = "5")]
+    pub since_ms: i64,
+    /// The partitions that it writes to. While it ends, only those that still lack their marker.
+    #[prost(message, repeated, tag = "6")]
+    pub partitions: ::prost::alloc::vec::Vec<TopicPartitions>,
+    /// Whether it has offsets of a group that still wait for their marker.
+    #[prost(bool, tag = "7")]
+    pub has_offsets: bool,
+}
+/// The end of a transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum TransactionOutcome {
+    /// Invalid in a request.
+    Unspecified = 0,
+    /// Its records are visible, and its offsets apply.
+    Committed = 1,
+    /// Readers of committed records never see it.
+    Aborted = 2,
+}
+impl TransactionOutcome {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "TRANSACTION_OUTCOME_UNSPECIFIED",
+            Self::Committed => "TRANSACTION_OUTCOME_COMMITTED",
+            Self::Aborted => "TRANSACTION_OUTCOME_ABORTED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "TRANSACTION_OUTCOME_UNSPECIFIED" => Some(Self::Unspecified),
+            "TRANSACTION_OUTCOME_COMMITTED" => Some(Self::Committed),
+            "TRANSACTION_OUTCOME_ABORTED" => Some(Self::Aborted),
+            _ => None,
+        }
+    }
+}
+/// The state of a transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum TransactionState {
+    /// Never sent.
+    Unspecified = 0,
+    /// The id has no transaction.
+    Idle = 1,
+    /// It may still get records.
+    Open = 2,
+    /// It is committed, and its markers are being written.
+    Committing = 3,
+    /// It is aborted, and its markers are being written.
+    Aborting = 4,
+}
+impl TransactionState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "TRANSACTION_STATE_UNSPECIFIED",
+            Self::Idle => "TRANSACTION_STATE_IDLE",
+            Self::Open => "TRANSACTION_STATE_OPEN",
+            Self::Committing => "TRANSACTION_STATE_COMMITTING",
+            Self::Aborting => "TRANSACTION_STATE_ABORTING",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "TRANSACTION_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "TRANSACTION_STATE_IDLE" => Some(Self::Idle),
+            "TRANSACTION_STATE_OPEN" => Some(Self::Open),
+            "TRANSACTION_STATE_COMMITTING" => Some(Self::Committing),
+            "TRANSACTION_STATE_ABORTING" => Some(Self::Aborting),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod transaction_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Atomic writes to several partitions, together with a group's offsets. A transaction starts with the
+    /// first Produce or AddTransactionOffsets that has its transactional id. Each end gives the producer a
+    /// new epoch, in which sequences start at 0 again.
+    ///
+    /// A transactional id is `name` or `namespace/name`. All calls may be repeated.
+    #[derive(Debug, Clone)]
+    pub struct TransactionServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl TransactionServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> TransactionServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> TransactionServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            TransactionServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Fences earlier producers with this id, and aborts their open transaction.
+        pub async fn init_transactions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::InitTransactionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::InitTransactionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.TransactionService/InitTransactions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.v1.TransactionService",
+                        "InitTransactions",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Adds offsets, which the group gets if the transaction commits.
+        pub async fn add_transaction_offsets(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AddTransactionOffsetsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AddTransactionOffsetsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.TransactionService/AddTransactionOffsets",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.v1.TransactionService",
+                        "AddTransactionOffsets",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Commits or aborts. Commit only after all records are acknowledged. If a commit fails with an
+        /// error that may be retried, its outcome is unknown until a retry succeeds.
+        pub async fn end_transaction(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EndTransactionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndTransactionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.TransactionService/EndTransaction",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.TransactionService", "EndTransaction"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists transactional ids in order.
+        pub async fn list_transactions(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListTransactionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListTransactionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.TransactionService/ListTransactions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.v1.TransactionService",
+                        "ListTransactions",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Describes a transactional id and its transaction.
+        pub async fn describe_transaction(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DescribeTransactionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeTransactionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.TransactionService/DescribeTransaction",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.v1.TransactionService",
+                        "DescribeTransaction",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Aborts an open transaction, as its timeout would. Its producer can start another.
+        pub async fn abort_transaction(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AbortTransactionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AbortTransactionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.TransactionService/AbortTransaction",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.v1.TransactionService",
+                        "AbortTransaction",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod transaction_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with TransactionServiceServer.
+    #[async_trait]
+    pub trait TransactionService: std::marker::Send + std::marker::Sync + 'static {
+        /// Fences earlier producers with this id, and aborts their open transaction.
+        async fn init_transactions(
+            &self,
+            request: tonic::Request<super::InitTransactionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::InitTransactionsResponse>,
+            tonic::Status,
+        >;
+        /// Adds offsets, which the group gets if the transaction commits.
+        async fn add_transaction_offsets(
+            &self,
+            request: tonic::Request<super::AddTransactionOffsetsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AddTransactionOffsetsResponse>,
+            tonic::Status,
+        >;
+        /// Commits or aborts. Commit only after all records are acknowledged. If a commit fails with an
+        /// error that may be retried, its outcome is unknown until a retry succeeds.
+        async fn end_transaction(
+            &self,
+            request: tonic::Request<super::EndTransactionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndTransactionResponse>,
+            tonic::Status,
+        >;
+        /// Lists transactional ids in order.
+        async fn list_transactions(
+            &self,
+            request: tonic::Request<super::ListTransactionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListTransactionsResponse>,
+            tonic::Status,
+        >;
+        /// Describes a transactional id and its transaction.
+        async fn describe_transaction(
+            &self,
+            request: tonic::Request<super::DescribeTransactionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeTransactionResponse>,
+            tonic::Status,
+        >;
+        /// Aborts an open transaction, as its timeout would. Its producer can start another.
+        async fn abort_transaction(
+            &self,
+            request: tonic::Request<super::AbortTransactionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AbortTransactionResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Atomic writes to several partitions, together with a group's offsets. A transaction starts with the
+    /// first Produce or AddTransactionOffsets that has its transactional id. Each end gives the producer a
+    /// new epoch, in which sequences start at 0 again.
+    ///
+    /// A transactional id is `name` or `namespace/name`. All calls may be repeated.
+    #[derive(Debug)]
+    pub struct TransactionServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> TransactionServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for TransactionServiceServer<T>
+    where
+        T: TransactionService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.v1.TransactionService/InitTransactions" => {
+                    #[allow(non_camel_case_types)]
+                    struct InitTransactionsSvc<T: TransactionService>(pub Arc<T>);
+                    impl<
+                        T: TransactionService,
+                    > tonic::server::UnaryService<super::InitTransactionsRequest>
+                    for InitTransactionsSvc<T> {
+                        type Response = super::InitTransactionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::InitTransactionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as TransactionService>::init_transactions(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = InitTransactionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.TransactionService/AddTransactionOffsets" => {
+                    #[allow(non_camel_case_types)]
+                    struct AddTransactionOffsetsSvc<T: TransactionService>(pub Arc<T>);
+                    impl<
+                        T: TransactionService,
+                    > tonic::server::UnaryService<super::AddTransactionOffsetsRequest>
+                    for AddTransactionOffsetsSvc<T> {
+                        type Response = super::AddTransactionOffsetsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AddTransactionOffsetsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as TransactionService>::add_transaction_offsets(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AddTransactionOffsetsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.TransactionService/EndTransaction" => {
+                    #[allow(non_camel_case_types)]
+                    struct EndTransactionSvc<T: TransactionService>(pub Arc<T>);
+                    impl<
+                        T: TransactionService,
+                    > tonic::server::UnaryService<super::EndTransactionRequest>
+                    for EndTransactionSvc<T> {
+                        type Response = super::EndTransactionResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EndTransactionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as TransactionService>::end_transaction(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EndTransactionSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.TransactionService/ListTransactions" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListTransactionsSvc<T: TransactionService>(pub Arc<T>);
+                    impl<
+                        T: TransactionService,
+                    > tonic::server::UnaryService<super::ListTransactionsRequest>
+                    for ListTransactionsSvc<T> {
+                        type Response = super::ListTransactionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListTransactionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as TransactionService>::list_transactions(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListTransactionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.TransactionService/DescribeTransaction" => {
+                    #[allow(non_camel_case_types)]
+                    struct DescribeTransactionSvc<T: TransactionService>(pub Arc<T>);
+                    impl<
+                        T: TransactionService,
+                    > tonic::server::UnaryService<super::DescribeTransactionRequest>
+                    for DescribeTransactionSvc<T> {
+                        type Response = super::DescribeTransactionResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::DescribeTransactionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as TransactionService>::describe_transaction(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = DescribeTransactionSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.TransactionService/AbortTransaction" => {
+                    #[allow(non_camel_case_types)]
+                    struct AbortTransactionSvc<T: TransactionService>(pub Arc<T>);
+                    impl<
+                        T: TransactionService,
+                    > tonic::server::UnaryService<super::AbortTransactionRequest>
+                    for AbortTransactionSvc<T> {
+                        type Response = super::AbortTransactionResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AbortTransactionRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as TransactionService>::abort_transaction(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AbortTransactionSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for TransactionServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.v1.TransactionService";
+    impl<T> tonic::server::NamedService for TransactionServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

@@ -85,7 +85,7 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("unknown-epoch-keeps-log", Bug::UnknownEpochKeepsLog),
 ];
 
-/// The bugs that only the seeds with compaction can find.
+/// The bugs that only the seeds with compaction and shared groups can find.
 pub const COMPACTION_BUGS: &[(&str, Bug)] = &[
     ("erase-end-ignores-absent", Bug::EraseEndIgnoresAbsent),
     ("erase-end-from-stored", Bug::EraseEndFromStored),
@@ -97,4 +97,9 @@ pub const COMPACTION_BUGS: &[(&str, Bug)] = &[
         Bug::ReplacedSegmentUnlinkedEarly,
     ),
     ("filler-drops-producer", Bug::FillerDropsProducer),
+    ("consumer-epoch-releases", Bug::ConsumerEpochReleases),
+    (
+        "consumer-unseen-stays-revoking",
+        Bug::ConsumerUnseenStaysRevoking,
+    ),
 ];

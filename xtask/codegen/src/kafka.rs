@@ -17,7 +17,7 @@ use self::definition::{Definition, Versions};
 const DEFINITIONS: &str = "proto/kafka/definitions";
 
 /// The supported APIs and their version ranges.
-const SUPPORTED_APIS: [(&str, i16, i16); 41] = [
+const SUPPORTED_APIS: [(&str, i16, i16); 49] = [
     ("Produce", 3, 13),
     ("Fetch", 4, 18),
     ("ListOffsets", 1, 10),
@@ -36,8 +36,12 @@ const SUPPORTED_APIS: [(&str, i16, i16); 41] = [
     ("CreateTopics", 2, 7),
     ("DeleteTopics", 1, 6),
     ("DeleteRecords", 0, 2),
-    ("InitProducerId", 0, 4),
+    ("InitProducerId", 0, 5),
     ("OffsetForLeaderEpoch", 2, 4),
+    ("AddPartitionsToTxn", 0, 3),
+    ("AddOffsetsToTxn", 0, 4),
+    ("EndTxn", 0, 5),
+    ("TxnOffsetCommit", 0, 5),
     ("DescribeAcls", 1, 3),
     ("CreateAcls", 1, 3),
     ("DeleteAcls", 1, 3),
@@ -59,6 +63,10 @@ const SUPPORTED_APIS: [(&str, i16, i16); 41] = [
     ("DescribeQuorum", 0, 2),
     ("DescribeCluster", 0, 2),
     ("DescribeProducers", 0, 0),
+    ("DescribeTransactions", 0, 0),
+    ("ListTransactions", 0, 2),
+    ("ConsumerGroupHeartbeat", 0, 1),
+    ("ConsumerGroupDescribe", 0, 1),
 ];
 
 /// The consumer protocol messages embedded in `JoinGroup` and `SyncGroup`.

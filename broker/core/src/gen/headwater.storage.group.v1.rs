@@ -28,7 +28,130 @@ pub struct OffsetBackup {
     #[prost(string, tag = "5")]
     pub metadata: ::prost::alloc::string::String,
 }
-/// One change of a group. It holds whole values, so the last record about an item wins.
+/// One change. Transactional ids and groups have the form `namespace/name`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TransactionRecord {
+    #[prost(oneof = "transaction_record::Body", tags = "1, 2, 3, 4, 5, 6")]
+    pub body: ::core::option::Option<transaction_record::Body>,
+}
+/// Nested message and enum types in `TransactionRecord`.
+pub mod transaction_record {
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Body {
+        #[prost(message, tag = "1")]
+        Transaction(super::Transaction),
+        #[prost(message, tag = "2")]
+        Enrolled(super::TransactionEnrolled),
+        /// A transactional id that is forgotten.
+        #[prost(string, tag = "3")]
+        Forgotten(::prost::alloc::string::String),
+        #[prost(message, tag = "4")]
+        PendingOffsets(super::PendingOffsets),
+        #[prost(message, tag = "5")]
+        OffsetsEnded(super::OffsetsEnded),
+        /// Changes nothing. Its commit proves that its writer is the coordinator.
+        #[prost(bool, tag = "6")]
+        Barrier(bool),
+    }
+}
+/// The whole state of a transactional id.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Transaction {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "2")]
+    pub producer: ::core::option::Option<TransactionProducer>,
+    /// The identity that `producer` has replaced, if its holder may continue.
+    #[prost(message, optional, tag = "3")]
+    pub previous_producer: ::core::option::Option<TransactionProducer>,
+    #[prost(uint32, tag = "4")]
+    pub timeout_ms: u32,
+    /// The start of the transaction or of the idle time, in milliseconds since the Unix epoch.
+    #[prost(int64, tag = "5")]
+    pub since_ms: i64,
+    /// Present while the transaction is open or ending.
+    #[prost(uint64, optional, tag = "6")]
+    pub serial: ::core::option::Option<u64>,
+    /// The decision of an ending transaction, or the last one of an idle id. Absent while it is open.
+    #[prost(bool, optional, tag = "7")]
+    pub is_commit: ::core::option::Option<bool>,
+    /// The identity in the markers. Present while the transaction is ending.
+    #[prost(message, optional, tag = "8")]
+    pub marker_producer: ::core::option::Option<TransactionProducer>,
+    #[prost(message, repeated, tag = "9")]
+    pub participants: ::prost::alloc::vec::Vec<TransactionParticipant>,
+}
+/// A producer id and epoch.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionProducer {
+    #[prost(int64, tag = "1")]
+    pub id: i64,
+    #[prost(int32, tag = "2")]
+    pub epoch: i32,
+}
+/// A partition that needs a marker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransactionParticipant {
+    /// Empty for the groups topic.
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+}
+/// Adds participants to an open transaction. Ignored if the id has none.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TransactionEnrolled {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    #[prost(message, repeated, tag = "2")]
+    pub participants: ::prost::alloc::vec::Vec<TransactionParticipant>,
+}
+/// Offsets of one group that take effect if the transaction commits. Other partitions are unchanged.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PendingOffsets {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    #[prost(int64, tag = "2")]
+    pub producer_id: i64,
+    #[prost(uint64, tag = "3")]
+    pub serial: u64,
+    #[prost(string, tag = "4")]
+    pub group: ::prost::alloc::string::String,
+    #[prost(message, repeated, tag = "5")]
+    pub offsets: ::prost::alloc::vec::Vec<PendingOffset>,
+}
+/// The pending offset of one partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PendingOffset {
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+    /// Absent cancels the pending offset.
+    #[prost(uint64, optional, tag = "3")]
+    pub offset: ::core::option::Option<u64>,
+    #[prost(uint32, optional, tag = "4")]
+    pub leader_epoch: ::core::option::Option<u32>,
+    #[prost(string, tag = "5")]
+    pub metadata: ::prost::alloc::string::String,
+    #[prost(sint64, optional, tag = "6")]
+    pub sentinel: ::core::option::Option<i64>,
+    /// The offset of the record that first stored it, which orders the commits of different producers.
+    #[prost(uint64, tag = "7")]
+    pub written_at: u64,
+}
+/// Removes a producer's pending offsets up to this serial, and rejects later ones for it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OffsetsEnded {
+    #[prost(int64, tag = "1")]
+    pub producer_id: i64,
+    #[prost(uint64, tag = "2")]
+    pub serial: u64,
+    /// Milliseconds since the Unix epoch.
+    #[prost(int64, tag = "3")]
+    pub time_ms: i64,
+}
+/// One change of a group or a transaction. It holds whole values, so the last record about an item wins.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Record {
     /// Always 1. A coordinator stops at a higher version.
@@ -37,7 +160,7 @@ pub struct Record {
     /// `namespace/name`. From feature level 8, the name may be empty.
     #[prost(string, tag = "2")]
     pub group: ::prost::alloc::string::String,
-    #[prost(oneof = "record::Body", tags = "3, 4, 5, 6, 7, 8, 9")]
+    #[prost(oneof = "record::Body", tags = "3, 4, 5, 6, 7, 8, 9, 10")]
     pub body: ::core::option::Option<record::Body>,
 }
 /// Nested message and enum types in `Record`.
@@ -60,6 +183,9 @@ pub mod record {
         TopicRemoved(::prost::alloc::vec::Vec<u8>),
         #[prost(message, tag = "9")]
         Generation(super::Generation),
+        /// `group` is then empty. Feature level 12.
+        #[prost(message, tag = "10")]
+        Transaction(super::TransactionRecord),
     }
 }
 /// A group without its members and offsets.
@@ -76,7 +202,7 @@ pub struct GroupState {
 /// Deletes the group with its members and offsets.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GroupDeleted {}
-/// A member of a gRPC group.
+/// A member whose partitions the coordinator assigns.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Member {
     #[prost(string, tag = "1")]
@@ -91,9 +217,11 @@ pub struct Member {
     /// Names of the subscribed topics.
     #[prost(string, repeated, tag = "5")]
     pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Subscribes to every topic whose name matches.
+    /// Subscribes to every topic whose name matches: `namespace/pattern`, or `kafka:namespace/pattern` for the names
+    /// that a Kafka client with this default namespace sees.
     #[prost(string, optional, tag = "6")]
     pub pattern: ::core::option::Option<::prost::alloc::string::String>,
+    /// Unspecified only for a Kafka client without a preference.
     #[prost(enumeration = "Assignor", tag = "7")]
     pub assignor: i32,
     #[prost(uint32, tag = "8")]
@@ -108,6 +236,28 @@ pub struct Member {
     pub assignment_epoch: u64,
     #[prost(message, repeated, tag = "12")]
     pub owned_partitions: ::prost::alloc::vec::Vec<OwnedPartitions>,
+    /// Absent for a gRPC member. Feature level 12.
+    #[prost(oneof = "member::Kafka", tags = "13, 14")]
+    pub kafka: ::core::option::Option<member::Kafka>,
+}
+/// Nested message and enum types in `Member`.
+pub mod member {
+    /// Absent for a gRPC member. Feature level 12.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kafka {
+        #[prost(message, tag = "13")]
+        Consumer(super::KafkaConsumer),
+        /// The name of the assignor that a classic member prefers.
+        #[prost(string, tag = "14")]
+        ClassicProtocol(::prost::alloc::string::String),
+    }
+}
+/// A member with Kafka's consumer group protocol.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct KafkaConsumer {
+    /// The static member has stopped, and another may take over its instance id.
+    #[prost(bool, tag = "1")]
+    pub is_away: bool,
 }
 /// Partitions of one topic that were assigned and revoked together.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -211,6 +361,8 @@ pub enum GroupType {
     Consumer = 1,
     /// Kafka's JoinGroup and SyncGroup.
     Classic = 2,
+    /// Server-side assignment for members of all protocols. Feature level 12.
+    Shared = 3,
 }
 impl GroupType {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -222,6 +374,7 @@ impl GroupType {
             Self::Unspecified => "GROUP_TYPE_UNSPECIFIED",
             Self::Consumer => "GROUP_TYPE_CONSUMER",
             Self::Classic => "GROUP_TYPE_CLASSIC",
+            Self::Shared => "GROUP_TYPE_SHARED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -230,6 +383,7 @@ impl GroupType {
             "GROUP_TYPE_UNSPECIFIED" => Some(Self::Unspecified),
             "GROUP_TYPE_CONSUMER" => Some(Self::Consumer),
             "GROUP_TYPE_CLASSIC" => Some(Self::Classic),
+            "GROUP_TYPE_SHARED" => Some(Self::Shared),
             _ => None,
         }
     }

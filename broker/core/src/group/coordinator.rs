@@ -18,7 +18,9 @@ use super::record::encode;
 use super::replay::Replay;
 use super::state::{Change, Groups};
 use super::topology::Topology;
+use super::transaction::{TransactionTimers, Transactions};
 use crate::replica::{StepContext, Ticket};
+use crate::transaction::limits::TIMEOUT_MS_MAX_DEFAULT;
 
 /// Settings of a coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,6 +36,8 @@ pub struct GroupConfig {
     pub rewrite_threshold_bytes: u64,
     /// Time that the initial rebalance of a classic group waits for more members.
     pub first_rebalance_delay_ms: u64,
+    /// The longest timeout that a transactional producer may choose.
+    pub transaction_timeout_ms_max: u32,
 }
 
 impl Default for GroupConfig {
@@ -43,6 +47,7 @@ impl Default for GroupConfig {
             state_bytes_max: STATE_BYTES_MAX_DEFAULT,
             rewrite_threshold_bytes: REWRITE_THRESHOLD_BYTES_DEFAULT,
             first_rebalance_delay_ms: FIRST_REBALANCE_DELAY_MS_DEFAULT,
+            transaction_timeout_ms_max: TIMEOUT_MS_MAX_DEFAULT,
         }
     }
 }
@@ -55,6 +60,8 @@ pub struct Coordinator {
     pub(super) groups: Groups,
     /// Membership state of the non-empty classic groups.
     pub(super) classic: ClassicGroups,
+    pub(super) transactions: Transactions,
+    pub(super) transaction_timers: TransactionTimers,
     pub(super) outbox: Outbox,
     pub(super) topology: Arc<Topology>,
     /// Incremented on each topology change, see [`super::state::Group::assigned_topology_version`].
@@ -99,6 +106,8 @@ impl Coordinator {
             config,
             groups: replay.groups,
             classic: ClassicGroups::default(),
+            transactions: replay.transactions,
+            transaction_timers: TransactionTimers::default(),
             outbox: Outbox::new(replay.end, replay.log_bytes),
             topology,
             topology_version: 1,
@@ -110,6 +119,7 @@ impl Coordinator {
         };
         coordinator.restore_classic();
         coordinator.schedule_all_timers();
+        coordinator.resume_transactions();
         coordinator
     }
 
@@ -130,6 +140,7 @@ impl Coordinator {
         }
         if !context.lease_expired {
             self.fire_due_timers();
+            self.fire_transaction_timers();
             self.rewrite(log_bytes);
         }
         self.outbox.take()
@@ -139,7 +150,11 @@ impl Coordinator {
     /// though their records may be in the log. The next leader replays the log.
     pub fn abandon(self) -> Vec<Output> {
         let reject = |ticket| Output::Response(ticket, Err(Rejection::NotCoordinator));
-        let waiting = self.classic.pending_tickets().map(reject);
+        let waiting = self
+            .classic
+            .pending_tickets()
+            .chain(self.awaiting_markers())
+            .map(reject);
         let mut outputs: Vec<_> = waiting.collect();
         outputs.extend(self.outbox.abandon());
         outputs
@@ -153,7 +168,9 @@ impl Coordinator {
     fn apply(&mut self, input: Input) {
         match input {
             // The lease has expired, so another broker may coordinate these groups by now.
-            Input::Request { ticket, .. } | Input::List { ticket, .. }
+            Input::Request { ticket, .. }
+            | Input::List { ticket, .. }
+            | Input::Transaction { ticket, .. }
                 if self.context.lease_expired =>
             {
                 let rejected = Output::Response(ticket, Err(Rejection::NotCoordinator));
@@ -168,6 +185,8 @@ impl Coordinator {
                     self.respond(ticket, &group, result);
                 }
             }
+            Input::Transaction { ticket, request } => self.handle_transaction(ticket, request),
+            Input::CallCompleted(result) => self.on_call_completed(*result),
             Input::Cancelled(ticket) => self.cancel_request(ticket),
             Input::List {
                 ticket,
@@ -228,8 +247,15 @@ impl Coordinator {
             Request::Heartbeat(caller) => self.heartbeat(group, &caller),
             Request::Leave(caller) => self.leave(group, &caller),
             Request::Commit { caller, offsets } => self.commit(group, caller.as_ref(), offsets),
-            Request::FetchOffsets { partitions } => Ok(self.fetch_offsets(group, partitions)),
+            Request::CommitInTransaction(commit) => self.commit_in_transaction(group, *commit),
+            Request::FetchOffsets {
+                partitions,
+                requires_stable,
+            } => Ok(self.fetch_offsets(group, partitions, requires_stable)),
             Request::DeleteOffsets(partitions) => self.delete_offsets(group, &partitions),
+            Request::Consumer(heartbeat) => self
+                .consumer_heartbeat(group, *heartbeat)
+                .map(Response::Consumer),
             Request::Describe => self.describe(group),
             Request::Delete => self.delete(group),
         };

@@ -1,10 +1,14 @@
 //! Listing, describing and deleting groups.
 
+use std::collections::BTreeMap;
+
 use headwater_log::PartitionKey;
 
 use super::classic::ClassicGroup;
 use super::coordinator::Coordinator;
-use super::description::{GroupDescription, GroupState, GroupSummary, MemberDescription};
+use super::description::{
+    ClassicPayloads, GroupDescription, GroupState, GroupSummary, MemberDescription,
+};
 use super::key::GroupKey;
 use super::messages::{Rejection, Response};
 use super::state::{CommittedOffset, Group};
@@ -29,6 +33,10 @@ impl Group {
     }
 
     fn describe(&self, key: &GroupKey, classic: Option<&ClassicGroup>) -> GroupDescription {
+        let mut incoming: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (partition, owner) in &self.next_owners {
+            incoming.entry(owner).or_default().push(*partition);
+        }
         let members = self.members.iter().map(|(id, member)| MemberDescription {
             id: id.clone(),
             instance: member.membership.instance.clone(),
@@ -39,7 +47,8 @@ impl Group {
             epoch: member.membership.epoch,
             assigned: member.membership.assigned().collect(),
             revoking: member.membership.revoking().collect(),
-            classic: None,
+            incoming: incoming.remove(id).unwrap_or_default(),
+            classic: member.membership.is_guest().then(ClassicPayloads::default),
         });
         let (summary, members) = match classic {
             None => (self.summary(key), members.collect()),

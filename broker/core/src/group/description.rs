@@ -75,12 +75,14 @@ pub struct MemberDescription {
     pub assigned: Vec<PartitionKey>,
     /// Revoked partitions that the member has not released yet.
     pub revoking: Vec<PartitionKey>,
-    /// Set for members of a classic group.
+    /// Partitions that the member gets once their owners have released them.
+    pub incoming: Vec<PartitionKey>,
+    /// Set for classic members. In a shared group, the payloads are empty.
     pub classic: Option<ClassicPayloads>,
 }
 
 /// The opaque bytes that the members of a classic group exchange.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ClassicPayloads {
     /// The member's metadata for the selected protocol.
     pub metadata: Bytes,

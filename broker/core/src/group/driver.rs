@@ -235,7 +235,13 @@ fn reject(ticket: Ticket) -> DriverOutput {
 /// Returns the ticket of an input that needs a response.
 fn ticket_of(input: &Input) -> Option<Ticket> {
     match input {
-        Input::Request { ticket, .. } | Input::List { ticket, .. } => Some(*ticket),
-        Input::Cancelled(_) | Input::Committed(_) | Input::Topology(_) | Input::Tick => None,
+        Input::Request { ticket, .. }
+        | Input::List { ticket, .. }
+        | Input::Transaction { ticket, .. } => Some(*ticket),
+        Input::Cancelled(_)
+        | Input::CallCompleted(_)
+        | Input::Committed(_)
+        | Input::Topology(_)
+        | Input::Tick => None,
     }
 }

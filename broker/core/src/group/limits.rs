@@ -17,6 +17,8 @@ pub const METADATA_BYTES_MAX: usize = 4_096;
 pub const SUBSCRIPTION_TOPICS_MAX: usize = 10_000;
 /// Maximum length of a subscription pattern.
 pub const PATTERN_BYTES_MAX: usize = 1_024;
+/// Maximum length of a Kafka client's pattern, into which some clients join many.
+pub const KAFKA_PATTERN_BYTES_MAX: usize = 16 << 10;
 /// Maximum size of a compiled pattern, which exists only while topics are matched against it.
 pub const PATTERN_COMPILED_BYTES_MAX: usize = 1 << 20;
 
@@ -50,6 +52,12 @@ pub const SESSION_TIMEOUT_MS_DEFAULT: u32 = 10_000;
 pub const REBALANCE_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=3_600_000;
 /// Used when a member specifies no rebalance timeout.
 pub const REBALANCE_TIMEOUT_MS_DEFAULT: u32 = 60_000;
+/// The session timeout of Kafka's consumer protocol, in which members cannot choose it. Kafka's default.
+pub const CONSUMER_SESSION_TIMEOUT_MS: u32 = 45_000;
+/// The heartbeat interval of that protocol. Kafka's default.
+pub const HEARTBEAT_INTERVAL_MS: u32 = 5_000;
+/// The heartbeat interval while partitions move.
+pub const HEARTBEAT_INTERVAL_RECONCILING_MS: u32 = 500;
 /// If this much time passes between two steps, the coordinator itself has stalled, because the
 /// driver steps it at least once a second. Heartbeats may have queued up during the stall, so the
 /// session timers of all members are restarted.

@@ -6,7 +6,8 @@ use headwater_record::LeaderEpoch;
 use super::{GroupKey, Progress, Rejection, Request, Response, classic};
 use crate::ids::{BrokerId, PartitionIdx};
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
-use crate::metadata::{GROUPS_LEVEL, Image, KAFKA_LEVEL};
+use crate::metadata::{GROUPS_LEVEL, Image, KAFKA_LEVEL, Rejected, TRANSACTIONS_LEVEL};
+use crate::transaction::TransactionalId;
 
 /// The steps that the broker takes, in this order, before it sends a request to the coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,6 +26,8 @@ pub enum Lookup {
     Coordinator(Route),
     /// There is no groups topic, and the request would not store anything in it.
     Respond(Result<Response, Rejection>),
+    /// The request needs a feature level that takes an explicit upgrade.
+    NeedsUpgrade(Rejected),
 }
 
 /// Decides how a broker with this image handles a request. The groups topic is created on first
@@ -35,10 +38,30 @@ pub fn look_up(image: &Image, group: &GroupKey, request: &Request) -> Lookup {
         return Lookup::Respond(response);
     }
     let kafka_level = needs_kafka_level(group, request).then_some(KAFKA_LEVEL);
+    let consumer_level = matches!(request, Request::Consumer(_)).then_some(TRANSACTIONS_LEVEL);
+    if let Some(needed) = consumer_level.filter(|level| !image.may_raise_implicitly(*level)) {
+        let current = image.feature_level();
+        return Lookup::NeedsUpgrade(Rejected::FeatureLevelTooLow { needed, current });
+    }
     Lookup::Coordinator(Route {
-        feature_level: kafka_level.max(creates_topic.then_some(GROUPS_LEVEL)),
+        feature_level: kafka_level
+            .max(consumer_level)
+            .max(creates_topic.then_some(GROUPS_LEVEL)),
         creates_topic,
         partition: group.partition(GROUPS_TOPIC_PARTITIONS),
+    })
+}
+
+/// Decides how a broker with this image reaches the coordinator of a transactional id.
+pub fn look_up_transaction(image: &Image, id: &TransactionalId) -> Result<Route, Rejected> {
+    if !image.may_raise_implicitly(TRANSACTIONS_LEVEL) {
+        let (needed, current) = (TRANSACTIONS_LEVEL, image.feature_level());
+        return Err(Rejected::FeatureLevelTooLow { needed, current });
+    }
+    Ok(Route {
+        feature_level: Some(TRANSACTIONS_LEVEL),
+        creates_topic: image.groups_topic().is_none(),
+        partition: id.partition(),
     })
 }
 
@@ -64,11 +87,15 @@ fn response_without_topic(
     request: &Request,
 ) -> Option<Result<Response, Rejection>> {
     match request {
-        Request::Join(_) | Request::Commit { .. } | Request::Classic(_) => None,
+        Request::Join(_)
+        | Request::Commit { .. }
+        | Request::CommitInTransaction(_)
+        | Request::Classic(_)
+        | Request::Consumer(_) => None,
         // In a cluster the image may be stale, and a consumer that wrongly finds no offset skips or
         // repeats records. The command that creates the topic also brings the image up to date.
         Request::FetchOffsets { .. } if image.brokers().nth(1).is_some() => None,
-        Request::FetchOffsets { partitions } => {
+        Request::FetchOffsets { partitions, .. } => {
             let partitions = partitions.iter().flatten();
             let no_offsets = partitions.map(|&partition| (partition, Progress::NoOffset));
             Some(Ok(Response::Offsets(no_offsets.collect())))

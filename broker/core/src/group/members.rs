@@ -6,10 +6,10 @@ use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 
 use super::coordinator::Coordinator;
-use super::key::{GroupEpoch, GroupKey, MemberId};
+use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
 use super::limits::{MEMBERS_MAX, REBALANCE_TIMEOUT_MS, SESSION_TIMEOUT_MS};
 use super::messages::{Assignment, Caller, Join, Rejection, Response};
-use super::state::{Change, GroupKind, Membership, Ownership};
+use super::state::{Change, GroupKind, Member, MemberProtocol, Membership, Ownership};
 use super::subscription::Subscription;
 
 impl Coordinator {
@@ -28,35 +28,15 @@ impl Coordinator {
         if self.classic.member_count(key) > 0 {
             return Err(Rejection::GroupKindMismatch { group: key.clone() });
         }
-        self.check_join_limits(key, &join)?;
-        // Apply topology changes before adding the member. A newly created topic that existing
-        // members already subscribe to is then consumed from its first record, instead of being
-        // treated as first subscribed to by this join.
-        self.rebalance_if_topology_changed(key);
-        let kind = self.groups.get(key).map(|group| group.kind);
-        if kind != Some(GroupKind::Consumer) {
-            self.classic.remove(key);
-            let group_change = Change::group(GroupKind::Consumer, self.epoch(key), None);
-            self.write(key, group_change);
-        }
-        self.track_new_topics(key, &join.subscription);
-
         let (member, previous_epoch) = (join.member.clone(), join.epoch);
-        let (replaced, owned) = self.inherited_partitions(key, &join);
-        if let Some(replaced) = replaced {
-            self.write(key, Change::MemberRemoved(replaced));
+        let membership = membership(join);
+        self.check_join_limits(key, &member, &membership)?;
+        let kind = self.groups.get(key).map(|group| group.kind);
+        if !matches!(kind, Some(GroupKind::Consumer | GroupKind::Shared)) {
+            self.rebalance_if_topology_changed(key);
+            self.set_kind(key, GroupKind::Consumer);
         }
-        let join_epoch = self.epoch(key).next();
-        self.write(
-            key,
-            Change::Member(member.clone(), membership(join, join_epoch, owned)),
-        );
-        let group = self.groups.get_mut(key);
-        group
-            .and_then(|group| group.members.get_mut(&member))
-            .expect("the member has just joined")
-            .last_heartbeat_ms = self.context.now.monotonic_ms;
-        self.rebalance(key);
+        let join_epoch = self.add_member(key, &member, membership, |_| true);
 
         let group = self.groups.get(key).expect("the group has a member");
         let membership = &group
@@ -78,6 +58,48 @@ impl Coordinator {
         })
     }
 
+    /// Creates a group or changes its kind, before a member is added.
+    pub(super) fn set_kind(&mut self, key: &GroupKey, kind: GroupKind) {
+        self.classic.remove(key);
+        self.write(key, Change::group(kind, self.epoch(key), None));
+        if let Some(group) = self.groups.get_mut(key) {
+            // A rebalance before the member is added would take the group for empty.
+            group.assigned_topology_version = group
+                .assigned_topology_version
+                .or(Some(self.topology_version));
+        }
+    }
+
+    /// Adds a member or replaces it, rebalances, and returns the epoch of the join. Of its revoked
+    /// partitions, the member keeps those for which `may_be_reading` is true.
+    pub(super) fn add_member(
+        &mut self,
+        key: &GroupKey,
+        id: &MemberId,
+        mut membership: Membership,
+        may_be_reading: impl Fn(&PartitionKey) -> bool,
+    ) -> GroupEpoch {
+        // Apply topology changes before adding the member. A newly created topic that existing
+        // members already subscribe to is then consumed from its first record, instead of being
+        // treated as first subscribed to by this join.
+        self.rebalance_if_topology_changed(key);
+        self.track_new_topics(key, &membership.subscription);
+        let (replaced, mut owned) =
+            self.inherited_partitions(key, id, membership.instance.as_ref());
+        if let Some(replaced) = replaced {
+            self.write(key, Change::MemberRemoved(replaced));
+        }
+        owned.retain(|partition, it| it.revoked.is_none() || may_be_reading(partition));
+        let join_epoch = self.epoch(key).next();
+        (membership.join_epoch, membership.epoch) = (join_epoch, join_epoch);
+        membership.owned = owned;
+        self.write(key, Change::Member(id.clone(), membership));
+        self.renew(key, id).known_epoch = None;
+        self.update_revocation_timer(key, id);
+        self.rebalance(key);
+        join_epoch
+    }
+
     pub(super) fn heartbeat(
         &mut self,
         key: &GroupKey,
@@ -85,7 +107,9 @@ impl Coordinator {
     ) -> Result<Response, Rejection> {
         self.renew_session(key, caller)?;
         self.rebalance_if_topology_changed(key);
-        self.release_revoked_partitions(key, &caller.member, caller.epoch);
+        self.release_revoked_partitions(key, &caller.member, |_, _, revoked| {
+            planted::substitute(Bug::GroupReleaseUnconfirmed, revoked <= caller.epoch, true)
+        });
         let group = self.groups.get(key);
         let member = group.and_then(|group| group.members.get(&caller.member));
         let membership = &member.expect("the caller was validated").membership;
@@ -108,27 +132,7 @@ impl Coordinator {
         key: &GroupKey,
         caller: &Caller,
     ) -> Result<(), Rejection> {
-        let now_ms = self.context.now.monotonic_ms;
-        let group = self.groups.get_mut(key);
-        let unknown_member_error = || Rejection::UnknownMember {
-            group: key.clone(),
-            member: caller.member.clone(),
-        };
-        let group = group.ok_or_else(unknown_member_error)?;
-        let Some(member) = group.members.get_mut(&caller.member) else {
-            let instance = caller.instance.as_ref();
-            return Err(
-                match instance
-                    .and_then(|instance| Some((instance, group.member_with_instance_id(instance)?)))
-                {
-                    Some((instance, current)) => Rejection::FencedInstance {
-                        instance: instance.clone(),
-                        current: current.clone(),
-                    },
-                    None => unknown_member_error(),
-                },
-            );
-        };
+        let member = self.member_mut(key, &caller.member, caller.instance.as_ref())?;
         if member.membership.join_epoch != caller.join_epoch
             && !planted::substitute(Bug::GroupAnyConnection, false, true)
         {
@@ -138,27 +142,70 @@ impl Coordinator {
                 current: member.membership.join_epoch,
             });
         }
-        member.last_heartbeat_ms = now_ms;
+        self.renew(key, &caller.member);
         Ok(())
+    }
+
+    /// Looks up the member that sends a request.
+    pub(super) fn member_mut(
+        &mut self,
+        key: &GroupKey,
+        id: &MemberId,
+        instance: Option<&InstanceId>,
+    ) -> Result<&mut Member, Rejection> {
+        let unknown = || Rejection::unknown_member(key, id);
+        let group = self.groups.get_mut(key).ok_or_else(unknown)?;
+        if !group.members.contains_key(id)
+            && let Some(instance) = instance
+            && let Some(current) = group.member_with_instance_id(instance)
+        {
+            return Err(Rejection::FencedInstance {
+                instance: instance.clone(),
+                current: current.clone(),
+            });
+        }
+        group
+            .members
+            .get_mut(id)
+            .map(Box::as_mut)
+            .ok_or_else(unknown)
+    }
+
+    /// Returns a member that the request has validated or added.
+    pub(super) fn existing_member(&mut self, key: &GroupKey, id: &MemberId) -> &mut Member {
+        self.member_mut(key, id, None).expect("the member exists")
+    }
+
+    /// Restarts the session timeout of an existing member.
+    pub(super) fn renew(&mut self, key: &GroupKey, id: &MemberId) -> &mut Member {
+        let now_ms = self.context.now.monotonic_ms;
+        let member = self.existing_member(key, id);
+        member.last_heartbeat_ms = now_ms;
+        member
     }
 
     /// Rejects a join that would exceed the member limit or the coordinator's memory limit. A
     /// member that rejoins, or that replaces a static member with the same instance id, does not
     /// count as a new member.
-    fn check_join_limits(&self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
+    pub(super) fn check_join_limits(
+        &self,
+        key: &GroupKey,
+        id: &MemberId,
+        membership: &Membership,
+    ) -> Result<(), Rejection> {
         let Some(group) = self.groups.get(key) else {
             return self.admit_group();
         };
-        let static_member = join
+        let static_member = membership
             .instance
             .as_ref()
             .and_then(|instance| group.member_with_instance_id(instance));
         let existing = group
             .members
-            .get(&join.member)
+            .get(id)
             .or_else(|| group.members.get(static_member?));
         let existing_bytes = existing.map_or(0, |member| member.membership.subscription.bytes());
-        if existing_bytes < join.subscription.bytes() {
+        if existing.is_none() || existing_bytes < membership.subscription.bytes() {
             self.admit_member()?;
         }
         if existing.is_none() && group.members.len() >= MEMBERS_MAX {
@@ -169,7 +216,7 @@ impl Coordinator {
     }
 
     /// Records the current partition count of each subscribed topic that is new to the group.
-    fn track_new_topics(&mut self, key: &GroupKey, subscription: &Subscription) {
+    pub(super) fn track_new_topics(&mut self, key: &GroupKey, subscription: &Subscription) {
         let tracked = self.groups.get(key).map(|group| &group.topics);
         let names = subscription.matching(&self.topology);
         let topic_infos = names
@@ -192,23 +239,21 @@ impl Coordinator {
     fn inherited_partitions(
         &self,
         key: &GroupKey,
-        join: &Join,
+        id: &MemberId,
+        instance: Option<&InstanceId>,
     ) -> (Option<MemberId>, BTreeMap<PartitionKey, Ownership>) {
         let Some(group) = self.groups.get(key) else {
             return (None, BTreeMap::new());
         };
-        let static_member = join
-            .instance
-            .as_ref()
-            .and_then(|instance| group.member_with_instance_id(instance));
-        let replaced = static_member.filter(|id| **id != join.member).cloned();
+        let static_member = instance.and_then(|instance| group.member_with_instance_id(instance));
+        let replaced = static_member.filter(|it| *it != id).cloned();
         let owned = |id: &MemberId| {
             group
                 .members
                 .get(id)
                 .map(|member| member.membership.owned.clone())
         };
-        if let Some(owned) = owned(&join.member) {
+        if let Some(owned) = owned(id) {
             return (replaced, owned);
         }
         let since = group.epoch.next();
@@ -221,22 +266,19 @@ impl Coordinator {
     }
 }
 
-/// Builds the persistent state of a member that has just joined.
-fn membership(
-    join: Join,
-    join_epoch: GroupEpoch,
-    owned: BTreeMap<PartitionKey, Ownership>,
-) -> Membership {
+/// Builds the persistent state of a joining member, without epochs and partitions.
+fn membership(join: Join) -> Membership {
     Membership {
+        protocol: MemberProtocol::Grpc,
         instance: join.instance,
         client: join.client.truncated(),
         subscription: join.subscription,
-        assignor: join.assignor,
+        assignor: Some(join.assignor),
         session_timeout_ms: join.session_timeout_ms,
         rebalance_timeout_ms: join.rebalance_timeout_ms,
-        join_epoch,
-        epoch: join_epoch,
-        owned,
+        join_epoch: GroupEpoch::default(),
+        epoch: GroupEpoch::default(),
+        owned: BTreeMap::new(),
     }
 }
 

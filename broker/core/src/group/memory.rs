@@ -29,9 +29,9 @@ pub struct MemoryContext {
 }
 
 impl Coordinator {
-    /// Estimated memory of this coordinator's groups.
+    /// Estimated memory of this coordinator's groups and transactions.
     pub fn memory_bytes(&self) -> usize {
-        self.groups.bytes() + self.classic.bytes()
+        self.groups.bytes() + self.classic.bytes() + self.transactions.bytes()
     }
 
     /// Sets the memory context that all later steps use.

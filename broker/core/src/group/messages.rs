@@ -6,14 +6,16 @@ use headwater_log::PartitionKey;
 use headwater_record::{Batch, Offset};
 
 use super::assignor::Assignor;
-use super::classic;
 use super::description::GroupDescription;
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
 pub use super::rejection::Rejection;
 use super::state::{Client, CommittedOffset};
 use super::subscription::Subscription;
 use super::topology::Topology;
+use super::transaction::CommitInTransaction;
+use super::{classic, consumer};
 use crate::replica::Ticket;
+use crate::transaction::{self, Call, CallResult};
 
 /// An input to the coordinator.
 #[derive(Debug)]
@@ -33,6 +35,13 @@ pub enum Input {
         after: Option<GroupKey>,
         max: usize,
     },
+    /// The response is [`Response::Transaction`].
+    Transaction {
+        ticket: Ticket,
+        request: transaction::Request,
+    },
+    /// The result of an [`Output::Call`].
+    CallCompleted(Box<CallResult>),
     /// A pending request was cancelled because its connection closed.
     Cancelled(Ticket),
     /// The new high watermark of the groups partition.
@@ -60,16 +69,22 @@ pub enum Request {
         caller: Option<Caller>,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     },
+    /// The response is [`Response::Partitions`].
+    CommitInTransaction(Box<CommitInTransaction>),
     /// Fetches committed offsets. The response is [`Response::Offsets`].
     FetchOffsets {
         /// `None` selects all partitions that have an offset.
         partitions: Option<Vec<PartitionKey>>,
+        /// Report [`Progress::Pending`] instead of an offset that a transaction may replace.
+        requires_stable: bool,
     },
     /// Deletes offsets, validating each separately. The response is [`Response::Partitions`].
     DeleteOffsets(Vec<PartitionKey>),
     /// A request of the classic protocol. The response is [`Response::Classic`] and may be long
     /// delayed.
     Classic(classic::Request),
+    /// A request of Kafka's consumer protocol. The response is [`Response::Consumer`].
+    Consumer(Box<consumer::Heartbeat>),
     /// The response is [`Response::Group`].
     Describe,
     /// Deletes the group and its offsets. The response is [`Response::Done`].
@@ -143,6 +158,8 @@ pub enum Response {
     Groups(Vec<GroupDescription>),
     /// The response to a classic request.
     Classic(classic::Response),
+    Consumer(consumer::HeartbeatResponse),
+    Transaction(transaction::Response),
 }
 
 /// A group's position in a partition.
@@ -157,6 +174,8 @@ pub enum Progress {
     /// No offset is committed, and the partition was added after the group first subscribed to the
     /// topic. Consumption starts at the first record.
     NewPartition,
+    /// A transaction that has not ended has an offset for the partition.
+    Pending,
 }
 
 impl Progress {
@@ -164,7 +183,10 @@ impl Progress {
     pub fn committed(self) -> Option<CommittedOffset> {
         match self {
             Progress::Committed(committed) if committed.sentinel.is_none() => Some(committed),
-            Progress::Committed(_) | Progress::NoOffset | Progress::NewPartition => None,
+            Progress::Committed(_)
+            | Progress::NoOffset
+            | Progress::NewPartition
+            | Progress::Pending => None,
         }
     }
 
@@ -179,7 +201,7 @@ impl Progress {
                 Some(EARLIEST) => Progress::NewPartition,
                 Some(_) => Progress::NoOffset,
             },
-            Progress::NoOffset | Progress::NewPartition => self,
+            Progress::NoOffset | Progress::NewPartition | Progress::Pending => self,
         }
     }
 }
@@ -204,6 +226,8 @@ pub enum Output {
         /// Epoch of the new assignment.
         epoch: GroupEpoch,
     },
+    /// Send this call, and report its result with [`Input::CallCompleted`].
+    Call(Call),
     /// Advances the log start to this offset. The state held by earlier records has been written
     /// again after this offset, so they can be deleted.
     AdvanceLogStart(Offset),

@@ -12,9 +12,9 @@
 //! 2. The current owner's next assignment omits it. The owner finishes, commits and acknowledges.
 //! 3. Only then is it added to the new owner's assignment. Other partitions are not interrupted.
 //!
-//! An acknowledgement is a heartbeat that carries the assignment's epoch. Kafka clients assign
-//! partitions on the client side, see [`classic`]. Offsets, records and everything below apply to
-//! both kinds of group.
+//! An acknowledgement is a heartbeat that carries the assignment's epoch. Kafka clients
+//! acknowledge differently, see [`consumer`], or assign partitions themselves, see [`classic`]. Offsets,
+//! records and everything below apply to all kinds of group.
 //!
 //! ```text
 //!   log start                     rewrite start          high watermark         log end
@@ -26,6 +26,8 @@
 //! advances to the start of the rewrite. Records hold complete values, so replay may begin at any
 //! such start. `docs/format/groups.md` describes the records.
 //!
+//! The same log and coordinator also hold the state of [transactions](crate::transaction).
+//!
 //! A [`Driver`] loads a coordinator while its broker leads the partition, and abandons it after a
 //! failed append or a leader change. [`look_up`] finds the coordinator for a request.
 
@@ -33,6 +35,7 @@ mod account;
 mod assignor;
 mod backup;
 pub mod classic;
+pub mod consumer;
 mod coordinator;
 mod describe;
 mod description;
@@ -60,6 +63,7 @@ mod testing;
 mod tests;
 mod timers;
 mod topology;
+mod transaction;
 
 pub use account::GroupMemory;
 pub use assignor::Assignor;
@@ -70,7 +74,9 @@ pub use description::{
 };
 pub use driver::{Driver, DriverContext, DriverInput, DriverOutput, ReplicaStatus};
 pub use key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
-pub use lookup::{Lookup, Route, coordinator_of, led_epoch, look_up, partition_key};
+pub use lookup::{
+    Lookup, Route, coordinator_of, led_epoch, look_up, look_up_transaction, partition_key,
+};
 pub use memory::MemoryContext;
 pub use messages::{
     Assignment, Caller, Input, Join, Output, Progress, Rejection, Request, Response,
@@ -79,3 +85,4 @@ pub use replay::{LoadError, Replay, ReplayError};
 pub use state::{Client, CommittedOffset, GroupKind};
 pub use subscription::{Subscription, SubscriptionError, TopicPattern};
 pub use topology::{TopicInfo, Topology};
+pub use transaction::{CommitInTransaction, Enrolled, TransactionMember};

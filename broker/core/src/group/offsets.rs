@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
 
 use super::coordinator::Coordinator;
-use super::key::GroupKey;
+use super::key::{GroupEpoch, GroupKey, MemberId};
 use super::limits::METADATA_BYTES_MAX;
 use super::messages::{Caller, Progress, Rejection, Response};
 use super::state::{Change, CommittedOffset, Group, GroupKind};
@@ -14,8 +15,10 @@ use crate::ids::{PartitionIdx, TopicId};
 
 /// The origin of an offset commit.
 pub(super) enum Committer<'c> {
-    /// A member whose partitions the coordinator assigns.
-    Consumer(&'c Caller),
+    /// A gRPC member, with the epoch of its assignment.
+    Consumer(&'c MemberId, GroupEpoch),
+    /// A Kafka member of a shared group, with the epoch of its assignment.
+    Kafka(&'c MemberId, GroupEpoch),
     /// A member of a classic group, in which only the leader knows the assignment.
     Classic,
     /// A client that is not a member.
@@ -53,7 +56,7 @@ impl Coordinator {
         let committer = match member {
             Some(caller) => {
                 self.renew_session(key, caller)?;
-                Committer::Consumer(caller)
+                Committer::Consumer(&caller.member, caller.epoch)
             }
             None => {
                 self.check_empty(key)?;
@@ -71,13 +74,40 @@ impl Coordinator {
         committer: &Committer<'_>,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     ) -> Result<Vec<Result<(), Rejection>>, Rejection> {
+        let results = self.check_offsets(key, committer, &offsets)?;
+        let accepted = offsets
+            .into_iter()
+            .zip(&results)
+            .filter(|(_, result)| result.is_ok());
+        let accepted: Vec<_> = accepted.map(|(offset, _)| offset).collect();
+        if self.groups.get(key).is_none() && !accepted.is_empty() {
+            self.admit_group()?;
+        }
+        let partitions: Vec<_> = accepted.iter().map(|(it, _)| (*it, Offset::MAX)).collect();
+        self.write_offsets(key, matches!(committer, Committer::NonMember), accepted);
+        self.cancel_pending(key, partitions);
+        Ok(results)
+    }
+
+    pub(super) fn check_offsets(
+        &mut self,
+        key: &GroupKey,
+        committer: &Committer<'_>,
+        offsets: &[(PartitionKey, CommittedOffset)],
+    ) -> Result<Vec<Result<(), Rejection>>, Rejection> {
         self.check_storage()?;
         self.rebalance_if_topology_changed(key);
         let group = self.groups.get(key);
         let validated = offsets.iter().map(|(partition, offset)| {
             self.check_offset(*partition, offset)?;
-            if let Committer::Consumer(caller) = committer {
-                self.check_owner(key, caller, *partition)?;
+            match (committer, group) {
+                (Committer::Consumer(id, epoch), _) => {
+                    self.check_owner(key, id, *epoch, *partition)?
+                }
+                (Committer::Kafka(id, epoch), Some(group)) => {
+                    group.check_kafka_commit(id, *epoch, *partition)?
+                }
+                _ => {}
             }
             // The memory limit is checked per offset. If the first offset for a partition is
             // rejected, the offsets that need no more memory are still committed.
@@ -91,24 +121,28 @@ impl Coordinator {
                 None => Ok(()),
             }
         });
-        let results: Vec<Result<(), Rejection>> = validated.collect();
+        Ok(validated.collect())
+    }
 
-        let accepted = offsets
-            .into_iter()
-            .zip(&results)
-            .filter(|(_, result)| result.is_ok());
+    /// `is_empty` means that the group has no members. It is then created if necessary.
+    pub(super) fn write_offsets(
+        &mut self,
+        key: &GroupKey,
+        is_empty: bool,
+        offsets: impl IntoIterator<Item = (PartitionKey, CommittedOffset)>,
+    ) {
         let mut topics: BTreeMap<TopicId, Vec<_>> = BTreeMap::new();
-        for ((partition, offset), _) in accepted {
+        for (partition, offset) in offsets {
             let offsets = topics.entry(TopicId(partition.topic)).or_default();
             offsets.push((PartitionIdx(partition.index), Some(offset)));
         }
-        if group.is_none() && !topics.is_empty() {
-            self.admit_group()?;
-        }
-        if matches!(committer, Committer::NonMember) && !topics.is_empty() {
+        if is_empty && !topics.is_empty() {
             // Restart the group's retention period.
             let now_ms = self.context.now.wall_ms;
-            let kind = group.map_or(GroupKind::Consumer, |group| group.kind);
+            let kind = self
+                .groups
+                .get(key)
+                .map_or(GroupKind::Consumer, |group| group.kind);
             self.write(key, Change::group(kind, self.epoch(key), Some(now_ms)));
             self.schedule_timer(key);
         }
@@ -118,7 +152,6 @@ impl Coordinator {
                 self.write(key, change);
             }
         }
-        Ok(results)
     }
 
     /// Returns the topic's partition count when the group first used it, or the current count if
@@ -157,7 +190,8 @@ impl Coordinator {
     fn check_owner(
         &self,
         key: &GroupKey,
-        caller: &Caller,
+        id: &MemberId,
+        epoch: GroupEpoch,
         partition: PartitionKey,
     ) -> Result<(), Rejection> {
         let (topic, index) = self
@@ -165,20 +199,20 @@ impl Coordinator {
             .partition(partition)
             .ok_or(Rejection::UnknownPartition { partition })?;
         let group = self.groups.get(key);
-        let member = group.and_then(|group| group.members.get(&caller.member));
+        let member = group.and_then(|group| group.members.get(id));
         match member.and_then(|member| member.membership.owned.get(&partition)) {
             _ if planted::substitute(Bug::GroupCommitUnchecked, false, true) => Ok(()),
-            Some(ownership) if ownership.since <= caller.epoch => Ok(()),
+            Some(ownership) if ownership.since <= epoch => Ok(()),
             Some(ownership) => Err(Rejection::StaleEpoch {
                 topic: topic.clone(),
                 partition: index,
-                epoch: caller.epoch,
+                epoch,
                 since: ownership.since,
             }),
             None => Err(Rejection::NotAssigned {
                 topic: topic.clone(),
                 partition: index,
-                member: caller.member.clone(),
+                member: id.clone(),
             }),
         }
     }
@@ -187,22 +221,35 @@ impl Coordinator {
         &mut self,
         key: &GroupKey,
         partitions: Option<Vec<PartitionKey>>,
+        requires_stable: bool,
     ) -> Response {
         self.rebalance_if_topology_changed(key);
-        let Some(group) = self.groups.get(key) else {
-            let requested = partitions.unwrap_or_default().into_iter();
-            return Response::Offsets(
-                requested
-                    .map(|partition| (partition, Progress::NoOffset))
-                    .collect(),
-            );
+        let (group, pending) = (self.groups.get(key), &self.transactions.offsets);
+        let requires_stable =
+            planted::substitute(Bug::PendingOffsetsIgnored, requires_stable, false);
+        let partitions = partitions.unwrap_or_else(|| {
+            let committed = group
+                .iter()
+                .flat_map(|group| group.offsets())
+                .map(|(it, _)| it);
+            let pending = pending.partitions(key).filter(|_| requires_stable);
+            committed
+                .chain(pending)
+                .collect::<BTreeSet<_>>()
+                .into_iter()
+                .collect()
+        });
+        let progress = |partition| match group {
+            _ if requires_stable && pending.is_pending(key, partition) => Progress::Pending,
+            Some(group) => group.progress(partition),
+            None => Progress::NoOffset,
         };
-        let partitions =
-            partitions.unwrap_or_else(|| group.offsets().map(|(partition, _)| partition).collect());
-        let progress = partitions
-            .into_iter()
-            .map(|partition| (partition, group.progress(partition)));
-        Response::Offsets(progress.collect())
+        Response::Offsets(
+            partitions
+                .into_iter()
+                .map(|it| (it, progress(it)))
+                .collect(),
+        )
     }
 
     pub(super) fn delete_offsets(
@@ -265,6 +312,11 @@ impl Coordinator {
                 self.write(key, change);
             }
         }
+        let deleted = partitions
+            .iter()
+            .zip(&results)
+            .filter(|(_, result)| result.is_ok());
+        self.cancel_pending(key, deleted.map(|(it, _)| (*it, Offset::MAX)));
         Ok(Response::Partitions(results))
     }
 

@@ -9,7 +9,7 @@ use super::assignor::{Assignor, SubscribedTopic, TargetAssignment};
 use super::coordinator::Coordinator;
 use super::key::{GroupEpoch, GroupKey, MemberId};
 use super::messages::Output;
-use super::state::{Change, Group, Ownership};
+use super::state::{Change, Group, MemberProtocol, Ownership};
 use super::topology::Topology;
 use crate::names::TopicName;
 
@@ -54,8 +54,12 @@ impl Group {
     /// Returns the assignor that most members prefer. Ties go to the first variant.
     pub(super) fn assignor(&self) -> Assignor {
         let mut votes: BTreeMap<_, usize> = BTreeMap::new();
-        for member in self.members.values() {
-            *votes.entry(member.membership.assignor).or_default() += 1;
+        for assignor in self
+            .members
+            .values()
+            .filter_map(|it| it.membership.assignor)
+        {
+            *votes.entry(assignor).or_default() += 1;
         }
         votes
             .into_iter()
@@ -175,7 +179,8 @@ impl Coordinator {
             for (&partition, &ownership) in &member.membership.owned {
                 let owner = owners.remove(&partition);
                 let revoked = match (owner.as_ref() == Some(id), ownership.revoked) {
-                    (true, Some(_)) => None,
+                    // A Kafka member's report of the release may be on its way.
+                    (true, Some(_)) if member.membership.protocol == MemberProtocol::Grpc => None,
                     (false, None) => Some(epoch),
                     _ => ownership.revoked,
                 };
@@ -189,7 +194,7 @@ impl Coordinator {
                     );
                     changes.entry(id.clone()).or_default().push(change);
                 }
-                if let Some(owner) = owner.filter(|owner| owner != id) {
+                if let Some(owner) = owner.filter(|_| revoked.is_some()) {
                     next_owners.insert(partition, owner);
                 }
             }
@@ -202,33 +207,30 @@ impl Coordinator {
             changes
                 .entry(owner)
                 .or_default()
-                .push((partition, granted_ownership(epoch)));
+                .push((partition, Ownership::granted(epoch)));
         }
         self.assign(key, epoch, changes);
     }
 
-    /// Releases the member's partitions that were revoked up to `epoch`, and grants them to their
-    /// next owners.
+    /// Releases the member's partitions that are revoked and for which `is_released` is true, and grants
+    /// them to their next owners. `is_released` gets the epochs of the grant and of the revocation.
     pub(super) fn release_revoked_partitions(
         &mut self,
         key: &GroupKey,
         id: &MemberId,
-        epoch: GroupEpoch,
+        is_released: impl Fn(&PartitionKey, GroupEpoch, GroupEpoch) -> bool,
     ) {
         let group = self.groups.get_mut(key).expect("the group has a member");
         let member = group.members.get_mut(id).expect("the caller was validated");
         if member.revoking_since_ms.is_none() || self.context.storage_full {
             return;
         }
-        let is_released = |ownership: &Ownership| {
-            let confirmed = |revoked| {
-                revoked <= epoch || planted::substitute(Bug::GroupReleaseUnconfirmed, false, true)
-            };
-            ownership.revoked.is_some_and(confirmed)
-        };
         let owned = member.membership.owned.iter();
         let released: Vec<_> = owned
-            .filter(|(_, ownership)| is_released(ownership))
+            .filter(|(key, it)| {
+                it.revoked
+                    .is_some_and(|revoked| is_released(key, it.since, revoked))
+            })
             .map(|(partition, _)| *partition)
             .collect();
         if released.is_empty() {
@@ -247,7 +249,7 @@ impl Coordinator {
                 changes
                     .entry(owner)
                     .or_default()
-                    .push((partition, granted_ownership(next_epoch)));
+                    .push((partition, Ownership::granted(next_epoch)));
             }
         }
         self.write(key, Change::Member(id.clone(), membership));
@@ -288,20 +290,12 @@ impl Coordinator {
     }
 
     /// Starts or clears the member's revocation timer.
-    fn update_revocation_timer(&mut self, key: &GroupKey, id: &MemberId) {
+    pub(super) fn update_revocation_timer(&mut self, key: &GroupKey, id: &MemberId) {
         let now_ms = self.context.now.monotonic_ms;
         let group = self.groups.get_mut(key);
         if let Some(member) = group.and_then(|group| group.members.get_mut(id)) {
             let revoking = member.membership.revoking().next().is_some();
             member.revoking_since_ms = revoking.then(|| member.revoking_since_ms.unwrap_or(now_ms));
         }
-    }
-}
-
-/// Returns the ownership of a newly granted partition.
-fn granted_ownership(since: GroupEpoch) -> Ownership {
-    Ownership {
-        since,
-        revoked: None,
     }
 }

@@ -11,12 +11,16 @@ use prost::Message as _;
 use super::assignor::Assignor;
 use super::classic::{generation_message, read_generation};
 use super::key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
-use super::state::{Change, Client, CommittedOffset, GroupKind, Membership, Ownership};
+use super::state::{
+    Change, Client, CommittedOffset, GroupKind, MemberProtocol, Membership, Ownership,
+};
 use super::subscription::{Subscription, TopicPattern};
+use super::transaction;
 use crate::ids::{PartitionIdx, TopicId};
 use crate::metadata::WireError;
 use crate::names::TopicName;
 use crate::pb::group as pb;
+use crate::pb::group::member::Kafka;
 use crate::pb::group::record::Body;
 
 /// The record version that this build writes, and the highest it can read.
@@ -33,6 +37,7 @@ pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
             group_type: match kind {
                 GroupKind::Consumer => pb::GroupType::Consumer.into(),
                 GroupKind::Classic => pb::GroupType::Classic.into(),
+                GroupKind::Shared => pb::GroupType::Shared.into(),
             },
             epoch: epoch.0,
             empty_since_ms: *empty_since_ms,
@@ -52,9 +57,13 @@ pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
         }),
         Change::TopicRemoved(topic) => Body::TopicRemoved(topic.0.as_bytes().to_vec()),
     };
+    envelope(group.as_str().to_owned(), body)
+}
+
+pub(super) fn envelope(group: String, body: Body) -> Vec<u8> {
     let envelope = pb::Record {
         version: VERSION,
-        group: group.as_str().to_owned(),
+        group,
         body: Some(body),
     };
     envelope.encode_to_vec()
@@ -94,15 +103,23 @@ fn member_message(id: &MemberId, membership: &Membership) -> pb::Member {
             .pattern()
             .map(|pattern| pattern.as_str().to_owned()),
         assignor: match membership.assignor {
-            Assignor::Sticky => pb::Assignor::Sticky.into(),
-            Assignor::Range => pb::Assignor::Range.into(),
-            Assignor::RoundRobin => pb::Assignor::RoundRobin.into(),
+            Some(Assignor::Sticky) => pb::Assignor::Sticky.into(),
+            Some(Assignor::Range) => pb::Assignor::Range.into(),
+            Some(Assignor::RoundRobin) => pb::Assignor::RoundRobin.into(),
+            None => pb::Assignor::Unspecified.into(),
         },
         session_timeout_ms: membership.session_timeout_ms,
         rebalance_timeout_ms: membership.rebalance_timeout_ms,
         join_epoch: membership.join_epoch.0,
         assignment_epoch: membership.epoch.0,
         owned_partitions: owned.into_iter().map(ownership).collect(),
+        kafka: match &membership.protocol {
+            MemberProtocol::Grpc => None,
+            &MemberProtocol::Consumer { is_away } => {
+                Some(Kafka::Consumer(pb::KafkaConsumer { is_away }))
+            }
+            MemberProtocol::Classic(name) => Some(Kafka::ClassicProtocol(name.clone())),
+        },
     }
 }
 
@@ -122,8 +139,14 @@ fn offset_message(
     }
 }
 
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum Decoded {
+    Group(GroupKey, Change),
+    Transaction(transaction::Change),
+}
+
 /// Decodes a record value.
-pub(super) fn decode(value: &[u8]) -> Result<(GroupKey, Change), WireError> {
+pub(super) fn decode(value: &[u8]) -> Result<Decoded, WireError> {
     let envelope = pb::Record::decode(value)?;
     if envelope.version > VERSION {
         return Err(WireError::UnsupportedVersion {
@@ -132,13 +155,16 @@ pub(super) fn decode(value: &[u8]) -> Result<(GroupKey, Change), WireError> {
             supported_max: VERSION.into(),
         });
     }
-    let group = GroupKey::parse(&envelope.group).map_err(invalid_key)?;
     let change = match envelope.body {
+        Some(Body::Transaction(record)) => {
+            return transaction::decode(record).map(Decoded::Transaction);
+        }
         None => return Err(malformed("the body of a group's record", "missing")),
         Some(Body::GroupState(message)) => Change::Group {
             kind: match message.group_type.try_into() {
                 Ok(pb::GroupType::Consumer) => GroupKind::Consumer,
                 Ok(pb::GroupType::Classic) => GroupKind::Classic,
+                Ok(pb::GroupType::Shared) => GroupKind::Shared,
                 Ok(pb::GroupType::Unspecified) | Err(_) => {
                     return Err(malformed("the kind of a group", message.group_type));
                 }
@@ -162,7 +188,8 @@ pub(super) fn decode(value: &[u8]) -> Result<(GroupKey, Change), WireError> {
         Some(Body::Generation(message)) => Change::Generation(Box::new(read_generation(message)?)),
         Some(Body::TopicRemoved(id)) => Change::TopicRemoved(topic_id(&id)?),
     };
-    Ok((group, change))
+    let group = GroupKey::parse(&envelope.group).map_err(invalid_key)?;
+    Ok(Decoded::Group(group, change))
 }
 
 fn read_member(message: pb::Member) -> Result<Membership, WireError> {
@@ -187,6 +214,13 @@ fn read_member(message: pb::Member) -> Result<Membership, WireError> {
             .map(|index| topic.partition(PartitionIdx(index)));
         owned.extend(keys.map(|key| (key, ownership)));
     }
+    let protocol = match message.kafka {
+        None => MemberProtocol::Grpc,
+        Some(Kafka::Consumer(pb::KafkaConsumer { is_away })) => {
+            MemberProtocol::Consumer { is_away }
+        }
+        Some(Kafka::ClassicProtocol(name)) => MemberProtocol::Classic(name),
+    };
     Ok(Membership {
         instance: message
             .instance_id
@@ -197,12 +231,13 @@ fn read_member(message: pb::Member) -> Result<Membership, WireError> {
             id: message.client_id,
             address: message.client_address,
         },
-        subscription: Subscription::new(topics, pattern)
+        subscription: Subscription::allowing_empty(topics, pattern)
             .map_err(|error| WireError::Malformed(error.to_string()))?,
         assignor: match message.assignor.try_into() {
-            Ok(pb::Assignor::Sticky) => Assignor::Sticky,
-            Ok(pb::Assignor::Range) => Assignor::Range,
-            Ok(pb::Assignor::RoundRobin) => Assignor::RoundRobin,
+            Ok(pb::Assignor::Sticky) => Some(Assignor::Sticky),
+            Ok(pb::Assignor::Range) => Some(Assignor::Range),
+            Ok(pb::Assignor::RoundRobin) => Some(Assignor::RoundRobin),
+            Ok(pb::Assignor::Unspecified) if protocol != MemberProtocol::Grpc => None,
             Ok(pb::Assignor::Unspecified) | Err(_) => {
                 return Err(malformed("the assignor of a member", message.assignor));
             }
@@ -212,6 +247,7 @@ fn read_member(message: pb::Member) -> Result<Membership, WireError> {
         join_epoch: epoch(message.join_epoch)?,
         epoch: epoch(message.assignment_epoch)?,
         owned,
+        protocol,
     })
 }
 
@@ -248,6 +284,6 @@ pub(super) fn invalid_key(error: KeyError) -> WireError {
     WireError::Malformed(error.to_string())
 }
 
-fn malformed(what: &str, value: impl std::fmt::Debug) -> WireError {
+pub(super) fn malformed(what: &str, value: impl std::fmt::Debug) -> WireError {
     WireError::Malformed(format!("{what} is {value:?}"))
 }

@@ -8,11 +8,12 @@ use super::classic::GenerationId;
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
 use super::limits::{
     CLASSIC_ASSIGNMENTS_BYTES_MAX, CLASSIC_MEMBER_BYTES_MAX, CLASSIC_METADATA_BYTES_MAX,
-    CLASSIC_PROTOCOLS_MAX, MEMBERS_MAX, METADATA_BYTES_MAX,
+    CLASSIC_PROTOCOLS_MAX, MEMBERS_MAX, METADATA_BYTES_MAX, SUBSCRIPTION_TOPICS_MAX,
 };
 use crate::ids::PartitionIdx;
 use crate::names::TopicName;
 use crate::reason::Reason;
+use crate::transaction::TransactionError;
 
 /// The reason a request was rejected. Nothing was changed, except possibly after
 /// [`Rejection::NotCoordinator`].
@@ -104,8 +105,9 @@ pub enum Rejection {
     TopicSubscribed { group: GroupKey, topic: TopicName },
     /// The group's members use the other group protocol.
     #[error(
-        "group {group:?} uses another protocol: Kafka clients and gRPC clients cannot share a \
-         group; stop its members first, or choose another group"
+        "group {group:?} uses another protocol: classic Kafka clients share a group with others only \
+         if it has a member with group.protocol=consumer, and they use a standard assignor; stop its \
+         members first, or choose another group"
     )]
     GroupKindMismatch { group: GroupKey },
     /// The members of a classic group share no assignment protocol.
@@ -180,9 +182,38 @@ pub enum Rejection {
          delete unused groups, or raise memory.limit_bytes"
     )]
     MemoryLimitExceeded { bytes: usize, bytes_max: usize },
+    #[error(
+        "member {member:?} sent an epoch that it has not received since its join; give up its partitions and join again"
+    )]
+    FencedMemberEpoch { member: MemberId },
+    #[error(
+        "member {member:?} does not own the partition under the epoch that it sent; commit only assigned partitions"
+    )]
+    StaleMemberEpoch { member: MemberId },
+    #[error(
+        "member {current:?} still uses the instance id {instance:?}; give each running consumer a \
+         unique instance id, or wait until that member's session has expired"
+    )]
+    UnreleasedInstance {
+        instance: InstanceId,
+        current: MemberId,
+    },
+    #[error(
+        "the subscription names {count} topics, at most {SUBSCRIPTION_TOPICS_MAX} are allowed; use a pattern"
+    )]
+    TooManyTopics { count: usize },
+    #[error(transparent)]
+    Transaction(#[from] TransactionError),
 }
 
 impl Rejection {
+    pub(super) fn unknown_member(group: &GroupKey, member: &MemberId) -> Rejection {
+        Rejection::UnknownMember {
+            group: group.clone(),
+            member: member.clone(),
+        }
+    }
+
     /// Returns the stable error reason.
     pub fn reason(&self) -> Reason {
         match self {
@@ -195,18 +226,24 @@ impl Rejection {
                 Reason::GroupProtocolMismatch
             }
             Rejection::RebalanceInProgress { .. } => Reason::RebalanceInProgress,
-            Rejection::IllegalGeneration { .. } => Reason::StaleGeneration,
-            Rejection::StaleConnection { .. } | Rejection::FencedInstance { .. } => {
-                Reason::MemberReplaced
+            Rejection::IllegalGeneration { .. } | Rejection::FencedMemberEpoch { .. } => {
+                Reason::StaleGeneration
             }
-            Rejection::StaleEpoch { .. } => Reason::StaleAssignment,
+            Rejection::StaleConnection { .. }
+            | Rejection::FencedInstance { .. }
+            | Rejection::UnreleasedInstance { .. } => Reason::MemberReplaced,
+            Rejection::StaleEpoch { .. } | Rejection::StaleMemberEpoch { .. } => {
+                Reason::StaleAssignment
+            }
             Rejection::NotAssigned { .. } => Reason::NotAssigned,
             Rejection::UnknownPartition { .. } => Reason::PartitionNotFound,
             Rejection::MetadataTooLong { .. }
             | Rejection::InvalidTimeout { .. }
             | Rejection::NoProtocol
             | Rejection::TooManyProtocols { .. }
+            | Rejection::TooManyTopics { .. }
             | Rejection::MemberTooLarge { .. } => Reason::InvalidField,
+            Rejection::Transaction(error) => error.reason(),
             Rejection::GroupNotFound { .. } => Reason::GroupNotFound,
             Rejection::GroupNotEmpty { .. } => Reason::GroupNotEmpty,
             Rejection::TopicSubscribed { .. } => Reason::TopicSubscribed,
@@ -226,7 +263,9 @@ impl Rejection {
             | Rejection::TooManyProtocols { .. }
             | Rejection::MemberTooLarge { .. }
             | Rejection::MetadataTooLarge { .. } => Some("protocols"),
+            Rejection::Transaction(error) => error.field(),
             Rejection::AssignmentsTooLarge { .. } => Some("assignments"),
+            Rejection::TooManyTopics { .. } => Some("topics"),
             _ => None,
         }
     }

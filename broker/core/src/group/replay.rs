@@ -4,8 +4,9 @@ use headwater_log::{LogError, LogView};
 use headwater_record::{Batch, Offset, RecordError, batches};
 
 use super::limits::REPLAY_READ_BYTES;
-use super::record::decode;
+use super::record::{Decoded, decode};
 use super::state::Groups;
+use super::transaction::Transactions;
 use crate::metadata::WireError;
 
 /// Maximum size of a decompressed batch. The coordinator's own batches are uncompressed and at most
@@ -45,6 +46,7 @@ pub enum LoadError {
 #[derive(Debug)]
 pub struct Replay {
     pub(super) groups: Groups,
+    pub(super) transactions: Transactions,
     pub(super) end: Offset,
     pub(super) log_bytes: u64,
 }
@@ -54,6 +56,7 @@ impl Replay {
     pub fn new(log_start: Offset) -> Replay {
         Replay {
             groups: Groups::default(),
+            transactions: Transactions::default(),
             end: log_start,
             log_bytes: 0,
         }
@@ -92,9 +95,10 @@ impl Replay {
             let stored = stored.map_err(batch_error)?;
             let at = stored.offset;
             let value = stored.record.value.unwrap_or_default();
-            let (group, change) =
-                decode(&value).map_err(|error| ReplayError::Record { at, error })?;
-            self.groups.apply(&group, change, at.plus(1));
+            match decode(&value).map_err(|error| ReplayError::Record { at, error })? {
+                Decoded::Group(group, change) => self.groups.apply(&group, change, at.plus(1)),
+                Decoded::Transaction(change) => self.transactions.apply(change, at.plus(1)),
+            }
         }
         Ok(())
     }

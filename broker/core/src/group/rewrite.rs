@@ -16,6 +16,7 @@ use super::limits::REWRITE_STEPS_MAX;
 use super::messages::Output;
 use super::record::encode;
 use super::state::Change;
+use super::transaction;
 
 impl Coordinator {
     /// Rewrites some groups if the log is too long. `log_bytes` is the log size before this step.
@@ -53,6 +54,13 @@ impl Coordinator {
             }
             rewrite.last_group = Some(key.clone());
         }
+        // The transactions are small enough for one step.
+        if planted::substitute(Bug::RewriteForgetsTransactions, true, false) {
+            for change in self.transactions.changes() {
+                self.outbox
+                    .write(transaction::encode(&change), self.context.now.wall_ms);
+            }
+        }
         let end = if planted::substitute(Bug::GroupStartEarly, false, true) {
             start
         } else {
@@ -65,6 +73,7 @@ impl Coordinator {
 
     /// Returns the log size that triggers a rewrite.
     fn log_bytes_max(&self) -> u64 {
-        self.config.rewrite_threshold_bytes + 3 * self.groups.bytes() as u64
+        self.config.rewrite_threshold_bytes
+            + 3 * (self.groups.bytes() + self.transactions.bytes()) as u64
     }
 }

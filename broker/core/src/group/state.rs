@@ -21,6 +21,9 @@ pub enum GroupKind {
     Consumer,
     /// The group leader assigns partitions, see [`super::classic`].
     Classic,
+    /// Like `Consumer`, after a member of Kafka's consumer protocol has joined. Members of all protocols
+    /// may join it.
+    Shared,
 }
 
 /// A group's committed position in a partition.
@@ -76,13 +79,37 @@ pub(super) struct Ownership {
     pub(super) revoked: Option<GroupEpoch>,
 }
 
+impl Ownership {
+    pub(super) fn granted(since: GroupEpoch) -> Ownership {
+        Ownership {
+            since,
+            revoked: None,
+        }
+    }
+}
+
+/// The protocol of a member whose partitions the coordinator assigns.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum MemberProtocol {
+    Grpc,
+    /// See [`super::consumer`].
+    Consumer {
+        /// The static member has stopped, and another may take over its instance id.
+        is_away: bool,
+    },
+    /// A classic member, with the name of the assignor that it prefers.
+    Classic(String),
+}
+
 /// The persistent state of a member.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Membership {
+    pub(super) protocol: MemberProtocol,
     pub(super) instance: Option<InstanceId>,
     pub(super) client: Client,
     pub(super) subscription: Subscription,
-    pub(super) assignor: Assignor,
+    /// `None` if the member has no preference.
+    pub(super) assignor: Option<Assignor>,
     pub(super) session_timeout_ms: u32,
     pub(super) rebalance_timeout_ms: u32,
     /// Epoch of the latest join. Distinguishes the current connection from earlier ones.
@@ -94,6 +121,10 @@ pub(super) struct Membership {
 }
 
 impl Membership {
+    pub(super) fn is_guest(&self) -> bool {
+        matches!(self.protocol, MemberProtocol::Classic(_))
+    }
+
     /// Returns the owned partitions that are not revoked.
     pub(super) fn assigned(&self) -> impl Iterator<Item = PartitionKey> {
         self.owned
@@ -115,7 +146,11 @@ impl Membership {
             .instance
             .as_ref()
             .map_or(0, |instance| instance.as_str().len());
-        let strings = instance + self.client.id.len() + self.client.address.len();
+        let protocol = match &self.protocol {
+            MemberProtocol::Classic(name) => name.len(),
+            MemberProtocol::Grpc | MemberProtocol::Consumer { .. } => 0,
+        };
+        let strings = protocol + instance + self.client.id.len() + self.client.address.len();
         MEMBER_BYTES + strings + self.subscription.bytes() + self.owned.len() * OWNERSHIP_BYTES
     }
 }
@@ -128,6 +163,9 @@ pub(super) struct Member {
     pub(super) last_heartbeat_ms: u64,
     /// Monotonic time since which the member has had unreleased revoked partitions.
     pub(super) revoking_since_ms: Option<u64>,
+    /// Kafka members only: the latest epoch that a consumer has sent, or whose assignment a classic
+    /// member was sent. `None` until then, also after a change of coordinator.
+    pub(super) known_epoch: Option<GroupEpoch>,
 }
 
 /// A group's state for one topic.
@@ -326,6 +364,7 @@ impl Group {
                             membership,
                             last_heartbeat_ms: 0,
                             revoking_since_ms: None,
+                            known_epoch: None,
                         };
                         self.members.insert(id, Box::new(member));
                         (bytes, 0)

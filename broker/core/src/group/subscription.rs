@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use regex::bytes::{Regex, RegexBuilder};
 
-use super::limits::{PATTERN_BYTES_MAX, PATTERN_COMPILED_BYTES_MAX, SUBSCRIPTION_TOPICS_MAX};
+use super::limits::{
+    KAFKA_PATTERN_BYTES_MAX, PATTERN_BYTES_MAX, PATTERN_COMPILED_BYTES_MAX, SUBSCRIPTION_TOPICS_MAX,
+};
 use super::topology::Topology;
 use crate::limits::NAMESPACE_BYTES_MAX;
 use crate::names::{TopicName, is_namespace};
@@ -30,8 +32,8 @@ pub enum SubscriptionError {
         /// The given value, truncated to just over the allowed length.
         namespace: String,
     },
-    #[error("the pattern takes {bytes} bytes, at most {PATTERN_BYTES_MAX} are allowed")]
-    PatternTooLong { bytes: usize },
+    #[error("the pattern takes {bytes} bytes, at most {max} are allowed")]
+    PatternTooLong { bytes: usize, max: usize },
     /// The pattern is not a valid regular expression.
     #[error("the pattern is not a regular expression: {reason}")]
     InvalidPattern {
@@ -40,7 +42,11 @@ pub enum SubscriptionError {
     },
 }
 
-/// A regular expression that matches whole topic names within one namespace. Cheap to clone.
+/// Marks a pattern that is matched against the names that Kafka clients see. No namespace has a colon.
+const KAFKA_PREFIX: &str = "kafka:";
+
+/// A regular expression that matches whole topic names, either within one namespace or as Kafka clients
+/// see them. Cheap to clone.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicPattern(Arc<str>);
 
@@ -53,21 +59,46 @@ impl TopicPattern {
             return Err(SubscriptionError::Empty);
         }
         if input.len() > PATTERN_BYTES_MAX {
-            let bytes = input.len();
-            return Err(SubscriptionError::PatternTooLong { bytes });
+            let (bytes, max) = (input.len(), PATTERN_BYTES_MAX);
+            return Err(SubscriptionError::PatternTooLong { bytes, max });
         }
         if !is_namespace(namespace) {
             let namespace = namespace.chars().take(NAMESPACE_BYTES_MAX + 1).collect();
             return Err(SubscriptionError::InvalidNamespace { namespace });
         }
+        TopicPattern::new(namespace, pattern)
+    }
+
+    /// Parses the pattern of a Kafka client. It covers all namespaces, see [`TopicName::for_kafka`].
+    pub fn parse_kafka(
+        pattern: &str,
+        default_namespace: &str,
+    ) -> Result<TopicPattern, SubscriptionError> {
+        if pattern.len() > KAFKA_PATTERN_BYTES_MAX {
+            let (bytes, max) = (pattern.len(), KAFKA_PATTERN_BYTES_MAX);
+            return Err(SubscriptionError::PatternTooLong { bytes, max });
+        }
+        TopicPattern::new(&format!("{KAFKA_PREFIX}{default_namespace}"), pattern)
+    }
+
+    fn new(scope: &str, pattern: &str) -> Result<TopicPattern, SubscriptionError> {
         // Compile the pattern without anchors first. A pattern such as `a)|(b` is invalid, but
         // would compile inside the parentheses that anchoring adds.
         compile(pattern)?;
         compile_anchored(pattern)?;
-        Ok(TopicPattern(format!("{namespace}/{pattern}").into()))
+        Ok(TopicPattern(format!("{scope}/{pattern}").into()))
     }
 
-    /// `namespace/pattern`.
+    /// Returns the regular expression alone.
+    pub fn expression(&self) -> &str {
+        self.split().1
+    }
+
+    fn split(&self) -> (&str, &str) {
+        self.0.split_once('/').expect("a pattern has a slash")
+    }
+
+    /// `namespace/pattern`, or `kafka:namespace/pattern` with the default namespace of a Kafka client.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -79,7 +110,7 @@ impl TopicPattern {
     }
 
     fn matching<'t>(&self, topology: &'t Topology) -> Vec<&'t TopicName> {
-        let (namespace, pattern) = self.0.split_once('/').expect("a pattern has a slash");
+        let (namespace, pattern) = self.split();
         let Ok(pattern) = compile_anchored(pattern) else {
             tracing::error!(
                 pattern = self.as_str(),
@@ -90,8 +121,9 @@ impl TopicPattern {
         topology
             .topics()
             .map(|(name, _)| name)
-            .filter(|name| {
-                name.namespace() == namespace && pattern.is_match(name.name().as_bytes())
+            .filter(|name| match namespace.strip_prefix(KAFKA_PREFIX) {
+                Some(default) => pattern.is_match(name.for_kafka(default).as_bytes()),
+                None => name.namespace() == namespace && pattern.is_match(name.name().as_bytes()),
             })
             .collect()
     }
@@ -129,29 +161,31 @@ pub struct Subscription {
 impl Subscription {
     /// Requires at least one topic or a pattern.
     pub fn new(
+        topics: Vec<TopicName>,
+        pattern: Option<TopicPattern>,
+    ) -> Result<Subscription, SubscriptionError> {
+        if topics.is_empty() && pattern.is_none() {
+            return Err(SubscriptionError::Empty);
+        }
+        Subscription::allowing_empty(topics, pattern)
+    }
+
+    /// Creates a Kafka client's subscription, which may be empty.
+    pub fn allowing_empty(
         mut topics: Vec<TopicName>,
         pattern: Option<TopicPattern>,
     ) -> Result<Subscription, SubscriptionError> {
         topics.sort();
         topics.dedup();
         match topics.len() {
-            0 if pattern.is_none() => Err(SubscriptionError::Empty),
             got if got > SUBSCRIPTION_TOPICS_MAX => Err(SubscriptionError::TooManyTopics { got }),
             _ => Ok(Subscription { topics, pattern }),
         }
     }
 
-    /// Creates a classic member's subscription. It may be empty, because such a client resolves
-    /// patterns itself.
+    /// Creates a classic member's subscription. Such a client resolves patterns itself.
     pub fn from_topics(topics: Vec<TopicName>) -> Result<Subscription, SubscriptionError> {
-        if topics.is_empty() {
-            Ok(Subscription {
-                topics,
-                pattern: None,
-            })
-        } else {
-            Subscription::new(topics, None)
-        }
+        Subscription::allowing_empty(topics, None)
     }
 
     /// Returns the explicitly listed topics, sorted.
@@ -238,7 +272,7 @@ mod tests {
         ));
         assert!(matches!(
             parse(&"a".repeat(1_025)),
-            SubscriptionError::PatternTooLong { bytes: 1_025 }
+            SubscriptionError::PatternTooLong { bytes: 1_025, .. }
         ));
         let huge = parse("(((a{100}){100}){100})");
         assert!(huge.to_string().contains("size"), "{huge}");

@@ -2,6 +2,7 @@
 //! groups that are due.
 
 use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
 
 use super::coordinator::Coordinator;
 use super::key::{GroupKey, MemberId};
@@ -56,6 +57,8 @@ impl Coordinator {
         self.cancel_timer(key);
         self.classic.remove(key);
         self.write(key, Change::GroupDeleted);
+        let pending: Vec<_> = self.transactions.offsets.partitions(key).collect();
+        self.cancel_pending(key, pending.into_iter().map(|it| (it, Offset::MAX)));
     }
 
     /// Schedules the timers of all groups, and restarts the rebalance timeout of each member that
@@ -122,7 +125,11 @@ impl Coordinator {
             return;
         };
         if let Some(since_ms) = group.empty_since_ms {
-            if self.retention_left_ms(since_ms) == 0 && !self.context.wall_clock_suspect {
+            let is_in_use = self.transactions.offsets.partitions(key).next().is_some();
+            if self.retention_left_ms(since_ms) == 0
+                && !self.context.wall_clock_suspect
+                && !is_in_use
+            {
                 self.remove_group(key);
             }
             return;

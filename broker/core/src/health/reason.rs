@@ -104,6 +104,9 @@ findings! {
     CompactionStuck "COMPACTION_STUCK" Warning,
         "A compacted partition keeps replaced records or old tombstones.",
         "remove the cause that the message names; compaction then continues";
+    StableOffsetStalled "STABLE_OFFSET_STALLED" Warning,
+        "A transaction has been open for long, so readers of committed records wait.",
+        "find it with `headwater transaction list`; fix its producer, or run `headwater transaction abort`";
     TruncationRefused "TRUNCATION_REFUSED" Critical,
         "A replica holds committed records that its leader lacks. It keeps them and stays out of the ISR.",
         "copy the named directory, then choose one history as docs/operations/cluster.md describes";

@@ -36,7 +36,7 @@ pub use command::{
     AllocateProducerIds, COMPACTION_LEVEL, Command, ConfirmIncarnation, CreateGroupsTopic,
     CreateTopic, DeleteTopic, FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer,
     KAFKA_LEVEL, LostWrites, OPERATOR_LEVEL, OUTCOMES_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL,
-    RegisterBroker, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL, UpdateTopic,
+    RegisterBroker, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL, TRANSACTIONS_LEVEL, UpdateTopic,
 };
 pub(crate) use decision::Decision;
 pub use election::{ElectLeaders, ElectionKind, ElectionOutcome};

@@ -12,6 +12,10 @@ pub struct PublishedState {
     pub view: LogView,
     /// Readers may see the records below this offset.
     pub high_watermark: Offset,
+    /// Readers of committed records may see those below this offset.
+    pub stable_end: Offset,
+    /// Whether the log remembers any transaction.
+    pub has_transactions: bool,
     /// All records below this offset are synced to the disk.
     pub synced_end: Offset,
     /// The epoch in which this broker leads; `None` if it does not.
@@ -25,6 +29,9 @@ pub struct PublishedState {
     /// For a follower with records above its high watermark, the monotonic time since which that
     /// has not advanced. The shard sets it.
     pub uncommitted_since_ms: Option<u64>,
+    /// While a transaction is open, the monotonic time since which the stable end has not
+    /// advanced. The shard sets it.
+    pub unstable_since_ms: Option<u64>,
     /// Set while the replica leads but no other replica has confirmed its log, which may be a stale
     /// copy.
     pub unverified: Option<UnverifiedLeader>,
@@ -43,12 +50,15 @@ impl PublishedState {
         PublishedState {
             view: replica.view(),
             high_watermark: replica.high_watermark(),
+            stable_end: replica.stable_end(),
+            has_transactions: !log.transactions().is_empty(),
             synced_end: log.synced_end(),
             leading_epoch: role.leading_epoch(),
             serving_epoch: replica.leader_epoch(),
             role_epoch: role.epoch(),
             log_match: replica.log_match(),
             uncommitted_since_ms: None,
+            unstable_since_ms: None,
             unverified: replica.unverified_leader(),
             size_bytes: log.size_bytes(),
             segment_count: log.segment_count(),

@@ -160,8 +160,9 @@ impl Follower {
                 let epoch = header.leader_epoch;
                 let epochs = local.log.last_epoch().unwrap_or_default()..=self.epoch;
                 let is_next = header.base_offset == end && epochs.contains(&epoch);
-                // On a full disk, the remaining space is reserved for operations that free space.
-                if !is_next || local.is_full(context) {
+                // On a full disk, the remaining space is reserved for markers and for operations that
+                // free space.
+                if !is_next || (local.is_full(context) && !header.is_marker()) {
                     return false;
                 }
                 if !local.log.may_append(epoch) {

@@ -9,10 +9,13 @@ mod age;
 mod append;
 mod deletion;
 mod duplicate;
+mod enrolment;
 mod erase;
 mod in_sync;
 mod lease;
+mod marker;
 mod order;
+mod orphans;
 mod resignation;
 mod waiting;
 
@@ -23,9 +26,11 @@ use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
 use self::deletion::Deletions;
+use self::enrolment::Enrolments;
 use self::erase::AgedEnds;
 use self::in_sync::IsrTracker;
 use self::order::OrderWindows;
+use self::orphans::OwnerChecks;
 pub use self::resignation::UnverifiedLeader;
 use self::waiting::WaitingAppends;
 use super::fetch::Fetch;
@@ -35,6 +40,7 @@ use crate::compaction::Obstacle;
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
+use crate::transaction::CallResult;
 
 /// A leader's volatile state.
 #[derive(Debug)]
@@ -58,6 +64,8 @@ pub(super) struct Leader {
     windows: OrderWindows,
     deletions: Deletions,
     aged_ends: AgedEnds,
+    enrolments: Enrolments,
+    owner_checks: OwnerChecks,
 }
 
 impl Leader {
@@ -74,6 +82,8 @@ impl Leader {
             windows: OrderWindows::default(),
             deletions: Deletions::default(),
             aged_ends: AgedEnds::default(),
+            enrolments: Enrolments::default(),
+            owner_checks: OwnerChecks::default(),
         }
     }
 
@@ -244,6 +254,26 @@ impl Leader {
             .cancel_joins(|peer| self.deletions.lacks_start(peer, local.durable_log_start));
         self.propose_isr(local, context, outputs);
         self.apply_retention(local, context, outputs);
+        self.expire_enrolments(local, context, outputs);
+        self.owner_checks
+            .tick(&local.log, context.now.monotonic_ms, outputs);
+    }
+
+    pub(super) fn awaits_transactions(&self, local: &LocalLog) -> bool {
+        !self.enrolments.is_empty() || local.log.transactions().open_count() > 0
+    }
+
+    pub(super) fn on_call_completed(
+        &mut self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        result: &CallResult,
+        outputs: &mut Vec<Output>,
+    ) {
+        self.on_enrolled(local, context, result, outputs);
+        if let Some(abort) = self.owner_checks.on_result(&local.log, result, outputs) {
+            self.append(local, context, abort, outputs);
+        }
     }
 
     /// Whether followers are behind, or an ISR proposal or deletion is pending.
@@ -340,8 +370,9 @@ impl Leader {
         self.waiting.fail_all(outputs);
         let never_written = self.appends_awaiting_epoch.take().unwrap_or_default();
         outputs.extend(
-            never_written
-                .into_iter()
+            self.enrolments
+                .take_all()
+                .chain(never_written)
                 .map(|append| Output::Complete(append.ticket, Err(rejection.clone()))),
         );
         self.deletions.fail_all(outputs);

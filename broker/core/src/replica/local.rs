@@ -91,6 +91,11 @@ impl LocalLog {
     pub(super) fn commit(&mut self, high_watermark: Offset) {
         self.high_watermark = self.high_watermark.max(high_watermark);
         self.committed.raise(high_watermark);
+        self.log.commit_markers(self.high_watermark);
+    }
+
+    pub(super) fn stable_end(&self) -> Offset {
+        self.log.stable_end(self.high_watermark)
     }
 
     pub(super) fn persist_committed(&mut self, context: &StepContext, outputs: &mut Vec<Output>) {

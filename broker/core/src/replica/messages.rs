@@ -8,6 +8,7 @@ use super::fetch::{Diverged, Fetch, FetchedRecords};
 use super::tier::UncleanElection;
 use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
+use crate::transaction::{Call, CallResult, Decision, TransactionError, TransactionRef};
 
 /// Identifies a pending request. The driver creates tickets; a replica only returns them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -57,6 +58,18 @@ pub enum DuplicateMatch {
     SameSequences,
 }
 
+/// A batch's part in a transaction.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum TransactionRole {
+    /// The batch has records of this transaction.
+    Records(TransactionRef),
+    /// The batch is a coordinator's marker.
+    Marker,
+    /// The batch aborts a transaction that no coordinator owns, unless that has since grown beyond
+    /// this offset.
+    OrphanMarker(Offset),
+}
+
 /// A verified batch to be appended.
 #[derive(Debug)]
 pub struct Append {
@@ -73,6 +86,24 @@ pub struct Append {
     /// The batch's position among its producer's outstanding batches. If the partition has no state
     /// for the producer, this decides whether the producer may resume with this batch.
     pub pipeline: PipelinePosition,
+    pub transaction: Option<TransactionRole>,
+}
+
+impl Append {
+    /// Builds the append of a transaction's marker.
+    pub fn marker(decision: &Decision) -> Append {
+        Append {
+            ticket: Ticket(0),
+            // The leader sets the time.
+            batch: decision.marker().to_batch(0),
+            acks: Acks::All,
+            expected_offset: None,
+            order: None,
+            duplicate_match: DuplicateMatch::SameBytes,
+            pipeline: PipelinePosition::Unknown,
+            transaction: Some(TransactionRole::Marker),
+        }
+    }
 }
 
 /// An input to a replica.
@@ -160,6 +191,8 @@ pub enum Input {
     },
     /// A result of the pass from [`super::Replica::start_pass`].
     Compacted(Box<Update>),
+    /// The result of an [`Output::Call`].
+    CallCompleted(Box<CallResult>),
     /// Drives segment rolling, background sync, and total or local retention.
     Tick,
     /// Stops all writes, because storage has failed or the partition is being closed.
@@ -218,6 +251,8 @@ pub enum Output {
     NeedTruncate,
     /// Propose this ISR to the metadata. Repeated until a new [`Input::Lead`] arrives.
     AlterIsr(IsrProposal),
+    /// Send this call, and report its result with [`Input::CallCompleted`].
+    Call(Call),
     /// A write failed for a reason other than a full disk.
     StorageFailed(LogError),
 }
@@ -255,9 +290,11 @@ pub enum Rejection {
     /// Clients cannot write control batches.
     #[error("control batches are written by brokers only")]
     ControlBatch,
-    /// Transactions are not supported.
-    #[error("transactional batches are not supported")]
+    #[error("a transactional batch needs a producer and a transactional id")]
     Transactional,
+    /// The batch does not fit its producer's transaction.
+    #[error(transparent)]
+    Transaction(TransactionError),
     /// A record is too far in the future.
     #[error(
         "record timestamp {timestamp_ms} is more than {ahead_ms_max} ms ahead of the broker's clock"

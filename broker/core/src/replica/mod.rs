@@ -44,7 +44,7 @@ use headwater_log::{Log, LogError, LogView, Now, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 pub use messages::{
     Acks, Append, DuplicateMatch, Input, IsrProposal, Order, OrderStream, Outcome, Output,
-    Rejection, StepContext, Ticket,
+    Rejection, StepContext, Ticket, TransactionRole,
 };
 
 use self::follower::Follower;
@@ -66,6 +66,7 @@ struct PublishedState {
     log_start: Offset,
     local_start: Offset,
     high_watermark: Offset,
+    stable_end: Offset,
     synced_end: Offset,
     end: Offset,
     leader_epoch: Option<LeaderEpoch>,
@@ -257,6 +258,11 @@ impl Replica {
             (Input::Append(Append { ticket, .. }) | Input::DeleteRecords { ticket, .. }, _) => {
                 outputs.push(Output::Complete(ticket, Err(Rejection::NotLeader)));
             }
+            (Input::CallCompleted(result), Role::Leader(leader)) => {
+                if may_write {
+                    leader.on_call_completed(local, context, &result, outputs);
+                }
+            }
             (Input::StreamClosed(stream), Role::Leader(leader)) => leader.stream_closed(stream),
             (Input::ApplyRetention { start }, Role::Leader(_)) => local.retain(start, outputs),
             (
@@ -277,6 +283,7 @@ impl Replica {
             // Stale input for a previous role.
             (
                 Input::StreamClosed(_)
+                | Input::CallCompleted(_)
                 | Input::ApplyRetention { .. }
                 | Input::FetchReceived { .. }
                 | Input::Replicate(_)
@@ -374,9 +381,10 @@ impl Replica {
     }
 
     /// Whether [`Input::Tick`] is needed every second rather than only for retention: the high
-    /// watermark must be persisted, or this leader is waiting for followers or the metadata.
+    /// watermark must be persisted, or this leader is waiting for followers, the metadata or a
+    /// transaction.
     pub fn needs_tick(&self) -> bool {
-        let is_waiting = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local));
+        let is_waiting = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local) || it.awaits_transactions(&self.local));
         is_waiting || self.local.committed.is_dirty()
     }
 
@@ -420,7 +428,7 @@ impl Replica {
     pub fn start_pass(&self, request: PassRequest, now: Now) -> Option<Pass> {
         let local = &self.local;
         let config = local.disk_compaction().filter(|_| !local.failed)?;
-        let durable_end = local.high_watermark.min(local.log.synced_end());
+        let durable_end = local.stable_end().min(local.log.synced_end());
         let limit = self.view().compaction_limit(&config, durable_end, now);
         (request.limit <= limit).then(|| local.log.start_pass(request, local.high_watermark))
     }
@@ -433,6 +441,11 @@ impl Replica {
     /// Returns the offset below which all records are committed.
     pub fn high_watermark(&self) -> Offset {
         self.local.high_watermark
+    }
+
+    /// Returns the offset below which all transactions have ended.
+    pub fn stable_end(&self) -> Offset {
+        self.local.stable_end()
     }
 
     /// Returns the leader epoch if this replica leads and may report its high watermark to readers.
@@ -511,6 +524,7 @@ impl PublishedState {
             log_start: local.log.log_start(),
             local_start: local.log.local_start(),
             high_watermark: local.high_watermark,
+            stable_end: local.stable_end(),
             synced_end: local.log.synced_end(),
             end: local.log.end(),
             leader_epoch: role.leader_epoch(local),

@@ -11,6 +11,7 @@ impl Rejection {
             Rejection::TooLarge { .. } => Reason::RecordTooLarge,
             Rejection::ControlBatch => Reason::ControlBatch,
             Rejection::Transactional => Reason::TransactionalBatch,
+            Rejection::Transaction(error) => error.reason(),
             Rejection::TimestampAhead { .. } => Reason::TimestampAhead,
             Rejection::TimestampBehind { .. } => Reason::TimestampBehind,
             Rejection::OffsetMismatch { .. } => Reason::OffsetMismatch,

@@ -169,6 +169,7 @@ impl Harness {
             order: None,
             duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
+            transaction: None,
         }
     }
 }

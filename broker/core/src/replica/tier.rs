@@ -27,7 +27,7 @@ pub struct TierView {
     pub log_start: Offset,
     /// First offset on the local disk. At least the log start.
     pub local_start: Offset,
-    /// Upload limit: everything below is committed and synced.
+    /// Upload limit: everything below is committed, synced and stable.
     pub upload_limit: Offset,
     /// The log end offset.
     pub end: Offset,
@@ -55,7 +55,14 @@ pub struct UncleanElection {
 impl LocalLog {
     /// Returns the part of the log that could be uploaded.
     pub(super) fn tier_view(&self, leader_epoch: Option<LeaderEpoch>) -> TierView {
-        let limit = self.uploadable_end();
+        // An object's footer lists its aborted transactions, so all of them must have ended.
+        let stable_end =
+            planted::substitute(Bug::UploadUnstable, self.stable_end(), self.high_watermark);
+        let limit = if stable_end < self.high_watermark {
+            self.uploadable_end().min(stable_end)
+        } else {
+            self.uploadable_end()
+        };
         let sealed = self.log.sealed(limit);
         // Dropped segments stay in the log until they are reclaimed, and must not count.
         let local_start = self.log.local_start();

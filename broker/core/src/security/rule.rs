@@ -7,6 +7,7 @@ use crate::group::GroupKey;
 use crate::limits::SECURITY_TEXT_BYTES_MAX;
 use crate::metadata::Rejected;
 use crate::names::{ProducerName, TopicName, is_namespace};
+use crate::transaction::TransactionalId;
 
 numbered! {
     /// An operation on a resource, with Kafka's number.
@@ -64,6 +65,8 @@ pub enum Resource<'a> {
     Cluster,
     Topic(&'a TopicName),
     Producer(&'a ProducerName),
+    /// Covered by the rules for producers.
+    Transaction(&'a TransactionalId),
     Group(&'a GroupKey),
 }
 
@@ -72,7 +75,7 @@ impl<'a> Resource<'a> {
         match self {
             Resource::Cluster => ResourceKind::Cluster,
             Resource::Topic(_) => ResourceKind::Topic,
-            Resource::Producer(_) => ResourceKind::Producer,
+            Resource::Producer(_) | Resource::Transaction(_) => ResourceKind::Producer,
             Resource::Group(_) => ResourceKind::Group,
         }
     }
@@ -83,6 +86,7 @@ impl<'a> Resource<'a> {
             Resource::Cluster => ("", ""),
             Resource::Topic(it) => (it.namespace(), it.name()),
             Resource::Producer(it) => (it.namespace(), it.name()),
+            Resource::Transaction(it) => (it.namespace(), it.name()),
             Resource::Group(it) => (it.namespace(), it.name()),
         }
     }

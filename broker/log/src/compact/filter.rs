@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use headwater_record::{Batch, BatchHeader, Offset, ProducerIdentity, RecordKey, Retained};
 
 use super::KeyMap;
+use crate::AbortedTransactions;
 use crate::limits::THINNED_BATCH_BYTES_MAX;
 use crate::planted::{self, Bug};
 
@@ -16,20 +17,23 @@ pub struct PassResult {
     pub is_map_full: bool,
     /// Offset after the last batch that was filtered.
     pub filtered_end: Offset,
-    /// The first tombstone that remains below `mapped_end`.
+    /// The first tombstone or marker that remains below `mapped_end`.
     pub first_tombstone: Option<Offset>,
     /// See [`Progress::first_unreadable`](super::Progress::first_unreadable).
     pub first_unreadable: Option<Offset>,
     pub removed_records: u64,
 }
 
-/// Removes replaced records and old tombstones. It must see every batch from the start of the log,
-/// in order.
+/// Removes replaced records, aborted batches, and old tombstones and markers. It must see every batch
+/// from the start of the log, in order.
 pub struct Filter {
     keys: KeyMap,
     erase_end: Offset,
     /// For each live producer, the offset from which its removed batches keep their sequences.
     producers: BTreeMap<i64, Offset>,
+    /// For each producer, the offset from which its markers stay.
+    markers: BTreeMap<i64, Offset>,
+    aborted: AbortedTransactions,
     /// An unreadable batch below this offset is removed.
     deleted_end: Offset,
     result: PassResult,
@@ -47,12 +51,23 @@ impl Filter {
             keys,
             erase_end,
             producers: BTreeMap::new(),
+            markers: BTreeMap::new(),
+            aborted: AbortedTransactions::default(),
             deleted_end: Offset::ZERO,
         }
     }
 
     pub(crate) fn with_producers(self, producers: BTreeMap<i64, Offset>) -> Filter {
         Filter { producers, ..self }
+    }
+
+    pub(crate) fn with_markers(self, markers: BTreeMap<i64, Offset>) -> Filter {
+        Filter { markers, ..self }
+    }
+
+    /// Sets the aborted transactions that overlap the next batches. All others count as committed.
+    pub fn set_aborted(&mut self, aborted: AbortedTransactions) {
+        self.aborted = aborted;
     }
 
     pub(crate) fn with_deleted_end(self, deleted_end: Offset) -> Filter {
@@ -71,6 +86,41 @@ impl Filter {
     pub fn apply(&mut self, batch: &Batch) -> Option<Batch> {
         let header = batch.header();
         self.result.filtered_end = header.end_offset();
+        if header.is_marker() {
+            return self.filter_marker(header);
+        }
+        if self.aborted.contains(header) {
+            self.result.removed_records += u64::from(header.record_count);
+            return Some(self.filler(header));
+        }
+        let filtered = self.filter_records(batch);
+        if !header.needs_marker() {
+            return filtered;
+        }
+        // Without the flag, a committed batch stays readable after its marker is removed.
+        Some(filtered.as_ref().unwrap_or(batch).with_transactional(false))
+    }
+
+    /// A marker goes like a tombstone, once every replica has applied it to its batches.
+    fn filter_marker(&mut self, header: &BatchHeader) -> Option<Batch> {
+        let offset = header.base_offset;
+        let needed_from = header.producer.and_then(|it| self.markers.get(&it.id));
+        if offset >= self.result.mapped_end || needed_from.is_some_and(|from| *from <= offset) {
+            return None;
+        }
+        if planted::substitute(Bug::MarkerErasedEarly, offset < self.erase_end, true) {
+            return Some(Batch::filler(
+                offset..header.end_offset(),
+                header.leader_epoch,
+                None,
+            ));
+        }
+        self.result.first_tombstone.get_or_insert(offset);
+        None
+    }
+
+    fn filter_records(&mut self, batch: &Batch) -> Option<Batch> {
+        let header = batch.header();
         if header.is_filler() && header.producer != self.live_producer(header) {
             return Some(self.filler(header));
         }

@@ -81,6 +81,7 @@ impl Log {
     /// Prepares a log without local records to copy from a leader with this erase end. All that it
     /// copies below that offset is compacted. The next append needs a new [`Log::begin_epoch`].
     pub fn inherit_erase_end(&mut self, erase_end: Offset) {
+        self.producers.transactions.forget_erased(erase_end);
         let stored = self.change_compaction();
         stored.referenced_end = stored.referenced_end.max(erase_end);
         stored.progress = Progress {

@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, TryRecvError};
 
+use bytes::Bytes;
 use headwater_record::{Batch, Offset, batches};
 
 use super::output::OutputSegment;
@@ -17,7 +18,10 @@ use super::update::Swap;
 use super::{CompactionLimits, Filter, KeyMap, PassResult, StoredCompaction, Update};
 use crate::limits::SEGMENT_OFFSETS_MAX;
 use crate::shared::Shared;
-use crate::{Log, LogConfig, LogEnv, LogError, LogView, Now, PartitionKey, files};
+use crate::{
+    AbortedTransactions, Log, LogConfig, LogEnv, LogError, LogView, Now, PartitionKey, files,
+    transactional_range,
+};
 
 /// An unchanged segment is merged with a neighbour only if it is below this fraction of the segment
 /// size.
@@ -117,6 +121,7 @@ struct Work {
     request: PassRequest,
     stored: StoredCompaction,
     producers: BTreeMap<i64, Offset>,
+    markers: BTreeMap<i64, Offset>,
     inputs: VecDeque<Input>,
     output: Option<OutputSegment>,
     /// The file that must be removed if the pass ends now.
@@ -160,6 +165,7 @@ impl Log {
                 request,
                 stored,
                 producers: self.producers.needed_from(committed),
+                markers: self.transactions().markers_needed_from(committed),
                 inputs,
                 output: None,
                 temporary: None,
@@ -232,8 +238,21 @@ impl Work {
         Ok(true)
     }
 
-    fn read(&self, from: Offset) -> Result<(impl Iterator<Item = Batch> + use<>, u64), PassError> {
+    /// Reads batches, with the aborted transactions that overlap them.
+    fn read(&self, from: Offset) -> Result<(Bytes, AbortedTransactions), PassError> {
         let bytes = self.view.read_segment(from, self.request.step_bytes)?.bytes;
+        let aborted = transactional_range(&bytes).map(|offsets| self.view.aborted(offsets));
+        Ok((bytes, aborted.transpose()?.unwrap_or_default()))
+    }
+
+    /// Reads the filter's next batches. Also returns their size.
+    fn read_for(
+        &self,
+        filter: &mut Filter,
+        from: Offset,
+    ) -> Result<(impl Iterator<Item = Batch> + use<>, u64), PassError> {
+        let (bytes, aborted) = self.read(from)?;
+        filter.set_aborted(aborted);
         let read_bytes = bytes.len() as u64;
         Ok((batches(bytes).map_while(Result::ok), read_bytes))
     }
@@ -256,8 +275,10 @@ impl Work {
             keys.skip_to(input.offsets.end);
             return Ok((Phase::Map(keys), worked(0, 0)));
         }
-        let (batches, read_bytes) = self.read(keys.end())?;
-        batches.for_each(|batch| keys.add(&batch));
+        let (bytes, aborted) = self.read(keys.end())?;
+        let read_bytes = bytes.len() as u64;
+        let committed = batches(aborted.hide(bytes)).map_while(Result::ok);
+        committed.for_each(|batch| keys.add(&batch));
         Ok((Phase::Map(keys), worked(read_bytes, 0)))
     }
 
@@ -266,6 +287,7 @@ impl Work {
         self.inputs.retain(|input| input.offsets.start < mapped_end);
         let mut filter = Filter::new(keys, self.stored.progress.erase_end)
             .with_producers(std::mem::take(&mut self.producers))
+            .with_markers(std::mem::take(&mut self.markers))
             .with_deleted_end(self.deleted_end());
         let skipped = self.inputs.iter().filter(|input| input.is_skipped);
         let damaged = self.view.damaged().into_iter();
@@ -306,7 +328,7 @@ impl Work {
             return Ok((copy(start), worked(0, 0)));
         }
         if next < input.offsets.end && !input.is_skipped {
-            let (batches, read_bytes) = self.read(next)?;
+            let (batches, read_bytes) = self.read_for(filter, next)?;
             for batch in batches {
                 if filter.would_change(&batch) {
                     return Ok((copy(next), worked(read_bytes, 0)));
@@ -330,7 +352,7 @@ impl Work {
             Some(output) => output,
             None => self.create_output(next)?,
         };
-        let (batches, read_bytes) = self.read(next)?;
+        let (batches, read_bytes) = self.read_for(filter, next)?;
         for batch in batches {
             let is_filtered = batch.header().base_offset < filtered_end;
             let replacement = (!is_filtered).then(|| filter.apply(&batch)).flatten();

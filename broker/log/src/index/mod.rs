@@ -1,6 +1,7 @@
 //! Sparse indexes of a segment, derived from its batches. They are in memory while the segment is
 //! active, and in two files once it is sealed or closed.
 
+pub(crate) mod aborts;
 pub(crate) mod file;
 mod offset;
 mod time;

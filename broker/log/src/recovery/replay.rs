@@ -17,6 +17,7 @@ pub(crate) struct Replay<'a> {
     pub(crate) env: &'a LogEnv,
     pub(crate) key: PartitionKey,
     pub(crate) producers_max: usize,
+    pub(crate) erase_end: Offset,
     pub(crate) segments: &'a [Arc<Segment>],
     pub(crate) epochs: Option<&'a Epochs>,
     pub(crate) append_times: &'a AppendTimes,
@@ -31,6 +32,7 @@ impl Replay<'_> {
         end: Offset,
     ) -> Result<(Producers, Offset), LogError> {
         let (mut producers, from) = self.newest_snapshot(snapshots, end)?;
+        producers.transactions.forget_erased(self.erase_end);
         for segment in self.segments {
             if segment.end_offset() > from && segment.base_offset() < end {
                 self.apply(segment, from, end, &mut producers)?;
@@ -72,7 +74,7 @@ impl Replay<'_> {
                     let header = batch.header();
                     if (from..end).contains(&header.base_offset) {
                         let append_time_ms = self.append_times.floor_ms(header.base_offset);
-                        producers.apply(header, self.producers_max, append_time_ms);
+                        producers.apply(header, batch.marker(), self.producers_max, append_time_ms);
                     }
                 }
                 Step::Invalid if scanner.resync()?.is_some() => {}

@@ -334,7 +334,8 @@ impl<'a> Recovery<'a> {
                     self.record_epoch(header.leader_epoch, offset);
                     let append_time_ms = self.append_times.floor_ms(offset);
                     let producers_max = opener.config.producers_max;
-                    self.producers.apply(header, producers_max, append_time_ms);
+                    self.producers
+                        .apply(header, batch.marker(), producers_max, append_time_ms);
                     continue;
                 }
                 Step::End => break (ScanOutcome::NextSegment, len),
@@ -470,6 +471,7 @@ impl<'a> Recovery<'a> {
             env: &opener.env,
             key: opener.key,
             producers_max: opener.config.producers_max,
+            erase_end: opener.compaction.progress.erase_end,
             segments: &self.segments,
             epochs: self.epochs.as_ref(),
             append_times: &self.append_times,

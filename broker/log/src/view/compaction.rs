@@ -35,7 +35,7 @@ impl LogView {
     }
 
     /// Returns the end of the sealed segments that a pass may cover. All records below
-    /// `durable_end` must be committed and synced: a record is replaced only by one that cannot
+    /// `durable_end` must be stable and synced: a record is replaced only by one that cannot
     /// vanish.
     pub fn compaction_limit(
         &self,

@@ -67,7 +67,9 @@ pub(super) fn read_now(
             slices.push(None);
             continue;
         };
-        let is_at_end = entry.partition.is_at_end(*from, entry.partition.bounds().ok()?);
+        let is_at_end = entry
+            .partition
+            .is_at_end(*from, entry.partition.bounds().ok()?);
         partitions_read += usize::from(!is_at_end);
         if partitions_read > READ_NOW_PARTITIONS_MAX {
             return None;

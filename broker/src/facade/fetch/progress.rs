@@ -29,7 +29,7 @@ impl FetchProgress {
     pub(super) fn add(&mut self, fetched: &FetchedPartition, partition_bytes_max: usize) {
         let limit = partition_bytes_max.clamp(1, self.bytes_max);
         let bytes = fetched.bytes();
-        let has_more = |bounds: Bounds| fetched.next_offset < bounds.high_watermark;
+        let has_more = |bounds: Bounds| fetched.next_offset < bounds.read_end();
         let is_full = bytes >= limit || fetched.bounds.is_some_and(has_more);
         let counted = if is_full { bytes.max(limit) } else { bytes };
         self.bytes = self.bytes.saturating_add(counted);

@@ -9,7 +9,7 @@ use super::super::Broker;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::runtime::limits::{DECODED_BYTES_MAX, TIER_READ_TIMEOUT};
-use crate::storage::partition::read::PartitionRef;
+use crate::storage::partition::read::{Isolation, PartitionRef};
 
 impl Broker {
     pub(in crate::facade) fn tier_head(&self, partition: &PartitionRef) -> Option<Head> {
@@ -41,9 +41,15 @@ impl Broker {
             // than the wait for a permit.
             let head = self.tier_head(partition).ok_or(not_in_tier)?;
             used_head = Some(head);
-            let limit = bounds.high_watermark.min(head.end);
-            let tier = &tier.tier;
-            tier.read(key, head.number, from, limit, bytes_max).await
+            let limit = bounds.read_end().min(head.end);
+            let (tier, number) = (&tier.tier, head.number);
+            match partition.isolation {
+                Isolation::Committed => {
+                    tier.read_committed(key, number, from, limit, bytes_max)
+                        .await
+                }
+                Isolation::Uncommitted => tier.read(key, number, from, limit, bytes_max).await,
+            }
         };
         let slice = with_read_timeout(key, read).await.map_err(failed)?;
         let bytes = slice.bytes.len() as u64;

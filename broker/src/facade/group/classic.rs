@@ -56,7 +56,12 @@ impl Broker {
     ) -> Result<SyncResponse, BrokerError> {
         let request = ClassicRequest::Sync(Box::new(sync));
         match self.wait_for_classic(principal, group, request).await? {
-            ClassicResponse::Synced(synced) => Ok(synced),
+            ClassicResponse::Synced(mut synced) => {
+                if let Some(partitions) = &mut synced.partitions {
+                    partitions.retain(|key| !self.is_hidden(principal, *key));
+                }
+                Ok(synced)
+            }
             other => unreachable!("unexpected response to a sync: {other:?}"),
         }
     }

@@ -12,7 +12,7 @@ use crate::runtime::error::BrokerError;
 
 impl Broker {
     /// Whether the partition's topic is hidden from the principal.
-    pub(super) fn is_hidden(&self, principal: &Principal, key: PartitionKey) -> bool {
+    pub(in crate::facade) fn is_hidden(&self, principal: &Principal, key: PartitionKey) -> bool {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic));
         topic.is_some_and(|topic| !self.may_describe(principal, Resource::Topic(&topic.name)))
@@ -33,12 +33,13 @@ impl Broker {
                     .offsets
                     .retain(|(key, _)| !self.is_hidden(principal, *key));
                 for member in &mut group.members {
-                    member
-                        .assigned
-                        .retain(|key| !self.is_hidden(principal, *key));
-                    member
-                        .revoking
-                        .retain(|key| !self.is_hidden(principal, *key));
+                    for partitions in [
+                        &mut member.assigned,
+                        &mut member.revoking,
+                        &mut member.incoming,
+                    ] {
+                        partitions.retain(|key| !self.is_hidden(principal, *key));
+                    }
                 }
                 Ok(*group)
             }
@@ -64,8 +65,12 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
         partitions: Option<Vec<PartitionKey>>,
+        requires_stable: bool,
     ) -> Result<Vec<(PartitionKey, Progress)>, BrokerError> {
-        let request = Request::FetchOffsets { partitions };
+        let request = Request::FetchOffsets {
+            partitions,
+            requires_stable,
+        };
         match self.group_request(principal, group, request).await? {
             Response::Offsets(mut offsets) => {
                 offsets.retain(|(key, _)| !self.is_hidden(principal, *key));

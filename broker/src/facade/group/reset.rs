@@ -50,7 +50,9 @@ impl Broker {
             Err(error) if error.reason() == Reason::GroupNotFound && partitions.is_some() => {}
             description => drop(description?),
         }
-        let offsets = self.group_offsets(principal, group, partitions).await?;
+        let offsets = self
+            .group_offsets(principal, group, partitions, false)
+            .await?;
         let image = self.image();
         let mut resets = Vec::new();
         for (key, progress) in offsets {

@@ -1,14 +1,17 @@
 //! Determines where a member starts reading its assigned partitions.
 
-use headwater_core::group::{Caller, CommittedOffset, GroupKey, Progress, Request, Response};
+use headwater_core::group::{Caller, CommittedOffset, GroupKey, Progress, Request};
 use headwater_core::ids::TopicId;
 use headwater_core::reason::Reason;
+use headwater_core::transaction::TransactionError;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
+use tokio::time::{Instant, sleep};
 
 use crate::facade::{Broker, Route};
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{PENDING_OFFSETS_POLL, PENDING_OFFSETS_WAIT};
 use crate::storage::partition::read::{Position, ResolvedPosition};
 
 /// The start positions of a member's newly assigned partitions.
@@ -45,14 +48,8 @@ impl Broker {
         partitions: Vec<PartitionKey>,
         start: Position,
     ) -> Result<StartPositions, BrokerError> {
-        let request = Request::FetchOffsets {
-            partitions: Some(partitions),
-        };
+        let progress = self.stable_offsets(principal, group, partitions).await?;
         let mut positions = StartPositions::default();
-        let Response::Offsets(progress) = self.group_request(principal, group, request).await?
-        else {
-            return Ok(positions);
-        };
         let mut initial_offsets = Vec::new();
         for (key, progress) in progress {
             // A pattern can match topics that the member may not read.
@@ -63,14 +60,14 @@ impl Broker {
             let resume_at = match &progress {
                 Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
                 Progress::NewPartition => Position::Earliest,
-                Progress::NoOffset => start,
+                Progress::NoOffset | Progress::Pending => start,
             };
             let Some(partition) = self.route_by_key(principal, key) else {
                 positions.remote.extend(self.remote_read(key, resume_at));
                 continue;
             };
             let position = match progress {
-                Progress::NoOffset => start,
+                Progress::NoOffset | Progress::Pending => start,
                 Progress::Committed(_) | Progress::NewPartition => Position::Earliest,
             };
             let resolved = self.resolve_at(&partition, position).await;
@@ -90,7 +87,7 @@ impl Broker {
                     })
                 }
                 Progress::NewPartition => resolved.map(|resolved| resolved.offset),
-                Progress::NoOffset => {
+                Progress::NoOffset | Progress::Pending => {
                     let offset = resolved.map(|resolved| resolved.offset);
                     if let Ok(offset) = &offset {
                         initial_offsets.push((key, *offset));
@@ -111,6 +108,32 @@ impl Broker {
             self.group_request(principal, group, commit).await?;
         }
         Ok(positions)
+    }
+
+    /// Waits briefly for the transactions of the partitions' previous owners to end. After the error,
+    /// the member reconnects.
+    async fn stable_offsets(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+        partitions: Vec<PartitionKey>,
+    ) -> Result<Vec<(PartitionKey, Progress)>, BrokerError> {
+        let deadline = Instant::now() + PENDING_OFFSETS_WAIT;
+        loop {
+            let offsets = self
+                .group_offsets(principal, group, Some(partitions.clone()), true)
+                .await?;
+            if offsets
+                .iter()
+                .all(|(_, progress)| *progress != Progress::Pending)
+            {
+                return Ok(offsets);
+            }
+            if Instant::now() >= deadline {
+                return Err(TransactionError::StillEnding.into());
+            }
+            sleep(PENDING_OFFSETS_POLL).await;
+        }
     }
 
     /// Whether another broker may serve the partition after this error.

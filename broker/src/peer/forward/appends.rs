@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
 use headwater_core::peer::{AppendSender, ForwardRequest};
-use headwater_core::replica::{Append, OrderStream, Rejection};
+use headwater_core::replica::{Append, OrderStream, Rejection, TransactionRole};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::{Receiving, call};
 use headwater_proto::internal::v1;
@@ -60,6 +60,10 @@ impl Forwarding {
             order: append.order,
             duplicate_match: append.duplicate_match,
             pipeline: append.pipeline,
+            transaction: match append.transaction {
+                Some(TransactionRole::Records(transaction)) => Some(transaction),
+                _ => None,
+            },
         };
         let batch = Box::new(OutboundBatch {
             key,

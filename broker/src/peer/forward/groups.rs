@@ -1,16 +1,18 @@
-//! Forwards group requests to a coordinator on another broker.
+//! Calls a coordinator on another broker, and sends the markers of a local one.
 
 use std::time::Duration;
 
 use headwater_core::group::{GroupKey, Input, Rejection, Request, Response};
 use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::replica::Ticket;
+use headwater_core::transaction::{self, Decision};
+use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::forward_service_client::ForwardServiceClient;
 use tonic::Code;
 
 use super::Forwarding;
-use super::wire;
+use super::wire::{self, Proto as _};
 use crate::runtime::limits::FORWARD_RESPONSE_BYTES_MAX;
 
 /// A request to a group coordinator.
@@ -27,6 +29,7 @@ pub enum CoordinatorRequest {
         /// Maximum number of groups.
         max: usize,
     },
+    Transaction(transaction::Request),
 }
 
 impl CoordinatorRequest {
@@ -38,6 +41,7 @@ impl CoordinatorRequest {
                 group,
                 request,
             },
+            CoordinatorRequest::Transaction(request) => Input::Transaction { ticket, request },
             CoordinatorRequest::List {
                 namespace,
                 after,
@@ -92,6 +96,26 @@ impl Forwarding {
                 Err(Rejection::NotCoordinator)
             }
         }
+    }
+
+    /// Sends a marker to the partition's leader. Returns whether it is committed.
+    pub async fn write_marker(
+        &self,
+        leader: BrokerId,
+        key: PartitionKey,
+        decision: Decision,
+    ) -> bool {
+        let request = v1::WriteMarkerRequest {
+            partition: key.into_proto(),
+            decision: decision.into_proto(),
+        };
+        let Ok(channel) = self.channel(leader) else {
+            return false;
+        };
+        let response = ForwardServiceClient::new(channel)
+            .write_marker(request)
+            .await;
+        response.is_ok_and(|response| response.into_inner().is_committed)
     }
 }
 

@@ -17,7 +17,7 @@ use crate::runtime::limits::FORWARD_TIMEOUT;
 use crate::storage::partition::fetch::{
     FetchEntry, FetchParams, FetchedPartition, Payload, ReadFormat,
 };
-use crate::storage::partition::read::{Bounds, Position, ResolvedPosition};
+use crate::storage::partition::read::{Bounds, Isolation, Position, ResolvedPosition};
 use crate::storage::partition::route::RemotePartition;
 
 impl Forwarding {
@@ -48,6 +48,10 @@ impl Forwarding {
             max_bytes: saturate(params.bytes_max.max(1)),
             encoding: encoding.into(),
             accepts_gaps: params.format == ReadFormat::Stored,
+            // All entries come from one request.
+            isolation: entries
+                .first()
+                .map_or(0, |it| isolation_to_wire(it.partition.isolation())),
         };
         let fetched = async {
             let service = ConsumerServiceClient::new(self.channel(leader)?);
@@ -86,6 +90,7 @@ impl Forwarding {
                 partition: partition.key.index as i32,
                 position: Some(convert::position_to_wire(position)),
             }],
+            isolation: isolation_to_wire(partition.isolation),
         };
         let response = self
             .call_topic_service(partition.leader, |mut service| async move {
@@ -107,6 +112,8 @@ impl Forwarding {
             bounds: Bounds {
                 log_start: offset(response.log_start_offset),
                 high_watermark: offset(response.high_watermark),
+                stable_end: offset(response.stable_end.unwrap_or(response.high_watermark)),
+                isolation: partition.isolation,
                 leader_epoch: LeaderEpoch(response.leader_epoch as u32),
             },
         })
@@ -172,6 +179,13 @@ impl Forwarding {
     }
 }
 
+fn isolation_to_wire(isolation: Isolation) -> i32 {
+    match isolation {
+        Isolation::Committed => v1::Isolation::Committed.into(),
+        Isolation::Uncommitted => v1::Isolation::Uncommitted.into(),
+    }
+}
+
 /// Builds a request whose timeout exceeds `wait` by the forwarding timeout.
 fn with_timeout<T>(wait: Duration, message: T) -> Request<T> {
     let mut request = Request::new(message);
@@ -209,6 +223,8 @@ fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPart
         bounds: Some(Bounds {
             log_start: offset(data.log_start_offset),
             high_watermark: offset(data.high_watermark),
+            stable_end: offset(data.stable_end.unwrap_or(data.high_watermark)),
+            isolation: entry.partition.isolation(),
             leader_epoch: LeaderEpoch(data.leader_epoch as u32),
         }),
         next_offset: offset(next_offset),

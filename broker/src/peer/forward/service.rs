@@ -9,6 +9,7 @@ use headwater_core::ids::PartitionIdx;
 use headwater_core::peer::AppendReceiver;
 use headwater_core::reason::Reason;
 use headwater_core::replica::{OrderStream, Rejection};
+use headwater_core::transaction::Decision;
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
@@ -20,7 +21,7 @@ use tonic::{Response, Status};
 use uuid::Uuid;
 
 use super::CoordinatorRequest;
-use super::wire::{self, APPEND, AppendOptions, Encoding};
+use super::wire::{self, APPEND, AppendOptions, Encoding, Proto as _};
 use crate::peer::rpc::{RawService, into_http_response, status_with_reason};
 use crate::runtime::limits::{
     FORWARD_GROUP_REQUEST_BYTES_MAX, MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX,
@@ -30,6 +31,7 @@ use crate::storage::partition::read::PartitionRef;
 use crate::storage::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
 const ASK_COORDINATOR: &str = "/headwater.internal.v1.ForwardService/AskCoordinator";
+const WRITE_MARKER: &str = "/headwater.internal.v1.ForwardService/WriteMarker";
 
 /// Executes forwarded requests on this broker. It never forwards them again.
 #[tonic::async_trait]
@@ -54,6 +56,9 @@ pub(crate) trait ForwardHandler: Send + Sync {
 
     /// `keys` are the partitions that the stream has written to.
     fn close_stream(&self, stream: OrderStream, keys: BTreeSet<PartitionKey>);
+
+    /// Returns whether the marker is committed.
+    async fn append_marker(&self, key: PartitionKey, decision: Decision) -> bool;
 
     /// `partition` is a partition of the groups topic.
     async fn call_coordinator(
@@ -80,6 +85,12 @@ impl RawService for ForwardServer {
             APPEND => into_http_response(Ok(Response::new(self.append(request.into_body())))),
             ASK_COORDINATOR => {
                 let message = self.serve_coordinator_request(request.into_body()).await;
+                into_http_response(
+                    message.map(|response| Response::new(streams::iter([Ok(response)]))),
+                )
+            }
+            WRITE_MARKER => {
+                let message = self.serve_marker(request.into_body()).await;
                 into_http_response(
                     message.map(|response| Response::new(streams::iter([Ok(response)]))),
                 )
@@ -158,6 +169,15 @@ impl ForwardServer {
         }
     }
 
+    async fn serve_marker(&self, body: Body) -> Result<v1::WriteMarkerResponse, Status> {
+        let mut requests = Receiving::new(body, FORWARD_GROUP_REQUEST_BYTES_MAX);
+        let request: v1::WriteMarkerRequest = requests.message().await?.unwrap_or_default();
+        let key = PartitionKey::from_proto(request.partition).map_err(malformed)?;
+        let decision = Decision::from_proto(request.decision).map_err(malformed)?;
+        let is_committed = self.broker.append_marker(key, decision).await;
+        Ok(v1::WriteMarkerResponse { is_committed })
+    }
+
     async fn serve_coordinator_request(
         &self,
         body: Body,
@@ -197,7 +217,8 @@ fn decode_options(
         topic: Uuid::from_slice(&request.topic_id).map_err(malformed)?,
         index: u32::try_from(request.partition).map_err(malformed)?,
     };
-    let (options, encoding) = wire::decode(request.options, &request.terms).map_err(malformed)?;
+    let (options, encoding) =
+        wire::decode(request.options.clone(), &request.terms).map_err(malformed)?;
     Ok((key, options, encoding))
 }
 

@@ -34,6 +34,7 @@ use crate::runtime::limits::{
     JOURNAL_FILES_MIN,
 };
 use crate::runtime::metrics::Metrics;
+use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
 use crate::storage::partition::shard;
@@ -63,12 +64,13 @@ impl OpenData {
     }
 }
 
-/// Queues for the requests that local replicas make: fetches from their leaders, and ISR changes
-/// for the quorum.
+/// Queues for the requests that local replicas make: fetches from their leaders, ISR changes for
+/// the quorum, and calls for transactions.
 #[derive(Default)]
 pub(super) struct ReplicationQueues {
     pub(super) fetches: Arc<FetchQueues>,
     pub(super) in_sync: Arc<InSyncProposals>,
+    pub(super) calls: Arc<CallQueue>,
 }
 
 /// Raises the file descriptor limit to the system's maximum, and returns it.
@@ -252,6 +254,7 @@ fn open_all(
         retention_interval: settings.storage.retention_check_interval,
         fetches: replication.fetches.clone(),
         in_sync: replication.in_sync.clone(),
+        calls: replication.calls.clone(),
         session: session.clone(),
     });
     let shards = (0..settings.storage.shard_count)

@@ -131,6 +131,12 @@ impl LogsOpen {
             config: GroupConfig {
                 offsets_retention_ms: base.settings.offsets_retention.as_millis() as u64,
                 first_rebalance_delay_ms: base.settings.first_rebalance_delay.as_millis() as u64,
+                transaction_timeout_ms_max: base
+                    .settings
+                    .transaction_timeout_max
+                    .as_millis()
+                    .try_into()
+                    .unwrap_or(u32::MAX),
                 state_bytes_max: memory.groups.limit_bytes(),
                 ..GroupConfig::default()
             },
@@ -141,6 +147,7 @@ impl LogsOpen {
             clock: data.clock.clone(),
             state_memory: memory.groups.clone(),
             append_memory: memory.peers.clone(),
+            calls: data.replication.calls.clone(),
         };
         let coordinators = group::run(
             groups.clone(),
@@ -193,6 +200,11 @@ impl LogsOpen {
             contact,
         };
         process.spawn_until_stop(contact::monitor(parts, process.readiness.clone()));
+        // Requests in flight need these calls until the last client has been served.
+        let calls = broker
+            .clone()
+            .run_calls(data.replication.calls.clone(), process.serving_stopped());
+        process.tasks.push(tokio::spawn(calls));
         let parts = group::MonitorParts {
             metadata: data.metadata.clone(),
             registry: data.registry.clone(),

@@ -10,7 +10,7 @@ use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_server::ConsumerService;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::fetched::{PartitionName, partition_data, read_format};
+use super::fetched::{PartitionName, isolation, partition_data, read_format};
 use super::transport::{self, ConnectionInfo};
 use super::{Service, convert, subscribe};
 use crate::facade::{FetchEntry, FetchRequest};
@@ -18,6 +18,7 @@ use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::RESPONSE_BYTES_DEFAULT;
 use crate::runtime::memory::HeldMemory;
+use crate::storage::partition::read::Isolation;
 
 #[tonic::async_trait]
 impl ConsumerService for Service {
@@ -32,6 +33,7 @@ impl ConsumerService for Service {
         convert::check_count("partitions", request.partitions.len())?;
         let requested = convert::non_negative_or("max_wait_ms", request.max_wait_ms, 0)?;
         let wait = Duration::from_millis(requested as u64);
+        let isolation = isolation(request.isolation)?;
         let fetch = FetchRequest {
             bytes_min: convert::non_negative_or("min_bytes", request.min_bytes, 0)?,
             bytes_max: convert::non_negative_or(
@@ -45,7 +47,7 @@ impl ConsumerService for Service {
             entries: request
                 .partitions
                 .iter()
-                .map(|entry| self.fetch_entry(&principal, entry))
+                .map(|entry| self.fetch_entry(&principal, entry, isolation))
                 .collect(),
         };
         let names: Vec<PartitionName> = request
@@ -124,6 +126,7 @@ impl Service {
         &self,
         principal: &Principal,
         entry: &v1::FetchPartition,
+        isolation: Isolation,
     ) -> Result<FetchEntry, BrokerError> {
         let v1::FetchPartition {
             topic, partition, ..
@@ -140,7 +143,7 @@ impl Service {
                 entry.max_bytes,
                 usize::MAX,
             )?,
-            partition,
+            partition: partition.with_isolation(isolation),
         })
     }
 }

@@ -182,6 +182,7 @@ pub(super) fn records_request(request: v1::ProduceRequest) -> Result<RecordsRequ
         }
     }
     Ok(RecordsRequest {
+        transaction: None,
         topic: request.topic,
         partition: request.partition,
         records: records(request.records)?,

@@ -22,7 +22,7 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT, THROTTLE_STEP};
 use crate::runtime::memory::HeldMemory;
 use crate::runtime::net::CloseHandle;
-use crate::storage::partition::read::{Bounds, Position};
+use crate::storage::partition::read::{Bounds, Isolation, Position};
 use crate::storage::partition::wait::Waiter;
 
 /// The read position in one partition.
@@ -72,7 +72,7 @@ impl Cursor {
             _ if self.wake_task.is_some() => false,
             Route::Local(partition) => {
                 let bounds = partition.bounds();
-                bounds.map_or(true, |bounds| self.next_offset < bounds.high_watermark)
+                bounds.map_or(true, |bounds| self.next_offset < bounds.read_end())
             }
             Route::Remote(_) => true,
         }
@@ -149,6 +149,7 @@ impl Cursors {
 
 /// The read settings of a stream.
 pub(super) struct CursorReader {
+    pub(super) isolation: Isolation,
     pub(super) principal: Principal,
     pub(super) format: ReadFormat,
     pub(super) bytes_max: usize,

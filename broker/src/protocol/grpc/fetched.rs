@@ -5,6 +5,7 @@ use headwater_proto::v1;
 use super::{convert, status};
 use crate::facade::{FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::Isolation;
 
 pub(super) fn read_format(encoding: i32, accepts_gaps: bool) -> Result<ReadFormat, BrokerError> {
     match v1::Encoding::try_from(encoding) {
@@ -14,6 +15,17 @@ pub(super) fn read_format(encoding: i32, accepts_gaps: bool) -> Result<ReadForma
         Err(_) => Err(BrokerError::invalid(
             "encoding",
             format!("{encoding} is not in the range 0 to 2"),
+        )),
+    }
+}
+
+pub(super) fn isolation(number: i32) -> Result<Isolation, BrokerError> {
+    match v1::Isolation::try_from(number) {
+        Ok(v1::Isolation::Unspecified | v1::Isolation::Committed) => Ok(Isolation::Committed),
+        Ok(v1::Isolation::Uncommitted) => Ok(Isolation::Uncommitted),
+        Err(_) => Err(BrokerError::invalid(
+            "isolation",
+            format!("{number} is not in the range 0 to 2"),
         )),
     }
 }
@@ -48,6 +60,7 @@ pub(super) fn partition_data(name: PartitionName, fetched: FetchedPartition) -> 
     if let Some(bounds) = fetched.bounds {
         data.log_start_offset = bounds.log_start.to_i64();
         data.high_watermark = bounds.high_watermark.to_i64();
+        data.stable_end = Some(bounds.stable_end.to_i64());
         data.leader_epoch = bounds.leader_epoch.0 as i32;
     }
     match fetched.result {

@@ -107,7 +107,9 @@ impl GroupService for Service {
                 requested,
             )?)
         };
-        let offsets = self.broker.group_offsets(&principal, &key, partitions);
+        let offsets = self
+            .broker
+            .group_offsets(&principal, &key, partitions, false);
         let committed = offsets
             .await?
             .into_iter()
@@ -240,7 +242,7 @@ fn parse_page_token(token: &str) -> Result<GroupKey, BrokerError> {
 
 fn group_to_wire(group: &GroupSummary) -> v1::Group {
     let kind = match group.kind {
-        GroupKind::Consumer => v1::GroupKind::Consumer,
+        GroupKind::Consumer | GroupKind::Shared => v1::GroupKind::Consumer,
         GroupKind::Classic => v1::GroupKind::Classic,
     };
     let state = match group.state {

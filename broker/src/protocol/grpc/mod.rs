@@ -23,6 +23,7 @@ mod subscribe;
 mod tier;
 mod tier_status;
 mod topic;
+mod transaction;
 mod transport;
 mod zero_copy_routes;
 

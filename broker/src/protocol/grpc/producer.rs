@@ -7,8 +7,9 @@ use headwater_proto::v1::producer_service_server::ProducerService;
 use prost::Message as _;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::transaction::produced_in;
 use super::{Service, convert, status};
-use crate::facade::{ProduceRequest, ProduceResult};
+use crate::facade::{ProduceRequest, ProduceResult, RecordsRequest};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 
@@ -24,8 +25,12 @@ impl ProducerService for Service {
         self.broker
             .throttle_received(&principal, request.encoded_len())
             .await?;
+        let transaction = produced_in(&self.broker, &principal, &request.transactional_id)?;
         let produced = if request.batch.is_empty() {
-            let request = convert::records_request(request)?;
+            let request = RecordsRequest {
+                transaction,
+                ..convert::records_request(request)?
+            };
             self.broker.produce_records(&principal, request).await?
         } else {
             convert::check_batch_request(&request)?;
@@ -46,6 +51,7 @@ impl ProducerService for Service {
                 order: None,
                 duplicate_match: DuplicateMatch::SameBytes,
                 pipeline: PipelinePosition::Unknown,
+                transaction,
             };
             vec![self.broker.produce(request).await]
         };

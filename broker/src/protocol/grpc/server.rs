@@ -10,6 +10,7 @@ use headwater_proto::v1::producer_service_server::ProducerServiceServer;
 use headwater_proto::v1::security_service_server::SecurityServiceServer;
 use headwater_proto::v1::tier_service_server::TierServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
+use headwater_proto::v1::transaction_service_server::TransactionServiceServer;
 use tonic::transport::Server;
 
 use super::Service;
@@ -27,7 +28,7 @@ use crate::runtime::limits::{
 use crate::runtime::metrics::Metrics;
 
 /// Service names under which `grpc.health.v1` reports whether this broker serves.
-const HEALTH_SERVICE_NAMES: [&str; 9] = [
+const HEALTH_SERVICE_NAMES: [&str; 10] = [
     "",
     "readiness",
     "headwater.v1.ProducerService",
@@ -37,6 +38,7 @@ const HEALTH_SERVICE_NAMES: [&str; 9] = [
     "headwater.v1.TierService",
     "headwater.v1.GroupService",
     "headwater.v1.SecurityService",
+    "headwater.v1.TransactionService",
 ];
 
 /// Serves until `stopped` completes, then lets in-flight calls finish.
@@ -125,6 +127,7 @@ pub(crate) async fn serve(
         })
         .add_service(TopicServiceServer::new(service.clone()))
         .add_service(GroupServiceServer::new(service.clone()))
+        .add_service(TransactionServiceServer::new(service.clone()))
         .add_service(TierServiceServer::new(service.clone()))
         .add_service(SecurityServiceServer::new(service.clone()))
         .add_service(ClusterServiceServer::new(service))

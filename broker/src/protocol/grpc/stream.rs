@@ -15,6 +15,7 @@ use headwater_core::replica::{
     Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition, Rejection, StreamOrder,
 };
 use headwater_core::security::QuotaKind;
+use headwater_core::transaction::TransactionRef;
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::v1;
@@ -27,9 +28,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 use tonic::Status;
 
+use super::transaction::produced_in;
 use super::{convert, producer, status};
 use crate::facade::{Broker, ProduceRequest, ProduceResult, Route};
-use crate::runtime::auth::{Action, Principal};
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
     DRAIN_RECONNECT, MESSAGE_BYTES_MAX, STREAM_ACKS_PER_MESSAGE_MAX, STREAM_BATCHES_UNACKED_MAX,
@@ -114,6 +116,7 @@ async fn serve(
         acks: convert::acks(open.acks)?,
         compression: convert::compression(open.compression)?,
         default_topic: open.default_topic,
+        transaction: produced_in(&broker, &principal, &open.transactional_id)?,
         broker,
         principal,
         shared,
@@ -166,6 +169,7 @@ struct Reader {
     replies: mpsc::UnboundedSender<StreamReply>,
     stream: OrderStream,
     default_topic: String,
+    transaction: Option<TransactionRef>,
     acks: Acks,
     compression: Option<Compression>,
     credit_bytes: usize,
@@ -272,6 +276,7 @@ impl Reader {
                     order: Some(order),
                     duplicate_match,
                     pipeline: PipelinePosition::Unknown,
+                    transaction: self.transaction.clone(),
                 };
                 let route = ReplyRoute::Stream(self.replies.clone(), slot);
                 self.broker.append(request, route, memory);
@@ -337,6 +342,13 @@ impl Reader {
     }
 
     fn route(&mut self, name: &(String, i32)) -> Result<Route, BrokerError> {
+        if let Some(transaction) = &self.transaction {
+            self.broker.authorize(
+                &self.principal,
+                Action::Write,
+                Resource::Transaction(&transaction.id),
+            )?;
+        }
         let revision = self.broker.topology_revision();
         let state = self
             .partitions

@@ -22,8 +22,8 @@ use crate::facade::{Broker, FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
-    DRAIN_RECONNECT, FOLLOWER_CHECK_INTERVAL, HEARTBEAT_DEFAULT, HEARTBEAT_MIN, REQUEST_PARTITIONS_MAX,
-    RESPONSE_BYTES_DEFAULT,
+    DRAIN_RECONNECT, FOLLOWER_CHECK_INTERVAL, HEARTBEAT_DEFAULT, HEARTBEAT_MIN,
+    REQUEST_PARTITIONS_MAX, RESPONSE_BYTES_DEFAULT,
 };
 use crate::runtime::memory::HeldMemory;
 use crate::runtime::net::CloseHandle;
@@ -85,6 +85,7 @@ impl Subscription {
         let requested =
             convert::non_negative_or("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?;
         let format = fetched::read_format(request.encoding, request.accepts_gaps)?;
+        let isolation = fetched::isolation(request.isolation)?;
         let records_remaining = match request.max_records {
             0 => None,
             count if count > 0 && format == ReadFormat::Records => Some(count),
@@ -102,7 +103,11 @@ impl Subscription {
                 topics.push(subscription.topic.clone());
             }
             let requested = requested_partitions(&broker, &principal, subscription, &request.rack);
-            queries.extend(requested?);
+            queries.extend(
+                requested?
+                    .into_iter()
+                    .map(|(route, position)| (route.with_isolation(isolation), position)),
+            );
         }
         convert::check_count("subscriptions.partitions", queries.len())?;
         let partitions: Vec<_> = queries
@@ -122,13 +127,12 @@ impl Subscription {
         let mut cursors = Cursors::default();
         for (partition, resolved) in partitions.into_iter().zip(resolved) {
             let resolved = resolved?;
-            let until = request
-                .until_latest
-                .then_some(resolved.bounds.high_watermark);
+            let until = request.until_latest.then_some(resolved.bounds.read_end());
             cursors.add(Cursor::new(partition, resolved.offset, until));
         }
         Ok(Subscription {
             reader: CursorReader {
+                isolation,
                 principal: principal.clone(),
                 format,
                 bytes_max: requested.min(bytes_max),
@@ -296,6 +300,7 @@ impl Subscription {
             let added = partitions.into_iter().skip(count.unwrap_or_default());
             let capacity = REQUEST_PARTITIONS_MAX.saturating_sub(self.cursors.iter().len());
             for partition in added.take(capacity) {
+                let partition = partition.with_isolation(self.reader.isolation);
                 self.cursors.add(Cursor::new(partition, Offset::ZERO, None));
             }
         }

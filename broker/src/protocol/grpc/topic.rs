@@ -188,7 +188,12 @@ impl TopicService for Service {
         request: Request<v1::ListOffsetsRequest>,
     ) -> Result<Response<v1::ListOffsetsResponse>, Status> {
         let principal = self.principal(&request);
-        let v1::ListOffsetsRequest { topic, partitions } = request.into_inner();
+        let v1::ListOffsetsRequest {
+            topic,
+            partitions,
+            isolation,
+        } = request.into_inner();
+        let isolation = super::fetched::isolation(isolation)?;
         convert::check_count("partitions", partitions.len())?;
         let indexes: Vec<i32> = partitions.iter().map(|query| query.partition).collect();
         let query = |query: v1::ListOffsetsPartition| {
@@ -196,7 +201,8 @@ impl TopicService for Service {
             let index = query.partition;
             Ok((
                 self.broker
-                    .authorized_route(&principal, Action::Describe, &topic, index)?,
+                    .authorized_route(&principal, Action::Describe, &topic, index)?
+                    .with_isolation(isolation),
                 position,
             ))
         };
@@ -218,6 +224,7 @@ impl TopicService for Service {
                 error: None,
                 log_start_offset: bounds.log_start.to_i64(),
                 high_watermark: bounds.high_watermark.to_i64(),
+                stable_end: Some(bounds.stable_end.to_i64()),
             },
             Err(error) => v1::PartitionOffset {
                 partition,

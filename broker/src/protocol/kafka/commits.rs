@@ -6,7 +6,7 @@ use headwater_core::group::{CommittedOffset, Progress, Rejection};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::offset_commit::{
-    OffsetCommitRequestPartition, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
+    OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
 use headwater_kafka::messages::offset_delete::{
     OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
@@ -72,7 +72,13 @@ pub(super) async fn commit(
                 &topic,
                 partition.partition_index,
             );
-            checked.add(caller, &topic, key.map(|key| (key, offset(partition))));
+            let metadata = partition.committed_metadata.as_deref();
+            let offset = committed_offset(
+                partition.committed_offset,
+                partition.committed_leader_epoch,
+                metadata,
+            );
+            checked.add(caller, &topic, key.map(|key| (key, offset)));
         }
     }
     let offsets = std::mem::take(&mut checked.accepted);
@@ -148,10 +154,10 @@ async fn commit_to_coordinator(
 }
 
 /// The partitions of a request, some of which are rejected before the coordinator is called.
-struct CheckedPartitions<T> {
+pub(super) struct CheckedPartitions<T> {
     /// An error code for each partition; `None` for those passed to the coordinator.
     codes: Vec<Option<i16>>,
-    accepted: Vec<T>,
+    pub(super) accepted: Vec<T>,
 }
 
 impl<T> Default for CheckedPartitions<T> {
@@ -164,7 +170,16 @@ impl<T> Default for CheckedPartitions<T> {
 }
 
 impl<T> CheckedPartitions<T> {
-    fn add(&mut self, caller: &Caller, topic: &TopicRef, result: Result<T, BrokerError>) {
+    pub(super) fn has_errors(&self) -> bool {
+        self.codes.iter().any(Option::is_some)
+    }
+
+    pub(super) fn add(
+        &mut self,
+        caller: &Caller,
+        topic: &TopicRef,
+        result: Result<T, BrokerError>,
+    ) {
         self.codes.push(match result {
             Ok(accepted) => {
                 self.accepted.push(accepted);
@@ -176,7 +191,7 @@ impl<T> CheckedPartitions<T> {
 
     /// Merges in the coordinator's results for the accepted partitions. Returns a code for each
     /// partition, in order.
-    fn codes(
+    pub(super) fn codes(
         self,
         caller: &Caller,
         results: Result<Vec<Result<(), Rejection>>, i16>,
@@ -266,7 +281,16 @@ pub(super) async fn fetch(
     if version >= MULTI_GROUP_SINCE {
         let mut groups = Vec::new();
         for group in distinct(request.groups, |group| group.group_id.clone()) {
-            groups.push(fetch_group(caller, version, group.group_id, group.topics).await);
+            groups.push(
+                fetch_group(
+                    caller,
+                    version,
+                    group.group_id,
+                    group.topics,
+                    request.require_stable,
+                )
+                .await,
+            );
         }
         return OffsetFetchResponse {
             groups,
@@ -283,7 +307,14 @@ pub(super) async fn fetch(
             })
             .collect()
     });
-    let progress = fetch_group(caller, version, request.group_id, topics).await;
+    let progress = fetch_group(
+        caller,
+        version,
+        request.group_id,
+        topics,
+        request.require_stable,
+    )
+    .await;
     let topics = progress.topics.into_iter().map(|topic| {
         let partitions =
             topic
@@ -314,6 +345,7 @@ async fn fetch_group(
     version: i16,
     group_id: Str,
     mut topics: Option<Vec<OffsetFetchRequestTopics>>,
+    requires_stable: bool,
 ) -> OffsetFetchResponseGroup {
     let topic_ref = |topic: &OffsetFetchRequestTopics| {
         TopicRef::new(version >= TOPIC_IDS_SINCE, &topic.name, topic.topic_id)
@@ -344,7 +376,9 @@ async fn fetch_group(
     let committed_offsets = async {
         let group = caller.group(&group_id)?;
         let (broker, principal) = (&caller.broker, &caller.principal);
-        broker.group_offsets(principal, &group, requested).await
+        broker
+            .group_offsets(principal, &group, requested, requires_stable)
+            .await
     };
     let (offsets, error_code) = match committed_offsets.await {
         Ok(offsets) => (offsets, 0),
@@ -358,18 +392,24 @@ async fn fetch_group(
             };
         }
     };
-    let mut committed_offsets = BTreeMap::new();
+    let mut responses = BTreeMap::new();
     for (key, progress) in offsets {
-        match progress {
-            Progress::Committed(committed) => committed_offsets.insert(key, committed),
+        let index = key.index.cast_signed();
+        let response = match progress {
+            Progress::Committed(committed) => offset_to_wire(index, Some(&committed)),
             // The group has no offset yet in a newly added partition. Report the log start as its
             // committed offset. Otherwise a consumer that resets to the log end would skip the
             // records written before it discovered the partition.
             Progress::NewPartition => {
-                committed_offsets.insert(key, log_start(caller, &image, key).await)
+                offset_to_wire(index, Some(&log_start(caller, &image, key).await))
             }
-            Progress::NoOffset => None,
+            Progress::Pending => OffsetFetchResponsePartitions {
+                error_code: ErrorCode::UnstableOffsetCommit.into(),
+                ..offset_to_wire(index, None)
+            },
+            Progress::NoOffset => continue,
         };
+        responses.insert(key, response);
     }
     let topics = match topics {
         Some(topics) => topics
@@ -385,11 +425,13 @@ async fn fetch_group(
                 };
                 let indexes = topic.partition_indexes.iter();
                 let partitions = indexes.map(|index| {
-                    let key = key(&topic, *index);
-                    OffsetFetchResponsePartitions {
-                        error_code,
-                        ..offset_to_wire(*index, key.and_then(|key| committed_offsets.get(&key)))
-                    }
+                    let found = key(&topic, *index).and_then(|key| responses.get(&key));
+                    found
+                        .cloned()
+                        .unwrap_or_else(|| OffsetFetchResponsePartitions {
+                            error_code,
+                            ..offset_to_wire(*index, None)
+                        })
                 });
                 OffsetFetchResponseTopics {
                     partitions: partitions.collect(),
@@ -400,9 +442,8 @@ async fn fetch_group(
             .collect(),
         None => {
             let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
-            for (key, committed) in &committed_offsets {
+            for (key, entry) in responses {
                 if let Some(topic) = image.topic_by_id(TopicId(key.topic)) {
-                    let entry = offset_to_wire(key.index as i32, Some(committed));
                     let name = names::to_kafka(caller, &topic.name);
                     topics.entry((name, key.topic)).or_default().push(entry);
                 }
@@ -453,7 +494,7 @@ fn offset_to_wire(
     }
 }
 
-fn partition_key(
+pub(super) fn partition_key(
     caller: &Caller,
     image: &Image,
     action: Action,
@@ -463,13 +504,16 @@ fn partition_key(
     key_of(topic.find(caller, image, action)?, partition)
 }
 
-fn offset(partition: &OffsetCommitRequestPartition) -> CommittedOffset {
-    let offset = Offset::from_i64(partition.committed_offset);
-    let metadata = partition.committed_metadata.as_deref();
+pub(super) fn committed_offset(
+    number: i64,
+    leader_epoch: i32,
+    metadata: Option<&str>,
+) -> CommittedOffset {
+    let offset = Offset::from_i64(number);
     CommittedOffset {
         offset: offset.unwrap_or_default(),
-        leader_epoch: parse_epoch(partition.committed_leader_epoch),
+        leader_epoch: parse_epoch(leader_epoch),
         metadata: metadata.unwrap_or_default().into(),
-        sentinel: offset.is_none().then_some(partition.committed_offset),
+        sentinel: offset.is_none().then_some(number),
     }
 }

@@ -127,6 +127,7 @@ async fn serve_client(
         close_handle: close_handle.clone(),
         pipelines: Arc::default(),
         redirects: Default::default(),
+        last_enrolment: Default::default(),
         records_fetched: Notify::new(),
         broker,
         settings,
@@ -243,6 +244,9 @@ async fn receive(
                 let response = tokio::select! {
                     response = response => response,
                     () = wait_for_close(&mut read) => return Ok(()),
+                };
+                let Some(response) = response else {
+                    return Ok(());
                 };
                 let delay = match header.api {
                     ApiKey::Fetch => {

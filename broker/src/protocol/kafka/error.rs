@@ -3,6 +3,7 @@
 
 use headwater_core::group::Rejection;
 use headwater_core::reason::Reason;
+use headwater_core::transaction::TransactionError;
 use headwater_kafka::{ErrorCode, Str};
 use headwater_record::{Compression, RecordError};
 
@@ -22,6 +23,9 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
     {
         return code;
     }
+    if let Some(code) = error.transaction_error().and_then(transaction_code) {
+        return code;
+    }
     match error.reason() {
         Reason::InvalidField => field_code(error),
         Reason::InvalidRequest => Code::InvalidRequest,
@@ -31,11 +35,13 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::RecordTooLarge | Reason::RequestTooLarge => Code::MessageTooLarge,
         Reason::TimestampAhead | Reason::TimestampBehind => Code::InvalidTimestamp,
         Reason::TransactionalBatch => Code::TransactionalIdAuthorizationFailed,
+        Reason::InvalidTransactionState => Code::InvalidTxnState,
+        Reason::TransactionNotFound => Code::TransactionalIdNotFound,
         Reason::TopicNotFound | Reason::TopicReplaced | Reason::PartitionNotFound => {
             Code::UnknownTopicOrPartition
         }
         Reason::PartitionOffline | Reason::NotLeader => Code::NotLeaderOrFollower,
-        Reason::Fenced => Code::InvalidProducerEpoch,
+        Reason::Fenced | Reason::TransactionAborted => Code::InvalidProducerEpoch,
         Reason::OutOfOrderSequence | Reason::SequenceReused | Reason::OrderBroken => {
             Code::OutOfOrderSequenceNumber
         }
@@ -47,6 +53,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::CreditExceeded
         | Reason::NotEnoughReplicas
         | Reason::StorageFull
+        | Reason::TransactionBusy
         | Reason::Draining => Code::NotEnoughReplicas,
         Reason::OutcomeUnknown => Code::NotEnoughReplicasAfterAppend,
         // Kafka requests carry no expected revision. A mismatch therefore means that the broker's
@@ -157,12 +164,23 @@ fn field_code(error: &BrokerError) -> ErrorCode {
     }
 }
 
+fn transaction_code(error: TransactionError) -> Option<ErrorCode> {
+    match error {
+        TransactionError::UnknownProducer => Some(ErrorCode::InvalidProducerIdMapping),
+        TransactionError::InvalidTimeout { .. } => Some(ErrorCode::InvalidTransactionTimeout),
+        _ => None,
+    }
+}
+
 /// Returns the group-specific code for a rejection whose reason is shared with other errors.
 fn group_code(rejection: &Rejection) -> Option<ErrorCode> {
     match rejection {
         Rejection::InvalidTimeout { .. } => Some(ErrorCode::InvalidSessionTimeout),
         Rejection::NoProtocol => Some(ErrorCode::InconsistentGroupProtocol),
         Rejection::TooManyMembers { .. } => Some(ErrorCode::GroupMaxSizeReached),
+        Rejection::FencedMemberEpoch { .. } => Some(ErrorCode::FencedMemberEpoch),
+        Rejection::StaleMemberEpoch { .. } => Some(ErrorCode::StaleMemberEpoch),
+        Rejection::UnreleasedInstance { .. } => Some(ErrorCode::UnreleasedInstanceId),
         Rejection::MetadataTooLong { .. } => Some(ErrorCode::OffsetMetadataTooLarge),
         _ => None,
     }
@@ -211,9 +229,18 @@ pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
     }
 }
 
+/// Like [`coordinator_code`], with the message.
+pub(super) fn coordinator_failure(caller: &Caller, error: &BrokerError) -> Failure {
+    (coordinator_code(caller, error), Some(message(error)))
+}
+
 /// Like [`to_failure`], for a pending response that has no access to the `Caller`.
 pub(super) fn record_failure(broker: &Broker, error: &BrokerError) -> (i16, Option<Str>) {
     broker.observe_error(error);
+    (code(error).into(), Some(message(error)))
+}
+
+fn message(error: &BrokerError) -> Str {
     let message = match error {
         // The resolved name would reveal whether `a.b` exists as `a/b`.
         BrokerError::Denied {
@@ -229,5 +256,5 @@ pub(super) fn record_failure(broker: &Broker, error: &BrokerError) -> (i16, Opti
         }
         error => error.message(),
     };
-    (code(error).into(), Some(message.into()))
+    message.into()
 }

@@ -23,7 +23,7 @@ use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REQUEST_PARTITIONS_MAX;
 use crate::runtime::memory::ResponseMemory;
-use crate::storage::partition::read::Position;
+use crate::storage::partition::read::{Isolation, Position};
 
 /// The session epochs that mark a full (not incremental) fetch: 0 requests a new session, and -1
 /// requests none.
@@ -62,7 +62,9 @@ pub(super) async fn fetch(
     let (results, memory) = loop {
         let remaining = wait.saturating_sub(start.elapsed());
         let (mut results, memory) = read(caller, version, &request, remaining).await;
-        if version >= fillers::FETCH_VERSION_MIN || fillers::hide(&mut request, &mut results.fetched) {
+        if version >= fillers::FETCH_VERSION_MIN
+            || fillers::hide(&mut request, &mut results.fetched)
+        {
             break (results, memory);
         }
     };
@@ -141,7 +143,11 @@ async fn read(
             let (broker, principal) = (&caller.broker, &caller.principal);
             let (index, rack) = (requested.partition, &request.rack_id);
             let partition = broker.read_route_for(principal, topic, index, rack)?;
-            Ok(fetch_entry(caller, partition, requested))
+            Ok(fetch_entry(
+                caller,
+                partition.with_isolation(isolation(request.isolation_level)),
+                requested,
+            ))
         }));
     }
     let redirects = take_redirects(caller, &image, &request.rack_id, &mut entries);
@@ -149,7 +155,11 @@ async fn read(
         entries,
         bytes_min: usize::try_from(request.min_bytes).unwrap_or_default(),
         bytes_max: usize::try_from(request.max_bytes).unwrap_or_default(),
-        wait: if redirects.is_empty() { wait } else { Duration::ZERO },
+        wait: if redirects.is_empty() {
+            wait
+        } else {
+            Duration::ZERO
+        },
         format: ReadFormat::Stored,
         reader: caller.close_handle.clone(),
     };
@@ -207,6 +217,13 @@ fn fetch_entry(caller: &Caller, partition: Route, requested: &FetchPartition) ->
     }
 }
 
+pub(super) fn isolation(level: i8) -> Isolation {
+    match level {
+        READ_COMMITTED => Isolation::Committed,
+        _ => Isolation::Uncommitted,
+    }
+}
+
 /// Parses a leader epoch. A client that knows none sends -1.
 pub(super) fn parse_epoch(requested: i32) -> Option<LeaderEpoch> {
     u32::try_from(requested).ok().map(LeaderEpoch)
@@ -238,9 +255,9 @@ fn partition_data(
         partition_index,
         error_code,
         high_watermark,
-        // There are no transactions.
-        last_stable_offset: high_watermark,
+        last_stable_offset: bounds.map_or(-1, |bounds| bounds.stable_end.to_i64()),
         log_start_offset: bounds.map_or(-1, |bounds| bounds.log_start.to_i64()),
+        // Aborted batches are replaced with fillers.
         aborted_transactions: lists_aborted.then(Vec::new),
         preferred_read_replica: -1,
         records: Some(records),

@@ -26,7 +26,7 @@ pub(super) fn hide(request: &mut FetchRequest, fetched: &mut [FetchedPartition])
         if let Some(end) = end.filter(|_| batches.is_empty()) {
             requested.fetch_offset = end.to_i64();
             has_skipped = true;
-            is_stuck |= fetched.bounds.is_some_and(|it| end < it.high_watermark);
+            is_stuck |= fetched.bounds.is_some_and(|it| end < it.read_end());
         }
     }
     !is_stuck && (has_records || !has_skipped)

@@ -1,137 +1,28 @@
-//! Group discovery and administration: `FindCoordinator`, `ListGroups`, `DescribeGroups` and
+//! Group discovery and administration: `ListGroups`, `DescribeGroups` and
 //! `DeleteGroups`.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
+use headwater_core::group::classic::CONSUMER_PROTOCOL_TYPE;
 use headwater_core::group::{Assignor, GroupDescription, GroupKind, GroupState, GroupSummary};
-use headwater_core::ids::TopicId;
-use headwater_core::metadata::Image;
-use headwater_kafka::messages::consumer_protocol_assignment::{
-    ConsumerProtocolAssignment, TopicPartition,
-};
 use headwater_kafka::messages::delete_groups::DeletableGroupResult;
 use headwater_kafka::messages::describe_groups::{DescribedGroup, DescribedGroupMember};
-use headwater_kafka::messages::find_coordinator::Coordinator;
 use headwater_kafka::messages::list_groups::ListedGroup;
 use headwater_kafka::messages::{
     DeleteGroupsRequest, DeleteGroupsResponse, DescribeGroupsRequest, DescribeGroupsResponse,
-    FindCoordinatorRequest, FindCoordinatorResponse, ListGroupsRequest, ListGroupsResponse,
+    ListGroupsRequest, ListGroupsResponse,
 };
 use headwater_kafka::{ErrorCode, Str};
-use headwater_log::PartitionKey;
 
-use super::address::Address;
 use super::error::coordinator_code;
 use super::group_ids::instance_to_wire;
-use super::members::CONSUMER;
 use super::operations::group_operations;
-use super::{Caller, distinct, names};
-use crate::runtime::auth::{Action, Resource};
-
-/// Kafka's coordinator key types.
-const KEY_TYPE_GROUP: i8 = 0;
-const KEY_TYPE_TRANSACTION: i8 = 1;
-
-/// First FindCoordinator version that looks up several keys at once.
-const MULTI_KEY_SINCE: i16 = 4;
-
-/// Finds a group's coordinator. Until the groups topic exists, this broker returns itself; the
-/// first group request then creates the topic, which determines the real coordinator.
-fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCode, &'static str)> {
-    let broker = &caller.broker;
-    let group = caller.group(group).ok();
-    if group.as_ref().is_some_and(|group| {
-        broker
-            .authorize(&caller.principal, Action::Describe, Resource::Group(group))
-            .is_err()
-    }) {
-        return Err((
-            ErrorCode::GroupAuthorizationFailed,
-            "this client may not describe the group",
-        ));
-    }
-    if caller.is_proxied() {
-        return Ok((caller.node_id(), caller.advertised_address.clone()));
-    }
-    let image = broker.image();
-    let id = match group.filter(|_| image.groups_topic().is_some()) {
-        Some(group) => broker.coordinator_of(&group),
-        None => Some(broker.id()),
-    };
-    id.and_then(|id| Some((id.0 as i32, caller.address_of(&image, id)?)))
-        .ok_or((
-            ErrorCode::CoordinatorNotAvailable,
-            "the group currently has no coordinator",
-        ))
-}
-
-/// Finds coordinators. Transactional producers are rejected at this request, because an error here
-/// makes every client fail immediately.
-pub(super) fn coordinators(
-    caller: &Caller,
-    version: i16,
-    request: FindCoordinatorRequest,
-) -> FindCoordinatorResponse {
-    let find = |key: Str| {
-        let (code, message) = match request.key_type {
-            KEY_TYPE_GROUP => match coordinator(caller, &key) {
-                Ok((node_id, address)) => {
-                    return Coordinator {
-                        key,
-                        node_id,
-                        host: address.host.into(),
-                        port: address.port.into(),
-                        ..Default::default()
-                    };
-                }
-                Err(rejection) => rejection,
-            },
-            KEY_TYPE_TRANSACTION => {
-                // Most clients drop the response's message and report an authorization failure, so
-                // log the real cause.
-                let client = caller.client_address.map(tracing::field::display);
-                tracing::warn!(
-                    client,
-                    "rejected a Kafka producer with a transactional.id: transactions are not \
-                     supported"
-                );
-                (
-                    ErrorCode::TransactionalIdAuthorizationFailed,
-                    "Headwater has no transactions: remove transactional.id from the producer",
-                )
-            }
-            _ => (ErrorCode::InvalidRequest, "only groups have a coordinator"),
-        };
-        Coordinator {
-            key,
-            node_id: -1,
-            port: -1,
-            error_code: code.into(),
-            error_message: Some(message.into()),
-            ..Default::default()
-        }
-    };
-    if version >= MULTI_KEY_SINCE {
-        return FindCoordinatorResponse {
-            coordinators: request.coordinator_keys.into_iter().map(find).collect(),
-            ..Default::default()
-        };
-    }
-    let found = find(request.key);
-    FindCoordinatorResponse {
-        error_code: found.error_code,
-        error_message: found.error_message,
-        node_id: found.node_id,
-        host: found.host,
-        port: found.port,
-        ..Default::default()
-    }
-}
+use super::partition_lists::encode_assignment;
+use super::{Caller, distinct};
 
 /// Returns Kafka's name for a group state.
-fn state_name(state: GroupState) -> &'static str {
-    match state {
+pub(super) fn state_name(group: &GroupSummary) -> &'static str {
+    match group.state {
+        GroupState::Reconciling if group.kind == GroupKind::Shared => "Reconciling",
         GroupState::Empty => "Empty",
         GroupState::Reconciling | GroupState::Preparing => "PreparingRebalance",
         GroupState::Completing => "CompletingRebalance",
@@ -140,7 +31,7 @@ fn state_name(state: GroupState) -> &'static str {
 }
 
 /// Returns Kafka's name for an assignor.
-fn assignor_name(assignor: Assignor) -> &'static str {
+pub(super) fn assignor_name(assignor: Assignor) -> &'static str {
     match assignor {
         Assignor::Range => "range",
         Assignor::RoundRobin => "roundrobin",
@@ -154,7 +45,7 @@ fn protocol_type(group: &GroupSummary) -> &str {
     match &group.classic_protocol {
         Some(agreed) => &agreed.protocol_type,
         None if group.kind == GroupKind::Consumer && group.member_count == 0 => "",
-        None => CONSUMER,
+        None => CONSUMER_PROTOCOL_TYPE,
     }
 }
 
@@ -183,8 +74,11 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
     let listed = groups.iter().map(|group| ListedGroup {
         group_id: group.summary.key.name().into(),
         protocol_type: protocol_type(&group.summary).into(),
-        group_state: state_name(group.summary.state).into(),
-        group_type: "classic".into(),
+        group_state: state_name(&group.summary).into(),
+        group_type: match group.summary.kind {
+            GroupKind::Shared => "consumer".into(),
+            GroupKind::Classic | GroupKind::Consumer => "classic".into(),
+        },
     });
     let listed = listed.filter(|group| {
         is_wanted(&request.states_filter, &group.group_state)
@@ -249,8 +143,10 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
             client_id: member.client.id.into(),
             client_host: format!("/{}", member.client.address).into(),
             member_assignment: match &member.classic {
-                Some(classic) => classic.assignment.clone(),
-                None => encode_assignment(caller, &image, &member.assigned),
+                Some(classic) if group.summary.kind == GroupKind::Classic => {
+                    classic.assignment.clone()
+                }
+                _ => encode_assignment(caller, &image, &member.assigned),
             },
             member_metadata: member
                 .classic
@@ -264,34 +160,12 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
     };
     DescribedGroup {
         group_id,
-        group_state: state_name(group.summary.state).into(),
+        group_state: state_name(&group.summary).into(),
         protocol_type: protocol_type(&group.summary).into(),
         protocol_data: protocol_data.into(),
         members: members.collect(),
         ..Default::default()
     }
-}
-
-/// Encodes the server-side assignment of a gRPC member in the format that Kafka's tools understand.
-fn encode_assignment(caller: &Caller, image: &Image, partitions: &[PartitionKey]) -> Bytes {
-    let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
-    for partition in partitions {
-        if let Some(topic) = image.topic_by_id(TopicId(partition.topic)) {
-            let name = names::to_kafka(caller, &topic.name);
-            topics.entry(name).or_default().push(partition.index as i32);
-        }
-    }
-    let topics = topics
-        .into_iter()
-        .map(|(topic, partitions)| TopicPartition {
-            topic: topic.into(),
-            partitions,
-        });
-    let assignment = ConsumerProtocolAssignment {
-        assigned_partitions: topics.collect(),
-        ..Default::default()
-    };
-    assignment.write().unwrap_or_default()
 }
 
 /// Deletes groups with their offsets.

@@ -3,7 +3,6 @@
 use std::io;
 
 use bytes::Bytes;
-use headwater_kafka::messages::ApiVersionsResponse;
 use headwater_kafka::{ApiKey, HEAD_BYTES, Request, RequestHeader, Response, frame_bytes};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
@@ -53,7 +52,7 @@ pub(super) async fn log_in(
         connection.read_exact(&mut frame[4..]).await?;
         let (header, request) = Request::read(Bytes::from(frame))?;
         let Some(reply) = sasl.handle(broker, &request).await else {
-            let versions = ApiVersionsResponse::for_version(header.version);
+            let versions = super::features::api_versions(broker, header.version);
             respond(connection, &header, Response::ApiVersions(versions)).await?;
             continue;
         };

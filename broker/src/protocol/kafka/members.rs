@@ -1,11 +1,10 @@
 //! Group membership: `JoinGroup`, `SyncGroup`, `Heartbeat` and `LeaveGroup`.
 
 use headwater_core::group::classic::{
-    JoinRequest, JoinResponse, LeavingMember, MemberAssignment, Protocol, SyncRequest,
-    check_session_timeout,
+    CONSUMER_PROTOCOL_TYPE, JoinRequest, JoinResponse, LeavingMember, MemberAssignment, Protocol,
+    SyncRequest, check_session_timeout,
 };
 use headwater_core::group::{Client, Rejection, Subscription, SubscriptionError};
-use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::consumer_protocol_assignment::ConsumerProtocolAssignment;
 use headwater_kafka::messages::consumer_protocol_subscription::ConsumerProtocolSubscription;
@@ -20,14 +19,11 @@ use headwater_log::PartitionKey;
 
 use super::error::coordinator_code;
 use super::group_ids::{instance_id, instance_to_wire, member, member_id, new_instance_id};
+use super::partition_lists::{encode_assignment, partition_keys};
 use super::{Caller, names};
 use crate::facade::ClassicJoin;
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
-
-/// The protocol type of consumers. Other members, such as Kafka Connect workers, assign resources
-/// other than partitions.
-pub(super) const CONSUMER: &str = "consumer";
 
 /// The first versions with these features, in order: a new member must rejoin with the member id
 /// that it was assigned (`JoinGroup`), several members can leave in one request (`LeaveGroup`), and
@@ -98,18 +94,18 @@ fn read_join(
             metadata: protocol.metadata,
         })
         .collect();
-    let is_consumer = &*request.protocol_type == CONSUMER;
+    let is_consumer = &*request.protocol_type == CONSUMER_PROTOCOL_TYPE;
+    let metadata = protocols.first().filter(|_| is_consumer);
+    let metadata =
+        metadata.and_then(|it| ConsumerProtocolSubscription::read(it.metadata.clone()).ok());
+    let (metadata, image) = (metadata.unwrap_or_default(), caller.broker.image());
+    let owned = metadata.owned_partitions.iter();
     Ok(JoinRequest {
         member: match &*request.member_id {
             "" => None,
             id => Some(member_id(id)),
         },
-        client: Client {
-            id: header.client_id.as_deref().unwrap_or_default().to_owned(),
-            address: caller
-                .client_address
-                .map_or_else(String::new, |client| client.ip().to_string()),
-        },
+        client: client(caller, header),
         session_timeout_ms,
         // Version 0 has no rebalance timeout, and uses the session timeout instead.
         rebalance_timeout_ms: match request.rebalance_timeout_ms {
@@ -117,11 +113,11 @@ fn read_join(
             ms => milliseconds(ms),
         },
         protocol_type: request.protocol_type.to_string(),
-        subscription: match protocols.first().filter(|_| is_consumer) {
-            Some(protocol) => subscription(caller, protocol),
-            None => Subscription::from_topics(Vec::new()),
-        }
-        .map_err(|error| BrokerError::invalid("protocols.metadata", error.to_string()))?,
+        owned: owned
+            .flat_map(|it| keys(caller, &image, &it.topic, &it.partitions))
+            .collect(),
+        subscription: subscription(caller, &image, &metadata.topics)
+            .map_err(|error| BrokerError::invalid("protocols.metadata", error.to_string()))?,
         protocols,
         require_known_member_id: header.version >= MEMBER_ID_REQUIRED_SINCE && instance.is_none(),
         can_skip_assignment: header.version >= SKIP_ASSIGNMENT_SINCE,
@@ -129,14 +125,24 @@ fn read_join(
     })
 }
 
-/// Parses a consumer's subscribed topics, for group descriptions.
-fn subscription(caller: &Caller, protocol: &Protocol) -> Result<Subscription, SubscriptionError> {
-    let parsed = ConsumerProtocolSubscription::read(protocol.metadata.clone());
-    let topics = parsed.map(|parsed| parsed.topics).unwrap_or_default();
-    let image = caller.broker.image();
+/// Returns the client of a joining member.
+pub(super) fn client(caller: &Caller, header: &RequestHeader) -> Client {
+    Client {
+        id: header.client_id.as_deref().unwrap_or_default().to_owned(),
+        address: caller
+            .client_address
+            .map_or_else(String::new, |client| client.ip().to_string()),
+    }
+}
+
+fn subscription(
+    caller: &Caller,
+    image: &Image,
+    topics: &[Str],
+) -> Result<Subscription, SubscriptionError> {
     let topics = topics
         .iter()
-        .filter_map(|name| names::from_kafka(caller, &image, name).ok())
+        .filter_map(|name| names::from_kafka(caller, image, name).ok())
         .filter(|name| image.supports_topic_name(name));
     Subscription::from_topics(topics.collect())
 }
@@ -203,7 +209,10 @@ pub(super) async fn sync(
         Ok(synced) => SyncGroupResponse {
             protocol_type: Some(synced.protocol_type.into()),
             protocol_name: Some(synced.protocol.into()),
-            assignment: synced.assignment,
+            assignment: match synced.partitions {
+                Some(partitions) => encode_assignment(caller, &caller.broker.image(), &partitions),
+                None => synced.assignment,
+            },
             ..Default::default()
         },
         Err(error) => SyncGroupResponse {
@@ -221,20 +230,17 @@ fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<
         .unwrap_or_default();
     topics
         .iter()
-        .flat_map(|assigned| {
-            let topic = names::topic(caller, image, Action::Read, &assigned.topic).ok();
-            topic
-                .map(|topic| {
-                    assigned
-                        .partitions
-                        .iter()
-                        .filter_map(|index| u32::try_from(*index).ok())
-                        .map(|index| topic.id.partition(PartitionIdx(index)))
-                })
-                .into_iter()
-                .flatten()
-        })
+        .flat_map(|assigned| keys(caller, image, &assigned.topic, &assigned.partitions))
         .collect()
+}
+
+/// Returns nothing unless the caller may read the topic.
+fn keys(caller: &Caller, image: &Image, topic: &str, indexes: &[i32]) -> Vec<PartitionKey> {
+    let topic = names::topic(caller, image, Action::Read, topic);
+    topic.map_or_else(
+        |_| Vec::new(),
+        |topic| partition_keys(topic.id, indexes).collect(),
+    )
 }
 
 /// Processes a member's heartbeat.

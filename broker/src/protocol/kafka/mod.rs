@@ -11,10 +11,14 @@ mod assignments;
 mod commits;
 mod configs;
 mod connection;
+mod consumer_groups;
+mod consumers;
+mod coordinators;
 mod delete_records;
 mod delete_topics;
 mod elections;
 mod error;
+mod features;
 mod fetch;
 mod fillers;
 mod group_ids;
@@ -27,6 +31,7 @@ mod metadata;
 mod names;
 mod offsets;
 mod operations;
+mod partition_lists;
 mod pipeline;
 mod produce;
 mod producers;
@@ -40,6 +45,8 @@ mod sasl;
 mod security;
 mod settings;
 mod topic_ref;
+mod transaction_reports;
+mod transactions;
 mod users;
 
 use std::collections::BTreeSet;
@@ -48,6 +55,7 @@ use std::sync::Arc;
 
 use futures::StreamExt as _;
 use headwater_core::nearest::Redirects;
+use headwater_core::transaction::{Producer, Serial};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -78,6 +86,8 @@ struct Caller {
     pipelines: Arc<Mutex<Pipelines>>,
     /// The partitions for which this connection was recently sent to a follower.
     redirects: Mutex<Redirects>,
+    /// The producer and the transaction of the last explicit enrolment on this connection.
+    last_enrolment: Mutex<Option<(Producer, Serial)>>,
     /// Notified when a fetch returns records.
     records_fetched: Notify,
 }

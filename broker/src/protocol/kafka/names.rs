@@ -32,11 +32,7 @@ pub(super) fn is_internal(name: &str) -> bool {
 
 /// Returns the name under which Kafka clients see a topic.
 pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
-    if topic.namespace() == caller.settings.default_namespace {
-        topic.name().to_owned()
-    } else {
-        format!("{}.{}", topic.namespace(), topic.name())
-    }
+    topic.for_kafka(&caller.settings.default_namespace)
 }
 
 /// Resolves a Kafka topic name. An existing topic resolves alike for every caller. A missing `a.b`

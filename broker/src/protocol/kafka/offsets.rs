@@ -18,13 +18,13 @@ use headwater_kafka::messages::{
 use headwater_record::Offset;
 
 use super::error::to_failure_or_unknown_topic;
-use super::fetch::parse_epoch;
+use super::fetch::{isolation, parse_epoch};
 use super::{Caller, duplicate_keys, names};
 use crate::facade::Route;
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::KAFKA_CONCURRENT_LOOKUPS_MAX;
-use crate::storage::partition::read::Position;
+use crate::storage::partition::read::{Isolation, Position};
 
 /// Special values of the timestamp field.
 const LATEST: i64 = -1;
@@ -62,9 +62,15 @@ pub(super) async fn list(
                 timestamp if !is_in_version(timestamp, version) => {
                     Err(ErrorCode::UnsupportedVersion.into())
                 }
-                _ => find(caller, &image, &topic.name, requested)
-                    .await
-                    .map_err(|error| to_failure_or_unknown_topic(caller, &error).0),
+                _ => find(
+                    caller,
+                    &image,
+                    &topic.name,
+                    requested,
+                    isolation(request.isolation_level),
+                )
+                .await
+                .map_err(|error| to_failure_or_unknown_topic(caller, &error).0),
             };
             found.unwrap_or_else(|error_code| ListOffsetsPartitionResponse {
                 partition_index: requested.partition_index,
@@ -103,10 +109,13 @@ async fn find(
     image: &Image,
     topic: &str,
     requested: &ListOffsetsPartition,
+    isolation: Isolation,
 ) -> Result<ListOffsetsPartitionResponse, BrokerError> {
     let topic = names::topic(caller, image, Action::Describe, topic)?;
     let broker = &caller.broker;
-    let partition = broker.route_for(&caller.principal, topic, requested.partition_index)?;
+    let partition = broker
+        .route_for(&caller.principal, topic, requested.partition_index)?
+        .with_isolation(isolation);
     if let Route::Local(partition) = &partition {
         partition.handle.publisher.wait_opened().await;
         partition.check_epoch(caller.leader_epoch(requested.current_leader_epoch))?;

@@ -1,21 +1,20 @@
-//! `Produce` and `InitProducerId`.
+//! `Produce`.
 
 use bytes::Bytes;
 use futures::future::join_all;
 use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition, Rejection};
+use headwater_core::transaction::TransactionRef;
 use headwater_kafka::messages::produce::{
     BatchIndexAndErrorMessage, LeaderIdAndEpoch, PartitionProduceData, PartitionProduceResponse,
     TopicProduceResponse,
 };
-use headwater_kafka::messages::{
-    InitProducerIdRequest, InitProducerIdResponse, ProduceRequest, ProduceResponse,
-};
+use headwater_kafka::messages::{ProduceRequest, ProduceResponse};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::{BatchHeader, Compression, Offset};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::Caller;
-use super::error::{Failure, coordinator_code, failure, to_failure};
+use super::error::{Failure, failure, to_failure};
 use super::leader_hints::LeaderHints;
 use super::reply::Reply;
 use super::topic_ref::TopicRef;
@@ -28,6 +27,8 @@ use crate::storage::partition::reply::ReplyRoute;
 /// The first version of `Produce` whose clients can read zstd.
 const ZSTD_VERSION: i16 = 7;
 const TOPIC_IDS_SINCE: i16 = 13;
+/// From this version on, a transactional batch adds its partition to the transaction (KIP-890).
+const IMPLICIT_ADD_SINCE: i16 = 12;
 
 /// An in-flight append.
 struct PendingAppend {
@@ -52,6 +53,10 @@ pub(super) async fn append(
         _ => Err(ErrorCode::InvalidRequiredAcks),
     };
     let image = caller.broker.image();
+    // As in Kafka, the id matters only for batches that are marked as transactional.
+    let transaction = request
+        .transactional_id
+        .map(|id| caller.transaction(&id, version >= IMPLICIT_ADD_SINCE));
     let mut topics = Vec::with_capacity(request.topic_data.len());
     let mut leaders = LeaderHints::default();
     let mut record_errors_left = RECORD_ERRORS_MAX;
@@ -72,7 +77,14 @@ pub(super) async fn append(
                 let mut pipelines = caller.pipelines.lock();
                 pipelines.begin(&requested, part.index, &header)
             });
-            let header_error = header.and_then(|it| check_header(&it, version, stamps).err());
+            let transaction = transaction
+                .as_ref()
+                .filter(|_| header.is_some_and(|it| it.needs_marker()));
+            let denied = transaction
+                .and_then(|it| it.as_ref().err())
+                .map(|error| to_failure(caller, error));
+            let header_error =
+                denied.or_else(|| check_header(header.as_ref()?, version, stamps).err());
             let mut record_errors = Vec::new();
             let submitted = match (&acks, &topic, header_error) {
                 (_, Err(error), _) => Err(requested.failure(caller, error)),
@@ -85,8 +97,18 @@ pub(super) async fn append(
                             .route_for(&caller.principal, topic, part.index)
                         {
                             Ok(route) => {
-                                submit(caller, route, part.records, *acks, pipeline, &mut memory)
-                                    .await
+                                let transaction =
+                                    transaction.and_then(|it| it.as_ref().ok().cloned());
+                                submit(
+                                    caller,
+                                    route,
+                                    part.records,
+                                    *acks,
+                                    pipeline,
+                                    transaction,
+                                    &mut memory,
+                                )
+                                .await
                             }
                             Err(error) => Err(error),
                         };
@@ -212,6 +234,7 @@ async fn submit(
     records: Option<Bytes>,
     acks: Acks,
     pipeline: PipelinePosition,
+    transaction: Option<TransactionRef>,
     memory: &mut OwnedSemaphorePermit,
 ) -> Result<PendingAppend, BrokerError> {
     let batch = caller.broker.verify(records.unwrap_or_default())?;
@@ -228,6 +251,7 @@ async fn submit(
         // KafkaJS restamps the timestamps of a batch that it resends.
         duplicate_match: DuplicateMatch::SameSequences,
         pipeline,
+        transaction,
     };
     let batch_memory = batch_memory.expect("the split is at most the available permits");
     caller
@@ -275,33 +299,5 @@ async fn await_outcome(broker: &Broker, pending: PendingAppend) -> PartitionProd
         },
         Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
         Err(error) => rejected(index, super::error::record_failure(broker, &error)),
-    }
-}
-
-/// Allocates a producer id and epoch.
-pub(super) async fn init_producer_id(
-    caller: &Caller,
-    request: InitProducerIdRequest,
-) -> InitProducerIdResponse {
-    let rejected = |error_code| InitProducerIdResponse {
-        error_code,
-        producer_id: -1,
-        producer_epoch: -1,
-        ..Default::default()
-    };
-    let has_only_id_or_epoch = (request.producer_id == -1) != (request.producer_epoch == -1);
-    if has_only_id_or_epoch || request.transactional_id.as_deref() == Some("") {
-        return rejected(ErrorCode::InvalidRequest.into());
-    }
-    if request.transactional_id.is_some() {
-        return rejected(ErrorCode::TransactionalIdAuthorizationFailed.into());
-    }
-    match caller.broker.init_producer(&caller.principal, "").await {
-        Ok((id, epoch)) => InitProducerIdResponse {
-            producer_id: id.0,
-            producer_epoch: epoch,
-            ..Default::default()
-        },
-        Err(error) => rejected(coordinator_code(caller, &error)),
     }
 }

@@ -6,6 +6,7 @@ use headwater_kafka::messages::describe_producers::{
 };
 use headwater_kafka::messages::{DescribeProducersRequest, DescribeProducersResponse};
 use headwater_log::{ActiveProducer, PartitionKey};
+use headwater_record::Offset;
 
 use super::error::{Failure, failure, to_failure};
 use super::{Caller, names};
@@ -80,8 +81,8 @@ fn producer_state(producer: &ActiveProducer) -> ProducerState {
         producer_epoch: producer.epoch.into(),
         last_sequence: producer.last_sequence,
         last_timestamp: producer.append_time_ms,
-        // There are no transactions.
+        // Serials take the place of coordinator epochs.
         coordinator_epoch: -1,
-        current_txn_start_offset: -1,
+        current_txn_start_offset: producer.transaction_start.map_or(-1, Offset::to_i64),
     }
 }

@@ -1,30 +1,31 @@
 //! Dispatches a request to its API's module.
 
-use headwater_kafka::messages::ApiVersionsResponse;
 use headwater_kafka::{Request, RequestHeader, Response};
 
 use super::reply::HeldResponse;
 use super::{
-    Caller, acls, admin, alter_configs, commits, configs, delete_records, delete_topics, elections,
-    fetch, groups, log_dirs, members, metadata, offsets, produce, producers, quorum, quotas,
-    reassignments, users,
+    Caller, acls, admin, alter_configs, commits, configs, consumer_groups, consumers, coordinators,
+    delete_records, delete_topics, elections, features, fetch, groups, log_dirs, members, metadata,
+    offsets, producers, quorum, quotas, reassignments, transaction_reports, transactions, users,
 };
 
-/// Handles any request except Produce and those of SASL.
+/// Handles any request except Produce and those of SASL. `None` closes the connection.
 pub(super) async fn dispatch(
     caller: &Caller,
     header: &RequestHeader,
     request: Request,
-) -> HeldResponse {
+) -> Option<HeldResponse> {
     if changes_metadata(&request) {
         // In Kafka the controller handles these requests, so they see every earlier change,
         // whichever broker made it. Catch up with the quorum to give the same guarantee.
         caller.broker.catch_up().await;
     }
     let response = match request {
-        Request::Fetch(request) => return fetch::fetch(caller, header.version, request).await,
+        Request::Fetch(request) => {
+            return Some(fetch::fetch(caller, header.version, request).await);
+        }
         Request::ApiVersions(_) => {
-            Response::ApiVersions(ApiVersionsResponse::for_version(header.version))
+            Response::ApiVersions(features::api_versions(&caller.broker, header.version))
         }
         Request::Metadata(request) => {
             Response::Metadata(metadata::metadata(caller, header.version, request).await)
@@ -35,8 +36,26 @@ pub(super) async fn dispatch(
         Request::OffsetForLeaderEpoch(request) => {
             Response::OffsetForLeaderEpoch(offsets::epoch_ends(caller, request))
         }
-        Request::InitProducerId(request) => {
-            Response::InitProducerId(produce::init_producer_id(caller, request).await)
+        Request::InitProducerId(request) => Response::InitProducerId(
+            transactions::init_producer_id(caller, header.version, request).await,
+        ),
+        Request::AddPartitionsToTxn(request) => Response::AddPartitionsToTxn(
+            transactions::add_partitions(caller, header.version, request).await,
+        ),
+        Request::AddOffsetsToTxn(request) => Response::AddOffsetsToTxn(
+            transactions::add_offsets(caller, header.version, request).await,
+        ),
+        Request::TxnOffsetCommit(request) => Response::TxnOffsetCommit(
+            transactions::commit_offsets(caller, header.version, request).await,
+        ),
+        Request::EndTxn(request) => {
+            Response::EndTxn(transactions::end(caller, header.version, request).await?)
+        }
+        Request::DescribeTransactions(request) => {
+            Response::DescribeTransactions(transaction_reports::describe(caller, request).await)
+        }
+        Request::ListTransactions(request) => {
+            Response::ListTransactions(transaction_reports::list(caller, request).await)
         }
         Request::DescribeCluster(request) => {
             Response::DescribeCluster(metadata::cluster(caller, &request))
@@ -66,7 +85,7 @@ pub(super) async fn dispatch(
             Response::AlterConfigs(alter_configs::replace(caller, request).await)
         }
         Request::FindCoordinator(request) => {
-            Response::FindCoordinator(groups::coordinators(caller, header.version, request))
+            Response::FindCoordinator(coordinators::find(caller, header.version, request))
         }
         Request::ListGroups(request) => Response::ListGroups(groups::list(caller, request).await),
         Request::DescribeGroups(request) => {
@@ -95,6 +114,12 @@ pub(super) async fn dispatch(
         }
         Request::LeaveGroup(request) => {
             Response::LeaveGroup(members::leave(caller, header.version, request).await)
+        }
+        Request::ConsumerGroupHeartbeat(request) => {
+            Response::ConsumerGroupHeartbeat(consumers::heartbeat(caller, header, request).await)
+        }
+        Request::ConsumerGroupDescribe(request) => {
+            Response::ConsumerGroupDescribe(consumer_groups::describe(caller, request).await)
         }
         Request::ElectLeaders(request) => {
             Response::ElectLeaders(elections::elect(caller, request).await)
@@ -130,7 +155,7 @@ pub(super) async fn dispatch(
             unreachable!("the connection handles these itself")
         }
     };
-    response.into()
+    Some(response.into())
 }
 
 fn changes_metadata(request: &Request) -> bool {

@@ -146,6 +146,7 @@ impl PartitionHandle {
             order: None,
             duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
+            transaction: None,
         };
         let (sender, outcome) = oneshot::channel();
         let reply = ReplyTo::new(ReplyRoute::Call(sender), None);

@@ -22,10 +22,19 @@ pub enum Position {
     Timestamp(i64),
     /// The log start offset.
     Earliest,
-    /// The high watermark.
+    /// See [`Bounds::read_end`].
     Latest,
     /// The oldest of this many newest records.
     Last(u64),
+}
+
+/// The records of transactions that a reader sees.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Isolation {
+    /// Only those of committed transactions. Reads stop at the stable end.
+    #[default]
+    Committed,
+    Uncommitted,
 }
 
 /// A local partition: its name for messages, and its handle.
@@ -37,6 +46,7 @@ pub struct PartitionRef {
     pub handle: Arc<PartitionHandle>,
     /// The consumer's rack, if the replica is read as a follower. Otherwise only a leader serves.
     pub follower_rack: Option<Arc<str>>,
+    pub isolation: Isolation,
 }
 
 /// A partition's offsets, as reported in responses.
@@ -46,6 +56,9 @@ pub struct Bounds {
     pub log_start: Offset,
     /// All records below this offset are committed.
     pub high_watermark: Offset,
+    /// All transactions that start below this offset have ended.
+    pub stable_end: Offset,
+    pub isolation: Isolation,
     /// The leader's current epoch.
     pub leader_epoch: LeaderEpoch,
 }
@@ -61,11 +74,21 @@ pub struct ResolvedPosition {
 }
 
 impl Bounds {
-    fn of(published: &PublishedState) -> Bounds {
+    fn of(published: &PublishedState, isolation: Isolation) -> Bounds {
         Bounds {
             log_start: published.view.log_start(),
             high_watermark: published.high_watermark,
+            stable_end: published.stable_end,
+            isolation,
             leader_epoch: published.serving_epoch.unwrap_or(published.role_epoch),
+        }
+    }
+
+    /// Returns the offset at which this reader must wait.
+    pub fn read_end(&self) -> Offset {
+        match self.isolation {
+            Isolation::Committed => self.stable_end,
+            Isolation::Uncommitted => self.high_watermark,
         }
     }
 
@@ -108,15 +131,16 @@ impl PartitionRef {
         self.follower_rack.is_some()
     }
 
-    /// Whether a reader at `from` must wait for a higher high watermark. It is ahead of a follower's
+    /// Whether a reader at `from` must wait for more records. It is ahead of a follower's high watermark
     /// if it has read from another replica before.
     pub fn is_at_end(&self, from: Offset, bounds: Bounds) -> bool {
-        from == bounds.high_watermark || (self.is_follower_read() && from > bounds.high_watermark)
+        (bounds.read_end()..=bounds.high_watermark).contains(&from)
+            || (self.is_follower_read() && from > bounds.high_watermark)
     }
 
     /// Returns the partition's offsets.
     pub fn bounds(&self) -> Result<Bounds, BrokerError> {
-        Ok(Bounds::of(&*self.published()?))
+        Ok(Bounds::of(&*self.published()?, self.isolation))
     }
 
     /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
@@ -146,20 +170,22 @@ impl PartitionRef {
     ) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
         let published = self.published()?;
         let view = &published.view;
-        Ok(match requested.cmp(&Bounds::of(&published).leader_epoch) {
-            Ordering::Greater => None,
-            Ordering::Equal => Some((requested, view.end())),
-            Ordering::Less => view
-                .epoch_end(requested)
-                .or(Some((requested, view.epochs_start()))),
-        })
+        Ok(
+            match requested.cmp(&Bounds::of(&published, self.isolation).leader_epoch) {
+                Ordering::Greater => None,
+                Ordering::Equal => Some((requested, view.end())),
+                Ordering::Less => view
+                    .epoch_end(requested)
+                    .or(Some((requested, view.epochs_start()))),
+            },
+        )
     }
 
     /// Resolves a position. Blocks for a timestamp, which needs a disk read. For
     /// [`Position::Last`], assumes that every offset has a record.
     pub fn resolve(&self, position: Position) -> Result<ResolvedPosition, BrokerError> {
         let published = self.published()?;
-        let bounds = Bounds::of(&published);
+        let bounds = Bounds::of(&published, self.isolation);
         let at = |offset| ResolvedPosition {
             offset,
             timestamp_ms: None,
@@ -168,18 +194,18 @@ impl PartitionRef {
         match position {
             Position::Offset(requested) => self.in_range(requested, &published).map(at),
             Position::Earliest => Ok(at(bounds.log_start)),
-            Position::Latest => Ok(at(bounds.high_watermark)),
+            Position::Latest => Ok(at(bounds.read_end())),
             Position::Last(count) => {
-                let start = bounds.high_watermark.get().saturating_sub(count);
+                let start = bounds.read_end().get().saturating_sub(count);
                 Ok(at(Offset::new(start).max(bounds.log_start)))
             }
             Position::Timestamp(target_ms) => {
                 let found = published
                     .view
-                    .find_time(target_ms, bounds.high_watermark, DECODED_BYTES_MAX)
+                    .find_time(target_ms, bounds.read_end(), DECODED_BYTES_MAX)
                     .map_err(|source| self.read_error(source, bounds))?;
                 Ok(
-                    found.map_or(at(bounds.high_watermark), |(offset, timestamp_ms)| {
+                    found.map_or(at(bounds.read_end()), |(offset, timestamp_ms)| {
                         ResolvedPosition {
                             timestamp_ms: Some(timestamp_ms),
                             ..at(offset)
@@ -191,7 +217,7 @@ impl PartitionRef {
     }
 
     fn in_range(&self, requested: i64, published: &PublishedState) -> Result<Offset, BrokerError> {
-        let bounds = Bounds::of(published);
+        let bounds = Bounds::of(published, self.isolation);
         let end = match self.is_follower_read() {
             true => published.view.end(),
             false => bounds.high_watermark,
@@ -207,11 +233,11 @@ impl PartitionRef {
             })
     }
 
-    /// Reads batches below the high watermark, starting with the one that contains `from`. Returns
+    /// Reads batches below [`Bounds::read_end`], starting with the one that contains `from`. Returns
     /// at least one if any is available. Blocks.
     pub fn read(&self, from: Offset, bytes_max: usize) -> Result<(ReadSlice, Bounds), BrokerError> {
         let published = self.published()?;
-        let bounds = Bounds::of(&published);
+        let bounds = Bounds::of(&published, self.isolation);
         self.in_range(from.to_i64(), &published)?;
         if self.is_at_end(from, bounds) {
             let empty = ReadSlice {
@@ -220,11 +246,17 @@ impl PartitionRef {
             };
             return Ok((empty, bounds));
         }
-        let slice = published
-            .view
-            .read(from, bounds.high_watermark, bytes_max)
-            .map_err(|source| self.read_error(source, bounds))?;
-        Ok((slice, bounds))
+        let view = &published.view;
+        let mut slice = view.read(from, bounds.read_end(), bytes_max);
+        if self.isolation == Isolation::Committed {
+            slice = slice.and_then(|slice| view.hide_aborted(slice));
+        }
+        match slice {
+            Ok(slice) => Ok((slice, bounds)),
+            // The replica has lost its leadership and truncated its log.
+            Err(_) if view.is_stale() => Err(self.offline_error()),
+            Err(source) => Err(self.read_error(source, bounds)),
+        }
     }
 
     /// Reads without blocking. Returns `None` if the read would wait for the disk; use
@@ -237,7 +269,7 @@ impl PartitionRef {
         tails: &TailCache,
     ) -> Option<(ReadSlice, Bounds)> {
         let published = self.published_if_serving()?;
-        let bounds = Bounds::of(&published);
+        let bounds = Bounds::of(&published, self.isolation);
         let slice = match self.is_at_end(from, bounds) {
             true => ReadSlice {
                 bytes: bytes::Bytes::new(),
@@ -247,11 +279,11 @@ impl PartitionRef {
             false if from < bounds.log_start => return None,
             // Compaction may have replaced a sealed segment since it was cached.
             false if from < published.sealed_end => {
-                let limit = bounds.high_watermark;
+                let limit = bounds.read_end();
                 published.view.read_nowait(from, limit, bytes_max)?
             }
             false => {
-                let (view, limit) = (&published.view, bounds.high_watermark);
+                let (view, limit) = (&published.view, bounds.read_end());
                 let key = TailRead {
                     publisher_id: self.handle.publisher.id,
                     generation: view.generation(),
@@ -261,7 +293,10 @@ impl PartitionRef {
                 tails.get(key, bytes_max, || view.read_nowait(from, limit, bytes_max))?
             }
         };
-        Some((slice, bounds))
+        match self.isolation {
+            Isolation::Committed => Some((published.view.hide_aborted_nowait(slice)?, bounds)),
+            Isolation::Uncommitted => Some((slice, bounds)),
+        }
     }
 
     fn read_error(&self, source: LogError, bounds: Bounds) -> BrokerError {

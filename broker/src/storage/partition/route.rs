@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_core::ids::BrokerId;
 use headwater_log::PartitionKey;
 
-use super::read::{Bounds, PartitionRef};
+use super::read::{Bounds, Isolation, PartitionRef};
 use crate::runtime::error::BrokerError;
 
 /// The location of a partition's leader.
@@ -24,6 +24,7 @@ pub struct RemotePartition {
     pub topic: Arc<str>,
     pub key: PartitionKey,
     pub leader: BrokerId,
+    pub isolation: Isolation,
 }
 
 impl Route {
@@ -39,6 +40,26 @@ impl Route {
         match self {
             Route::Local(partition) => partition.handle.key,
             Route::Remote(remote) => remote.key,
+        }
+    }
+
+    pub fn isolation(&self) -> Isolation {
+        match self {
+            Route::Local(partition) => partition.isolation,
+            Route::Remote(remote) => remote.isolation,
+        }
+    }
+
+    pub fn with_isolation(self, isolation: Isolation) -> Route {
+        match self {
+            Route::Local(partition) => Route::Local(PartitionRef {
+                isolation,
+                ..partition
+            }),
+            Route::Remote(remote) => Route::Remote(RemotePartition {
+                isolation,
+                ..remote
+            }),
         }
     }
 

@@ -10,6 +10,7 @@ use headwater_core::ids::BrokerId;
 use headwater_core::limits::SHARD_TICK_MS;
 use headwater_core::node::{PublishedState, Shard, ShardHost, SyncRound};
 use headwater_core::replica::{Fetch, IsrProposal, Outcome, Rejection};
+use headwater_core::transaction::Call;
 use headwater_log::{LogError, Now, PartitionKey};
 use tokio::sync::oneshot;
 
@@ -18,6 +19,7 @@ use super::published::Publisher;
 use super::reply::ReplyTo;
 use super::syncer::{self, ShardEnv, SyncerMailbox};
 use crate::runtime::limits::SHARD_MESSAGES_PER_STEP_MAX;
+use crate::storage::calls::CallOrigin;
 use crate::storage::data_dir::{FailOnPanicGuard, Storage};
 
 /// Starts a shard's thread.
@@ -183,6 +185,10 @@ impl ShardHost for Host {
 
     fn propose_isr(&mut self, key: PartitionKey, proposal: IsrProposal) {
         self.env.in_sync.propose(key, proposal);
+    }
+
+    fn call(&mut self, key: PartitionKey, call: Call) {
+        self.env.calls.send(call, CallOrigin::Partition(key));
     }
 
     fn start_round(&mut self, round: SyncRound) {

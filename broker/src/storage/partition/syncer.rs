@@ -12,6 +12,7 @@ use super::message::{Message, ShardMailbox};
 use crate::runtime::clock::Clock;
 use crate::runtime::limits::{CHECKPOINT_SYNCS_PER_THREAD, FULL_RETRY_INTERVAL};
 use crate::runtime::metrics::Metrics;
+use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::{FailOnPanicGuard, Storage};
 use crate::storage::replication::{FetchQueues, InSyncProposals};
 
@@ -26,6 +27,7 @@ pub struct ShardEnv {
     pub fetches: Arc<FetchQueues>,
     /// Queue for the ISR changes that local leaders propose.
     pub in_sync: Arc<InSyncProposals>,
+    pub calls: Arc<CallQueue>,
     /// The broker's session with the metadata quorum.
     pub session: Session,
 }

@@ -286,7 +286,9 @@ async fn a_follower_checks_permissions_and_charges_the_consume_quota() {
     let mut cluster = TestCluster::closed(2, &[("listen.kafka_brokers", "all")]).await;
     cluster.brokers[0].create_replicated("t", 1, 2).await;
     let limit = quota(BOB, QuotaKind::ConsumeBytes, RATE);
-    cluster.change(allow_all(BOB).into_iter().chain([limit])).await;
+    cluster
+        .change(allow_all(BOB).into_iter().chain([limit]))
+        .await;
     let leader = cluster.leader("t").unwrap();
     crate::kafka::set_rack(&cluster.brokers, 1 - leader).await;
     let value = "x".repeat(RATE);

@@ -237,12 +237,13 @@ impl Step<'_> {
             unchanged_end: from,
         };
         while source.unchanged_end < entry.end {
-            let input = self.read(source.unchanged_end, &entry).await?;
+            let (input, aborted) = self.read(source.unchanged_end, &entry).await?;
             if let Ok(first) = BatchHeader::decode(&input) {
                 source.first_offset = source.first_offset.min(first.base_offset);
             }
             source.unchanged_end = end_of(&input);
             let find = move |filter: &mut Filter| {
+                filter.set_aborted(aborted);
                 let changed = batches(&input).find(|batch| filter.would_change(batch));
                 changed.map(|batch| batch.header().base_offset)
             };
@@ -276,9 +277,10 @@ impl Step<'_> {
         let start = source.first_offset.max(entry.start);
         let mut at = start.max(self.manifest.start);
         while at < entry.end {
-            let input = self.read(at, &entry).await?;
+            let (input, aborted) = self.read(at, &entry).await?;
             let mut encoder = std::mem::replace(&mut output.encoder, Encoder::new(at));
             let encode = move |filter: &mut Filter| {
+                filter.set_aborted(aborted);
                 let piece = encoder.encode(&input, source.unchanged_end, filter);
                 (encoder, piece)
             };

@@ -198,6 +198,19 @@ pub struct Footer {
     /// The producer snapshot at `end_offset`, if the log had one.
     #[prost(bytes = "vec", optional, tag = "14")]
     pub producers: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// The aborted transactions that overlap its batches. Feature level 12.
+    #[prost(message, repeated, tag = "15")]
+    pub aborted_transactions: ::prost::alloc::vec::Vec<AbortedTransaction>,
+}
+/// Aborts the producer's transactional batches from `first_offset` up to `marker_offset`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AbortedTransaction {
+    #[prost(int64, tag = "1")]
+    pub producer_id: i64,
+    #[prost(uint64, tag = "2")]
+    pub first_offset: u64,
+    #[prost(uint64, tag = "3")]
+    pub marker_offset: u64,
 }
 /// A sample of the append time at one offset.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -1,10 +1,12 @@
 //! Test fixture: a partition of batches with known values, and an in-memory tier.
 
 use std::cell::Cell;
+use std::ops::Range;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, PartitionKey, ReadSlice, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record};
 use headwater_sim::QuietStore;
@@ -78,6 +80,10 @@ impl SegmentSource for Source {
             latest_append_ms: Some(self.end as i64),
             ..SegmentContext::default()
         })
+    }
+
+    async fn aborted(&mut self, _: Range<Offset>) -> Result<AbortedTransactions, LogError> {
+        Ok(AbortedTransactions::default())
     }
 
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {

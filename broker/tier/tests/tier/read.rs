@@ -1,11 +1,13 @@
 //! Reads: limits, timestamp lookups and memory use.
 
+use std::ops::Range;
 use std::pin::pin;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::join_all;
+use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, ReadSlice, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 use headwater_tier::limits::CHUNK_BYTES;
@@ -38,6 +40,10 @@ impl SegmentSource for LargeSegmentSource {
             epochs: vec![(EPOCH, Offset::ZERO)],
             ..SegmentContext::default()
         })
+    }
+
+    async fn aborted(&mut self, _: Range<Offset>) -> Result<AbortedTransactions, LogError> {
+        Ok(AbortedTransactions::default())
     }
 
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {

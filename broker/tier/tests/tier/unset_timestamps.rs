@@ -1,7 +1,10 @@
 //! Time lookups in objects that an older release uploaded with batches whose maximum timestamp is unset.
 
+use std::ops::Range;
+
 use async_trait::async_trait;
 use bytes::Bytes;
+use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, ReadSlice, SegmentContext};
 use headwater_record::{BatchBuilder, Compression, Offset, Record};
 use headwater_tier::limits::{UNSET_AHEAD_MS_MAX, UNSET_PROBES_MAX};
@@ -37,6 +40,10 @@ impl SegmentSource for Source {
             latest_append_ms: Some(time_ms(self.end) + self.legacy.delay_ms),
             ..SegmentContext::default()
         })
+    }
+
+    async fn aborted(&mut self, _: Range<Offset>) -> Result<AbortedTransactions, LogError> {
+        Ok(AbortedTransactions::default())
     }
 
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {

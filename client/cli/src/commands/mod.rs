@@ -28,6 +28,7 @@ pub(crate) mod security;
 pub(crate) mod tier;
 pub(crate) mod tls;
 pub(crate) mod topic;
+pub(crate) mod transaction;
 pub(crate) mod user;
 
 #[cfg(not(feature = "kubernetes"))]

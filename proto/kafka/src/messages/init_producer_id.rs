@@ -5,7 +5,7 @@ use bytes_utils::Str;
 use crate::error::CodecError;
 use crate::wire::{Field, Wire};
 
-/// `InitProducerIdRequest`, versions 0 to 4.
+/// `InitProducerIdRequest`, versions 0 to 5.
 #[derive(Debug, Clone, PartialEq)]
 pub struct InitProducerIdRequest {
     /// The transactional id, or null if the producer is not transactional.
@@ -45,7 +45,7 @@ impl Field for InitProducerIdRequest {
     }
 }
 
-/// `InitProducerIdResponse`, versions 0 to 4.
+/// `InitProducerIdResponse`, versions 0 to 5.
 #[derive(Debug, Clone, PartialEq)]
 pub struct InitProducerIdResponse {
     /// The duration in milliseconds for which the request was throttled due to a quota

@@ -1,10 +1,14 @@
 //! Messages of the protocol, a module for each API. Made by `cargo xtask codegen` from Kafka's definitions.
 
+pub mod add_offsets_to_txn;
+pub mod add_partitions_to_txn;
 pub mod alter_client_quotas;
 pub mod alter_configs;
 pub mod alter_partition_reassignments;
 pub mod alter_user_scram_credentials;
 pub mod api_versions;
+pub mod consumer_group_describe;
+pub mod consumer_group_heartbeat;
 pub mod consumer_protocol_assignment;
 pub mod consumer_protocol_subscription;
 pub mod create_acls;
@@ -22,8 +26,10 @@ pub mod describe_groups;
 pub mod describe_log_dirs;
 pub mod describe_producers;
 pub mod describe_quorum;
+pub mod describe_transactions;
 pub mod describe_user_scram_credentials;
 pub mod elect_leaders;
+pub mod end_txn;
 pub mod fetch;
 pub mod find_coordinator;
 pub mod heartbeat;
@@ -34,6 +40,7 @@ pub mod leave_group;
 pub mod list_groups;
 pub mod list_offsets;
 pub mod list_partition_reassignments;
+pub mod list_transactions;
 pub mod metadata;
 pub mod offset_commit;
 pub mod offset_delete;
@@ -43,9 +50,12 @@ pub mod produce;
 pub mod sasl_authenticate;
 pub mod sasl_handshake;
 pub mod sync_group;
+pub mod txn_offset_commit;
 
 use std::ops::RangeInclusive;
 
+pub use add_offsets_to_txn::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse};
+pub use add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse};
 pub use alter_client_quotas::{AlterClientQuotasRequest, AlterClientQuotasResponse};
 pub use alter_configs::{AlterConfigsRequest, AlterConfigsResponse};
 pub use alter_partition_reassignments::{
@@ -55,6 +65,8 @@ pub use alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
 };
 pub use api_versions::{ApiVersionsRequest, ApiVersionsResponse};
+pub use consumer_group_describe::{ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse};
+pub use consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 pub use create_acls::{CreateAclsRequest, CreateAclsResponse};
 pub use create_partitions::{CreatePartitionsRequest, CreatePartitionsResponse};
 pub use create_topics::{CreateTopicsRequest, CreateTopicsResponse};
@@ -70,10 +82,12 @@ pub use describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse};
 pub use describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 pub use describe_producers::{DescribeProducersRequest, DescribeProducersResponse};
 pub use describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse};
+pub use describe_transactions::{DescribeTransactionsRequest, DescribeTransactionsResponse};
 pub use describe_user_scram_credentials::{
     DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
 };
 pub use elect_leaders::{ElectLeadersRequest, ElectLeadersResponse};
+pub use end_txn::{EndTxnRequest, EndTxnResponse};
 pub use fetch::{FetchRequest, FetchResponse};
 pub use find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
 pub use heartbeat::{HeartbeatRequest, HeartbeatResponse};
@@ -88,6 +102,7 @@ pub use list_offsets::{ListOffsetsRequest, ListOffsetsResponse};
 pub use list_partition_reassignments::{
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
 };
+pub use list_transactions::{ListTransactionsRequest, ListTransactionsResponse};
 pub use metadata::{MetadataRequest, MetadataResponse};
 pub use offset_commit::{OffsetCommitRequest, OffsetCommitResponse};
 pub use offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse};
@@ -97,6 +112,7 @@ pub use produce::{ProduceRequest, ProduceResponse};
 pub use sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 pub use sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
 pub use sync_group::{SyncGroupRequest, SyncGroupResponse};
+pub use txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
 use crate::error::CodecError;
 use crate::wire::{Field, Wire, read};
@@ -125,6 +141,10 @@ pub enum ApiKey {
     DeleteRecords = 21,
     InitProducerId = 22,
     OffsetForLeaderEpoch = 23,
+    AddPartitionsToTxn = 24,
+    AddOffsetsToTxn = 25,
+    EndTxn = 26,
+    TxnOffsetCommit = 28,
     DescribeAcls = 29,
     CreateAcls = 30,
     DeleteAcls = 31,
@@ -146,11 +166,15 @@ pub enum ApiKey {
     DescribeQuorum = 55,
     DescribeCluster = 60,
     DescribeProducers = 61,
+    DescribeTransactions = 65,
+    ListTransactions = 66,
+    ConsumerGroupHeartbeat = 68,
+    ConsumerGroupDescribe = 69,
 }
 
 impl ApiKey {
     /// All supported APIs.
-    pub const ALL: [ApiKey; 41] = [
+    pub const ALL: [ApiKey; 49] = [
         ApiKey::Produce,
         ApiKey::Fetch,
         ApiKey::ListOffsets,
@@ -171,6 +195,10 @@ impl ApiKey {
         ApiKey::DeleteRecords,
         ApiKey::InitProducerId,
         ApiKey::OffsetForLeaderEpoch,
+        ApiKey::AddPartitionsToTxn,
+        ApiKey::AddOffsetsToTxn,
+        ApiKey::EndTxn,
+        ApiKey::TxnOffsetCommit,
         ApiKey::DescribeAcls,
         ApiKey::CreateAcls,
         ApiKey::DeleteAcls,
@@ -192,6 +220,10 @@ impl ApiKey {
         ApiKey::DescribeQuorum,
         ApiKey::DescribeCluster,
         ApiKey::DescribeProducers,
+        ApiKey::DescribeTransactions,
+        ApiKey::ListTransactions,
+        ApiKey::ConsumerGroupHeartbeat,
+        ApiKey::ConsumerGroupDescribe,
     ];
 
     /// Returns the supported versions.
@@ -215,8 +247,12 @@ impl ApiKey {
             ApiKey::CreateTopics => 2..=7,
             ApiKey::DeleteTopics => 1..=6,
             ApiKey::DeleteRecords => 0..=2,
-            ApiKey::InitProducerId => 0..=4,
+            ApiKey::InitProducerId => 0..=5,
             ApiKey::OffsetForLeaderEpoch => 2..=4,
+            ApiKey::AddPartitionsToTxn => 0..=3,
+            ApiKey::AddOffsetsToTxn => 0..=4,
+            ApiKey::EndTxn => 0..=5,
+            ApiKey::TxnOffsetCommit => 0..=5,
             ApiKey::DescribeAcls => 1..=3,
             ApiKey::CreateAcls => 1..=3,
             ApiKey::DeleteAcls => 1..=3,
@@ -238,6 +274,10 @@ impl ApiKey {
             ApiKey::DescribeQuorum => 0..=2,
             ApiKey::DescribeCluster => 0..=2,
             ApiKey::DescribeProducers => 0..=0,
+            ApiKey::DescribeTransactions => 0..=0,
+            ApiKey::ListTransactions => 0..=2,
+            ApiKey::ConsumerGroupHeartbeat => 0..=1,
+            ApiKey::ConsumerGroupDescribe => 0..=1,
         }
     }
 
@@ -264,6 +304,10 @@ impl ApiKey {
             ApiKey::DeleteRecords => version >= 2,
             ApiKey::InitProducerId => version >= 2,
             ApiKey::OffsetForLeaderEpoch => version >= 4,
+            ApiKey::AddPartitionsToTxn => version >= 3,
+            ApiKey::AddOffsetsToTxn => version >= 3,
+            ApiKey::EndTxn => version >= 3,
+            ApiKey::TxnOffsetCommit => version >= 3,
             ApiKey::DescribeAcls => version >= 2,
             ApiKey::CreateAcls => version >= 2,
             ApiKey::DeleteAcls => version >= 2,
@@ -285,6 +329,10 @@ impl ApiKey {
             ApiKey::DescribeQuorum => version >= 0,
             ApiKey::DescribeCluster => version >= 0,
             ApiKey::DescribeProducers => version >= 0,
+            ApiKey::DescribeTransactions => version >= 0,
+            ApiKey::ListTransactions => version >= 0,
+            ApiKey::ConsumerGroupHeartbeat => version >= 0,
+            ApiKey::ConsumerGroupDescribe => version >= 0,
         }
     }
 }
@@ -312,6 +360,10 @@ pub enum Request {
     DeleteRecords(DeleteRecordsRequest),
     InitProducerId(InitProducerIdRequest),
     OffsetForLeaderEpoch(OffsetForLeaderEpochRequest),
+    AddPartitionsToTxn(AddPartitionsToTxnRequest),
+    AddOffsetsToTxn(AddOffsetsToTxnRequest),
+    EndTxn(EndTxnRequest),
+    TxnOffsetCommit(TxnOffsetCommitRequest),
     DescribeAcls(DescribeAclsRequest),
     CreateAcls(CreateAclsRequest),
     DeleteAcls(DeleteAclsRequest),
@@ -333,6 +385,10 @@ pub enum Request {
     DescribeQuorum(DescribeQuorumRequest),
     DescribeCluster(DescribeClusterRequest),
     DescribeProducers(DescribeProducersRequest),
+    DescribeTransactions(DescribeTransactionsRequest),
+    ListTransactions(ListTransactionsRequest),
+    ConsumerGroupHeartbeat(ConsumerGroupHeartbeatRequest),
+    ConsumerGroupDescribe(ConsumerGroupDescribeRequest),
 }
 
 /// The body of a response.
@@ -358,6 +414,10 @@ pub enum Response {
     DeleteRecords(DeleteRecordsResponse),
     InitProducerId(InitProducerIdResponse),
     OffsetForLeaderEpoch(OffsetForLeaderEpochResponse),
+    AddPartitionsToTxn(AddPartitionsToTxnResponse),
+    AddOffsetsToTxn(AddOffsetsToTxnResponse),
+    EndTxn(EndTxnResponse),
+    TxnOffsetCommit(TxnOffsetCommitResponse),
     DescribeAcls(DescribeAclsResponse),
     CreateAcls(CreateAclsResponse),
     DeleteAcls(DeleteAclsResponse),
@@ -379,6 +439,10 @@ pub enum Response {
     DescribeQuorum(DescribeQuorumResponse),
     DescribeCluster(DescribeClusterResponse),
     DescribeProducers(DescribeProducersResponse),
+    DescribeTransactions(DescribeTransactionsResponse),
+    ListTransactions(ListTransactionsResponse),
+    ConsumerGroupHeartbeat(ConsumerGroupHeartbeatResponse),
+    ConsumerGroupDescribe(ConsumerGroupDescribeResponse),
 }
 
 impl Request {
@@ -405,6 +469,10 @@ impl Request {
             ApiKey::DeleteRecords => Request::DeleteRecords(read(wire)?),
             ApiKey::InitProducerId => Request::InitProducerId(read(wire)?),
             ApiKey::OffsetForLeaderEpoch => Request::OffsetForLeaderEpoch(read(wire)?),
+            ApiKey::AddPartitionsToTxn => Request::AddPartitionsToTxn(read(wire)?),
+            ApiKey::AddOffsetsToTxn => Request::AddOffsetsToTxn(read(wire)?),
+            ApiKey::EndTxn => Request::EndTxn(read(wire)?),
+            ApiKey::TxnOffsetCommit => Request::TxnOffsetCommit(read(wire)?),
             ApiKey::DescribeAcls => Request::DescribeAcls(read(wire)?),
             ApiKey::CreateAcls => Request::CreateAcls(read(wire)?),
             ApiKey::DeleteAcls => Request::DeleteAcls(read(wire)?),
@@ -430,6 +498,10 @@ impl Request {
             ApiKey::DescribeQuorum => Request::DescribeQuorum(read(wire)?),
             ApiKey::DescribeCluster => Request::DescribeCluster(read(wire)?),
             ApiKey::DescribeProducers => Request::DescribeProducers(read(wire)?),
+            ApiKey::DescribeTransactions => Request::DescribeTransactions(read(wire)?),
+            ApiKey::ListTransactions => Request::ListTransactions(read(wire)?),
+            ApiKey::ConsumerGroupHeartbeat => Request::ConsumerGroupHeartbeat(read(wire)?),
+            ApiKey::ConsumerGroupDescribe => Request::ConsumerGroupDescribe(read(wire)?),
         })
     }
 }
@@ -458,6 +530,10 @@ impl Response {
             Response::DeleteRecords(body) => (ApiKey::DeleteRecords, body),
             Response::InitProducerId(body) => (ApiKey::InitProducerId, body),
             Response::OffsetForLeaderEpoch(body) => (ApiKey::OffsetForLeaderEpoch, body),
+            Response::AddPartitionsToTxn(body) => (ApiKey::AddPartitionsToTxn, body),
+            Response::AddOffsetsToTxn(body) => (ApiKey::AddOffsetsToTxn, body),
+            Response::EndTxn(body) => (ApiKey::EndTxn, body),
+            Response::TxnOffsetCommit(body) => (ApiKey::TxnOffsetCommit, body),
             Response::DescribeAcls(body) => (ApiKey::DescribeAcls, body),
             Response::CreateAcls(body) => (ApiKey::CreateAcls, body),
             Response::DeleteAcls(body) => (ApiKey::DeleteAcls, body),
@@ -485,6 +561,10 @@ impl Response {
             Response::DescribeQuorum(body) => (ApiKey::DescribeQuorum, body),
             Response::DescribeCluster(body) => (ApiKey::DescribeCluster, body),
             Response::DescribeProducers(body) => (ApiKey::DescribeProducers, body),
+            Response::DescribeTransactions(body) => (ApiKey::DescribeTransactions, body),
+            Response::ListTransactions(body) => (ApiKey::ListTransactions, body),
+            Response::ConsumerGroupHeartbeat(body) => (ApiKey::ConsumerGroupHeartbeat, body),
+            Response::ConsumerGroupDescribe(body) => (ApiKey::ConsumerGroupDescribe, body),
         }
     }
 
@@ -510,6 +590,10 @@ impl Response {
             Response::DeleteRecords(body) => body.throttle_time_ms = ms,
             Response::InitProducerId(body) => body.throttle_time_ms = ms,
             Response::OffsetForLeaderEpoch(body) => body.throttle_time_ms = ms,
+            Response::AddPartitionsToTxn(body) => body.throttle_time_ms = ms,
+            Response::AddOffsetsToTxn(body) => body.throttle_time_ms = ms,
+            Response::EndTxn(body) => body.throttle_time_ms = ms,
+            Response::TxnOffsetCommit(body) => body.throttle_time_ms = ms,
             Response::DescribeAcls(body) => body.throttle_time_ms = ms,
             Response::CreateAcls(body) => body.throttle_time_ms = ms,
             Response::DeleteAcls(body) => body.throttle_time_ms = ms,
@@ -529,6 +613,10 @@ impl Response {
             Response::AlterUserScramCredentials(body) => body.throttle_time_ms = ms,
             Response::DescribeCluster(body) => body.throttle_time_ms = ms,
             Response::DescribeProducers(body) => body.throttle_time_ms = ms,
+            Response::DescribeTransactions(body) => body.throttle_time_ms = ms,
+            Response::ListTransactions(body) => body.throttle_time_ms = ms,
+            Response::ConsumerGroupHeartbeat(body) => body.throttle_time_ms = ms,
+            Response::ConsumerGroupDescribe(body) => body.throttle_time_ms = ms,
             _ => {}
         }
     }

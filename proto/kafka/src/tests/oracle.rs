@@ -125,6 +125,14 @@ messages! {
     OffsetDelete: OffsetDeleteRequest, OffsetDeleteResponse;
     DeleteRecords: DeleteRecordsRequest, DeleteRecordsResponse;
     DescribeLogDirs: DescribeLogDirsRequest, DescribeLogDirsResponse;
+    AddPartitionsToTxn: AddPartitionsToTxnRequest, AddPartitionsToTxnResponse;
+    AddOffsetsToTxn: AddOffsetsToTxnRequest, AddOffsetsToTxnResponse;
+    EndTxn: EndTxnRequest, EndTxnResponse;
+    TxnOffsetCommit: TxnOffsetCommitRequest, TxnOffsetCommitResponse;
+    DescribeTransactions: DescribeTransactionsRequest, DescribeTransactionsResponse;
+    ListTransactions: ListTransactionsRequest, ListTransactionsResponse;
+    ConsumerGroupHeartbeat: ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse;
+    ConsumerGroupDescribe: ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse;
     DescribeCluster: DescribeClusterRequest, DescribeClusterResponse;
     ElectLeaders: ElectLeadersRequest, ElectLeadersResponse;
     AlterPartitionReassignments: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;

@@ -138,6 +138,7 @@ impl Broker {
                 order: None,
                 duplicate_match: DuplicateMatch::SameBytes,
                 pipeline: PipelinePosition::Unknown,
+                transaction: None,
             })]),
             Event::DeleteRecords(before) => self.step(vec![Input::DeleteRecords {
                 ticket: Ticket(before.get()),

@@ -200,11 +200,17 @@ impl Simulation {
         let consumer = &mut self.consumers[request.consumer];
         let redirects = consumer.redirects.entry(id).or_default();
         redirects.expire(self.now_ms);
-        redirects.try_add(request.key, self.now_ms).then_some(follower)
+        redirects
+            .try_add(request.key, self.now_ms)
+            .then_some(follower)
     }
 
     /// Returns a follower's state, if it serves the request.
-    fn follower_state(&mut self, id: MachineId, request: &FetchRequest) -> Option<Arc<PublishedState>> {
+    fn follower_state(
+        &mut self,
+        id: MachineId,
+        request: &FetchRequest,
+    ) -> Option<Arc<PublishedState>> {
         let process = self.process(id)?;
         let (metadata, serving) = process.metadata.as_ref().zip(process.serving.as_ref())?;
         let (image, state) = (&metadata.image, serving.replicas.state(request.key)?);
@@ -222,12 +228,7 @@ impl Simulation {
         }
     }
 
-    fn fetch_cold(
-        &mut self,
-        id: MachineId,
-        request: FetchRequest,
-        state: &PublishedState,
-    ) {
+    fn fetch_cold(&mut self, id: MachineId, request: FetchRequest, state: &PublishedState) {
         let (epoch, is_from_follower) = (state.role_epoch, state.serving_epoch.is_none());
         let (log_start, high_watermark) = (state.view.log_start(), state.high_watermark);
         let range = (request.position.max(log_start), high_watermark);
@@ -324,7 +325,11 @@ impl Simulation {
         consumer.position = position.max(fetched.log_start);
         let is_timed = !fetched.is_stale && !self.scenario.faults.contains(&Fault::ClockJump);
         let sent_ms = is_timed.then_some(response.request.sent_ms);
-        let follower_batches = if fetched.is_from_follower { fetched.batches.len() } else { 0 };
+        let follower_batches = if fetched.is_from_follower {
+            fetched.batches.len()
+        } else {
+            0
+        };
         for batch in fetched.batches {
             history.check_read(&batch, consumer.position);
             if let Some(table) = &mut consumer.table {
@@ -332,7 +337,9 @@ impl Simulation {
             }
             consumer.position = batch.header().end_offset();
         }
-        self.check.counts.count_many("batches read from a follower", follower_batches as u64);
+        self.check
+            .counts
+            .count_many("batches read from a follower", follower_batches as u64);
     }
 
     /// Rewinds consumers after an allowed loss of the records from `end` on.

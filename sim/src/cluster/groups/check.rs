@@ -8,6 +8,7 @@ mod rewrite;
 use std::collections::BTreeMap;
 
 use headwater_core::group::classic::Request as ClassicRequest;
+use headwater_core::group::consumer::MemberEpoch;
 use headwater_core::group::{
     GroupDescription, GroupKind, MemberId, Progress, Rejection, Request, Response, Topology,
 };
@@ -19,7 +20,7 @@ use self::generations::GenerationCheck;
 use self::offsets::OffsetCheck;
 pub(super) use self::offsets::{number_of, numbered, numbered_for_kafka};
 use self::ownership::OwnershipCheck;
-pub(super) use self::ownership::Reader;
+pub(super) use self::ownership::{Reader, group_epoch};
 pub(super) use self::rewrite::check_log_start;
 
 /// Allowance for ticks and drifting clocks when a silent member must have expired.
@@ -112,6 +113,29 @@ impl GroupCheck {
             (Request::Join(join), Ok(Response::Joined { join_epoch, .. })) => {
                 self.ownership.on_joined(&join.member, *join_epoch, now);
             }
+            (Request::Consumer(heartbeat), Ok(Response::Consumer(response))) => {
+                match heartbeat.epoch {
+                    MemberEpoch::JOIN => self
+                        .ownership
+                        .on_consumer_joined(&heartbeat.member, group_epoch(response.epoch)),
+                    MemberEpoch::LEAVE | MemberEpoch::AWAY => {}
+                    MemberEpoch(epoch) => {
+                        let session = self.ownership.kafka_session(&heartbeat.member, epoch);
+                        self.ownership.check_accepted(&session, exchange.arrived);
+                    }
+                }
+            }
+            (
+                Request::Classic(
+                    ClassicRequest::Heartbeat(caller) | ClassicRequest::Commit { caller, .. },
+                ),
+                Ok(_),
+            ) => {
+                let session = self
+                    .ownership
+                    .kafka_session(&caller.member, caller.generation.0);
+                self.ownership.check_accepted(&session, exchange.arrived);
+            }
             (_, Ok(Response::Offsets(offsets))) => {
                 for (partition, progress) in offsets.iter().filter(|it| exists(&it.0)) {
                     let committed = match progress {
@@ -146,6 +170,10 @@ impl GroupCheck {
             // A classic member does not expire while its join or sync request waits.
             let waiting_ms = match group.summary.kind {
                 GroupKind::Classic => 2 * u64::from(member.rebalance_timeout_ms),
+                // A conversion then restarts its session.
+                GroupKind::Shared if member.classic.is_some() => {
+                    2 * u64::from(member.rebalance_timeout_ms + member.session_timeout_ms)
+                }
                 _ => 0,
             };
             let timeout_ms = u64::from(member.session_timeout_ms) + waiting_ms + EXPIRY_SLACK_MS;
@@ -159,7 +187,7 @@ impl GroupCheck {
         }
     }
 
-    /// Records that a native member reads a partition under an assignment.
+    /// Records that a member reads a partition under an assignment.
     pub(super) fn acquire(&mut self, partition: PartitionKey, reader: &Reader) {
         if !self.has_lost_records {
             self.ownership.acquire(partition, reader);
@@ -197,6 +225,7 @@ impl GroupCheck {
 fn senders(request: &Request) -> Vec<&MemberId> {
     match request {
         Request::Join(join) => vec![&join.member],
+        Request::Consumer(heartbeat) => vec![&heartbeat.member],
         Request::Heartbeat(caller) | Request::Leave(caller) => vec![&caller.member],
         Request::Commit { caller, .. } => caller.iter().map(|caller| &caller.member).collect(),
         Request::Classic(ClassicRequest::Join { join, new_id }) => {

@@ -64,7 +64,9 @@ impl Simulation {
             ..Connection::default()
         };
         let old = std::mem::replace(&mut consumer.connection, new);
-        if let (Some(broker), Protocol::Classic) = (old.broker, consumer.config.protocol) {
+        if let (Some(broker), Protocol::Classic | Protocol::Consumer) =
+            (old.broker, consumer.config.protocol)
+        {
             self.cancel_group_calls(broker, member);
         }
     }
@@ -121,11 +123,13 @@ impl Simulation {
     }
 
     pub(super) fn on_group_call(&mut self, broker: MachineId, mut call: Call) {
-        // Kafka's protocol does not fence connections. Closing one discards its requests.
+        // Kafka's protocols do not fence connections. Closing one discards its requests, but a
+        // consumer's heartbeat may already have been forwarded.
         if let Some((member, number)) = call.sender {
             let consumer = self.groups.consumer(member);
-            if consumer.config.protocol == Protocol::Classic && consumer.connection.number != number
-            {
+            let may_be_late = matches!(consumer.config.protocol, Protocol::Native(_))
+                || matches!(call.query, Query::Group(Request::Consumer(_)));
+            if !may_be_late && consumer.connection.number != number {
                 return;
             }
         }
@@ -171,6 +175,12 @@ impl Simulation {
             let kind = RequestKind::of(&self.coordinator_input(&call, Ticket(0)));
             let kind = kind.expect("a call is a request");
             self.check.counts.count_group_request(kind);
+            if let Query::Group(Request::Consumer(heartbeat)) = &call.query {
+                self.check.counts.count(match heartbeat.converts_epoch {
+                    Some(_) => "joins that convert a classic group",
+                    None => "heartbeats of the consumer protocol",
+                });
+            }
             if kind == RequestKind::ResetOffsets && call.group + 1 == self.groups.groups.len() {
                 self.groups.probe.progress_ms = self.now_ms;
             }

@@ -5,7 +5,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use super::connection::Connection;
-use super::member::{self, Action, Context, Member, MemberConfig, Reply};
+use super::member::{self, Action, Context, Member, MemberConfig, Protocol, Reply};
 use super::{GroupEvent, MemberRef};
 use crate::cluster::simulation::{Phase, Simulation};
 
@@ -66,6 +66,7 @@ impl Simulation {
         call: impl FnOnce(&mut dyn Member, &mut Context<'_>),
     ) {
         let group = &mut self.groups.groups[member.group];
+        let is_shared = group.is_shared();
         let consumer = &mut group.consumers[member.index];
         let is_paused = consumer.paused_until_ms > self.now_ms;
         let Some(process) = consumer.process.as_deref_mut().filter(|_| !is_paused) else {
@@ -77,7 +78,14 @@ impl Simulation {
             rng: &mut self.rng,
             check: &mut group.check,
             topology: &self.groups.topology,
-            latest_offset: &|partition| self.check.committed_end(partition),
+            // The Kafka members of a shared group start at the first record.
+            initial_offset: &|partition| {
+                if is_shared {
+                    Offset::ZERO
+                } else {
+                    self.check.committed_end(partition)
+                }
+            },
             actions: Vec::new(),
         };
         call(process, &mut context);
@@ -122,7 +130,11 @@ impl Simulation {
             group: group.expect("only the groups of the run have members"),
             index: member::index_of(id),
         };
-        if self.rng.per_mille(700) {
+        let is_native = matches!(
+            self.groups.consumer(member).config.protocol,
+            Protocol::Native(_)
+        );
+        if is_native && self.rng.per_mille(700) {
             self.send_to_member(member, Delivery::Assigned);
         }
     }

@@ -100,6 +100,9 @@ impl Simulation {
         if let Query::Group(request) = &call.query {
             let route = match group::look_up(&image, &group.key, request) {
                 Lookup::Coordinator(route) => route,
+                Lookup::NeedsUpgrade(_) => {
+                    return self.respond_to_group_call(call, unavailable, now_ms);
+                }
                 Lookup::Respond(result) => return self.respond_to_group_call(call, result, now_ms),
             };
             let level = route.feature_level.filter(|&it| it > image.feature_level());

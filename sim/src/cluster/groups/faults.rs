@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 use headwater_core::ids::PartitionIdx;
 
-use super::GroupEvent;
+use super::{GroupEvent, MemberRef};
 use crate::cluster::simulation::Simulation;
 use crate::rng::Rng;
 
@@ -111,6 +111,10 @@ impl Simulation {
             }
             if let Some(member) = self.any_group_member(group) {
                 self.start_member(member);
+            }
+            // Without it, classic and native members would exclude each other.
+            if self.groups.groups[group].is_shared() {
+                self.start_member(MemberRef { group, index: 0 });
             }
         }
     }

@@ -1,12 +1,13 @@
 //! The process of a consumer in a group. It acts only through a [`Context`].
 
 mod classic;
+mod consumer;
 mod native;
 
 use std::collections::BTreeMap;
 
 use headwater_core::group::{
-    Assignor, InstanceId, MemberId, Rejection, Request, Response, Topology,
+    Assignor, InstanceId, MemberId, Progress, Rejection, Request, Response, Topology,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::TopicName;
@@ -15,16 +16,21 @@ use headwater_record::Offset;
 
 use self::classic::ClassicMember;
 pub(super) use self::classic::decode_assignment;
+use self::consumer::ConsumerMember;
 use self::native::NativeMember;
-use super::check::{GroupCheck, Sequence};
+use super::check::{GroupCheck, Reader, Sequence};
 use crate::rng::Rng;
 
 const REBALANCE_TIMEOUT_MS: u32 = 8_000;
+const REQUEST_TIMEOUT_MS: u64 = 3_000;
+/// Maximum time that a member needs to finish its records before it applies an assignment.
+const PROCESSING_MS_MAX: u64 = 2_500;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Protocol {
     Native(Assignor),
     Classic,
+    Consumer,
 }
 
 /// The settings of a consumer, which outlive its processes.
@@ -76,14 +82,46 @@ pub(super) struct Context<'a> {
     pub(super) rng: &'a mut Rng,
     pub(super) check: &'a mut GroupCheck,
     pub(super) topology: &'a Topology,
-    /// Returns a partition's high watermark.
-    pub(super) latest_offset: &'a dyn Fn(PartitionKey) -> Offset,
+    /// Returns the offset at which a native member starts without a committed one.
+    pub(super) initial_offset: &'a dyn Fn(PartitionKey) -> Offset,
     pub(super) actions: Vec<Action>,
 }
 
 impl Context<'_> {
     fn send(&mut self, request: Request) {
         self.actions.push(Action::Send(request));
+    }
+
+    /// Returns the offset at which a Kafka consumer starts to read, and records that it does.
+    fn start_from_earliest(
+        &mut self,
+        partition: PartitionKey,
+        progress: Progress,
+        reader: &Reader,
+    ) -> Offset {
+        let start = match progress {
+            Progress::Committed(committed) => committed.offset,
+            Progress::NoOffset | Progress::NewPartition => Offset::ZERO,
+        };
+        self.check.on_start(partition, start, self.topology);
+        self.check.acquire(partition, reader);
+        start
+    }
+
+    /// Stops reading the partitions for which `is_released` is true. Returns their last positions.
+    fn release(
+        &mut self,
+        member: &MemberId,
+        positions: &mut Positions,
+        is_released: impl Fn(&PartitionKey) -> bool,
+    ) -> Positions {
+        let released: Positions = positions
+            .extract_if(.., |key, _| is_released(key))
+            .collect();
+        for partition in released.keys() {
+            self.check.release(*partition, member);
+        }
+        released
     }
 }
 
@@ -131,5 +169,6 @@ pub(super) fn start(config: &MemberConfig, check: &mut GroupCheck) -> Box<dyn Me
     match config.protocol {
         Protocol::Native(assignor) => Box::new(NativeMember::new(config.new_id(check), assignor)),
         Protocol::Classic => Box::new(ClassicMember::new()),
+        Protocol::Consumer => Box::new(ConsumerMember::new(config.new_id(check))),
     }
 }

@@ -1,6 +1,6 @@
 //! Consumer groups. Each broker runs the production drivers on its replicas of the groups topic.
 //!
-//! Native and classic members read the simulated topics and commit offsets. An operator describes,
+//! Members of all three protocols read the simulated topics and commit offsets. An operator describes,
 //! resets and deletes groups. [`check`] verifies that
 //!
 //! - a partition has one owner, and a generation one leader and one assignment;
@@ -45,6 +45,15 @@ use super::simulation::{Event, Simulation};
 /// Share of the seeds that have groups. The others keep the groups topic out of the cluster.
 const SEEDS_WITH_GROUPS_PER_MILLE: u64 = 700;
 
+/// The protocols of a shared group's members, by frequency.
+const SHARED_PROTOCOLS: [Protocol; 5] = [
+    Protocol::Consumer,
+    Protocol::Consumer,
+    Protocol::Classic,
+    Protocol::Classic,
+    Protocol::Native(Assignor::Sticky),
+];
+
 pub(super) enum GroupEvent {
     /// Creates the groups, once there are topics.
     Create,
@@ -81,6 +90,12 @@ struct Group {
 }
 
 impl Group {
+    /// Whether it mixes protocols. Its first member then uses the consumer protocol.
+    fn is_shared(&self) -> bool {
+        let first = self.consumers.first();
+        first.is_some_and(|it| it.config.protocol == Protocol::Consumer)
+    }
+
     fn partition(&self) -> PartitionIdx {
         self.key.partition(GROUPS_TOPIC_PARTITIONS)
     }
@@ -160,6 +175,10 @@ impl Simulation {
         for _ in 0..self.rng.within(0, 2) {
             self.create_group(Protocol::Classic, 1, 6);
         }
+        // These seeds reach the feature level of the consumer protocol.
+        if self.scenario.compaction.is_some() {
+            self.create_group(Protocol::Consumer, 2, 7);
+        }
         self.create_group(Protocol::Classic, 0, 0);
         self.after_group_event(0, GroupEvent::Probe);
         self.after_group_event(0, GroupEvent::Request);
@@ -175,6 +194,10 @@ impl Simulation {
         let member_count = self.rng.within(members_min, members_max) as usize;
         let consumer = |index| {
             let instance = InstanceId::new(&format!("static-{index}")).expect("the id is valid");
+            let protocol = match protocol {
+                Protocol::Consumer if index > 0 => *self.rng.choose(&SHARED_PROTOCOLS),
+                _ => protocol,
+            };
             Consumer::new(MemberConfig {
                 index,
                 protocol,

@@ -5,6 +5,7 @@
 
 use clap::ValueEnum;
 use headwater_core::group::classic::{self, LeavingMember};
+use headwater_core::group::consumer::MemberEpoch;
 use headwater_core::group::{Input, Request};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -57,6 +58,11 @@ impl RequestKind {
             Request::DeleteOffsets(_) => RequestKind::DeleteOffsets,
             Request::Describe => RequestKind::Describe,
             Request::Delete => RequestKind::Delete,
+            Request::Consumer(heartbeat) => match heartbeat.epoch {
+                MemberEpoch::JOIN => RequestKind::Join,
+                MemberEpoch::LEAVE | MemberEpoch::AWAY => RequestKind::Leave,
+                _ => RequestKind::Heartbeat,
+            },
             Request::Classic(request) => match request {
                 classic::Request::Join { .. } => RequestKind::ClassicJoin,
                 classic::Request::Sync(_) => RequestKind::ClassicSync,
@@ -113,7 +119,10 @@ impl Simulation {
             (RequestKind::Delete, _) => may_edit.then_some(Request::Delete),
             (RequestKind::FetchOffsets, _) => {
                 let partitions = self.rng.per_mille(700).then(|| self.some_partitions(group));
-                Some(Request::FetchOffsets { partitions })
+                Some(Request::FetchOffsets {
+                    partitions,
+                    requires_stable: false,
+                })
             }
             (RequestKind::Describe, _) => Some(Request::Describe),
             (RequestKind::List, _) => return self.send_admin_query(group, Query::List),

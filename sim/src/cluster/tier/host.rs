@@ -1,6 +1,7 @@
 //! Runs the production driver in a simulated broker process.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
@@ -11,6 +12,7 @@ use headwater_core::compaction::{CompactionBudget, CompactionPermit};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Command, CommitTierHeads, Image, TierHeadResults, TypedCommand};
 use headwater_core::replica::TierView;
+use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, LogView, Now, PartitionKey, ReadSlice, SegmentContext};
 use headwater_record::Offset;
 use headwater_tier::driver::{
@@ -241,6 +243,10 @@ impl SegmentSource for Segment {
             replica.log().segment_context(base, end)
         });
         context.await
+    }
+
+    async fn aborted(&mut self, offsets: Range<Offset>) -> Result<AbortedTransactions, LogError> {
+        self.view.aborted(offsets)
     }
 
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {

@@ -84,6 +84,15 @@ fn write_struct(
             &field.fields,
             field.versions,
         )?;
+        if field.kind == element_type(field) && !field.nullable_versions.is_empty() {
+            writeln!(
+                code,
+                "impl Field for Option<{}> {{\n\
+                 fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {{\n\
+                 crate::wire::visit_nullable(self, wire)\n}}\n}}\n",
+                field.kind
+            )?;
+        }
     }
     Ok(())
 }

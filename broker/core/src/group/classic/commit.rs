@@ -12,6 +12,15 @@ use crate::group::offsets::Committer;
 use crate::group::state::CommittedOffset;
 
 impl Coordinator {
+    /// As in Kafka, a transaction may commit for a member of the current generation in any phase.
+    pub(in crate::group) fn check_classic_committer(
+        &mut self,
+        key: &GroupKey,
+        caller: &Caller,
+    ) -> Result<(), Rejection> {
+        self.renew_classic_session(key, caller).map(drop)
+    }
+
     /// Accepts a commit from any member of the current generation, except between the end of the
     /// join phase and the leader's assignment.
     pub(super) fn commit_classic(

@@ -40,6 +40,7 @@ impl ClassicGroup {
                 epoch: self.epoch,
                 assigned: member.assignment.partitions.clone(),
                 revoking: Vec::new(),
+                incoming: Vec::new(),
                 classic: Some(ClassicPayloads {
                     metadata: member.metadata(&self.protocol),
                     assignment: member.assignment.bytes.clone(),

@@ -345,6 +345,7 @@ impl ClassicGroup {
             protocol_type: self.protocol_type.clone(),
             protocol: self.protocol.clone(),
             assignment: assigned.bytes.clone(),
+            partitions: None,
         }
     }
 

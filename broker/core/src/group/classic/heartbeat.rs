@@ -1,7 +1,7 @@
 //! Heartbeats and leave requests of classic members.
 
 use super::group::{ClassicGroup, Phase};
-use super::join::{fenced_instance, unknown_member};
+use super::join::fenced_instance;
 use super::messages::{Caller, LeavingMember, Response};
 use crate::group::coordinator::Coordinator;
 use crate::group::key::{GroupKey, MemberId};
@@ -29,7 +29,7 @@ impl Coordinator {
         let group = self
             .classic
             .get_mut(key)
-            .ok_or_else(|| unknown_member(key, &caller.member))?;
+            .ok_or_else(|| Rejection::unknown_member(key, &caller.member))?;
         group.check_caller(key, caller)?;
         group
             .members
@@ -54,7 +54,7 @@ impl Coordinator {
                 group.pending_members.remove(&id);
                 let removed = group.members.remove(&id);
                 if let Some(ticket) = removed.and_then(|member| member.pending_request) {
-                    self.complete_request(key, ticket, Err(unknown_member(key, &id)));
+                    self.complete_request(key, ticket, Err(Rejection::unknown_member(key, &id)));
                 }
                 Ok(())
             })
@@ -91,9 +91,9 @@ impl ClassicGroup {
             (Some(instance), Some(current)) if *current != id => {
                 Err(fenced_instance(instance, current))
             }
-            (Some(_), None) => Err(unknown_member(key, &id)),
+            (Some(_), None) => Err(Rejection::unknown_member(key, &id)),
             _ if self.members.contains_key(&id) || self.pending_members.contains_key(&id) => Ok(id),
-            _ => Err(unknown_member(key, &id)),
+            _ => Err(Rejection::unknown_member(key, &id)),
         }
     }
 }

@@ -34,7 +34,7 @@ impl Coordinator {
         if let Some(member) = &join.member
             && self.groups.get(key).is_none()
         {
-            return Err(unknown_member(key, member));
+            return Err(Rejection::unknown_member(key, member));
         }
         check_protocol_list(&join)?;
         self.check_storage()?;
@@ -56,7 +56,7 @@ impl Coordinator {
             return Ok(());
         }
         if let Some(member) = &join.member {
-            return Err(unknown_member(key, member));
+            return Err(Rejection::unknown_member(key, member));
         }
         match existing {
             Some(_) => self.admit_member()?,
@@ -292,7 +292,7 @@ impl ClassicGroup {
             (Some(id), None) if join.instance.is_none() && self.members.contains_key(id) => {
                 Ok(JoinKind::Rejoin(id.clone()))
             }
-            (Some(id), None) => Err(unknown_member(key, id)),
+            (Some(id), None) => Err(Rejection::unknown_member(key, id)),
         }
     }
 
@@ -323,7 +323,7 @@ pub fn check_session_timeout(timeout_ms: u32) -> Result<(), Rejection> {
     check_timeout("session_timeout_ms", timeout_ms, &SESSION_TIMEOUT_MS)
 }
 
-fn check_protocol_list(join: &JoinRequest) -> Result<(), Rejection> {
+pub(super) fn check_protocol_list(join: &JoinRequest) -> Result<(), Rejection> {
     let count = join.protocols.len();
     if join.protocol_type.is_empty() || count == 0 {
         return Err(Rejection::NoProtocol);
@@ -338,13 +338,6 @@ fn check_protocol_list(join: &JoinRequest) -> Result<(), Rejection> {
         Err(Rejection::MemberTooLarge { bytes })
     } else {
         Ok(())
-    }
-}
-
-pub(super) fn unknown_member(key: &GroupKey, member: &MemberId) -> Rejection {
-    Rejection::UnknownMember {
-        group: key.clone(),
-        member: member.clone(),
     }
 }
 

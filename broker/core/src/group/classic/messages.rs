@@ -8,6 +8,10 @@ use crate::group::messages::Rejection;
 use crate::group::state::{Client, CommittedOffset};
 use crate::group::subscription::Subscription;
 
+/// The protocol type of consumers. Other members, such as Kafka Connect workers, assign resources
+/// other than partitions.
+pub const CONSUMER_PROTOCOL_TYPE: &str = "consumer";
+
 /// Kafka's generation id: the lower 31 bits of the group epoch. Clients only compare it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct GenerationId(pub i32);
@@ -62,6 +66,8 @@ pub struct JoinRequest {
     pub protocols: Vec<Protocol>,
     /// The topics in the member's metadata, as far as it could be decoded.
     pub subscription: Subscription,
+    /// The partitions that the member keeps reading while it rejoins, as far as they could be decoded.
+    pub owned: Vec<PartitionKey>,
     /// If set, a new dynamic member first receives only a member id and must rejoin with it. A
     /// client that misses the first response therefore leaves no orphaned member in the group.
     pub require_known_member_id: bool,
@@ -168,4 +174,6 @@ pub struct SyncResponse {
     pub protocol: String,
     /// Opaque bytes from the leader.
     pub assignment: Bytes,
+    /// Set instead of `assignment` if the coordinator has assigned the partitions.
+    pub partitions: Option<Vec<PartitionKey>>,
 }

@@ -22,6 +22,7 @@ mod describe;
 mod generation;
 mod group;
 mod groups;
+mod guest;
 mod heartbeat;
 mod join;
 mod messages;
@@ -35,9 +36,10 @@ pub(super) use generation::Generation;
 pub(super) use generation::{GenerationMember, MemberInfo};
 pub(super) use group::ClassicGroup;
 pub(super) use groups::ClassicGroups;
+pub use guest::GUEST_LEADER;
 pub use join::check_session_timeout;
 pub use messages::{
-    Caller, GenerationId, JoinRequest, JoinResponse, JoinedMember, LeavingMember, MemberAssignment,
-    Protocol, Request, Response, SyncRequest, SyncResponse,
+    CONSUMER_PROTOCOL_TYPE, Caller, GenerationId, JoinRequest, JoinResponse, JoinedMember,
+    LeavingMember, MemberAssignment, Protocol, Request, Response, SyncRequest, SyncResponse,
 };
 pub(super) use record::{generation_message, read_generation};

@@ -1,7 +1,7 @@
 //! Dispatches the requests of classic members.
 
 use super::group::ClassicGroup;
-use super::join::{fenced_instance, unknown_member};
+use super::join::fenced_instance;
 use super::messages::{Caller, Request};
 use crate::group::coordinator::Coordinator;
 use crate::group::key::GroupKey;
@@ -16,6 +16,10 @@ impl Coordinator {
         key: &GroupKey,
         request: Request,
     ) -> Result<Option<messages::Response>, Rejection> {
+        if self.hosts_guests(key) {
+            let response = self.handle_guest(key, request)?;
+            return Ok(Some(messages::Response::Classic(response)));
+        }
         let response = match request {
             Request::Join { join, new_id } => self.join_classic(key, *join, new_id, ticket),
             Request::Sync(sync) => self.sync_classic(key, *sync, ticket),
@@ -38,11 +42,11 @@ impl ClassicGroup {
                     return Err(fenced_instance(instance, current));
                 }
                 Some(_) => {}
-                None => return Err(unknown_member(key, &caller.member)),
+                None => return Err(Rejection::unknown_member(key, &caller.member)),
             }
         }
         if !self.members.contains_key(&caller.member) {
-            return Err(unknown_member(key, &caller.member));
+            return Err(Rejection::unknown_member(key, &caller.member));
         }
         match self.epoch.into() {
             current if current == caller.generation => Ok(()),

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::group::{ClassicGroup, Phase};
-use super::join::unknown_member;
 use super::messages::{MemberAssignment, Response, SyncRequest};
 use crate::group::coordinator::Coordinator;
 use crate::group::key::{GroupKey, MemberId};
@@ -22,7 +21,7 @@ impl Coordinator {
     ) -> Result<Option<Response>, Rejection> {
         self.check_storage()?;
         if self.classic.get(key).is_none() {
-            return Err(unknown_member(key, &sync.caller.member));
+            return Err(Rejection::unknown_member(key, &sync.caller.member));
         }
         let mut group = self.classic.take(key);
         let response = self.sync_group(key, &mut group, sync, ticket);

@@ -63,6 +63,7 @@ impl ActiveCoordinator {
                 DriverOutput::Response(ticket, response)
             }
             Output::Assigned { group, member, .. } => DriverOutput::Assigned { group, member },
+            Output::Call(call) => DriverOutput::Call(call),
             Output::AdvanceLogStart(start) => DriverOutput::AdvanceLogStart(start),
         };
         outputs.into_iter().map(translate).collect()
@@ -110,5 +111,6 @@ fn conditional_append(base_offset: Offset, batch: Batch) -> Append {
         order: None,
         duplicate_match: DuplicateMatch::SameBytes,
         pipeline: PipelinePosition::Unknown,
+        transaction: None,
     }
 }

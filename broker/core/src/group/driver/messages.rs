@@ -6,6 +6,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use crate::group::{GroupKey, Input, LoadError, MemberId, Rejection, Replay, Response, Topology};
 use crate::replica::{self, Append, StepContext, Ticket};
+use crate::transaction::Call;
 
 /// The broker's state at the start of a step.
 #[derive(Clone, Copy, Debug)]
@@ -72,6 +73,8 @@ pub enum DriverOutput {
     Response(Ticket, Result<Response, Rejection>),
     /// See [`Output::Assigned`](crate::group::Output::Assigned).
     Assigned { group: GroupKey, member: MemberId },
+    /// See [`Output::Call`](crate::group::Output::Call).
+    Call(Call),
     /// Deletes the records before this offset. A failure only lengthens the next replay.
     AdvanceLogStart(Offset),
     /// Frees a part of the disk reserve, so that consumers can commit on a full disk.

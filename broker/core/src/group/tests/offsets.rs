@@ -11,7 +11,13 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 fn progress(harness: &mut Harness, partition: PartitionKey) -> Progress {
     let partitions = Some(vec![partition]);
     match harness
-        .request(GROUP, Request::FetchOffsets { partitions })
+        .request(
+            GROUP,
+            Request::FetchOffsets {
+                partitions,
+                requires_stable: false,
+            },
+        )
         .unwrap()
     {
         Response::Offsets(mut offsets) => offsets.pop().unwrap().1,
@@ -163,7 +169,13 @@ fn a_recreated_topic_starts_without_offsets() {
     );
     assert!(consumer.commit(&mut harness, partition(1, 0), 71).is_err());
     let all = harness
-        .request(GROUP, Request::FetchOffsets { partitions: None })
+        .request(
+            GROUP,
+            Request::FetchOffsets {
+                partitions: None,
+                requires_stable: false,
+            },
+        )
         .unwrap();
     assert_eq!(
         all,

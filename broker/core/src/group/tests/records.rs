@@ -114,7 +114,7 @@ proptest! {
     #[test]
     fn changes_round_trip(change in change()) {
         let group = key("any name/at all");
-        prop_assert_eq!(decode(&encode(&group, &change)).unwrap(), (group, change));
+        prop_assert_eq!(decode(&encode(&group, &change)).unwrap(), crate::group::record::Decoded::Group(group, change));
     }
 
     #[test]

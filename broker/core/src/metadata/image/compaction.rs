@@ -42,6 +42,14 @@ impl Image {
         topics.filter(|topic| topic.config.has_compacting_policy())
     }
 
+    /// Returns whether a request may take the cluster to `level`, which is [`COMPACTION_LEVEL`] or
+    /// higher: all brokers support it, and no existing topic would start compacting.
+    pub fn may_raise_implicitly(&self, level: u32) -> bool {
+        self.feature_level >= level
+            || (self.supports_feature_level(level)
+                && self.topics_awaiting_compaction().next().is_none())
+    }
+
     /// Returns the feature level to reach before a command that creates or updates a topic is proposed.
     ///
     /// A compacting policy or a setting of [`COMPACTION_LEVEL`] calls for that level, unless a broker
@@ -59,8 +67,7 @@ impl Image {
         };
         let has_new_setting = config.feature_level() >= COMPACTION_LEVEL;
         if (has_new_setting || config.has_compacting_policy())
-            && self.supports_feature_level(COMPACTION_LEVEL)
-            && self.topics_awaiting_compaction().next().is_none()
+            && self.may_raise_implicitly(COMPACTION_LEVEL)
         {
             return Ok(COMPACTION_LEVEL);
         }

@@ -89,7 +89,12 @@ impl<P: LeaderPartition> FetchSession<P> {
 
     /// Registers a follower's request for records. `lookup` finds a local partition.
     pub fn add_fetch(&mut self, update: FetchUpdate, lookup: impl Fn(PartitionKey) -> Option<P>) {
-        let FetchUpdate { key, fetch, has_readers, .. } = update;
+        let FetchUpdate {
+            key,
+            fetch,
+            has_readers,
+            ..
+        } = update;
         // The follower may have ignored earlier responses, or could not apply their high watermark
         // yet, so it gets the bounds again. A leaving follower needs a response in any case.
         let sent_bounds = (!fetch.is_leaving).then_some([Offset::ZERO; 3]);

@@ -5,6 +5,7 @@ use headwater_log::{Now, PartitionKey};
 use crate::ids::BrokerId;
 use crate::node::{PublishedState, SyncRound};
 use crate::replica::{Fetch, IsrProposal, Outcome, Rejection};
+use crate::transaction::Call;
 
 /// The clock and the outputs of a [`Shard`](super::Shard). No method may block.
 pub trait ShardHost {
@@ -29,6 +30,9 @@ pub trait ShardHost {
     fn stop_fetching(&mut self, leader: BrokerId, key: PartitionKey);
 
     fn propose_isr(&mut self, key: PartitionKey, proposal: IsrProposal);
+
+    /// Sends a call. Its result goes to the partition as an `Input::CallCompleted`.
+    fn call(&mut self, key: PartitionKey, call: Call);
 
     /// Sends a round to the syncer. Its result goes to `Shard::on_round_done`.
     fn start_round(&mut self, round: SyncRound);

@@ -62,6 +62,7 @@ impl<H: ShardHost> Shard<H> {
             inbox: Vec::new(),
             sync_wanted: false,
             commit_wait: CommitWait::default(),
+            stable_wait: CommitWait::default(),
         };
         self.slots.insert(key, Box::new(slot));
         if let Some(tiered) = request.tiered {

@@ -39,6 +39,7 @@ struct ReplicaSlot<P> {
     /// Whether the partition is listed in `unsynced`.
     sync_wanted: bool,
     commit_wait: CommitWait,
+    stable_wait: CommitWait,
 }
 
 /// The replicas of one storage thread.
@@ -219,6 +220,7 @@ impl<H: ShardHost> Shard<H> {
                     self.host.fetch(leader, key, fetch);
                 }
             }
+            Output::Call(call) => self.host.call(key, call),
             Output::NeedTruncate => self.truncations.push(key),
             Output::AlterIsr(proposal) => {
                 if let Some(Peer { broker, .. }) = proposal.resign_in_favor_of {
@@ -240,10 +242,14 @@ impl<H: ShardHost> Shard<H> {
     fn publish(&mut self, key: PartitionKey) {
         if let Some(slot) = self.slots.get_mut(&key) {
             let mut state = PublishedState::of(&slot.replica, &slot.role);
+            let now_ms = || self.host.now().monotonic_ms;
+            state.unstable_since_ms =
+                slot.stable_wait
+                    .update(state.stable_end, state.high_watermark, now_ms);
             if state.leading_epoch.is_none() {
-                let now_ms = || self.host.now().monotonic_ms;
                 state.uncommitted_since_ms =
-                    slot.commit_wait.update(state.high_watermark, state.view.end(), now_ms);
+                    slot.commit_wait
+                        .update(state.high_watermark, state.view.end(), now_ms);
             }
             self.host.publish(&slot.publisher, Some(state));
         }

@@ -1,13 +1,17 @@
 //! Validates and appends batches on the leader.
 
-use headwater_log::ProducerCheck;
+use headwater_log::{AppendedBatch, ProducerCheck};
+use headwater_record::Batch;
 
 use super::Leader;
 use super::age::{check_age, check_ahead};
 use super::duplicate::{check_resume, duplicate_of, match_retry};
+use super::enrolment::{Enrolment, check_transaction};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::local::LocalLog;
-use crate::replica::messages::{Acks, Append, Outcome, Output, Rejection, StepContext};
+use crate::replica::messages::{
+    Acks, Append, Outcome, Output, Rejection, StepContext, TransactionRole,
+};
 
 impl Leader {
     pub(in crate::replica) fn append(
@@ -17,6 +21,22 @@ impl Leader {
         append: Append,
         outputs: &mut Vec<Output>,
     ) {
+        self.submit(local, context, append, None, outputs);
+    }
+
+    /// `enrolment` is set if the batch has waited for one.
+    pub(super) fn submit(
+        &mut self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        mut append: Append,
+        enrolment: Option<Enrolment>,
+        outputs: &mut Vec<Output>,
+    ) {
+        // A transaction must not commit with a batch that can still be lost.
+        if append.transaction.is_some() {
+            append.acks = Acks::All;
+        }
         if !self.may_acknowledge(local, context, append.acks) {
             outputs.push(Output::Complete(append.ticket, Err(Rejection::NotLeader)));
             return;
@@ -30,7 +50,13 @@ impl Leader {
             self.appends_awaiting_epoch = Some([append].into());
             return;
         }
-        let result = self.try_append(local, context, &append, outputs);
+        if enrolment.is_none() {
+            let Some(ready) = self.enrolments.defer(local, context, append, outputs) else {
+                return;
+            };
+            append = ready;
+        }
+        let result = self.try_append(local, context, &append, enrolment, outputs);
         if let (Ok(_), Some(order)) = (&result, append.order) {
             self.windows.advance(order);
         }
@@ -76,6 +102,7 @@ impl Leader {
         local: &mut LocalLog,
         context: &StepContext,
         append: &Append,
+        enrolment: Option<Enrolment>,
         outputs: &mut Vec<Output>,
     ) -> Result<Outcome, Rejection> {
         if local.failed {
@@ -86,7 +113,13 @@ impl Leader {
         {
             return Err(Rejection::OrderBroken);
         }
+        if let Some(TransactionRole::Marker | TransactionRole::OrphanMarker(_)) = append.transaction
+        {
+            return self.append_marker(local, context, append, outputs);
+        }
         check_batch(local, append)?;
+        // This precedes the sequence check, so that all waiting batches get the same error.
+        enrolment.transpose().map_err(Rejection::Transaction)?;
         let transient_error = self.transient_error(local, context, append);
         match self.check_sequence(local, context, append) {
             Ok(None) => {}
@@ -100,6 +133,7 @@ impl Leader {
                 if transient_error.is_some() => {}
             Err(rejection) => return Err(rejection),
         }
+        check_transaction(local, append, enrolment)?;
         // The timestamps are checked after the duplicate check, because a batch that is already
         // stored may be outside the limits by the time it is retried.
         let (has_append_time, now_ms) = (local.config.stamps_append_time, context.now.wall_ms);
@@ -111,7 +145,7 @@ impl Leader {
             return Err(transient_error);
         }
         if let Some(expected) = append.expected_offset
-            && expected != local.log.end()
+            && !(local.log.end_before_markers()..=local.log.end()).contains(&expected)
         {
             return Err(Rejection::OffsetMismatch {
                 expected,
@@ -120,24 +154,34 @@ impl Leader {
         }
         let stamped = has_append_time.then(|| append.batch.with_append_time(now_ms));
         let batch = stamped.as_ref().unwrap_or(&append.batch);
-        match local.append(batch, self.epoch, context.now) {
-            Ok(mut appended) => {
-                // The log's own append time differs after the clock has moved backwards.
-                if has_append_time {
-                    appended.append_time_ms = now_ms;
-                }
-                Ok(Outcome::Appended {
-                    appended,
-                    duplicate: false,
-                    has_append_time,
-                })
-            }
-            Err(error) if error.is_full() => Err(Rejection::StorageFull),
-            Err(error) => {
-                local.storage_failed(error, outputs);
-                Err(Rejection::StorageFailed)
-            }
+        let mut appended = self.write(local, context, batch, outputs)?;
+        // The log's own append time differs after the clock has moved backwards.
+        if has_append_time {
+            appended.append_time_ms = now_ms;
         }
+        Ok(Outcome::Appended {
+            appended,
+            duplicate: false,
+            has_append_time,
+        })
+    }
+
+    pub(super) fn write(
+        &self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        batch: &Batch,
+        outputs: &mut Vec<Output>,
+    ) -> Result<AppendedBatch, Rejection> {
+        local
+            .append(batch, self.epoch, context.now)
+            .map_err(|error| {
+                if error.is_full() {
+                    return Rejection::StorageFull;
+                }
+                local.storage_failed(error, outputs);
+                Rejection::StorageFailed
+            })
     }
 
     /// Returns a temporary condition that blocks this append, if any.
@@ -214,7 +258,7 @@ fn check_batch(local: &LocalLog, append: &Append) -> Result<(), Rejection> {
     if header.is_control() {
         return Err(Rejection::ControlBatch);
     }
-    if header.is_transactional() {
+    if header.is_transactional() && (header.producer.is_none() || append.transaction.is_none()) {
         return Err(Rejection::Transactional);
     }
     let max = local.config.message_bytes_max;

@@ -93,6 +93,7 @@ impl Harness {
         let request = Append {
             duplicate_match: DuplicateMatch::SameSequences,
             pipeline,
+            transaction: None,
             ..self.request(batch_of(1, Some(producer)))
         };
         self.append(request)

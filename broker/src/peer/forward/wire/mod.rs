@@ -11,10 +11,11 @@ mod tests;
 use bytes::Bytes;
 use headwater_core::metadata::SAFETY_LEVEL;
 use headwater_core::replica::{Acks, DuplicateMatch, Order, PipelinePosition};
+use headwater_core::transaction::TransactionRef;
 use headwater_record::Offset;
 
 use self::legacy::Legacy;
-use self::proto::Proto;
+pub(super) use self::proto::Proto;
 
 pub(crate) const APPEND: &str = "/headwater.internal.v1.ForwardService/Append";
 
@@ -26,6 +27,7 @@ pub(crate) struct AppendOptions {
     pub(crate) order: Option<Order>,
     pub(crate) duplicate_match: DuplicateMatch,
     pub(crate) pipeline: PipelinePosition,
+    pub(crate) transaction: Option<TransactionRef>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

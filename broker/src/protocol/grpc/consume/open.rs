@@ -73,6 +73,7 @@ impl ConsumeOptions {
             start,
             positions: positions.collect(),
             cursor_reader: CursorReader {
+                isolation: fetched::isolation(open.isolation)?,
                 principal: principal.clone(),
                 format: fetched::read_format(open.encoding, open.accepts_gaps)?,
                 bytes_max: convert::non_negative_or(

@@ -167,6 +167,7 @@ impl Responses {
         }
         let mut errors = Vec::new();
         for (partition, offset) in start_positions.proxied {
+            let partition = partition.with_isolation(self.cursor_reader.isolation);
             let cursor = |next_offset| Cursor::new(partition.clone(), next_offset, None);
             match offset {
                 Ok(offset) => self.cursors.add(cursor(offset)),

@@ -124,7 +124,7 @@ fn groups(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let delay_ms = settings.first_rebalance_delay.as_millis();
     let retention_minutes = settings.offsets_retention.as_secs().div_ceil(60);
     vec![
-        setting("group.coordinator.rebalance.protocols", Type::List, "classic", Some("classic,consumer,streams")),
+        setting("group.coordinator.rebalance.protocols", Type::List, "classic,consumer", Some("classic,consumer,streams")),
         setting("group.initial.rebalance.delay.ms", Type::Int, delay_ms, Some("3000")),
         setting("group.max.session.timeout.ms", Type::Int, SESSION_TIMEOUT_MS.end(), Some("1800000")),
         setting("group.max.size", Type::Int, MEMBERS_MAX, Some("2147483647")),
@@ -133,6 +133,7 @@ fn groups(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
         setting("offsets.retention.minutes", Type::Int, retention_minutes, Some("10080")),
         setting("offsets.topic.num.partitions", Type::Int, GROUPS_TOPIC_PARTITIONS, Some("50")),
         setting("offsets.topic.replication.factor", Type::Short, factor, Some("3")),
+        setting("transaction.max.timeout.ms", Type::Int, settings.transaction_timeout_max.as_millis(), Some("900000")),
     ]
 }
 

@@ -1,11 +1,13 @@
 //! A partition's leader, which runs the planner's actions and checks the tier after each change.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use headwater_core::compaction::CompactionBudget;
+use headwater_log::AbortedTransactions;
 use headwater_log::compact::{CompactionConfig, CompactionLimits};
 use headwater_log::{LogError, Now, ReadSlice, SealedSegment, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record};
@@ -60,6 +62,10 @@ impl SegmentSource for Segment {
             latest_append_ms: Some(self.append_ms),
             producers: Some(self.sealed().end_offset.to_string().into_bytes()),
         })
+    }
+
+    async fn aborted(&mut self, _: Range<Offset>) -> Result<AbortedTransactions, LogError> {
+        Ok(AbortedTransactions::default())
     }
 
     async fn read(&mut self, _: Offset) -> Result<ReadSlice, LogError> {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_core::group::classic::{Request as ClassicRequest, Response as ClassicResponse};
+use headwater_core::group::classic::{
+    GUEST_LEADER, Request as ClassicRequest, Response as ClassicResponse,
+};
 use headwater_core::group::{Rejection, Request, Response};
 
 use super::{Exchange, Sequence};
@@ -36,7 +38,7 @@ impl GenerationCheck {
             _ => return,
         };
         match (request, response) {
-            (_, ClassicResponse::Joined(joined)) => {
+            (_, ClassicResponse::Joined(joined)) if joined.leader.as_str() != GUEST_LEADER => {
                 let (generation, leader) = (joined.generation, index_of(&joined.leader));
                 let first = *self.leaders.entry(generation.0).or_insert(leader);
                 assert_eq!(first, leader, "{generation:?} has two leaders");

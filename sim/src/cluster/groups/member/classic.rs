@@ -6,16 +6,18 @@ use headwater_core::group::classic::{
     Protocol, SyncRequest,
 };
 use headwater_core::group::{
-    Client, MemberId, Progress, Rejection, Request, Response, Subscription,
+    Client, GroupEpoch, MemberId, Rejection, Request, Response, Subscription,
 };
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use uuid::Uuid;
 
-use super::{Action, Context, Member, Positions, REBALANCE_TIMEOUT_MS, Reply, partitions_of};
-use crate::cluster::groups::check::{Sequence, numbered_for_kafka};
+use super::{
+    Action, Context, Member, Positions, REBALANCE_TIMEOUT_MS, REQUEST_TIMEOUT_MS, Reply,
+    partitions_of,
+};
+use crate::cluster::groups::check::{Reader, Sequence, numbered_for_kafka};
 
-const REQUEST_TIMEOUT_MS: u64 = 3_000;
 /// Timeout of the requests that wait for other members.
 const JOIN_TIMEOUT_MS: u64 = REBALANCE_TIMEOUT_MS as u64 + 5_000;
 
@@ -34,6 +36,8 @@ pub(super) struct ClassicMember {
     id: Option<MemberId>,
     generation: GenerationId,
     phase: Phase,
+    /// The time at which the coordinator sent the assignment.
+    synced: Sequence,
     /// The time at which the pending request times out, or 0 without a connection.
     deadline_ms: Option<u64>,
     next_heartbeat_ms: u64,
@@ -49,6 +53,7 @@ impl ClassicMember {
             id: None,
             generation: GenerationId(-1),
             phase: Phase::Join,
+            synced: 0,
             deadline_ms: Some(0),
             next_heartbeat_ms: 0,
             distributed: None,
@@ -77,8 +82,14 @@ impl ClassicMember {
         context.send(request);
     }
 
+    fn release_all(&mut self, context: &mut Context<'_>) {
+        if let Some(id) = &self.id {
+            context.release(id, &mut self.positions, |_| true);
+        }
+    }
+
     fn join(&mut self, context: &mut Context<'_>) {
-        self.positions.clear();
+        self.release_all(context);
         let config = context.config;
         let join = Box::new(JoinRequest {
             member: self.id.clone(),
@@ -92,6 +103,7 @@ impl ClassicMember {
                 metadata: Default::default(),
             }],
             subscription: Subscription::from_topics(config.topics.clone()).expect("a few topics"),
+            owned: Vec::new(),
             require_known_member_id: context.rng.per_mille(500),
             can_skip_assignment: true,
         });
@@ -137,7 +149,7 @@ impl ClassicMember {
         }
     }
 
-    fn on_response(&mut self, context: &mut Context<'_>, response: Response) {
+    fn on_response(&mut self, context: &mut Context<'_>, response: Response, responded: Sequence) {
         match response {
             Response::Classic(classic::Response::MemberIdRequired(id)) => self.id = Some(id),
             Response::Classic(classic::Response::Joined(joined)) => {
@@ -148,16 +160,20 @@ impl ClassicMember {
                 self.phase = Phase::Sync(joined);
             }
             Response::Classic(classic::Response::Synced(synced)) => {
-                let assigned = decode_assignment(&synced.assignment);
-                self.phase = assigned.map_or(Phase::Consume, |it| Phase::FetchOffsets(it.1));
+                let decoded = || decode_assignment(&synced.assignment).map(|it| it.1);
+                let assigned = synced.partitions.clone().or_else(decoded);
+                self.phase = assigned.map_or(Phase::Consume, Phase::FetchOffsets);
+                self.synced = responded;
             }
             Response::Offsets(offsets) => {
+                let reader = Reader {
+                    member: self.id.clone().expect("it has joined"),
+                    join_epoch: GroupEpoch(self.generation.0 as u64),
+                    epoch: None,
+                    assigned: self.synced,
+                };
                 for (partition, progress) in offsets {
-                    let start = match progress {
-                        Progress::Committed(committed) => committed.offset,
-                        Progress::NoOffset | Progress::NewPartition => Offset::ZERO,
-                    };
-                    context.check.on_start(partition, start, context.topology);
+                    let start = context.start_from_earliest(partition, progress, &reader);
                     self.positions.insert(partition, start);
                 }
                 self.phase = Phase::Consume;
@@ -178,13 +194,19 @@ impl Member for ClassicMember {
         match self.phase.clone() {
             Phase::Join if self.has_uncommitted && !self.positions.is_empty() => {
                 self.commit(context);
-                self.positions.clear();
+                self.release_all(context);
             }
             Phase::Join => self.join(context),
             Phase::Sync(joined) => self.sync(context, &joined),
             Phase::FetchOffsets(partitions) => {
                 let partitions = Some(partitions);
-                self.send(context, Request::FetchOffsets { partitions });
+                self.send(
+                    context,
+                    Request::FetchOffsets {
+                        partitions,
+                        requires_stable: false,
+                    },
+                );
             }
             Phase::Consume => self.consume(context),
         }
@@ -193,17 +215,17 @@ impl Member for ClassicMember {
     fn on_reply(&mut self, context: &mut Context<'_>, reply: Reply) {
         self.deadline_ms = None;
         match reply.result {
-            Ok(response) => self.on_response(context, response),
+            Ok(response) => self.on_response(context, response, reply.responded),
             Err(Rejection::NotCoordinator) => self.deadline_ms = Some(0),
-            Err(Rejection::StorageFull) => {}
+            Err(Rejection::StorageFull | Rejection::GroupKindMismatch { .. }) => {}
             Err(Rejection::RebalanceInProgress { .. }) => self.rejoin(context),
             Err(Rejection::IllegalGeneration { .. }) => {
-                self.positions.clear();
+                self.release_all(context);
                 self.rejoin(context);
             }
             Err(Rejection::UnknownMember { .. } | Rejection::FencedInstance { .. }) => {
+                self.release_all(context);
                 self.id = None;
-                self.positions.clear();
                 self.rejoin(context);
             }
             Err(rejection) => panic!("{:?} is rejected: {rejection}", self.id),
@@ -242,6 +264,7 @@ impl Member for ClassicMember {
     }
 
     fn stop(&mut self, context: &mut Context<'_>, is_clean: bool) {
+        self.release_all(context);
         if let Some(id) = self.id.clone().filter(|_| is_clean) {
             let instance = context.config.instance.clone();
             let leaving = vec![LeavingMember::Member { id, instance }];

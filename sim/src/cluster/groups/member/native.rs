@@ -10,13 +10,11 @@ use headwater_core::group::{
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use super::{Action, Context, Member, Positions, REBALANCE_TIMEOUT_MS, Reply};
+use super::{Action, Context, Member, PROCESSING_MS_MAX, Positions, REBALANCE_TIMEOUT_MS, Reply};
 use crate::cluster::groups::check::{Reader, Sequence, number_of, numbered};
 
 /// A connection counts as dead after this long without a response.
 const CONNECTION_TIMEOUT_MS: u64 = 5_000;
-/// Maximum time that a member needs to finish its records before it applies an assignment.
-const PROCESSING_MS_MAX: u64 = 2_500;
 
 /// The pending request for the start offsets of new partitions.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -83,7 +81,7 @@ impl NativeMember {
         Reader {
             member: self.id.clone(),
             join_epoch: self.join_epoch,
-            epoch: self.applied.0,
+            epoch: Some(self.applied.0),
             assigned: self.applied.1,
         }
     }
@@ -109,12 +107,7 @@ impl NativeMember {
 
     /// Stops reading all partitions but `kept`. Returns their last positions.
     fn release_except(&mut self, context: &mut Context<'_>, kept: &[PartitionKey]) -> Positions {
-        let released = self.positions.extract_if(.., |key, _| !kept.contains(key));
-        let released: Positions = released.collect();
-        for partition in released.keys() {
-            context.check.release(*partition, &self.id);
-        }
-        released
+        context.release(&self.id, &mut self.positions, |key| !kept.contains(key))
     }
 
     /// Adopts an assignment whose revoked partitions are released, and acknowledges it.
@@ -147,7 +140,10 @@ impl NativeMember {
         if self.is_joined && !new.is_empty() && self.starting.is_none() {
             self.starting = Some(Starting::Fetch(self.applied.0));
             let partitions = Some(new);
-            context.send(Request::FetchOffsets { partitions });
+            context.send(Request::FetchOffsets {
+                partitions,
+                requires_stable: false,
+            });
         }
     }
 
@@ -162,7 +158,7 @@ impl NativeMember {
                 Progress::Committed(it) => self.start_reading(context, partition, it.offset),
                 Progress::NewPartition => self.start_reading(context, partition, Offset::ZERO),
                 Progress::NoOffset => {
-                    _ = log_ends.insert(partition, (context.latest_offset)(partition))
+                    _ = log_ends.insert(partition, (context.initial_offset)(partition))
                 }
             }
         }
@@ -251,7 +247,11 @@ impl Member for NativeMember {
             }
             // A join from an earlier connection may have arrived last.
             (Err(Rejection::NotCoordinator | Rejection::StaleConnection { .. }), ..)
-            | (Err(Rejection::StorageFull), _, Request::Join(_)) => self.reconnect_ms = 0,
+            | (
+                Err(Rejection::StorageFull | Rejection::GroupKindMismatch { .. }),
+                _,
+                Request::Join(_),
+            ) => self.reconnect_ms = 0,
             (Ok(_) | Err(Rejection::StorageFull), ..) => {}
             // The member was removed or replaced. Others reread what it has read since its last
             // commit. A broker that does not know the groups topic yet finds no group.

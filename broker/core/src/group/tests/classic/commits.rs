@@ -28,7 +28,13 @@ impl Harness {
     fn committed(&mut self) -> Progress {
         let partitions = Some(vec![partition(1, 0)]);
         match self
-            .request(GROUP, Request::FetchOffsets { partitions })
+            .request(
+                GROUP,
+                Request::FetchOffsets {
+                    partitions,
+                    requires_stable: false,
+                },
+            )
             .unwrap()
         {
             Response::Offsets(mut offsets) => offsets.pop().unwrap().1,

@@ -7,14 +7,17 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use headwater_core::group::classic::GenerationId;
+use headwater_core::group::consumer::MemberEpoch;
 use headwater_core::group::{
     GroupEpoch, GroupKey, InstanceId, MemberId, Subscription, TopicPattern,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::TopicName;
 use headwater_core::replica::OrderStream;
+use headwater_core::transaction;
 use headwater_proto::internal::v1;
 use headwater_record::{LeaderEpoch, Offset};
+use prost::Message as _;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -124,7 +127,7 @@ macro_rules! scalars {
 
 scalars! {
     bool: bool;
-    i32: i16, i32, GenerationId;
+    i32: i16, i32, GenerationId, MemberEpoch;
     i64: i64;
     u32: u32, LeaderEpoch, PartitionIdx;
     u64: u64, usize, Offset, OrderStream, GroupEpoch;
@@ -152,6 +155,33 @@ values! {
     () => (): std::convert::identity, std::convert::identity;
     Uuid => Uuid: std::convert::identity, std::convert::identity;
     Bytes => Vec<u8>: Vec::from, Bytes::from;
+}
+
+/// Types that are newer than this encoding, as their protobuf bytes. Only a broker with stale metadata
+/// sends them.
+macro_rules! embedded {
+    ($($domain:ty => $proto:ident,)*) => {$(
+        impl Legacy for $domain {
+            type Json = Vec<u8>;
+
+            fn into_json(self) -> Vec<u8> {
+                Proto::<v1::$proto>::into_proto(self).encode_to_vec()
+            }
+
+            fn from_json(json: Vec<u8>) -> Result<Self, DecodeError> {
+                let message = v1::$proto::decode(&json[..]);
+                Self::from_proto(message.map_err(|error| DecodeError::invalid(stringify!($proto), error))?)
+            }
+        }
+    )*};
+}
+
+embedded! {
+    transaction::Request => TransactionRequest,
+    transaction::Response => TransactionResponse,
+    transaction::TransactionError => TransactionError,
+    transaction::TransactionRef => TransactionRef,
+    headwater_core::group::CommitInTransaction => CommitInTransaction,
 }
 
 #[derive(Serialize, Deserialize)]

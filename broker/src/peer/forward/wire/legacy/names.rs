@@ -4,16 +4,18 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use headwater_core::group::classic::{self, GenerationId};
+use headwater_core::group::consumer::{self, MemberEpoch};
 use headwater_core::group::{
     self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommittedOffset,
     GroupDescription, GroupEpoch, GroupKey, GroupKind, GroupState, GroupSummary, InstanceId,
-    MemberDescription, MemberId, Progress, Subscription,
+    MemberDescription, MemberId, Progress, Subscription, TopicPattern,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::TopicName;
 use headwater_core::replica::{
     self, Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition,
 };
+use headwater_core::transaction::{self, TransactionError, TransactionRef};
 use headwater_log::{AppendedBatch, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 use serde::{Deserialize, Serialize};
@@ -33,6 +35,8 @@ object!(AppendOptions {
     // Released brokers neither send nor read it.
     #[serde(default = "unknown_position", skip_serializing_if = "is_unknown")]
     "pipeline" => pipeline: PipelinePosition,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    "transaction" => transaction: Option<TransactionRef>,
 });
 
 object!(Order { "stream" => stream: OrderStream, "window" => window: u32, "position" => position: u64 });
@@ -61,6 +65,7 @@ tagged!(replica::Rejection {
     "TooLarge" => TooLarge { "got" => got: usize, "max" => max: usize },
     "ControlBatch" => ControlBatch,
     "Transactional" => Transactional,
+    "Transaction" => Transaction(value: TransactionError),
     "TimestampAhead" => TimestampAhead { "timestamp_ms" => timestamp_ms: i64, "ahead_ms_max" => ahead_ms_max: u64 },
     // Occurs only at feature level 8, in a response to a broker whose metadata is stale.
     "TimestampBehind" => TimestampBehind {
@@ -105,6 +110,7 @@ object!(PartitionKey { "topic" => topic: Uuid, "index" => index: u32 });
 
 tagged!(CoordinatorRequest {
     "Of" => Group(group: GroupKey, request: group::Request),
+    "Transaction" => Transaction(value: transaction::Request),
     "List" => List {
         "namespace" => namespace: Option<String>,
         "after" => after: Option<GroupKey>,
@@ -120,9 +126,15 @@ tagged!(group::Request {
         "by" => caller: Option<group::Caller>,
         "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)>,
     },
-    "FetchOffsets" => FetchOffsets { "partitions" => partitions: Option<Vec<PartitionKey>> },
+    "CommitInTransaction" => CommitInTransaction(value: Box<group::CommitInTransaction>),
+    "FetchOffsets" => FetchOffsets {
+        "partitions" => partitions: Option<Vec<PartitionKey>>,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        "requires_stable" => requires_stable: bool,
+    },
     "DeleteOffsets" => DeleteOffsets(value: Vec<PartitionKey>),
     "Classic" => Classic(value: classic::Request),
+    "Consumer" => Consumer(value: Box<consumer::Heartbeat>),
     "Describe" => Describe,
     "Delete" => Delete,
 });
@@ -148,6 +160,7 @@ object!(group::Caller {
 object!(Assignment { "epoch" => epoch: GroupEpoch, "partitions" => partitions: Vec<PartitionKey> });
 
 tagged!(group::Response {
+    "Transaction" => Transaction(value: transaction::Response),
     "Joined" => Joined {
         "joined" => join_epoch: GroupEpoch,
         "assignment" => assignment: Assignment,
@@ -160,11 +173,13 @@ tagged!(group::Response {
     "Group" => Group(value: Box<GroupDescription>),
     "Groups" => Groups(value: Vec<GroupDescription>),
     "Classic" => Classic(value: classic::Response),
+    "Consumer" => Consumer(value: consumer::HeartbeatResponse),
 });
 
-tagged!(Progress { "Committed" => Committed(value: CommittedOffset), "Nowhere" => NoOffset, "Added" => NewPartition });
+tagged!(Progress { "Pending" => Pending,
+    "Committed" => Committed(value: CommittedOffset), "Nowhere" => NoOffset, "Added" => NewPartition });
 
-tagged!(GroupKind { "Consumer" => Consumer, "Classic" => Classic });
+tagged!(GroupKind { "Consumer" => Consumer, "Classic" => Classic, "Shared" => Shared });
 
 object!(CommittedOffset {
     "offset" => offset: Offset,
@@ -178,6 +193,30 @@ object!(CommittedOffset {
 object!(Client { "id" => id: String, "address" => address: String });
 
 tagged!(Assignor { "Sticky" => Sticky, "Range" => Range, "RoundRobin" => RoundRobin });
+
+// The consumer protocol needs feature level 11, so only a broker whose metadata is stale sends these.
+object!(consumer::Heartbeat {
+    "member" => member: MemberId,
+    "epoch" => epoch: MemberEpoch,
+    "instance" => instance: Option<InstanceId>,
+    "client" => client: Client,
+    "session_timeout_ms" => session_timeout_ms: u32,
+    "rebalance_timeout_ms" => rebalance_timeout_ms: Option<u32>,
+    "topics" => topics: Option<Vec<TopicName>>,
+    "pattern" => pattern: Option<TopicPattern>,
+    "clears_pattern" => clears_pattern: bool,
+    "assignor" => assignor: Option<Assignor>,
+    "owned" => owned: Option<Vec<PartitionKey>>,
+    "withheld" => withheld: Vec<PartitionKey>,
+    "converts_epoch" => converts_epoch: Option<GroupEpoch>,
+});
+
+object!(consumer::HeartbeatResponse {
+    "epoch" => epoch: MemberEpoch,
+    "interval_ms" => interval_ms: u32,
+    "assignment" => assignment: Option<Vec<PartitionKey>>,
+    "revoking" => revoking: Vec<PartitionKey>,
+});
 
 tagged!(classic::Request {
     "Join" => Join { "join" => join: Box<classic::JoinRequest>, "new_id" => new_id: MemberId },
@@ -196,6 +235,9 @@ object!(classic::JoinRequest {
     "protocol_type" => protocol_type: String,
     "protocols" => protocols: Vec<classic::Protocol>,
     "subscription" => subscription: Subscription,
+    // Released brokers neither send nor read it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    "owned" => owned: Vec<PartitionKey>,
     "id_first" => require_known_member_id: bool,
     "can_skip_assignment" => can_skip_assignment: bool,
 });
@@ -251,6 +293,9 @@ object!(classic::SyncResponse {
     "protocol_type" => protocol_type: String,
     "protocol" => protocol: String,
     "assignment" => assignment: Bytes,
+    // Set only at feature level 11, in a response to a broker whose metadata is stale.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    "partitions" => partitions: Option<Vec<PartitionKey>>,
 });
 
 tagged!(GroupState {
@@ -290,12 +335,16 @@ object!(MemberDescription {
     "epoch" => epoch: GroupEpoch,
     "assigned" => assigned: Vec<PartitionKey>,
     "revoking" => revoking: Vec<PartitionKey>,
+    // Released brokers neither send nor read it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    "incoming" => incoming: Vec<PartitionKey>,
     "classic" => classic: Option<ClassicPayloads>,
 });
 
 object!(ClassicPayloads { "metadata" => metadata: Bytes, "assignment" => assignment: Bytes });
 
 tagged!(group::Rejection {
+    "Transaction" => Transaction(value: TransactionError),
     "NotCoordinator" => NotCoordinator,
     "StorageFull" => StorageFull,
     "UnknownMember" => UnknownMember { "group" => group: GroupKey, "member" => member: MemberId },
@@ -347,4 +396,8 @@ tagged!(group::Rejection {
     "AssignmentsTooLarge" => AssignmentsTooLarge { "bytes" => bytes: usize },
     "TooManyMembers" => TooManyMembers { "group" => group: GroupKey },
     "TooManyGroups" => MemoryLimitExceeded { "bytes" => bytes: usize, "bytes_max" => bytes_max: usize },
+    "FencedMemberEpoch" => FencedMemberEpoch { "member" => member: MemberId },
+    "StaleMemberEpoch" => StaleMemberEpoch { "member" => member: MemberId },
+    "UnreleasedInstance" => UnreleasedInstance { "instance" => instance: InstanceId, "current" => current: MemberId },
+    "TooManyTopics" => TooManyTopics { "count" => count: usize },
 });

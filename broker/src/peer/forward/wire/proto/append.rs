@@ -12,6 +12,7 @@ message!(AppendOptions => AppendOptions {
     order => order,
     duplicate_match => duplicate_match,
     pipeline => pipeline,
+    transaction => transaction,
 });
 
 enumeration!(Acks => AppendAcks { None => None, Leader => Leader, All => All });
@@ -53,6 +54,7 @@ oneof!(Rejection => AppendError in append_error {
     TooLarge { got: bytes, max: bytes_max } => TooLarge(TooLarge { bytes, bytes_max }),
     ControlBatch => ControlBatch(Empty {}),
     Transactional => Transactional(Empty {}),
+    Transaction(error) => Transaction(error),
     TimestampAhead { timestamp_ms, ahead_ms_max: difference_ms_max }
         => TimestampTooNew(InvalidTimestamp { timestamp_ms, difference_ms_max }),
     TimestampBehind { timestamp_ms, behind_ms_max: difference_ms_max }

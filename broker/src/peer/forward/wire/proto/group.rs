@@ -1,6 +1,8 @@
 //! The table for `forward_group.proto`.
 
-use headwater_core::group::{self, CommittedOffset, MemberId, Progress, Rejection, classic};
+use headwater_core::group::{
+    self, CommittedOffset, MemberId, Progress, Rejection, classic, consumer,
+};
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1::{self, Empty, EntryResults};
 
@@ -11,6 +13,7 @@ use crate::peer::forward::wire::DecodeError;
 oneof!(CoordinatorRequest => CoordinatorRequest in coordinator_request {
     Group(group, request) => Group(Group { group, request }),
     List { namespace, after, max: limit } => List(List { namespace, after, limit }),
+    Transaction(request) => Transaction(request),
 });
 
 oneof!(Result<group::Response, Rejection> => CoordinatorResult in coordinator_result {
@@ -23,9 +26,11 @@ oneof!(group::Request => GroupRequest in group_request {
     Heartbeat(member) => Heartbeat(member),
     Leave(member) => Leave(member),
     Commit { caller: member, offsets } => Commit(Commit { member, offsets }),
-    FetchOffsets { partitions } => FetchOffsets(FetchOffsets { partitions }),
+    CommitInTransaction(commit) => CommitInTransaction(commit),
+    FetchOffsets { partitions, requires_stable } => FetchOffsets(FetchOffsets { partitions, requires_stable }),
     DeleteOffsets(partitions) => DeleteOffsets(partitions),
     Classic(request) => Classic(request),
+    Consumer(heartbeat) => Consumer(heartbeat),
     Describe => Describe(Empty {}),
     Delete => Delete(Empty {}),
 });
@@ -40,6 +45,17 @@ oneof!(group::Response => GroupResponse in group_response {
     Group(group) => Group(group),
     Groups(groups) => Groups(Groups { groups }),
     Classic(response) => Classic(response),
+    Consumer(response) => Consumer(response),
+    Transaction(response) => Transaction(response),
+});
+
+message!(group::CommitInTransaction => CommitInTransaction { transaction => transaction, member => member, offsets => offsets });
+
+message!(group::Enrolled => EnrolledTransaction { id => id, producer_id => producer_id, serial => serial });
+
+oneof!(group::TransactionMember => TransactionMember in transaction_member {
+    Kafka(member) => Kafka(member),
+    Grpc { id: member_id, epoch } => Grpc(Grpc { member_id, epoch }),
 });
 
 oneof!(Result<(), Rejection> => EntryResult in entry_result {
@@ -62,6 +78,7 @@ oneof!(Progress => GroupProgress in group_progress {
     Committed(offset) => Committed(offset),
     NoOffset => NoOffset(Empty {}),
     NewPartition => NewPartition(Empty {}),
+    Pending => Pending(Empty {}),
 });
 
 message!(group::Client => GroupClient { id => id, address => address });
@@ -87,6 +104,29 @@ message!(group::Caller => ConsumerIdentity {
 });
 
 message!(group::Assignment => ConsumerAssignment { epoch => epoch, partitions => partitions });
+
+message!(consumer::Heartbeat => KafkaHeartbeat {
+    member => member_id,
+    epoch => epoch,
+    instance => instance_id,
+    client => client,
+    session_timeout_ms => session_timeout_ms,
+    rebalance_timeout_ms => rebalance_timeout_ms,
+    topics => topics,
+    pattern => pattern,
+    clears_pattern => clears_pattern,
+    assignor => assignor,
+    owned => owned,
+    withheld => withheld,
+    converts_epoch => converts_epoch,
+});
+
+message!(consumer::HeartbeatResponse => KafkaHeartbeatResponse {
+    epoch => epoch,
+    interval_ms => interval_ms,
+    assignment => assignment,
+    revoking => revoking,
+});
 
 oneof!(classic::Request => ClassicRequest in classic_request {
     Join { join, new_id: new_member_id } => Join(Join { join, new_member_id }),
@@ -116,6 +156,7 @@ message!(classic::JoinRequest => ClassicJoin {
     protocol_type => protocol_type,
     protocols => protocols,
     subscription => subscription,
+    owned => owned,
     require_known_member_id => requires_known_member_id,
     can_skip_assignment => supports_skip_assignment,
 });
@@ -149,6 +190,7 @@ message!(classic::SyncResponse => ClassicSynced {
     protocol_type => protocol_type,
     protocol => protocol,
     assignment => assignment,
+    partitions => partitions,
 });
 
 oneof!(classic::LeavingMember => ClassicLeave in classic_leave {
@@ -156,7 +198,7 @@ oneof!(classic::LeavingMember => ClassicLeave in classic_leave {
     Instance(instance_id) => InstanceId(instance_id),
 });
 
-enumeration!(group::GroupKind => GroupType { Consumer => Consumer, Classic => Classic });
+enumeration!(group::GroupKind => GroupType { Consumer => Consumer, Classic => Classic, Shared => Shared });
 
 enumeration!(group::GroupState => GroupState {
     Empty => Empty,
@@ -191,6 +233,7 @@ message!(group::MemberDescription => MemberDescription {
     epoch => epoch,
     assigned => assigned,
     revoking => revoking,
+    incoming => incoming,
     classic => classic,
 });
 
@@ -229,4 +272,10 @@ oneof!(Rejection => GroupError in group_error {
     AssignmentsTooLarge { bytes } => AssignmentsTooLarge(Size { bytes }),
     TooManyMembers { group } => TooManyMembers(Group { group }),
     MemoryLimitExceeded { bytes, bytes_max } => CoordinatorFull(CoordinatorFull { bytes, bytes_max }),
+    FencedMemberEpoch { member: member_id } => FencedMemberEpoch(Member { member_id }),
+    StaleMemberEpoch { member: member_id } => StaleMemberEpoch(Member { member_id }),
+    UnreleasedInstance { instance: instance_id, current: current_member_id }
+        => UnreleasedInstance(FencedInstance { instance_id, current_member_id }),
+    TooManyTopics { count } => TooManyTopics(TooManyTopics { count }),
+    Transaction(error) => Transaction(error),
 });

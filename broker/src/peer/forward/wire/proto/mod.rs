@@ -6,12 +6,14 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use headwater_core::group::classic::GenerationId;
+use headwater_core::group::consumer::MemberEpoch;
 use headwater_core::group::{
     GroupEpoch, GroupKey, InstanceId, MemberId, Subscription, TopicPattern,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::TopicName;
 use headwater_core::replica::OrderStream;
+use headwater_core::transaction::{Serial, TransactionalId};
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
 use headwater_record::{LeaderEpoch, Offset};
@@ -143,6 +145,7 @@ macro_rules! enumeration {
 // The tables use the macros above.
 mod append;
 mod group;
+mod transaction;
 
 /// `Type => Proto: encode, decode;`
 macro_rules! scalars {
@@ -182,6 +185,9 @@ scalars! {
     OrderStream => u64: |it| it.0, |it| Ok(OrderStream(it));
     GroupEpoch => u64: |it| it.0, |it| Ok(GroupEpoch(it));
     GenerationId => i32: |it| it.0, |it| Ok(GenerationId(it));
+    MemberEpoch => i32: |it| it.0, |it| Ok(MemberEpoch(it));
+    Serial => u64: |it| it.0, |it| Ok(Serial(it));
+    TransactionalId => String: |it| it.as_str().into(), |it| checked("transactional id", TransactionalId::parse(&it));
     GroupKey => String: |it| it.as_str().into(), |it| checked("group", GroupKey::parse(&it));
     MemberId => String: |it| it.as_str().into(), |it| checked("member id", MemberId::new(&it));
     InstanceId => String: |it| it.as_str().into(), |it| checked("instance id", InstanceId::new(&it));
@@ -207,6 +213,17 @@ impl Proto<v1::PartitionList> for Vec<PartitionKey> {
     }
 }
 
+impl Proto<v1::TopicList> for Vec<TopicName> {
+    fn into_proto(self) -> v1::TopicList {
+        let topics = self.into_proto();
+        v1::TopicList { topics }
+    }
+
+    fn from_proto(proto: v1::TopicList) -> Result<Self, DecodeError> {
+        Proto::from_proto(proto.topics)
+    }
+}
+
 impl Proto<v1::GroupSubscription> for Subscription {
     fn into_proto(self) -> v1::GroupSubscription {
         v1::GroupSubscription {
@@ -217,11 +234,11 @@ impl Proto<v1::GroupSubscription> for Subscription {
 
     fn from_proto(proto: v1::GroupSubscription) -> Result<Self, DecodeError> {
         let topics = Proto::from_proto(proto.topics)?;
-        let subscription = match Proto::from_proto(proto.pattern)? {
-            None => Subscription::from_topics(topics),
-            pattern => Subscription::new(topics, pattern),
-        };
-        checked("subscription", subscription)
+        let pattern = Proto::from_proto(proto.pattern)?;
+        checked(
+            "subscription",
+            Subscription::allowing_empty(topics, pattern),
+        )
     }
 }
 required!(Subscription, GroupSubscription);

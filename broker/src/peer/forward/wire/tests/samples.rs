@@ -129,12 +129,17 @@ pub(super) fn group_requests() -> Vec<CoordinatorRequest> {
             caller: None,
             offsets: Vec::new(),
         },
-        Request::FetchOffsets { partitions: None },
+        Request::FetchOffsets {
+            partitions: None,
+            requires_stable: false,
+        },
         Request::FetchOffsets {
             partitions: Some(Vec::new()),
+            requires_stable: false,
         },
         Request::FetchOffsets {
             partitions: Some(vec![partition(1)]),
+            requires_stable: false,
         },
         Request::DeleteOffsets(vec![partition(1)]),
         Request::Describe,

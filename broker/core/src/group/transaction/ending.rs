@@ -1,0 +1,236 @@
+//! Times out open transactions, and sends the markers of ending ones until all are committed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
+
+use super::change::{Change, IdState};
+use crate::group::coordinator::Coordinator;
+use crate::group::messages::Output;
+use crate::replica::Ticket;
+use crate::transaction::limits::{
+    CALL_TIMEOUT_MS, EXPIRATIONS_PER_STEP_MAX, ID_RETENTION_MS, MARKER_RETRY_MS,
+};
+use crate::transaction::{
+    Call, CallResult, CallTarget, Decision, Participant, Phase, Request, Response, TransactionalId,
+};
+
+/// The volatile state of an open or ending transaction. All times are monotonic.
+#[derive(Debug, Default)]
+pub(super) struct Progress {
+    /// The time at which its timer fires.
+    deadline_ms: u64,
+    /// The participants that lack their marker, each with the time of the next attempt.
+    pub(super) unmarked: BTreeMap<Participant, u64>,
+    /// The requests that wait for the markers, each with its deadline.
+    waiting: Vec<(Ticket, Request, u64)>,
+}
+
+impl Coordinator {
+    /// Stores an id's state, and starts the timeout or the markers of its new phase.
+    pub(super) fn set_state(&mut self, id: &TransactionalId, state: IdState) {
+        self.write_transaction(Change::Id(id.clone(), Box::new(state)));
+        self.start_phase(id);
+    }
+
+    /// Continues the transactions of a replayed log.
+    pub(in crate::group) fn resume_transactions(&mut self) {
+        for id in self
+            .transactions
+            .ids
+            .active_ids()
+            .cloned()
+            .collect::<Vec<TransactionalId>>()
+        {
+            self.start_phase(&id);
+        }
+    }
+
+    fn start_phase(&mut self, id: &TransactionalId) {
+        let (now, Some(state)) = (self.context.now, self.transactions.ids.state(id)) else {
+            return;
+        };
+        let (deadline_ms, unmarked) = match state.phase {
+            Phase::Idle { .. } => return,
+            Phase::Open(_) => {
+                let elapsed_ms = u64::try_from(now.wall_ms.saturating_sub(state.since_ms));
+                let left_ms = u64::from(state.timeout_ms).saturating_sub(elapsed_ms.unwrap_or(0));
+                (now.monotonic_ms + left_ms, BTreeMap::new())
+            }
+            Phase::Ending(_) => (0, state.participants.iter().map(|it| (*it, 0)).collect()),
+        };
+        self.transaction_timers
+            .progress
+            .entry(id.clone())
+            .or_default()
+            .unmarked = unmarked;
+        self.set_deadline(id, |_| deadline_ms);
+    }
+
+    fn set_deadline(&mut self, id: &TransactionalId, deadline: impl FnOnce(u64) -> u64) {
+        let timers = &mut self.transaction_timers;
+        if let Some(progress) = timers.progress.get_mut(id) {
+            timers.deadlines.remove(&(progress.deadline_ms, id.clone()));
+            progress.deadline_ms = deadline(progress.deadline_ms);
+            timers.deadlines.insert((progress.deadline_ms, id.clone()));
+        }
+    }
+
+    pub(super) fn await_markers(
+        &mut self,
+        id: &TransactionalId,
+        ticket: Ticket,
+        request: Request,
+        deadline_ms: u64,
+    ) {
+        let progress = self.transaction_timers.progress.get_mut(id);
+        let progress = progress.expect("only an ending transaction blocks requests");
+        progress.waiting.push((ticket, request, deadline_ms));
+        self.set_deadline(id, |current_ms| current_ms.min(deadline_ms));
+    }
+
+    /// Returns the requests that wait for markers.
+    pub(in crate::group) fn awaiting_markers(&self) -> impl Iterator<Item = Ticket> {
+        let waiting = self
+            .transaction_timers
+            .progress
+            .values()
+            .flat_map(|it| &it.waiting);
+        waiting.map(|(ticket, ..)| *ticket)
+    }
+
+    pub(in crate::group) fn fire_transaction_timers(&mut self) {
+        let now = self.context.now;
+        while let Some((deadline_ms, id)) = self.transaction_timers.deadlines.first().cloned()
+            && deadline_ms <= now.monotonic_ms
+        {
+            // This remains if a full disk prevents the next step.
+            self.set_deadline(&id, |_| now.monotonic_ms + MARKER_RETRY_MS);
+            match self.transactions.ids.state(&id).map(|state| state.phase) {
+                Some(Phase::Ending(decision)) => self.continue_ending(&id, decision),
+                _ if self.context.storage_full => {}
+                _ => {
+                    tracing::info!(%id, "aborting a transaction that has exceeded its timeout");
+                    self.abort_and_fence(&id, true);
+                }
+            }
+        }
+        self.check_offset_owners();
+        if !self.context.storage_full && !self.context.wall_clock_suspect {
+            for _ in 0..EXPIRATIONS_PER_STEP_MAX {
+                let Some(id) = self
+                    .transactions
+                    .ids
+                    .idle_since(now.wall_ms.saturating_sub(ID_RETENTION_MS))
+                else {
+                    break;
+                };
+                self.write_transaction(Change::Forgotten(id));
+            }
+        }
+    }
+
+    /// Sends the markers that are due, and completes the transaction once none is missing.
+    fn continue_ending(&mut self, id: &TransactionalId, decision: Decision) {
+        let now_ms = self.context.now.monotonic_ms;
+        let (Some(entry), Some(progress)) = (
+            self.transactions.ids.get(id),
+            self.transaction_timers.progress.get_mut(id),
+        ) else {
+            return;
+        };
+        let decided_end = entry.written_end;
+        let after = planted::substitute(Bug::MarkersBeforeDecision, decided_end, Offset::ZERO);
+        for (participant, due_ms) in progress
+            .unmarked
+            .iter_mut()
+            .filter(|(_, due_ms)| **due_ms <= now_ms)
+        {
+            *due_ms = now_ms + CALL_TIMEOUT_MS;
+            let target = match *participant {
+                Participant::Partition(key) => CallTarget::Marker(key, decision),
+                Participant::Offsets(partition) => {
+                    CallTarget::Coordinator(partition, Request::EndOffsets(decision))
+                }
+            };
+            self.outbox.release_after(
+                after,
+                Output::Call(Call {
+                    target,
+                    sent_ms: now_ms,
+                }),
+            );
+        }
+        let waiting = std::mem::take(&mut progress.waiting);
+        match progress.unmarked.values().min().copied() {
+            Some(due_ms) => self.set_deadline(id, |_| due_ms),
+            None if self.context.storage_full => {}
+            None => self.complete(id, decision, decided_end),
+        }
+        for (ticket, request, deadline_ms) in waiting {
+            self.attempt_until(ticket, request, deadline_ms);
+        }
+    }
+
+    fn complete(&mut self, id: &TransactionalId, decision: Decision, decided_end: Offset) {
+        let timers = &mut self.transaction_timers;
+        let (Some(state), Some(progress)) =
+            (self.transactions.ids.state(id), timers.progress.remove(id))
+        else {
+            return;
+        };
+        timers.deadlines.remove(&(progress.deadline_ms, id.clone()));
+        let state = IdState {
+            phase: Phase::Idle {
+                last: Some(decision.outcome),
+            },
+            since_ms: self.context.now.wall_ms,
+            participants: BTreeSet::new(),
+            ..*state
+        };
+        self.set_state(id, state);
+        // No response waits for this record. If it is lost, the markers are only sent again.
+        self.transactions.ids.set_written_end(id, decided_end);
+    }
+
+    pub(in crate::group) fn on_call_completed(&mut self, CallResult { call, result }: CallResult) {
+        let (participant, decision) = match call.target {
+            CallTarget::Marker(key, decision) => (Participant::Partition(key), decision),
+            CallTarget::Coordinator(partition, Request::EndOffsets(decision)) => {
+                (Participant::Offsets(partition), decision)
+            }
+            CallTarget::Coordinator(_, Request::FindOwner { producer_id, .. })
+                if result == Ok(Response::Owned(false)) =>
+            {
+                return self.on_offsets_disowned(producer_id, call.sent_ms);
+            }
+            CallTarget::Coordinator(..) => return,
+        };
+        let ids = &self.transactions.ids;
+        let is_current = |id: &&TransactionalId| {
+            ids.state(id)
+                .is_some_and(|it| it.phase == Phase::Ending(decision))
+        };
+        let Some(id) = ids
+            .active_id(decision.producer.id)
+            .filter(is_current)
+            .cloned()
+        else {
+            return;
+        };
+        let Some(progress) = self.transaction_timers.progress.get_mut(&id) else {
+            return;
+        };
+        let retry_ms = self.context.now.monotonic_ms + MARKER_RETRY_MS;
+        if result.is_ok() {
+            progress.unmarked.remove(&participant);
+            if progress.unmarked.is_empty() {
+                self.set_deadline(&id, |_| 0);
+            }
+        } else if let Some(due_ms) = progress.unmarked.get_mut(&participant) {
+            *due_ms = retry_ms;
+            self.set_deadline(&id, |current_ms| current_ms.min(retry_ms));
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! The offsets that wait for their transactions' markers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+use uuid::Uuid;
+
+use super::change::{Change, Enrolled, PendingOffset};
+use crate::group::key::GroupKey;
+use crate::group::limits::OFFSETS_PER_RECORD_MAX;
+use crate::transaction::Serial;
+
+/// Upper bounds on the memory of one item, excluding its strings.
+const PENDING_BYTES: usize = 512;
+const OFFSET_BYTES: usize = 224;
+const ENDED_BYTES: usize = 96;
+
+/// The pending offsets of one transaction.
+#[derive(Debug)]
+pub(super) struct Pending {
+    pub(super) transaction: Enrolled,
+    pub(super) groups: BTreeMap<GroupKey, BTreeMap<PartitionKey, PendingOffset>>,
+    /// End offset of its first record.
+    pub(super) first_end: Offset,
+    bytes: usize,
+}
+
+#[derive(Debug, Default)]
+pub(in crate::group) struct PendingOffsets {
+    by_producer: BTreeMap<i64, Pending>,
+    /// Each pending offset, with its producer id.
+    by_partition: BTreeSet<(GroupKey, PartitionKey, i64)>,
+    /// Each producer's last ended serial, with the wall-clock time of its marker.
+    ended: BTreeMap<i64, (Serial, i64)>,
+    ended_by_time: BTreeSet<(i64, i64)>,
+    pending_bytes: usize,
+}
+
+impl PendingOffsets {
+    pub(super) fn set(
+        &mut self,
+        transaction: Enrolled,
+        group: &GroupKey,
+        offsets: Vec<(PartitionKey, Option<PendingOffset>)>,
+        end: Offset,
+    ) {
+        let producer_id = transaction.producer_id;
+        self.discard_if(producer_id, |serial| serial != transaction.serial);
+        self.pending_bytes -= self.get(producer_id).map_or(0, |it| it.bytes);
+        let pending = self
+            .by_producer
+            .entry(producer_id)
+            .or_insert_with(|| Pending {
+                bytes: PENDING_BYTES + transaction.id.as_str().len(),
+                transaction,
+                groups: BTreeMap::new(),
+                first_end: end,
+            });
+        let bytes_of = |it: &PendingOffset| OFFSET_BYTES + it.offset.metadata.len();
+        let stored = pending.groups.entry(group.clone()).or_insert_with(|| {
+            pending.bytes += PENDING_BYTES + group.as_str().len();
+            BTreeMap::new()
+        });
+        for (partition, offset) in offsets {
+            let key = (group.clone(), partition, producer_id);
+            pending.bytes -= stored.remove(&partition).as_ref().map_or(0, bytes_of);
+            self.by_partition.remove(&key);
+            if let Some(offset) = offset {
+                pending.bytes += bytes_of(&offset);
+                stored.insert(partition, offset);
+                self.by_partition.insert(key);
+            }
+        }
+        self.pending_bytes += pending.bytes;
+    }
+
+    pub(super) fn end(&mut self, producer_id: i64, serial: Serial, time_ms: i64) {
+        self.discard_if(producer_id, |pending| pending <= serial);
+        if let Some((_, previous_ms)) = self.ended.insert(producer_id, (serial, time_ms)) {
+            self.ended_by_time.remove(&(previous_ms, producer_id));
+        }
+        self.ended_by_time.insert((time_ms, producer_id));
+    }
+
+    fn discard_if(&mut self, producer_id: i64, is_over: impl Fn(Serial) -> bool) {
+        if self
+            .get(producer_id)
+            .is_some_and(|it| is_over(it.transaction.serial))
+            && let Some(pending) = self.by_producer.remove(&producer_id)
+        {
+            self.pending_bytes -= pending.bytes;
+            for (group, offsets) in pending.groups {
+                for partition in offsets.into_keys() {
+                    self.by_partition
+                        .remove(&(group.clone(), partition, producer_id));
+                }
+            }
+        }
+    }
+
+    /// Forgets the ended serials up to `time_ms`. This needs no record: a replay only remembers more.
+    pub(super) fn expire_ended(&mut self, time_ms: i64) {
+        while let Some(&(ended_ms, producer_id)) = self.ended_by_time.first()
+            && ended_ms <= time_ms
+        {
+            self.ended_by_time.pop_first();
+            self.ended.remove(&producer_id);
+        }
+    }
+
+    pub(super) fn has_ended(&self, producer_id: i64, serial: Serial) -> bool {
+        self.ended
+            .get(&producer_id)
+            .is_some_and(|(ended, _)| *ended >= serial)
+    }
+
+    pub(super) fn get(&self, producer_id: i64) -> Option<&Pending> {
+        self.by_producer.get(&producer_id)
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = &Pending> {
+        self.by_producer.values()
+    }
+
+    /// Returns the group's partitions that have a pending offset, once per producer.
+    pub(in crate::group) fn partitions<'s>(
+        &'s self,
+        group: &'s GroupKey,
+    ) -> impl Iterator<Item = PartitionKey> {
+        let first = PartitionKey {
+            topic: Uuid::nil(),
+            index: 0,
+        };
+        let entries = self.by_partition.range((group.clone(), first, i64::MIN)..);
+        entries
+            .take_while(move |(other, ..)| other == group)
+            .map(|(_, partition, _)| *partition)
+    }
+
+    /// Returns the transactions that have a pending offset for the partition, each with that offset.
+    pub(super) fn of_partition<'s>(
+        &'s self,
+        group: &'s GroupKey,
+        partition: PartitionKey,
+    ) -> impl Iterator<Item = (&'s Enrolled, &'s PendingOffset)> {
+        let key = |producer_id| (group.clone(), partition, producer_id);
+        self.by_partition
+            .range(key(i64::MIN)..=key(i64::MAX))
+            .filter_map(move |(.., producer_id)| {
+                let pending = self.get(*producer_id)?;
+                Some((
+                    &pending.transaction,
+                    pending.groups.get(group)?.get(&partition)?,
+                ))
+            })
+    }
+
+    pub(in crate::group) fn is_pending(&self, group: &GroupKey, partition: PartitionKey) -> bool {
+        self.of_partition(group, partition).next().is_some()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.by_partition.is_empty()
+    }
+
+    pub(super) fn changes(&self) -> impl Iterator<Item = Change> {
+        let ended =
+            self.ended
+                .iter()
+                .map(|(&producer_id, &(serial, time_ms))| Change::OffsetsEnded {
+                    producer_id,
+                    serial,
+                    time_ms,
+                });
+        let pending = self.all().flat_map(|pending| {
+            pending.groups.iter().flat_map(|(group, offsets)| {
+                let offsets = offsets
+                    .iter()
+                    .map(|(partition, it)| (*partition, Some(it.clone())));
+                pending_changes(&pending.transaction, group, &offsets.collect::<Vec<_>>())
+            })
+        });
+        ended.chain(pending)
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.pending_bytes + self.ended.len() * ENDED_BYTES
+    }
+}
+
+/// Splits offsets into changes that each fit in a record.
+pub(super) fn pending_changes(
+    transaction: &Enrolled,
+    group: &GroupKey,
+    offsets: &[(PartitionKey, Option<PendingOffset>)],
+) -> Vec<Change> {
+    let change = |offsets: &[(PartitionKey, Option<PendingOffset>)]| Change::Pending {
+        transaction: transaction.clone(),
+        group: group.clone(),
+        offsets: offsets.to_vec(),
+    };
+    offsets.chunks(OFFSETS_PER_RECORD_MAX).map(change).collect()
+}

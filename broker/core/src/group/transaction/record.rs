@@ -1,0 +1,214 @@
+//! The persisted form of the changes of transactions. `docs/format/groups.md` describes it.
+
+use headwater_log::PartitionKey;
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::change::{Change, Enrolled, IdState, PendingOffset};
+use crate::group::key::GroupKey;
+use crate::group::record::{envelope, invalid_key, malformed, topic_id};
+use crate::group::state::CommittedOffset;
+use crate::ids::PartitionIdx;
+use crate::metadata::WireError;
+use crate::pb::group as pb;
+use crate::pb::group::transaction_record::Body;
+use crate::transaction::{
+    Decision, Participant, Phase, Producer, Serial, TransactionOutcome, TransactionalId,
+};
+
+/// Encodes a change as a record value.
+pub(in crate::group) fn encode(change: &Change) -> Vec<u8> {
+    let body = match change {
+        Change::Id(id, state) => Body::Transaction(id_message(id, state)),
+        Change::Enrolled(id, participants) => Body::Enrolled(pb::TransactionEnrolled {
+            id: id.to_string(),
+            participants: participants.iter().map(participant_message).collect(),
+        }),
+        Change::Forgotten(id) => Body::Forgotten(id.to_string()),
+        Change::Pending {
+            transaction,
+            group,
+            offsets,
+        } => Body::PendingOffsets(pb::PendingOffsets {
+            id: transaction.id.to_string(),
+            producer_id: transaction.producer_id,
+            serial: transaction.serial.0,
+            group: group.to_string(),
+            offsets: offsets.iter().map(offset_message).collect(),
+        }),
+        &Change::OffsetsEnded {
+            producer_id,
+            serial: Serial(serial),
+            time_ms,
+        } => Body::OffsetsEnded(pb::OffsetsEnded {
+            producer_id,
+            serial,
+            time_ms,
+        }),
+        Change::Barrier => Body::Barrier(true),
+    };
+    let record = pb::TransactionRecord { body: Some(body) };
+    envelope(String::new(), pb::record::Body::Transaction(record))
+}
+
+fn id_message(id: &TransactionalId, state: &IdState) -> pb::Transaction {
+    let (serial, outcome, marker_producer) = match state.phase {
+        Phase::Idle { last } => (None, last, None),
+        Phase::Open(serial) => (Some(serial), None, None),
+        Phase::Ending(it) => (Some(it.serial), Some(it.outcome), Some(it.producer)),
+    };
+    let producer = |it: Producer| pb::TransactionProducer {
+        id: it.id,
+        epoch: it.epoch.into(),
+    };
+    pb::Transaction {
+        id: id.to_string(),
+        producer: Some(producer(state.producer)),
+        previous_producer: state.previous.map(producer),
+        timeout_ms: state.timeout_ms,
+        since_ms: state.since_ms,
+        serial: serial.map(|it| it.0),
+        is_commit: outcome.map(|it| it == TransactionOutcome::Commit),
+        marker_producer: marker_producer.map(producer),
+        participants: state.participants.iter().map(participant_message).collect(),
+    }
+}
+
+fn participant_message(participant: &Participant) -> pb::TransactionParticipant {
+    let (topic, partition) = match participant {
+        Participant::Partition(key) => (key.topic.as_bytes().to_vec(), key.index),
+        Participant::Offsets(partition) => (Vec::new(), partition.0),
+    };
+    pb::TransactionParticipant { topic, partition }
+}
+
+fn offset_message((key, pending): &(PartitionKey, Option<PendingOffset>)) -> pb::PendingOffset {
+    let cancelled = pb::PendingOffset {
+        topic: key.topic.as_bytes().to_vec(),
+        partition: key.index,
+        ..pb::PendingOffset::default()
+    };
+    let Some(PendingOffset { offset, written_at }) = pending else {
+        return cancelled;
+    };
+    pb::PendingOffset {
+        offset: Some(offset.offset.get()),
+        leader_epoch: offset.leader_epoch.map(|epoch| epoch.0),
+        metadata: offset.metadata.to_string(),
+        sentinel: offset.sentinel,
+        written_at: written_at.get(),
+        ..cancelled
+    }
+}
+
+pub(in crate::group) fn decode(record: pb::TransactionRecord) -> Result<Change, WireError> {
+    Ok(
+        match record
+            .body
+            .ok_or_else(|| malformed("the body of a transaction's record", "missing"))?
+        {
+            Body::Transaction(message) => {
+                Change::Id(read_id(&message.id)?, Box::new(read_state(message)?))
+            }
+            Body::Enrolled(message) => Change::Enrolled(
+                read_id(&message.id)?,
+                read_participants(&message.participants)?,
+            ),
+            Body::Forgotten(id) => Change::Forgotten(read_id(&id)?),
+            Body::PendingOffsets(message) => Change::Pending {
+                transaction: Enrolled {
+                    id: read_id(&message.id)?,
+                    producer_id: message.producer_id,
+                    serial: Serial(message.serial),
+                },
+                group: GroupKey::parse(&message.group).map_err(invalid_key)?,
+                offsets: message
+                    .offsets
+                    .into_iter()
+                    .map(read_offset)
+                    .collect::<Result<_, _>>()?,
+            },
+            Body::OffsetsEnded(pb::OffsetsEnded {
+                producer_id,
+                serial,
+                time_ms,
+            }) => Change::OffsetsEnded {
+                producer_id,
+                serial: Serial(serial),
+                time_ms,
+            },
+            Body::Barrier(_) => Change::Barrier,
+        },
+    )
+}
+
+fn read_id(text: &str) -> Result<TransactionalId, WireError> {
+    TransactionalId::parse(text).map_err(|error| WireError::Malformed(error.to_string()))
+}
+
+fn read_producer(message: pb::TransactionProducer) -> Result<Producer, WireError> {
+    Producer::new(message.id, message.epoch)
+        .ok_or_else(|| malformed("the producer of a transaction", message))
+}
+
+fn read_state(message: pb::Transaction) -> Result<IdState, WireError> {
+    let outcome = message.is_commit.map(|is_commit| {
+        if is_commit {
+            TransactionOutcome::Commit
+        } else {
+            TransactionOutcome::Abort
+        }
+    });
+    let marker_producer = message.marker_producer.map(read_producer).transpose()?;
+    let phase = match (message.serial.map(Serial), outcome, marker_producer) {
+        (None, last, None) => Phase::Idle { last },
+        (Some(serial), None, None) => Phase::Open(serial),
+        (Some(serial), Some(outcome), Some(producer)) => Phase::Ending(Decision {
+            producer,
+            serial,
+            outcome,
+        }),
+        fields => return Err(malformed("the phase of a transaction", fields)),
+    };
+    let producer = message
+        .producer
+        .ok_or_else(|| malformed("the producer of a transaction", "missing"));
+    Ok(IdState {
+        producer: read_producer(producer?)?,
+        previous: message.previous_producer.map(read_producer).transpose()?,
+        timeout_ms: message.timeout_ms,
+        phase,
+        since_ms: message.since_ms,
+        participants: read_participants(&message.participants)?,
+    })
+}
+
+fn read_participants<T: FromIterator<Participant>>(
+    messages: &[pb::TransactionParticipant],
+) -> Result<T, WireError> {
+    let read = |message: &pb::TransactionParticipant| {
+        let partition = PartitionIdx(message.partition);
+        if message.topic.is_empty() {
+            return Ok(Participant::Offsets(partition));
+        }
+        Ok(Participant::Partition(
+            topic_id(&message.topic)?.partition(partition),
+        ))
+    };
+    messages.iter().map(read).collect()
+}
+
+fn read_offset(
+    message: pb::PendingOffset,
+) -> Result<(PartitionKey, Option<PendingOffset>), WireError> {
+    let key = topic_id(&message.topic)?.partition(PartitionIdx(message.partition));
+    let pending = message.offset.map(|offset| PendingOffset {
+        offset: CommittedOffset {
+            offset: Offset::new(offset),
+            leader_epoch: message.leader_epoch.map(LeaderEpoch),
+            metadata: message.metadata.into(),
+            sentinel: message.sentinel,
+        },
+        written_at: Offset::new(message.written_at),
+    });
+    Ok((key, pending))
+}

@@ -1,0 +1,406 @@
+//! Starts producers, and opens and decides their transactions.
+
+use std::collections::BTreeSet;
+
+use super::change::{Change, IdState};
+use super::ids::PARTICIPANT_BYTES;
+use crate::group::coordinator::Coordinator;
+use crate::group::messages::{self, Output, Rejection};
+use crate::replica::Ticket;
+use crate::transaction::limits::{EPOCH_MAX, ID_IDLE_MS_MIN, MARKERS_WAIT_MS, MEMORY_DIVISOR};
+use crate::transaction::{
+    Decision, EndProtocol, Participant, Phase, Producer, Request, Response, Serial,
+    TransactionError, TransactionOutcome, TransactionRef, TransactionalId,
+};
+
+/// The result of an attempt to handle a request.
+pub(super) enum Attempt {
+    Done(Response),
+    /// Try again once the id's markers are written. If that takes too long, this is the result.
+    Blocked(Result<Response, TransactionError>),
+}
+
+const STILL_ENDING: Attempt = Attempt::Blocked(Err(TransactionError::StillEnding));
+
+impl IdState {
+    fn check_producer(&self, producer: Producer) -> Result<(), TransactionError> {
+        if producer == self.producer {
+            Ok(())
+        } else if self.previous == Some(producer)
+            && self.outcome() == Some(TransactionOutcome::Abort)
+        {
+            Err(TransactionError::Aborted)
+        } else if producer.id == self.producer.id || self.previous == Some(producer) {
+            Err(TransactionError::Fenced)
+        } else {
+            Err(TransactionError::UnknownProducer)
+        }
+    }
+
+    /// Returns the decision of the last transaction, unless another is open.
+    fn outcome(&self) -> Option<TransactionOutcome> {
+        match self.phase {
+            Phase::Idle { last } => last,
+            Phase::Open(_) => None,
+            Phase::Ending(decision) => Some(decision.outcome),
+        }
+    }
+}
+
+/// Returns the next epoch, or a new producer id if the epochs have run out.
+fn successor(producer: Producer, fresh_id: Option<i64>) -> Result<Producer, TransactionError> {
+    if producer.epoch < EPOCH_MAX {
+        return Ok(fenced(producer));
+    }
+    fresh_id
+        .map(|id| Producer { id, epoch: 0 })
+        .ok_or(TransactionError::InvalidState)
+}
+
+/// Returns the identity for markers that fence `producer`.
+fn fenced(producer: Producer) -> Producer {
+    Producer {
+        epoch: producer.epoch.saturating_add(1),
+        ..producer
+    }
+}
+
+impl Coordinator {
+    pub(in crate::group) fn handle_transaction(&mut self, ticket: Ticket, request: Request) {
+        self.attempt_until(
+            ticket,
+            request,
+            self.context.now.monotonic_ms + MARKERS_WAIT_MS,
+        );
+    }
+
+    /// Responds to a request, or lets it wait for markers until the deadline.
+    pub(super) fn attempt_until(&mut self, ticket: Ticket, request: Request, deadline_ms: u64) {
+        let id = match &request {
+            Request::Init { id, .. }
+            | Request::End { id, .. }
+            | Request::Abort(id)
+            | Request::Describe(id) => Some(id.clone()),
+            Request::Enrol { transaction, .. } => Some(transaction.id.clone()),
+            Request::List { .. } | Request::FindOwner { .. } | Request::EndOffsets(_) => None,
+        };
+        let result = match (self.attempt(&request), &id) {
+            (Ok(Attempt::Blocked(_)), Some(id)) if self.context.now.monotonic_ms < deadline_ms => {
+                return self.await_markers(id, ticket, request, deadline_ms);
+            }
+            (Ok(Attempt::Blocked(result)), _) => result.map_err(Rejection::from),
+            (Ok(Attempt::Done(response)), _) => Ok(response),
+            (Err(rejection), _) => Err(rejection),
+        };
+        let entry = id.and_then(|id| self.transactions.ids.get(&id));
+        let after = entry.map_or(self.outbox.end(), |entry| entry.written_end);
+        let response = Output::Response(ticket, result.map(messages::Response::Transaction));
+        self.outbox.release_after(after, response);
+    }
+
+    fn attempt(&mut self, request: &Request) -> Result<Attempt, Rejection> {
+        let response = match request {
+            Request::Init {
+                id,
+                timeout_ms,
+                current,
+                fresh_id,
+            } => return self.init(id, *timeout_ms, *current, *fresh_id),
+            Request::Enrol {
+                transaction,
+                producer,
+                participants,
+            } => return self.enrol(transaction, *producer, participants),
+            Request::End {
+                id,
+                producer,
+                outcome,
+                protocol,
+            } => return self.end(id, *producer, *outcome, *protocol),
+            Request::Abort(id) => return self.abort(id),
+            Request::Describe(id) => Response::Transactions(vec![self.describe_transaction(id)?]),
+            Request::List { after, max } => {
+                Response::Transactions(self.list_transactions(after.as_ref(), *max))
+            }
+            &Request::FindOwner {
+                producer_id,
+                participant,
+                confirms,
+            } => {
+                let ids = &self.transactions.ids;
+                let state = ids.active_id(producer_id).and_then(|id| ids.state(id));
+                let is_owned = state.is_some_and(|it| it.participants.contains(&participant));
+                if confirms && !is_owned {
+                    self.check_storage()?;
+                    self.write_transaction(Change::Barrier);
+                }
+                Response::Owned(is_owned)
+            }
+            Request::EndOffsets(decision) => {
+                self.check_storage()?;
+                self.end_offsets(*decision);
+                Response::Done
+            }
+        };
+        Ok(Attempt::Done(response))
+    }
+
+    fn init(
+        &mut self,
+        id: &TransactionalId,
+        timeout_ms: u32,
+        current: Option<Producer>,
+        fresh_id: i64,
+    ) -> Result<Attempt, Rejection> {
+        let max_ms = self.config.transaction_timeout_ms_max;
+        if !(1..=max_ms).contains(&timeout_ms) {
+            return Err(TransactionError::InvalidTimeout {
+                got_ms: timeout_ms,
+                max_ms,
+            }
+            .into());
+        }
+        self.check_storage()?;
+        let producer = match self.transactions.ids.state(id) {
+            None => {
+                self.admit_id(id.as_str().len())?;
+                Producer {
+                    id: fresh_id,
+                    epoch: 0,
+                }
+            }
+            Some(state) => {
+                let is_repeated = current.is_some() && current == state.previous;
+                if current.is_some_and(|it| it != state.producer) && !is_repeated {
+                    return Err(TransactionError::Fenced.into());
+                }
+                match state.phase {
+                    Phase::Ending(_) => return Ok(STILL_ENDING),
+                    _ if is_repeated && state.producer.epoch <= EPOCH_MAX => {
+                        return Ok(Attempt::Done(Response::Producer(state.producer)));
+                    }
+                    Phase::Open(_) => {
+                        self.abort_and_fence(id, current.is_some());
+                        return Ok(STILL_ENDING);
+                    }
+                    Phase::Idle { .. } => successor(state.producer, Some(fresh_id))?,
+                }
+            }
+        };
+        let state = IdState {
+            producer,
+            previous: current,
+            timeout_ms,
+            phase: Phase::Idle { last: None },
+            since_ms: self.context.now.wall_ms,
+            participants: BTreeSet::new(),
+        };
+        self.set_state(id, state);
+        Ok(Attempt::Done(Response::Producer(producer)))
+    }
+
+    fn enrol(
+        &mut self,
+        TransactionRef { id, adds }: &TransactionRef,
+        producer: Producer,
+        participants: &[Participant],
+    ) -> Result<Attempt, Rejection> {
+        let state = self
+            .transactions
+            .ids
+            .state(id)
+            .ok_or(TransactionError::UnknownProducer)?;
+        state.check_producer(producer)?;
+        let missing = participants
+            .iter()
+            .filter(|it| !state.participants.contains(it));
+        let missing: Vec<Participant> = missing.copied().collect();
+        let open = match state.phase {
+            Phase::Open(serial) if missing.is_empty() => {
+                return Ok(Attempt::Done(Response::Enrolled(serial)));
+            }
+            _ if !adds || producer.epoch > EPOCH_MAX => {
+                return Err(TransactionError::NotEnrolled.into());
+            }
+            Phase::Ending(_) => return Ok(STILL_ENDING),
+            Phase::Open(serial) => Some(serial),
+            Phase::Idle { .. } => None,
+        };
+        let (previous, timeout_ms) = (state.previous, state.timeout_ms);
+        self.check_storage()?;
+        // Transactions may use twice the memory at which new ids are rejected.
+        self.check_transaction_memory(missing.len() * PARTICIPANT_BYTES, 2)?;
+        let serial = open.unwrap_or(Serial(self.outbox.end().get()));
+        if open.is_some() {
+            self.write_transaction(Change::Enrolled(id.clone(), missing));
+        } else {
+            let state = IdState {
+                producer,
+                previous,
+                timeout_ms,
+                phase: Phase::Open(serial),
+                since_ms: self.context.now.wall_ms,
+                participants: missing.into_iter().collect(),
+            };
+            self.set_state(id, state);
+        }
+        Ok(Attempt::Done(Response::Enrolled(serial)))
+    }
+
+    fn end(
+        &mut self,
+        id: &TransactionalId,
+        producer: Producer,
+        outcome: TransactionOutcome,
+        protocol: EndProtocol,
+    ) -> Result<Attempt, Rejection> {
+        let state = self
+            .transactions
+            .ids
+            .state(id)
+            .ok_or(TransactionError::UnknownProducer)?;
+        let ended_by = match protocol {
+            EndProtocol::V1 { .. } => Some(state.producer),
+            EndProtocol::V2 { .. } => state.previous,
+        };
+        if ended_by == Some(producer) && state.outcome() == Some(outcome) {
+            return self.repeat_end(id, protocol);
+        }
+        state.check_producer(producer)?;
+        self.check_storage()?;
+        let mut state = state.clone();
+        let marked = match (state.phase, protocol) {
+            (Phase::Open(open), EndProtocol::V1 { serial })
+                if serial.is_some_and(|it| it != open) =>
+            {
+                return Err(TransactionError::StaleEnd.into());
+            }
+            (Phase::Open(_), EndProtocol::V1 { .. }) => producer,
+            (_, EndProtocol::V1 { .. }) => return Err(TransactionError::InvalidState.into()),
+            (Phase::Ending(_), _) => return Ok(STILL_ENDING),
+            (Phase::Idle { .. }, _) if outcome == TransactionOutcome::Commit => {
+                return Err(TransactionError::InvalidState.into());
+            }
+            (_, EndProtocol::V2 { fresh_id }) => {
+                (state.producer, state.previous) = (successor(producer, fresh_id)?, Some(producer));
+                fenced(producer)
+            }
+        };
+        if let Phase::Open(serial) = state.phase {
+            state.phase = Phase::Ending(Decision {
+                producer: marked,
+                serial,
+                outcome,
+            });
+        } else {
+            (state.phase, state.since_ms) = (
+                Phase::Idle {
+                    last: Some(outcome),
+                },
+                self.context.now.wall_ms,
+            );
+        }
+        self.set_state(id, state);
+        self.repeat_end(id, protocol)
+    }
+
+    /// Responds to the end of a transaction whose decision is written.
+    fn repeat_end(
+        &mut self,
+        id: &TransactionalId,
+        protocol: EndProtocol,
+    ) -> Result<Attempt, Rejection> {
+        let state = self
+            .transactions
+            .ids
+            .state(id)
+            .ok_or(TransactionError::UnknownProducer)?;
+        let mut producer = state.producer;
+        let is_ending = matches!(state.phase, Phase::Ending(_));
+        // A timeout has used the last epoch.
+        if let (EndProtocol::V2 { fresh_id }, true) = (protocol, producer.epoch > EPOCH_MAX) {
+            if is_ending {
+                return Ok(STILL_ENDING);
+            }
+            self.check_storage()?;
+            producer = successor(producer, fresh_id)?;
+            self.set_state(
+                id,
+                IdState {
+                    producer,
+                    ..state.clone()
+                },
+            );
+        }
+        let response = Response::Producer(producer);
+        Ok(if is_ending {
+            Attempt::Blocked(Ok(response))
+        } else {
+            Attempt::Done(response)
+        })
+    }
+
+    fn abort(&mut self, id: &TransactionalId) -> Result<Attempt, Rejection> {
+        let state = self
+            .transactions
+            .ids
+            .state(id)
+            .ok_or(TransactionError::NotFound)?;
+        if !matches!(state.phase, Phase::Open(_)) {
+            return Err(TransactionError::InvalidState.into());
+        }
+        self.check_storage()?;
+        self.abort_and_fence(id, true);
+        Ok(Attempt::Done(Response::Done))
+    }
+
+    /// Aborts an open transaction without its producer, and raises the epoch so that the producer's
+    /// later requests fail.
+    pub(super) fn abort_and_fence(&mut self, id: &TransactionalId, may_recover: bool) {
+        let Some(
+            state @ &IdState {
+                phase: Phase::Open(serial),
+                ..
+            },
+        ) = self.transactions.ids.state(id)
+        else {
+            return;
+        };
+        let (producer, outcome) = (fenced(state.producer), TransactionOutcome::Abort);
+        let state = IdState {
+            producer,
+            previous: may_recover.then_some(state.producer),
+            phase: Phase::Ending(Decision {
+                producer,
+                serial,
+                outcome,
+            }),
+            ..state.clone()
+        };
+        self.set_state(id, state);
+    }
+
+    /// Makes space for a new id by forgetting idle ones, if necessary.
+    fn admit_id(&mut self, bytes: usize) -> Result<(), TransactionError> {
+        let idle_since_ms = self.context.now.wall_ms.saturating_sub(ID_IDLE_MS_MIN);
+        while self.check_transaction_memory(bytes, 1).is_err()
+            && !self.context.wall_clock_suspect
+            && let Some(id) = self.transactions.ids.idle_since(idle_since_ms)
+        {
+            self.write_transaction(Change::Forgotten(id));
+        }
+        self.check_transaction_memory(bytes, 1)
+    }
+
+    fn check_transaction_memory(
+        &self,
+        added_bytes: usize,
+        multiple: usize,
+    ) -> Result<(), TransactionError> {
+        let bytes_max = self.config.state_bytes_max / MEMORY_DIVISOR * multiple;
+        if self.transactions.ids.bytes() + added_bytes > bytes_max {
+            return Err(TransactionError::MemoryLimitExceeded { bytes_max });
+        }
+        Ok(())
+    }
+}

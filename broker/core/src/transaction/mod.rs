@@ -1,0 +1,19 @@
+//! The messages of transactions. `docs/design/transactions.md` explains the protocol.
+//!
+//! The coordinator is part of [`crate::group`], and a partition's side is part of [`crate::replica`].
+//! Both send [`Call`]s, which the broker only transports.
+
+mod call;
+mod error;
+mod id;
+pub mod limits;
+mod messages;
+
+pub use call::{Call, CallResult, CallTarget};
+pub use error::TransactionError;
+pub use headwater_record::TransactionOutcome;
+pub use id::{InvalidTransactionalId, TransactionalId};
+pub use messages::{
+    Decision, Description, EndProtocol, Participant, Phase, Producer, Request, Response, Serial,
+    TransactionRef,
+};

@@ -1,0 +1,121 @@
+//! Executes the calls that local replicas and coordinators make for transactions.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_core::group;
+use headwater_core::ids::PartitionIdx;
+use headwater_core::replica::{Append, Input};
+use headwater_core::transaction::limits::CALL_TIMEOUT_MS;
+use headwater_core::transaction::{
+    Call, CallResult, CallTarget, Decision, Request, Response, TransactionError,
+};
+use headwater_log::PartitionKey;
+use tokio::sync::oneshot;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use super::Broker;
+use crate::peer::forward::CoordinatorRequest;
+use crate::runtime::auth::Principal;
+use crate::storage::calls::{CallOrigin, CallQueue};
+use crate::storage::partition::message::Message;
+use crate::storage::partition::reply::{ReplyRoute, ReplyTo};
+
+impl Broker {
+    /// Executes calls concurrently until `stopped` completes.
+    pub(crate) async fn run_calls(
+        self: Arc<Self>,
+        queue: Arc<CallQueue>,
+        stopped: impl Future<Output = ()>,
+    ) {
+        let (mut calls, principal) = (JoinSet::new(), Principal::local());
+        tokio::pin!(stopped);
+        loop {
+            tokio::select! {
+                (call, origin) = queue.next() => {
+                    calls.spawn(self.clone().execute_call(principal.clone(), call, origin));
+                }
+                Some(_) = calls.join_next() => {}
+                () = &mut stopped => return,
+            }
+        }
+    }
+
+    async fn execute_call(self: Arc<Self>, principal: Principal, call: Call, origin: CallOrigin) {
+        let result = async {
+            match call.target.clone() {
+                CallTarget::Coordinator(partition, request) => {
+                    self.call_coordinator(&principal, partition, request).await
+                }
+                CallTarget::Marker(key, decision) => self.send_marker(key, decision).await,
+            }
+        };
+        let result = timeout(Duration::from_millis(CALL_TIMEOUT_MS), result).await;
+        let result = result.unwrap_or(Err(TransactionError::Unavailable));
+        let result = CallResult { call, result };
+        match origin {
+            CallOrigin::Partition(key) => {
+                let input = Input::CallCompleted(Box::new(result));
+                self.registry.shard_of(key).send(Message::Input(key, input));
+            }
+            CallOrigin::Coordinator(sender) => drop(sender.send(result)),
+        }
+    }
+
+    async fn call_coordinator(
+        &self,
+        principal: &Principal,
+        partition: PartitionIdx,
+        request: Request,
+    ) -> Result<Response, TransactionError> {
+        let request = CoordinatorRequest::Transaction(request);
+        match self.query_coordinator(principal, partition, request).await {
+            Ok(group::Response::Transaction(response)) => Ok(response),
+            Ok(_) => Err(TransactionError::Unavailable),
+            Err(error) => Err(error
+                .transaction_error()
+                .unwrap_or(TransactionError::Unavailable)),
+        }
+    }
+
+    async fn send_marker(
+        &self,
+        key: PartitionKey,
+        decision: Decision,
+    ) -> Result<Response, TransactionError> {
+        // This broker may not know yet of a partition that another has added to the transaction.
+        if self.image().partition(key).is_none()
+            && self.metadata.confirm_image().await
+            && self.image().partition(key).is_none()
+        {
+            return Ok(Response::Done);
+        }
+        let leader = self
+            .image()
+            .partition(key)
+            .and_then(|partition| partition.leader);
+        let is_committed = match (leader, &self.forwarding) {
+            (Some(leader), _) if leader == self.id() => self.append_marker(key, decision).await,
+            (Some(leader), Some(forwarding)) => {
+                forwarding.write_marker(leader, key, decision).await
+            }
+            _ => false,
+        };
+        is_committed
+            .then_some(Response::Done)
+            .ok_or(TransactionError::Unavailable)
+    }
+
+    /// Appends a marker to a local partition, and returns whether it is committed. It takes no memory
+    /// from a budget, because the batches that hold that memory may be waiting for it.
+    pub(super) async fn append_marker(&self, key: PartitionKey, decision: Decision) -> bool {
+        let Some(handle) = self.registry.get(key) else {
+            return false;
+        };
+        let (append, (sender, outcome)) = (Append::marker(&decision), oneshot::channel());
+        self.storage.charge(append.batch.bytes().len());
+        handle.append(append, ReplyTo::new(ReplyRoute::Call(sender), None));
+        matches!(outcome.await, Ok(Ok(_)))
+    }
+}

@@ -1,0 +1,47 @@
+//! Members that use Kafka's consumer group protocol.
+
+use headwater_core::group::consumer::{Heartbeat, HeartbeatResponse};
+use headwater_core::group::{GroupKey, Request, Response};
+
+use crate::facade::Broker;
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
+
+impl Broker {
+    /// Processes a member's heartbeat. The assignment omits the topics that are hidden from the
+    /// principal, which a pattern can match.
+    pub async fn consumer_heartbeat(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+        heartbeat: Heartbeat,
+    ) -> Result<HeartbeatResponse, BrokerError> {
+        let member = heartbeat.member.clone();
+        let mut release = Heartbeat::new(member, heartbeat.epoch, heartbeat.session_timeout_ms);
+        let mut response = self.send_heartbeat(principal, group, heartbeat).await?;
+        let hidden = response
+            .revoking
+            .extract_if(.., |key| self.is_hidden(principal, *key));
+        release.withheld = hidden.collect();
+        if !release.withheld.is_empty() {
+            self.send_heartbeat(principal, group, release).await?;
+        }
+        if let Some(partitions) = &mut response.assignment {
+            partitions.retain(|key| !self.is_hidden(principal, *key));
+        }
+        Ok(response)
+    }
+
+    async fn send_heartbeat(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+        heartbeat: Heartbeat,
+    ) -> Result<HeartbeatResponse, BrokerError> {
+        let request = Request::Consumer(Box::new(heartbeat));
+        match self.group_request(principal, group, request).await? {
+            Response::Consumer(response) => Ok(response),
+            other => unreachable!("unexpected response to a heartbeat: {other:?}"),
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! The finding for transactions that block readers.
+
+use crate::facade::Broker;
+use crate::runtime::findings::{Finding, FindingReason};
+
+/// A stable end is reported after standing still for `transactions.timeout_max` divided by this.
+const STALL_DIVISOR: u32 = 3;
+/// One transaction can stall many partitions.
+const FINDINGS_MAX: usize = 10;
+
+impl Broker {
+    pub(super) fn stalled_partition_findings(&self) -> Vec<Finding> {
+        let (now_ms, limit) = (
+            self.now().monotonic_ms,
+            self.settings.transaction_timeout_max / STALL_DIVISOR,
+        );
+        let mut handles = self.registry.handles();
+        handles.sort_by_key(|handle| handle.key);
+        let stalled = handles.into_iter().filter_map(|handle| {
+            let state = handle.published().filter(|it| it.serving_epoch.is_some())?;
+            let stalled_ms = now_ms.saturating_sub(state.unstable_since_ms?);
+            let topic = self.topic_of(handle.key).filter(|_| u128::from(stalled_ms) >= limit.as_millis())?;
+            let message = format!(
+                "an open transaction has kept the stable end at offset {} for {} s; the high watermark is {}",
+                state.stable_end,
+                stalled_ms / 1_000,
+                state.high_watermark
+            );
+            let subject = format!("{topic}/{}", handle.key.index);
+            Some(Finding::new(FindingReason::StableOffsetStalled, subject, message))
+        });
+        stalled.take(FINDINGS_MAX).collect()
+    }
+}

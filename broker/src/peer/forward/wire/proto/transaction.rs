@@ -1,0 +1,89 @@
+//! The table for `transaction.proto`.
+
+use headwater_core::transaction::{
+    Decision, Description, EndProtocol, Participant, Phase, Producer, Request, Response,
+    TransactionError, TransactionOutcome, TransactionRef,
+};
+use headwater_proto::internal::v1::{self, Empty};
+
+use super::Proto;
+use crate::peer::forward::wire::DecodeError;
+
+impl Proto<v1::TransactionProducer> for Producer {
+    fn into_proto(self) -> v1::TransactionProducer {
+        v1::TransactionProducer {
+            id: self.id,
+            epoch: self.epoch.into(),
+        }
+    }
+
+    fn from_proto(proto: v1::TransactionProducer) -> Result<Self, DecodeError> {
+        let producer = Producer::new(proto.id, proto.epoch);
+        producer.ok_or_else(|| DecodeError::invalid("producer", "its id or epoch is out of range"))
+    }
+}
+required!(Producer, TransactionProducer);
+
+enumeration!(TransactionOutcome => TransactionOutcome { Abort => Abort, Commit => Commit });
+
+message!(Decision => TransactionDecision { producer => producer, serial => serial, outcome => outcome });
+
+message!(TransactionRef => TransactionRef { id => id, adds => adds });
+
+oneof!(Participant => TransactionParticipant in transaction_participant {
+    Partition(partition) => Partition(partition),
+    Offsets(partition) => Offsets(partition),
+});
+
+oneof!(EndProtocol => TransactionEndProtocol in transaction_end_protocol {
+    V1 { serial } => V1(V1 { serial }),
+    V2 { fresh_id } => V2(V2 { fresh_id }),
+});
+
+oneof!(Request => TransactionRequest in transaction_request {
+    Init { id, timeout_ms, current, fresh_id } => Init(Init { id, timeout_ms, current, fresh_id }),
+    Enrol { transaction, producer, participants } => Enrol(Enrol { transaction, producer, participants }),
+    End { id, producer, outcome, protocol } => End(End { id, producer, outcome, protocol }),
+    Abort(id) => Abort(id),
+    Describe(id) => Describe(id),
+    List { after, max: limit } => List(List { after, limit }),
+    FindOwner { producer_id, participant, confirms } => FindOwner(FindOwner { producer_id, participant, confirms }),
+    EndOffsets(decision) => EndOffsets(decision),
+});
+
+oneof!(Response => TransactionResponse in transaction_response {
+    Producer(producer) => Producer(producer),
+    Enrolled(serial) => Enrolled(serial),
+    Done => Done(Empty {}),
+    Owned(is_owned) => Owned(is_owned),
+    Transactions(transactions) => Transactions(Transactions { transactions }),
+});
+
+oneof!(Phase => TransactionPhase in transaction_phase {
+    Idle { last } => Idle(Idle { last }),
+    Open(serial) => Open(serial),
+    Ending(decision) => Ending(decision),
+});
+
+message!(Description => TransactionDescription {
+    id => id,
+    producer => producer,
+    timeout_ms => timeout_ms,
+    phase => phase,
+    since_ms => since_ms,
+    participants => participants,
+});
+
+oneof!(TransactionError => TransactionError in transaction_error {
+    Unavailable => Unavailable(Empty {}),
+    StillEnding => StillEnding(Empty {}),
+    NotFound => NotFound(Empty {}),
+    UnknownProducer => UnknownProducer(Empty {}),
+    Fenced => Fenced(Empty {}),
+    Aborted => Aborted(Empty {}),
+    NotEnrolled => NotEnrolled(Empty {}),
+    InvalidState => InvalidState(Empty {}),
+    StaleEnd => StaleEnd(Empty {}),
+    InvalidTimeout { got_ms: timeout_ms, max_ms } => InvalidTimeout(InvalidTimeout { timeout_ms, max_ms }),
+    MemoryLimitExceeded { bytes_max } => CoordinatorFull(CoordinatorFull { bytes_max }),
+});

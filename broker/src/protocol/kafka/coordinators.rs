@@ -1,0 +1,124 @@
+//! `FindCoordinator`.
+
+use headwater_core::group;
+use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_kafka::messages::find_coordinator::Coordinator;
+use headwater_kafka::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
+use headwater_kafka::{ErrorCode, Str};
+
+use super::Caller;
+use super::address::Address;
+use super::error::{Failure, failure};
+use crate::runtime::auth::{Action, Resource};
+
+const KEY_TYPE_GROUP: i8 = 0;
+const KEY_TYPE_TRANSACTION: i8 = 1;
+
+/// First version that looks up several keys at once.
+const MULTI_KEY_SINCE: i16 = 4;
+
+/// Returns the partition of the groups topic for a key. `None` if the key is invalid, which the
+/// client's next request reports.
+fn partition(caller: &Caller, key_type: i8, key: &str) -> Result<Option<PartitionIdx>, Failure> {
+    let broker = &caller.broker;
+    let authorize = |resource: Resource<'_>, code: ErrorCode, message: &'static str| {
+        let allowed = broker.authorize(&caller.principal, Action::Describe, resource);
+        allowed.map_err(|_| failure(code, message))
+    };
+    match key_type {
+        KEY_TYPE_GROUP => {
+            let Ok(group) = caller.group(key) else {
+                return Ok(None);
+            };
+            let message = "this client may not describe the group";
+            authorize(
+                Resource::Group(&group),
+                ErrorCode::GroupAuthorizationFailed,
+                message,
+            )?;
+            Ok(Some(group.partition(GROUPS_TOPIC_PARTITIONS)))
+        }
+        KEY_TYPE_TRANSACTION => {
+            let Ok(id) = broker.transactional_id("", key) else {
+                return Ok(None);
+            };
+            let code = ErrorCode::TransactionalIdAuthorizationFailed;
+            authorize(
+                Resource::Transaction(&id),
+                code,
+                "this client may not describe the transactional id",
+            )?;
+            // Only this code makes every client fail at once. Most drop the message, so it is logged too.
+            let route = group::look_up_transaction(&broker.image(), &id).map_err(|error| {
+                tracing::warn!(%id, %error, "rejected a transactional Kafka producer");
+                failure(code, format!("transactions are not enabled yet: {error}"))
+            })?;
+            Ok(Some(route.partition))
+        }
+        _ => Err(failure(
+            ErrorCode::InvalidRequest,
+            "only groups and transactions have a coordinator",
+        )),
+    }
+}
+
+/// Until the groups topic exists, this broker returns itself. The first request then creates the
+/// topic, which determines the real coordinator.
+fn coordinator(caller: &Caller, key_type: i8, key: &str) -> Result<(i32, Address), Failure> {
+    let partition = partition(caller, key_type, key)?;
+    if caller.is_proxied() {
+        return Ok((caller.node_id(), caller.advertised_address.clone()));
+    }
+    let (broker, image) = (&caller.broker, caller.broker.image());
+    let id = match partition.filter(|_| image.groups_topic().is_some()) {
+        Some(partition) => broker.coordinator(partition),
+        None => Some(broker.id()),
+    };
+    id.and_then(|id| Some((id.0 as i32, caller.address_of(&image, id)?)))
+        .ok_or_else(|| {
+            failure(
+                ErrorCode::CoordinatorNotAvailable,
+                "there is currently no coordinator",
+            )
+        })
+}
+
+pub(super) fn find(
+    caller: &Caller,
+    version: i16,
+    request: FindCoordinatorRequest,
+) -> FindCoordinatorResponse {
+    let find = |key: Str| match coordinator(caller, request.key_type, &key) {
+        Ok((node_id, address)) => Coordinator {
+            key,
+            node_id,
+            host: address.host.into(),
+            port: address.port.into(),
+            ..Default::default()
+        },
+        Err((error_code, error_message)) => Coordinator {
+            key,
+            node_id: -1,
+            port: -1,
+            error_code,
+            error_message,
+            ..Default::default()
+        },
+    };
+    if version >= MULTI_KEY_SINCE {
+        return FindCoordinatorResponse {
+            coordinators: request.coordinator_keys.into_iter().map(find).collect(),
+            ..Default::default()
+        };
+    }
+    let found = find(request.key);
+    FindCoordinatorResponse {
+        error_code: found.error_code,
+        error_message: found.error_message,
+        node_id: found.node_id,
+        host: found.host,
+        port: found.port,
+        ..Default::default()
+    }
+}

@@ -1,0 +1,32 @@
+//! `ApiVersions`, with the features that select a client's protocols.
+
+use headwater_core::metadata::TRANSACTIONS_LEVEL;
+use headwater_kafka::messages::ApiVersionsResponse;
+use headwater_kafka::messages::api_versions::{FinalizedFeatureKey, SupportedFeatureKey};
+
+use crate::facade::Broker;
+
+/// Kafka's features and their levels: the consumer protocol (KIP-848), and version 2 of transactions
+/// (KIP-890).
+const FEATURES: [(&str, i16); 2] = [("group.version", 1), ("transaction.version", 2)];
+
+pub(super) fn api_versions(broker: &Broker, version: i16) -> ApiVersionsResponse {
+    let mut response = ApiVersionsResponse::for_version(version);
+    if response.error_code != 0 || !broker.image().may_raise_implicitly(TRANSACTIONS_LEVEL) {
+        return response;
+    }
+    for (name, level) in FEATURES {
+        response.supported_features.push(SupportedFeatureKey {
+            name: name.into(),
+            min_version: 1,
+            max_version: level,
+        });
+        response.finalized_features.push(FinalizedFeatureKey {
+            name: name.into(),
+            min_version_level: level,
+            max_version_level: level,
+        });
+    }
+    response.finalized_features_epoch = TRANSACTIONS_LEVEL.into();
+    response
+}
