@@ -143,6 +143,7 @@ impl ProduceRequest {
                 _ => DuplicateMatch::SameSequences,
             },
             pipeline: self.pipeline,
+            transaction: None,
         }
     }
 }
@@ -353,7 +354,6 @@ impl Simulation {
                 window: window.flatten(),
                 order: None,
                 pipeline,
-                transaction: None,
             });
             let (broker, after_ms) = (proxy.unwrap_or(producer.broker), producer.last_arrival_ms);
             self.producers[index].last_arrival_ms = self.send_request(broker, after_ms, request);

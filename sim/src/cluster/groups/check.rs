@@ -140,7 +140,7 @@ impl GroupCheck {
                 for (partition, progress) in offsets.iter().filter(|it| exists(&it.0)) {
                     let committed = match progress {
                         Progress::Committed(committed) => Some(committed),
-                        Progress::NoOffset | Progress::NewPartition => None,
+                        Progress::NoOffset | Progress::NewPartition | Progress::Pending => None,
                     };
                     self.offsets
                         .check_read(*partition, committed, exchange.arrived);
@@ -236,6 +236,7 @@ fn senders(request: &Request) -> Vec<&MemberId> {
             ClassicRequest::Heartbeat(caller) | ClassicRequest::Commit { caller, .. },
         ) => vec![&caller.member],
         Request::Classic(ClassicRequest::Leave(_))
+        | Request::CommitInTransaction(_)
         | Request::FetchOffsets { .. }
         | Request::DeleteOffsets(_)
         | Request::Describe

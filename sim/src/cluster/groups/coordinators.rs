@@ -291,6 +291,9 @@ impl Simulation {
                     }
                 }
                 DriverOutput::Assigned { group, member } => self.notify_assigned(&group, &member),
+                DriverOutput::Call(call) => {
+                    panic!("{broker} has no transaction, but sends {call:?}")
+                }
                 DriverOutput::AdvanceLogStart(start) => {
                     let shard = serving.replicas.shard(key());
                     shard.delete_records(key(), Some(start), Reply::GroupLogStart);

@@ -102,6 +102,7 @@ impl Context<'_> {
         let start = match progress {
             Progress::Committed(committed) => committed.offset,
             Progress::NoOffset | Progress::NewPartition => Offset::ZERO,
+            Progress::Pending => panic!("an offset is pending without a transaction"),
         };
         self.check.on_start(partition, start, self.topology);
         self.check.acquire(partition, reader);

@@ -42,7 +42,12 @@ impl RequestKind {
         let request = match input {
             Input::Request { request, .. } => request,
             Input::List { .. } => return Some(RequestKind::List),
-            Input::Cancelled(_) | Input::Committed(_) | Input::Topology(_) | Input::Tick => {
+            Input::Transaction { .. }
+            | Input::CallCompleted(_)
+            | Input::Cancelled(_)
+            | Input::Committed(_)
+            | Input::Topology(_)
+            | Input::Tick => {
                 return None;
             }
         };
@@ -52,7 +57,8 @@ impl RequestKind {
             Request::Leave(_) => RequestKind::Leave,
             Request::Commit {
                 caller: Some(_), ..
-            } => RequestKind::Commit,
+            }
+            | Request::CommitInTransaction(_) => RequestKind::Commit,
             Request::Commit { caller: None, .. } => RequestKind::ResetOffsets,
             Request::FetchOffsets { .. } => RequestKind::FetchOffsets,
             Request::DeleteOffsets(_) => RequestKind::DeleteOffsets,

@@ -14,6 +14,7 @@ use headwater_core::node::{
 use headwater_core::replica::{Fetch, Input, IsrProposal, Outcome, Rejection, Replica};
 use headwater_core::role::Role;
 use headwater_core::scrub::LocalReplicas;
+use headwater_core::transaction::Call;
 use headwater_log::{Checkpoint, LogError, LogView, Now, PartitionKey, RecoveryReport};
 use headwater_record::Offset;
 
@@ -113,6 +114,10 @@ impl ShardHost for Host {
 
     fn propose_isr(&mut self, key: PartitionKey, proposal: IsrProposal) {
         self.emit(Effect::ProposeIsr(key, proposal));
+    }
+
+    fn call(&mut self, key: PartitionKey, call: Call) {
+        panic!("{key:?} has no transaction, but sends {call:?}");
     }
 
     fn start_round(&mut self, round: SyncRound) {

@@ -157,6 +157,7 @@ impl NativeMember {
             match progress.without_sentinel() {
                 Progress::Committed(it) => self.start_reading(context, partition, it.offset),
                 Progress::NewPartition => self.start_reading(context, partition, Offset::ZERO),
+                Progress::Pending => panic!("{partition:?} is pending without a transaction"),
                 Progress::NoOffset => {
                     _ = log_ends.insert(partition, (context.initial_offset)(partition))
                 }
