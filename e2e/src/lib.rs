@@ -18,6 +18,7 @@ mod port;
 mod postgres;
 mod process;
 mod program;
+mod relay;
 mod require;
 mod small_disk;
 mod versitygw;
@@ -35,6 +36,7 @@ pub use process::Process;
 pub use program::{
     Program, all_flights, dist_directory, headwater, headwater_with_home, repository, sample_day,
 };
+pub use relay::relay;
 pub use require::{Tool, kafka_clients, require, require_root, required_path};
 pub use small_disk::SmallDisk;
 pub use versitygw::{Account, BUCKET, Versitygw};

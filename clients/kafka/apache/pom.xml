@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apache Kafka's broker, tools, Connect, MirrorMaker 2 and Streams examples. Maven only downloads them. -->
+<!-- Apache Kafka's broker, tools, Connect, MirrorMaker 2 and Streams' examples and tests. Maven only downloads them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -40,6 +40,12 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams-examples</artifactId>
       <version>${kafka.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>${kafka.version}</version>
+      <classifier>test</classifier>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -7,10 +7,8 @@ use std::time::Duration;
 use headwater_client::types::{BrokerState, TopicConfig};
 use headwater_client::{Client, ClientConfig, Position, ProducerConfig, ProducerRecord};
 use headwater_e2e::{
-    Broker, BrokerOptions, Process, Tool, free_port, headwater, require, start_cluster,
+    Broker, BrokerOptions, Process, Tool, free_port, headwater, relay, require, start_cluster,
 };
-use tokio::io::copy_bidirectional;
-use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -21,30 +19,6 @@ pub(crate) const PARTITIONS: u32 = 3;
 /// Enough groups for their names to hash to every coordinator.
 const GROUPS: usize = 6;
 const TIMEOUT: Duration = Duration::from_secs(40);
-
-/// Relays from a port of 127.0.0.2 to `target`. While `is_open` is false, connections stay open but
-/// no bytes are forwarded.
-pub(crate) async fn relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
-    let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
-    tokio::spawn(async move {
-        while let Ok((mut inbound, _)) = listener.accept().await {
-            let (target, mut is_open) = (target.clone(), is_open.clone());
-            tokio::spawn(async move {
-                let mut outbound = TcpStream::connect(target).await.ok()?;
-                inbound
-                    .set_nodelay(true)
-                    .and(outbound.set_nodelay(true))
-                    .ok()?;
-                tokio::select! {
-                    biased;
-                    _ = is_open.wait_for(|is_open| !is_open) => {}
-                    _ = copy_bidirectional(&mut inbound, &mut outbound) => return None,
-                }
-                is_open.wait_for(|is_open| *is_open).await.ok().map(drop)
-            });
-        }
-    });
-}
 
 pub(crate) fn kcat(port: u16) -> Command {
     let mut kcat = Command::new("kcat");

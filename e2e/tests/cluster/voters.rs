@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use headwater_e2e::{Broker, BrokerOptions, free_port, headwater, start_cluster};
+use headwater_e2e::{Broker, BrokerOptions, free_port, headwater, relay, start_cluster};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 use crate::fixture::{WAIT, run};
-use crate::isolation::relay;
 use crate::quorum::{await_voters, set};
 
 /// Delay that the relay adds to each request. It gives the test time to drop the link before a

@@ -27,8 +27,7 @@ const CLIENTS: [&str; 11] = [
 /// same list.
 fn is_expected_to_differ(client: &str, step: &str) -> bool {
     // These clients show the broker's own error message.
-    step == "transaction"
-        || step == "too large" && ["java", "kafka-go", "kafka-python"].contains(&client)
+    step == "too large" && ["java", "kafka-go", "kafka-python"].contains(&client)
 }
 
 #[test]
@@ -103,7 +102,9 @@ fn steps(client: &str) -> Vec<(&'static str, String, String)> {
         step("replay", format!("group {client} 11 {client}"));
     }
     if !["kafka-go", "kafka-python-2.0"].contains(&client) {
-        step("transaction", format!("transact {client}"));
+        let commands = "begin\nsend a b\ncommit\nbegin\nsend c\nabort\nbegin\nsend d\ncommit\n";
+        let words = format!("transact {client}");
+        steps.push(("transactions", words, commands.to_owned()));
     }
     steps
 }

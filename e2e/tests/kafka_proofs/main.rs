@@ -8,6 +8,9 @@ mod connect;
 mod cost;
 mod debezium;
 mod differences;
+mod exactly_once;
+mod faults;
+mod frameworks;
 mod job;
 mod mariadb;
 mod mirror;
@@ -16,6 +19,7 @@ mod servers;
 mod streams;
 mod suites;
 mod tools;
+mod transaction_tool;
 mod versioned_store;
 mod worker;
 

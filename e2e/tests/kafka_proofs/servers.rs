@@ -25,25 +25,21 @@ impl Headwater {
             .run(&format!("topic create {topic} --partitions {partitions}"));
     }
 
-    /// The sum of a group's committed offsets; 0 if there is no such group.
-    #[tokio::main(flavor = "current_thread")]
-    pub(crate) async fn committed_offset_sum(&self, group: &str) -> i64 {
-        self.broker
-            .client()
-            .await
-            .admin()
-            .group_offsets(group)
-            .await
-            .unwrap_or_default()
-            .iter()
-            .map(|it| it.offset)
-            .sum()
+    pub(crate) fn committed_offset_sum(&self, group: &str) -> i64 {
+        committed_offset_sum(&self.broker, group)
     }
 
     pub(crate) fn kill_and_restart(&mut self) {
         self.broker.kill();
         self.broker.restart();
     }
+}
+
+/// The sum of a group's committed offsets; 0 if there is no such group.
+#[tokio::main(flavor = "current_thread")]
+pub(crate) async fn committed_offset_sum(broker: &Broker, group: &str) -> i64 {
+    let offsets = broker.client().await.admin().group_offsets(group).await;
+    offsets.unwrap_or_default().iter().map(|it| it.offset).sum()
 }
 
 pub(crate) struct ThreeBrokers {

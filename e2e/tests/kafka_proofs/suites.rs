@@ -24,6 +24,8 @@ const TEST_TIME_MAX: Duration = Duration::from_secs(1200);
 const ACL_TESTS: [&str; 3] = ["0109", "0115", "0119"];
 /// librdkafka's tests of the key check, LogAppendTime and compaction. The last two run `kafka-topics.sh`.
 const COMPACTION_TESTS: [&str; 3] = ["0011", "0052", "0077"];
+/// librdkafka's tests that use transactions.
+const TRANSACTION_TESTS: [&str; 4] = ["0061", "0103", "0129", "0137"];
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
@@ -50,6 +52,21 @@ fn franz_go_over_tls_with_scram() {
             command.env("KGO_TEST_TLS", format!("ca:{}", cluster.path("tls/ca.crt")));
         }
     });
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn franz_go_transactions() {
+    for version in ["1", "2"] {
+        with_cluster(&[], |bootstrap| {
+            run_franz_go(["TestTxnEtl".to_owned()].into(), bootstrap, |_, command| {
+                command
+                    .env("KGO_TEST_TRANSACTION_VERSION", version)
+                    // The producer commits after every 10,000.
+                    .env("KGO_TEST_RECORDS", "50000");
+            });
+        });
+    }
 }
 
 fn franz_go_command(argument: &str) -> Command {
@@ -79,13 +96,25 @@ fn run_franz_go(
         configure(test, command.env("KGO_SEEDS", bootstrap));
         command
     };
-    let skipped = run(tests, command, |output| output.contains("\n--- PASS"));
+    let skipped = run(tests, command, |output| {
+        output.contains("\n--- PASS") && !output.contains("--- SKIP")
+    });
     assert_eq!(skipped, 0, "a skipped test counts as failed");
 }
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka() {
+    run_librdkafka(librdkafka_tests(), "classic", librdkafka_has_passed);
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn librdkafka_with_the_consumer_protocol() {
+    run_librdkafka(librdkafka_tests(), "consumer", librdkafka_has_passed);
+}
+
+fn librdkafka_tests() -> BTreeSet<String> {
     crate::require_installed();
     // Tests are numbered by their files. Those from 0155 on are for share groups or a mock broker.
     let names = fs::read_dir(kafka_clients().join("librdkafka/tests"))
@@ -96,7 +125,7 @@ fn librdkafka() {
             let (number, subject) = name.to_str()?.split_once('-')?;
             (number < "0155" && !subject.contains("mock")).then(|| number.to_owned())
         })
-        .filter(|number| !needs_scripts(number))
+        .filter(|number| !needs_scripts(number) && !TRANSACTION_TESTS.contains(&number.as_str()))
         .collect();
     // The admin test stops at its first failure, so each API runs alone.
     tests.remove("0081");
@@ -105,14 +134,14 @@ fn librdkafka() {
             .split_whitespace()
             .map(|api| format!("0081/{api}")),
     );
-    run_librdkafka(tests, librdkafka_has_passed);
+    tests
 }
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka_with_acls() {
     crate::require_installed();
-    let skipped = run_librdkafka(ACL_TESTS.map(str::to_owned).into(), |output| {
+    let skipped = run_librdkafka(ACL_TESTS.map(str::to_owned).into(), "classic", |output| {
         librdkafka_has_passed(output) && output.contains("Adding ACLs for resource")
     });
     assert_eq!(skipped, 0, "a skipped test counts as failed");
@@ -122,7 +151,22 @@ fn librdkafka_with_acls() {
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka_with_compaction() {
     crate::require_installed();
-    let skipped = run_librdkafka(COMPACTION_TESTS.map(str::to_owned).into(), |output| {
+    run_librdkafka_completely(&COMPACTION_TESTS, "classic");
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn librdkafka_with_transactions() {
+    crate::require_installed();
+    for group_protocol in ["classic", "consumer"] {
+        run_librdkafka_completely(&TRANSACTION_TESTS, group_protocol);
+    }
+}
+
+/// Also fails if a test skips one of its parts.
+fn run_librdkafka_completely(tests: &[&str], group_protocol: &str) {
+    let tests = tests.iter().map(|it| (*it).to_owned()).collect();
+    let skipped = run_librdkafka(tests, group_protocol, |output| {
         librdkafka_has_passed(output) && !output.contains("SKIPPING")
     });
     assert_eq!(skipped, 0, "a skipped test counts as failed");
@@ -137,7 +181,11 @@ fn librdkafka_has_passed(output: &str) -> bool {
     lines.any(|line| line.contains("PASSED |") && !line.contains("<MAIN>"))
 }
 
-fn run_librdkafka(tests: BTreeSet<String>, has_run: fn(&str) -> bool) -> usize {
+fn run_librdkafka(
+    tests: BTreeSet<String>,
+    group_protocol: &str,
+    has_run: fn(&str) -> bool,
+) -> usize {
     let directory = kafka_clients().join("librdkafka/tests");
     with_cluster(
         &["topics.auto_create=true", "topics.partitions=4"],
@@ -153,18 +201,14 @@ fn run_librdkafka(tests: BTreeSet<String>, has_run: fn(&str) -> bool) -> usize {
                     .args(["-p1", "-E", "-L"])
                     .env("LD_LIBRARY_PATH", "../src:../src-cpp")
                     .env("RDKAFKA_TEST_CONF", &file)
-                    // The last version without the new group protocols.
-                    .env("TEST_KAFKA_VERSION", "3.9.0")
+                    .env("TEST_KAFKA_VERSION", "4.0.0")
+                    .env("TEST_CONSUMER_GROUP_PROTOCOL", group_protocol)
                     // Turns timing assertions into warnings.
                     .env("CI", "true")
                     .env("TESTS", &test[..4]);
                 // Quick mode shortens the benchmark. In other tests it would skip most checks.
                 if test == "0038" {
                     command.arg("-Q");
-                }
-                // Below this version, it also produces in message format 0, which Kafka 4 has dropped too.
-                if test == "0052" {
-                    command.env("TEST_KAFKA_VERSION", "4.0.0");
                 }
                 if needs_scripts(test) {
                     command.env("KAFKA_PATH", repository().join("clients/kafka/apache"));

@@ -45,6 +45,7 @@ fn tools(proof: Proof) -> &'static str {
         Proof::Cluster
         | Proof::KafkaEcosystem
         | Proof::KafkaCompaction
+        | Proof::KafkaTransactions
         | Proof::KafkaDifferences
         | Proof::KafkaSuites
         | Proof::KafkaCost => "kcat",
@@ -124,6 +125,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         }
         Proof::Debezium => kafka_proofs("debezium::"),
         Proof::KafkaCompaction => kafka_proofs("compaction::"),
+        Proof::KafkaTransactions => kafka_proofs("exactly_once:: transaction_tool:: frameworks::"),
         Proof::KafkaDifferences => kafka_proofs("differences::"),
         Proof::KafkaProtocol => vec![
             script("clients/kafka/install-proofs"),

@@ -63,6 +63,9 @@ pub(super) enum Proof {
     KafkaEcosystem,
     /// Runs Kafka's LogCompactionTester against three brokers that are killed in turn, with and without a tier.
     KafkaCompaction,
+    /// Runs Kafka's TransactionalMessageCopier and Streams' smoke test under kills and network cuts, and the exactly-once
+    /// modes of Flink and spring-kafka.
+    KafkaTransactions,
     /// Runs Debezium with MariaDB and with PostgreSQL.
     Debezium,
     /// Compares what the Kafka clients get from Headwater and from Apache Kafka.
@@ -117,6 +120,7 @@ impl Proof {
             Proof::KafkaClients => vec!["broker", "proto", "clients/kafka", "e2e/tests/kafka"],
             Proof::KafkaEcosystem
             | Proof::KafkaCompaction
+            | Proof::KafkaTransactions
             | Proof::Debezium
             | Proof::KafkaDifferences
             | Proof::KafkaSuites
