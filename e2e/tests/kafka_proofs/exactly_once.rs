@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_wait::{Wait, observe};
 
 use crate::faults::FaultyCluster;
-use crate::job::{Job, QUICK_JVM, java, kcat, lines, properties};
+use crate::job::{Job, QUICK_JVM, java, java_with, kcat, lines, properties};
 use crate::servers::committed_offset_sum;
 use crate::transaction_tool::assert_none_hangs;
 
@@ -106,7 +106,10 @@ fn the_smoke_test_of_streams_passes() {
         directory.path().join("state").display()
     );
     let file = properties(directory.path(), &settings);
-    let start = |role| Job::start(java(QUICK_JVM, SMOKE_TEST).arg(&file).arg(role), "");
+    let start = |role| {
+        let mut command = java_with(&["apache/*", "apache/tests/*"], QUICK_JVM, SMOKE_TEST);
+        Job::start(command.arg(&file).arg(role), "")
+    };
     let mut application = start("process");
     application.wait_until("the application runs", |job| {
         job.read("stdout").contains("REBALANCING -> RUNNING")

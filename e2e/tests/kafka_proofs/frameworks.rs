@@ -1,9 +1,7 @@
 //! The exactly-once modes of Flink and spring-kafka, on three brokers. The programs are in
 //! `clients/kafka`, and each copies the topic `input` to `output` with an injected failure.
 
-use headwater_e2e::kafka_clients;
-
-use crate::job::{Job, QUICK_JVM, java, kcat, lines};
+use crate::job::{Job, QUICK_JVM, java_with, kcat, lines};
 use crate::servers::ThreeBrokers;
 
 #[test]
@@ -60,9 +58,8 @@ fn start_cluster() -> ThreeBrokers {
 
 /// Runs a program with the jars of its framework.
 fn run(framework: &str, line: &str) {
-    let directory = kafka_clients().join(framework);
-    let classes = std::env::join_paths([directory.join("*"), directory]).unwrap();
-    Job::start(java(QUICK_JVM, line).env("CLASSPATH", classes), "").finish();
+    let class_path = [framework, &format!("{framework}/*")];
+    Job::start(&mut java_with(&class_path, QUICK_JVM, line), "").finish();
 }
 
 /// Asserts that each number below `count` is committed once, and that the failure has left aborted records.

@@ -22,7 +22,12 @@ pub(crate) const QUICK_JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 
 /// A JVM with Apache Kafka's jars. `line` is the main class and its arguments, separated by spaces.
 pub(crate) fn java(options: &str, line: &str) -> Command {
-    let classes = ["apache/*", "streams"].map(|path| kafka_clients().join(path));
+    java_with(&["apache/*", "streams"], options, line)
+}
+
+/// [`java`] with another class path, whose entries are relative to the installed clients.
+pub(crate) fn java_with(class_path: &[&str], options: &str, line: &str) -> Command {
+    let classes = class_path.iter().map(|path| kafka_clients().join(path));
     let mut command = Command::new("java");
     command
         .env("CLASSPATH", std::env::join_paths(classes).unwrap())
