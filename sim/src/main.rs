@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::ensure;
 use clap::Parser;
 use headwater_log::planted::Bug;
-use headwater_sim::cluster::bugs::{BUGS, COMPACTION_BUGS};
-use headwater_sim::cluster::{Counts, FIRST_COMPACTION_SEED, run};
+use headwater_sim::cluster::bugs::{BUGS, COMPACTION_BUGS, TRANSACTION_BUGS};
+use headwater_sim::cluster::{Counts, FIRST_COMPACTION_SEED, FIRST_TRANSACTION_SEED, run};
 use headwater_sim::seeds;
 
 /// From this many seeds on, every fault and every command must occur.
@@ -24,7 +24,7 @@ struct Args {
     /// Number of seeds to run.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// The first seed. Those from 1000001 on have compacted topics, and those from 2000001 on also racks [default: 1, or 1000001 for a bug of compaction].
+    /// The first seed. Those from 1000001 on have compacted topics, from 2000001 on racks, and from 3000001 on transactions [default: 1, or the first seed that can find the bug].
     #[arg(long)]
     first: Option<u64>,
     /// Run only this seed.
@@ -57,7 +57,12 @@ impl Args {
 
 /// Returns each bug with its name and the seed at which a search starts.
 fn bugs() -> impl Iterator<Item = (&'static str, Bug, u64)> {
-    let lists = [(BUGS, 1), (COMPACTION_BUGS, FIRST_COMPACTION_SEED)].into_iter();
+    let lists = [
+        (BUGS, 1),
+        (COMPACTION_BUGS, FIRST_COMPACTION_SEED),
+        (TRANSACTION_BUGS, FIRST_TRANSACTION_SEED),
+    ]
+    .into_iter();
     lists.flat_map(|(bugs, first)| bugs.iter().map(move |(name, bug)| (*name, *bug, first)))
 }
 

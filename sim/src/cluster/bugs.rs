@@ -103,3 +103,29 @@ pub const COMPACTION_BUGS: &[(&str, Bug)] = &[
         Bug::ConsumerUnseenStaysRevoking,
     ),
 ];
+
+/// The bugs that only the seeds with transactions can find.
+pub const TRANSACTION_BUGS: &[(&str, Bug)] = &[
+    ("no-enrolment", Bug::NoEnrolment),
+    ("enrolment-serial-ignored", Bug::EnrolmentSerialIgnored),
+    ("marker-serial-ignored", Bug::MarkerSerialIgnored),
+    ("stable-before-commit", Bug::StableBeforeCommit),
+    (
+        "snapshot-keeps-later-transactions",
+        Bug::SnapshotKeepsLaterTransactions,
+    ),
+    ("aborts-of-one-segment", Bug::AbortsOfOneSegment),
+    (
+        "missing-abort-index-is-empty",
+        Bug::MissingAbortIndexIsEmpty,
+    ),
+    ("marker-erased-early", Bug::MarkerErasedEarly),
+    ("upload-unstable", Bug::UploadUnstable),
+    ("pending-offsets-ignored", Bug::PendingOffsetsIgnored),
+    ("offsets-serial-ignored", Bug::OffsetsSerialIgnored),
+    (
+        "rewrite-forgets-transactions",
+        Bug::RewriteForgetsTransactions,
+    ),
+    ("markers-before-decision", Bug::MarkersBeforeDecision),
+];

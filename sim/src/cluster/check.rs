@@ -8,6 +8,7 @@ mod liveness;
 mod metadata;
 mod recovery;
 mod replicas;
+mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,7 +22,9 @@ use headwater_record::Offset;
 pub(super) use self::compaction::ReplicaAudit;
 pub use self::counts::Counts;
 use self::health::Health;
-pub(super) use self::history::{CompactionHistory, History, records_of};
+pub(super) use self::history::{
+    CompactionHistory, History, Isolation, TransactionChange, records_of,
+};
 use self::liveness::Progress;
 use super::machine::MachineId;
 

@@ -20,13 +20,14 @@ mod stream;
 #[cfg(test)]
 mod tests;
 mod tier;
+mod transactions;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use headwater_log::planted::{self, Bug};
 
 pub use self::check::Counts;
-pub use self::scenario::FIRST_COMPACTION_SEED;
+pub use self::scenario::{FIRST_COMPACTION_SEED, FIRST_TRANSACTION_SEED};
 use self::simulation::Simulation;
 use crate::trace::Trace;
 

@@ -13,7 +13,8 @@ use super::clients::{FetchRequest, FetchResponse, ProduceRequest, Response};
 use super::faults::Fault;
 use super::machine::MachineId;
 use super::process::{Address, ProcessId};
-use super::simulation::{Event, Simulation};
+use super::simulation::{Event, Phase, Simulation};
+use super::transactions::{Rpc, RpcResult};
 
 /// A message to a broker.
 #[derive(Clone)]
@@ -34,6 +35,8 @@ pub(super) enum Message {
     FetchResponse(FetchResponse),
     /// A forwarded request to delete the records before an offset.
     DeleteRecords(PartitionKey, Offset),
+    Rpc(Box<Rpc>),
+    RpcResult(Box<RpcResult>),
 }
 
 #[derive(Clone)]
@@ -70,16 +73,16 @@ impl Simulation {
         self.now_ms < self.machine(from).faults.mtu_until_ms
     }
 
-    /// Sends a message from one broker to another. Raft messages may arrive twice.
+    /// Sends a message from one broker to another. Raft messages and calls may arrive twice.
     pub(super) fn send(&mut self, from: MachineId, to: MachineId, message: Message) {
-        let is_raft = matches!(message, Message::Raft(..));
+        let may_repeat = matches!(message, Message::Raft(..) | Message::Rpc(_));
         let envelope = Envelope {
             link: Some((from, to)),
             to,
             process: None,
             message,
         };
-        if is_raft && self.occurs(Fault::MessageDuplicated, self.scenario.messages.duplicated) {
+        if may_repeat && self.occurs(Fault::MessageDuplicated, self.scenario.messages.duplicated) {
             self.transmit(Event::Arrive(envelope.clone()));
         }
         self.transmit(Event::Arrive(envelope));
@@ -98,7 +101,8 @@ impl Simulation {
     /// Sends a client's request. A connection is ordered, so it arrives after `after_ms`. Returns
     /// the arrival time.
     pub(super) fn send_request(&mut self, to: MachineId, after_ms: u64, message: Message) -> u64 {
-        let arrival_ms = (self.now_ms + self.network_delay_ms()).max(after_ms + 1);
+        let delay_ms = self.network_delay_ms() + self.lateness_ms(&message);
+        let arrival_ms = (self.now_ms + delay_ms).max(after_ms + 1);
         let envelope = Envelope {
             link: None,
             to,
@@ -115,9 +119,27 @@ impl Simulation {
 
     fn transmit(&mut self, arrival: Event) {
         if !self.occurs(Fault::MessageLost, self.scenario.messages.lost) {
-            let delay_ms = self.network_delay_ms();
+            let mut delay_ms = self.network_delay_ms();
+            if let Event::Arrive(envelope) = &arrival {
+                delay_ms += self.lateness_ms(&envelope.message);
+            }
             self.schedule(delay_ms, arrival);
         }
+    }
+
+    /// Returns the additional delay of a message that belongs to a transaction.
+    fn lateness_ms(&mut self, message: &Message) -> u64 {
+        let is_transactional = match message {
+            Message::Produce(request) => request.transaction.is_some(),
+            other => matches!(other, Message::Rpc(_) | Message::RpcResult(_)),
+        };
+        let per_mille = self.scenario.transactions.map_or(0, |it| it.late);
+        if !is_transactional || self.phase != Phase::Faults || !self.rng.per_mille(per_mille) {
+            return 0;
+        }
+        self.check.counts.count("transactions: late messages");
+        let delay_ms_max = *self.rng.choose(&[300, 3_000, 3_000, 12_000, 120_000]);
+        self.rng.below(delay_ms_max)
     }
 
     pub(super) fn network_delay_ms(&mut self) -> u64 {
@@ -164,6 +186,8 @@ impl Simulation {
             Message::Produce(request) => _ = self.on_produce(to, request),
             Message::Fetch(request) => _ = self.on_fetch(to, request),
             Message::FetchResponse(response) => self.respond_to_client(Response::Fetch(response)),
+            Message::Rpc(rpc) => self.on_rpc(to, *rpc),
+            Message::RpcResult(result) => self.on_rpc_result(*result),
             Message::DeleteRecords(key, before) => {
                 _ = self.on_delete_records(to, key, before, true)
             }

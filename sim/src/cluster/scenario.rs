@@ -2,11 +2,14 @@
 //! one that is always on hides the bugs that appear only without it (swarm testing).
 
 mod compaction;
+mod transactions;
 
 use clap::ValueEnum as _;
 
 pub(super) use self::compaction::CompactionScenario;
 pub use self::compaction::FIRST_COMPACTION_SEED;
+pub use self::transactions::FIRST_TRANSACTION_SEED;
+pub(super) use self::transactions::TransactionScenario;
 use super::admin::{Action, CommandKind};
 use super::faults::Fault;
 use crate::rng::Rng;
@@ -64,6 +67,9 @@ pub(super) struct Scenario {
     pub(super) compaction: Option<CompactionScenario>,
     /// Whether consumers read from the nearest replica.
     pub(super) has_racks: bool,
+    pub(super) transactions: Option<TransactionScenario>,
+    /// Whether only clients have faults.
+    pub(super) is_healthy: bool,
 }
 
 /// Chances per mille.
@@ -80,13 +86,19 @@ impl Scenario {
         if seed.is_multiple_of(CHURN_SEED_INTERVAL) {
             scenario = scenario.with_churn(&mut extra);
         }
+        let has_transactions = seed >= FIRST_TRANSACTION_SEED;
         if seed >= FIRST_COMPACTION_SEED {
             if matches!(seed % 4, 1 | 2) {
                 scenario = scenario.with_unstable_replicas(&mut extra);
             }
-            scenario = scenario.with_compaction(&mut extra);
+            if !has_transactions || extra.below(2) == 0 {
+                scenario = scenario.with_compaction(&mut extra);
+            }
         }
         scenario.has_racks = seed >= FIRST_RACK_SEED;
+        if has_transactions {
+            scenario = scenario.with_transactions(seed, &mut extra);
+        }
         scenario
     }
 
@@ -174,6 +186,8 @@ impl Scenario {
             forward_window_bytes: *rng.choose(&[50, 500, 1 << 20]),
             compaction: None,
             has_racks: false,
+            transactions: None,
+            is_healthy: false,
         }
     }
 }

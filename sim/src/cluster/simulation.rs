@@ -17,6 +17,7 @@ use super::process::{ProcessId, Timer};
 use super::scenario::Scenario;
 use super::stream::{Direction, StreamId, Streams};
 use super::tier::TierWorld;
+use super::transactions::{TransactionEvent, Transactions};
 use crate::rng::Rng;
 use crate::trace::Trace;
 
@@ -39,6 +40,7 @@ pub(super) enum Event {
     Produce(usize),
     Consume(usize),
     Group(GroupEvent),
+    Transaction(TransactionEvent),
     InjectFault,
     InjectTriggeredFault(MachineId),
     Administer,
@@ -79,6 +81,7 @@ pub(super) struct Simulation {
     pub(super) producers: Vec<Producer>,
     pub(super) consumers: Vec<Consumer>,
     pub(super) groups: Groups,
+    pub(super) transactions: Transactions,
     pub(super) tier: Option<TierWorld>,
     pub(super) check: Checker,
 }
@@ -104,6 +107,7 @@ impl Simulation {
             producers: Vec::new(),
             consumers: Vec::new(),
             groups: Groups::default(),
+            transactions: Transactions::default(),
             tier: TierWorld::for_seed(seed),
             check: Checker::default(),
         }
@@ -121,10 +125,15 @@ impl Simulation {
         self.schedule(start_ms, Event::Administer);
         self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
         self.schedule_groups();
+        self.schedule_transactions();
+        if self.scenario.is_healthy {
+            self.end_tier_faults();
+        }
         self.run_until(self.scenario.duration_ms);
         self.phase = Phase::Settling;
         self.end_faults();
         self.end_group_faults();
+        self.stop_zombies();
         self.end_tier_faults();
         self.run_until(self.now_ms + SETTLE_MS);
         self.phase = Phase::Draining;
@@ -173,6 +182,7 @@ impl Simulation {
             Event::Produce(producer) => self.step_producer(producer),
             Event::Consume(consumer) => self.step_consumer(consumer),
             Event::Group(event) => self.on_group_event(event),
+            Event::Transaction(event) => self.on_transaction_event(event),
             Event::InjectFault => self.inject_periodic_fault(),
             Event::InjectTriggeredFault(victim) => _ = self.inject_random_fault(victim),
             Event::Administer => self.administer(),
@@ -185,6 +195,7 @@ impl Simulation {
                 self.check_liveness();
                 self.check_tier_ownership();
                 self.audit_compaction();
+                self.sample_committed_reads();
                 self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
             }
         }

@@ -17,7 +17,7 @@ use headwater_log::compact::CompactionConfig;
 use headwater_log::{LogView, PartitionKey};
 use headwater_record::{Batch, LeaderEpoch, Offset, StoredRecord, batches};
 
-use super::{History, records_of};
+use super::{History, Isolation, records_of};
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::LocalPartition;
 use crate::cluster::simulation::{Phase, Simulation};
@@ -84,11 +84,11 @@ impl Simulation {
         if let Some(broker) = self.machine(id).broker.filter(is_assigned)
             && state.view.end() == Offset::ZERO
         {
-            self.check
-                .history(key)
-                .compaction
-                .former_replicas
-                .remove(&broker);
+            let compaction = &mut self.check.history(key).compaction;
+            compaction.former_replicas.remove(&broker);
+            compaction
+                .erase_ends_when_empty
+                .insert(id, compaction.disk_erase_end);
         }
         let is_counted = self.was_always_counted(id, key);
         let history = self.check.history(key);
@@ -106,8 +106,10 @@ impl Simulation {
             "compaction: replicas copied again after a loss"
         } else {
             let (end, progress) = (state.view.end(), state.view.compaction());
+            // A new leader may know a higher erase end than the one from which the copy began.
+            let is_copying = history.compaction.erase_ends_when_empty.get(&id) > Some(&end);
             assert!(
-                !is_counted,
+                !is_counted || is_copying,
                 "{id} must copy {key:?} again, which ends at {end}: {progress:?}"
             );
             "compaction: old logs copied again"
@@ -123,7 +125,7 @@ impl Simulation {
     }
 
     /// Returns the open replicas that are intact, and whose claims are checked.
-    fn checked_replicas(
+    pub(super) fn checked_replicas(
         &mut self,
         key: PartitionKey,
     ) -> Vec<(MachineId, Rc<LocalPartition>, Arc<PublishedState>)> {
@@ -179,27 +181,29 @@ impl Simulation {
                 key,
                 &held.view,
                 current.local_start()..held.high_watermark,
+                Isolation::Uncommitted,
             );
         }
     }
 
     /// Returns the records at these offsets, whose batches must be contiguous and committed.
-    fn read_disk(
+    pub(super) fn read_disk(
         &mut self,
         id: MachineId,
         key: PartitionKey,
         view: &LogView,
         offsets: Range<Offset>,
+        isolation: Isolation,
     ) -> Vec<StoredRecord> {
         let (history, mut records) = (self.check.history(key), Vec::new());
         let mut position = offsets.start;
         while position < offsets.end {
-            let slice = view.read(position, offsets.end, 1 << 20);
+            let slice = isolation.read(view, position..offsets.end, 1 << 20);
             let slice = slice
                 .unwrap_or_else(|error| panic!("{id} cannot read {key:?} at {position}: {error}"));
             for batch in batches(slice.bytes) {
                 let batch: Batch = batch.expect("the log has verified the batch");
-                history.check_read(&batch, position);
+                history.check_read(&batch, position, isolation);
                 position = batch.header().end_offset();
                 records.extend(records_of(&batch));
             }
@@ -217,7 +221,13 @@ impl Simulation {
     ) -> Vec<StoredRecord> {
         self.check.counts.count("compaction: audits of replicas");
         let (view, end) = (&state.view, state.high_watermark);
-        let local = self.read_disk(id, key, view, view.local_start()..end);
+        let local = self.read_disk(
+            id,
+            key,
+            view,
+            view.local_start()..end,
+            Isolation::Uncommitted,
+        );
         let is_counted = self.was_always_counted(id, key);
         let mut records = self.tiered_records(key, view.log_start()..view.local_start());
         let history = self.check.history(key);
@@ -244,24 +254,29 @@ impl History {
         end: Offset,
         source: &str,
     ) {
-        let table = table_of(records);
+        let table = self.table_of(records);
         for (tombstone, key) in self.compaction.final_tombstones(Offset::ZERO..end) {
             if let Some(offset) = table.get(key) {
                 panic!("{source} with the value at {offset}, which {tombstone} has deleted");
             }
         }
     }
-}
 
-/// Returns the offset of each key's value.
-fn table_of<'a>(records: impl IntoIterator<Item = &'a StoredRecord>) -> BTreeMap<Bytes, Offset> {
-    let mut table = BTreeMap::new();
-    for StoredRecord { offset, record } in records {
-        match (&record.key, &record.value) {
-            (Some(key), Some(_)) => table.insert(key.clone(), *offset),
-            (Some(key), None) => table.remove(key),
-            (None, _) => None,
-        };
+    /// Returns the offset of each key's committed value.
+    fn table_of<'a>(
+        &self,
+        records: impl IntoIterator<Item = &'a StoredRecord>,
+    ) -> BTreeMap<Bytes, Offset> {
+        let mut table = BTreeMap::new();
+        for StoredRecord { offset, record } in
+            records.into_iter().filter(|it| !self.is_hidden(it.offset))
+        {
+            match (&record.key, &record.value) {
+                (Some(key), Some(_)) => table.insert(key.clone(), *offset),
+                (Some(key), None) => table.remove(key),
+                (None, _) => None,
+            };
+        }
+        table
     }
-    table
 }

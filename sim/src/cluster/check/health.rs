@@ -6,6 +6,7 @@ use headwater_core::health::{ClusterView, Finding, FindingReason, HealthReport, 
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
+use super::Isolation;
 use super::liveness::RECORDS_BOUND_MS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
@@ -51,13 +52,19 @@ impl Simulation {
 
     fn check_read_progress(&mut self, index: usize) {
         let consumer = &self.consumers[index];
-        let (key, position) = (consumer.key, consumer.position);
+        let (key, position, isolation) = (consumer.key, consumer.position, consumer.isolation);
         let is_reachable =
             self.is_usable(consumer.server(), key) && !self.awaits_store(key, position);
         let exists = self.check.image.partition(key).is_some();
         let history = self.check.history(key);
         let is_intact = !history.is_abandoned && history.damaged_on.is_none();
-        let is_waiting = exists && is_reachable && is_intact && position < history.end;
+        let end = match isolation {
+            Isolation::Uncommitted => history.end,
+            // A replica may hold an open transaction that the history has lost.
+            Isolation::Committed if history.may_have_lost() => Offset::ZERO,
+            Isolation::Committed => history.first_open(Offset::ZERO).unwrap_or(history.end),
+        };
+        let is_waiting = exists && is_reachable && is_intact && position < end;
         let current = (position, self.now_ms);
         let read = self.check.health.reads.entry(index).or_insert(current);
         if !is_waiting || read.0 != position {

@@ -1,6 +1,7 @@
 //! A partition's committed records, as first reported by any replica.
 
 mod compaction;
+mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +12,8 @@ use headwater_log::LogView;
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 pub(in crate::cluster) use self::compaction::{CompactionHistory, is_compacted, records_of};
+pub(in crate::cluster) use self::transactions::{Isolation, TransactionChange};
+use self::transactions::{TransactionHistory, is_unflagged};
 use crate::cluster::clients::{BatchId, ProduceRequest};
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::ProcessId;
@@ -20,8 +23,8 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) batches: BTreeMap<Offset, Batch>,
     pub(in crate::cluster) end: Offset,
     offsets: BTreeMap<BatchId, Offset>,
-    /// The next sequence of each idempotent producer.
-    sequences: BTreeMap<i64, i32>,
+    /// The next sequence of each idempotent producer, by its id and epoch.
+    sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
     /// Producers that a leader may not know, because it has reset its log after a loss.
@@ -61,6 +64,7 @@ pub(in crate::cluster) struct History {
     /// The epoch and log start of the last successful request to delete records.
     pub(super) deletion: (LeaderEpoch, Offset),
     pub(in crate::cluster) compaction: CompactionHistory,
+    pub(in crate::cluster) transactions: TransactionHistory,
 }
 
 impl History {
@@ -80,6 +84,11 @@ impl History {
     /// Whether the next leader may lack committed records.
     pub(super) fn may_lose(&self) -> bool {
         self.loss_epoch > self.started_epoch || self.may_have_unrecorded_loss
+    }
+
+    /// Whether committed records may ever have been lost.
+    pub(in crate::cluster) fn may_have_lost(&self) -> bool {
+        self.loss_epoch > LeaderEpoch::default() || self.is_loss_accepted || self.is_abandoned
     }
 
     /// Returns the last batch, unless a loss may have removed it.
@@ -113,7 +122,7 @@ impl History {
         if self.is_abandoned {
             return;
         }
-        if is_compacted(header) {
+        if is_compacted(header) || self.has_lost_flag(&batch) {
             return self.commit_compacted(machine, &batch);
         }
         if let Some(known) = self.batches.get(&offset) {
@@ -133,20 +142,20 @@ impl History {
             is_contiguous,
             "{machine} has a batch at {offset}, where none begins"
         );
-        if let Some(producer) = header.producer {
+        if let Some(producer) = header.producer.filter(|_| !header.is_marker()) {
             let (id, sequence) = (producer.id, producer.base_sequence);
             let is_forgotten = self.is_forgotten(&batch);
             let may_resume =
                 self.has_gap || is_forgotten || self.resume_points.contains(&(id, sequence));
             let first = if may_resume { sequence } else { 0 };
             if is_forgotten {
-                self.sequences.remove(&id);
+                self.sequences.remove(&(id, producer.epoch));
             }
-            let next = self.sequences.entry(id).or_insert(first);
+            let next = self.sequences.entry((id, producer.epoch)).or_insert(first);
             assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
             *next += header.record_count as i32;
         }
-        if !self.is_internal {
+        if !self.is_internal && !header.is_marker() {
             let id = BatchId::of(&batch);
             let earlier = self.offsets.insert(id, offset);
             assert!(
@@ -155,7 +164,7 @@ impl History {
             );
         }
         self.end = header.end_offset();
-        self.compaction.add(&batch);
+        self.apply(&batch);
         self.batches.insert(offset, batch);
     }
 
@@ -175,7 +184,10 @@ impl History {
             (self.has_gap, self.end) = (true, log_start);
             self.batches.clear();
         }
-        self.compaction.truncate(&self.batches, lost, self.end);
+        self.compaction.truncate(lost, self.end);
+        self.transactions = TransactionHistory::default();
+        self.batches.clone().values().for_each(|it| self.apply(it));
+        self.transactions.changes.clear();
         let kept_end = if self.batches.is_empty() {
             Offset::ZERO
         } else {
@@ -185,16 +197,17 @@ impl History {
         self.acknowledged.retain(|_, offset| *offset < kept_end);
         self.sequences.clear();
         for header in self.batches.values().map(Batch::header) {
-            if let Some(producer) = header.producer {
+            if let Some(producer) = header.producer.filter(|_| !header.is_marker()) {
                 let next = producer.base_sequence + header.record_count as i32;
-                self.sequences.insert(producer.id, next);
+                self.sequences.insert((producer.id, producer.epoch), next);
             }
         }
     }
 
     /// Allows for a leader that has continued at the tier's end, which has no producer state.
     pub(super) fn forget_producers(&mut self) {
-        self.forgotten_producers.extend(self.sequences.keys());
+        self.forgotten_producers
+            .extend(self.sequences.keys().map(|(id, _)| id));
     }
 
     fn is_forgotten(&self, batch: &Batch) -> bool {
@@ -262,9 +275,14 @@ impl History {
     }
 
     /// Checks a batch that a consumer at `position` has received.
-    pub(in crate::cluster) fn check_read(&self, batch: &Batch, position: Offset) {
+    pub(in crate::cluster) fn check_read(
+        &self,
+        batch: &Batch,
+        position: Offset,
+        isolation: Isolation,
+    ) {
         let offsets = batch.header().base_offset..batch.header().end_offset();
-        if let Err(difference) = self.compare(batch) {
+        if let Err(difference) = self.compare_read(batch, isolation) {
             panic!("a consumer reads {difference}");
         }
         assert!(
@@ -286,5 +304,6 @@ pub(super) fn holds(view: &LogView, batch: &Batch) -> bool {
         return false;
     };
     held.bytes() == batch.bytes()
+        || is_unflagged(&held, batch)
         || (is_compacted(held.header()) && held.header().leader_epoch == header.leader_epoch)
 }

@@ -53,8 +53,11 @@ impl Simulation {
             }
         }
         self.check_groups_recovered()?;
+        self.have_transactions_ended()?;
         self.has_tier_recovered()?;
-        self.has_compaction_finished()
+        self.has_compaction_finished()?;
+        self.audit_transactions();
+        Ok(())
     }
 
     /// Checks that a machine holds exactly the committed records, or no log if it has no replica.

@@ -70,6 +70,7 @@ impl Simulation {
             position = slice.next_offset;
         }
         local.compared_end.set(position);
+        self.observe_transactions(id, key, &state);
     }
 
     /// Allows the only replica of a partition to lose the records that it had not synced.

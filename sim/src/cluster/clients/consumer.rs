@@ -1,5 +1,5 @@
-//! Consumers, which read a partition from its start to the high watermark, from the current leader or
-//! the nearest replica.
+//! Consumers, which read a partition from its start to the high watermark or the stable end, from the
+//! current leader or the nearest replica.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,6 +13,7 @@ use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 use super::Response;
 use super::table::TableReader;
+use crate::cluster::check::Isolation;
 use crate::cluster::faults::Fault;
 use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
@@ -37,6 +38,7 @@ pub(in crate::cluster) struct Consumer {
     request_number: u64,
     is_waiting: bool,
     table: Option<TableReader>,
+    pub(in crate::cluster) isolation: Isolation,
 }
 
 #[derive(Clone)]
@@ -50,6 +52,7 @@ pub(in crate::cluster) struct FetchRequest {
     rack: String,
     sent_ms: u64,
     bytes_max: usize,
+    isolation: Isolation,
     /// The process that has forwarded the request.
     forwarder: Option<ProcessId>,
 }
@@ -94,6 +97,10 @@ impl Simulation {
             proxy,
             request_number: 0,
             is_waiting: false,
+            isolation: match (&table, self.scenario.transactions) {
+                (Some(_), Some(_)) => Isolation::Committed,
+                _ => Isolation::Uncommitted,
+            },
             table,
         });
     }
@@ -135,6 +142,7 @@ impl Simulation {
             rack: proxy.map_or_else(|| self.scenario.rack(index), |_| String::new()),
             sent_ms: self.now_ms,
             bytes_max,
+            isolation: consumer.isolation,
             forwarder: None,
         };
         let (key, broker) = (consumer.key, consumer.server());
@@ -179,7 +187,11 @@ impl Simulation {
             Destination::Offline => None,
         };
         let is_cold = |view: &LogView| request.position.max(view.log_start()) < view.local_start();
-        if let Some(state) = state.as_ref().filter(|it| is_cold(&it.view)) {
+        let has_records = |it: &PublishedState| request.position < request.isolation.end(it);
+        if let Some(state) = state
+            .as_ref()
+            .filter(|it| is_cold(&it.view) && has_records(it))
+        {
             self.fetch_cold(id, request, state);
             return Some(());
         }
@@ -231,28 +243,37 @@ impl Simulation {
     fn fetch_cold(&mut self, id: MachineId, request: FetchRequest, state: &PublishedState) {
         let (epoch, is_from_follower) = (state.role_epoch, state.serving_epoch.is_none());
         let (log_start, high_watermark) = (state.view.log_start(), state.high_watermark);
-        let range = (request.position.max(log_start), high_watermark);
+        let range = (
+            request.position.max(log_start),
+            request.isolation.end(state),
+        );
         let is_stale = self.is_stale(id, request.key);
-        self.read_cold(id, request.key, range, move |simulation, slice| {
-            let batches = batches(slice.bytes).collect::<Result<_, _>>();
-            let batches = batches.expect("the tier has verified the batches");
-            let fetched = Some(Fetched {
-                epoch,
-                log_start,
-                high_watermark,
-                batches,
-                is_stale,
-                is_from_follower,
-            });
-            simulation.respond_to_fetch(
-                id,
-                FetchResponse {
-                    request,
-                    fetched,
-                    next_broker: None,
-                },
-            );
-        });
+        self.read_cold(
+            id,
+            request.key,
+            range,
+            request.isolation,
+            move |simulation, slice| {
+                let batches = batches(slice.bytes).collect::<Result<_, _>>();
+                let batches = batches.expect("the tier has verified the batches");
+                let fetched = Some(Fetched {
+                    epoch,
+                    log_start,
+                    high_watermark,
+                    batches,
+                    is_stale,
+                    is_from_follower,
+                });
+                simulation.respond_to_fetch(
+                    id,
+                    FetchResponse {
+                        request,
+                        fetched,
+                        next_broker: None,
+                    },
+                );
+            },
+        );
     }
 
     fn is_stale(&mut self, id: MachineId, key: PartitionKey) -> bool {
@@ -275,19 +296,20 @@ impl Simulation {
         request: &FetchRequest,
         state: &PublishedState,
     ) -> Option<Fetched> {
-        let (key, view, end) = (request.key, &state.view, state.high_watermark);
+        let (key, view, end) = (request.key, &state.view, request.isolation.end(state));
         let (epoch, from) = (state.role_epoch, request.position.max(view.log_start()));
         let mut fetched = Fetched {
             epoch,
             log_start: view.log_start(),
-            high_watermark: end,
+            high_watermark: state.high_watermark,
             batches: Vec::new(),
             is_stale: self.is_stale(id, key),
             is_from_follower: state.serving_epoch.is_none(),
         };
         if from < end {
-            let slice = view
-                .read(from, end, request.bytes_max)
+            let slice = request
+                .isolation
+                .read(view, from..end, request.bytes_max)
                 .inspect_err(|error| {
                     let is_damaged = self.check.history(key).damaged_on == Some(id);
                     assert!(is_damaged, "{id} cannot read {key:?} at {from}: {error}");
@@ -331,7 +353,7 @@ impl Simulation {
             0
         };
         for batch in fetched.batches {
-            history.check_read(&batch, consumer.position);
+            history.check_read(&batch, consumer.position, consumer.isolation);
             if let Some(table) = &mut consumer.table {
                 table.apply(&history.compaction, &batch, sent_ms, self.now_ms);
             }

@@ -3,57 +3,27 @@
 
 use std::collections::VecDeque;
 
-use bytes::Bytes;
 use headwater_core::replica::{
     Acks, Append, DuplicateMatch, Order, Outcome, PipelinePosition, Rejection, Ticket,
+    TransactionRole,
 };
+use headwater_core::transaction::TransactionRef;
 use headwater_log::PartitionKey;
-use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record};
+use headwater_record::{Batch, Offset, ProducerIdentity};
 
 use super::Response;
-use super::keyed::KeyedRecords;
+use super::records::{BatchId, BatchSource};
 use super::window::ProduceStream;
-use crate::cluster::clock::WALL_MS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::network::Message;
 use crate::cluster::process::StreamWindow;
 use crate::cluster::simulation::{Event, Phase, Simulation};
-use crate::rng::Rng;
 
 const REQUEST_TIMEOUT_MS: u64 = 1_500;
 const DELIVERY_TIMEOUT_MS: u64 = 20_000;
 const RETRY_BACKOFF_MS: u64 = 50;
 /// Sequence of a Kafka producer that outlived an earlier topic of the same name.
 const RESUMED_SEQUENCE: i32 = 1_000;
-
-/// Identifies a batch by its producer and the number of its first record. The first record holds both.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(in crate::cluster) struct BatchId {
-    pub(in crate::cluster) producer: usize,
-    first_record: u64,
-}
-
-impl BatchId {
-    pub(in crate::cluster) fn of(batch: &Batch) -> BatchId {
-        let first = batch
-            .iter_records(1 << 20)
-            .ok()
-            .and_then(|mut it| it.next()?.ok());
-        let value = first
-            .and_then(|mut it| {
-                it.record
-                    .headers
-                    .pop()
-                    .map_or(it.record.value, |header| header.value)
-            })
-            .expect("the batch is a producer's");
-        let number = |at: usize| u64::from_be_bytes(value[at..at + 8].try_into().expect("8 bytes"));
-        BatchId {
-            producer: number(0) as usize,
-            first_record: number(8),
-        }
-    }
-}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -66,14 +36,12 @@ enum Kind {
 
 /// Writes to one partition.
 pub(in crate::cluster) struct Producer {
-    index: usize,
     kind: Kind,
     pub(in crate::cluster) key: PartitionKey,
     acks: Acks,
     /// The producer id for deduplication, or `None` for a plain producer.
     id: Option<i64>,
     next_sequence: i32,
-    next_record: u64,
     in_flight_max: usize,
     batch_records_max: u64,
     interval_ms: u64,
@@ -91,7 +59,7 @@ pub(in crate::cluster) struct Producer {
     /// Arrival time of the last request.
     last_arrival_ms: u64,
     backoff_until_ms: u64,
-    keyed: Option<KeyedRecords>,
+    source: BatchSource,
 }
 
 struct PendingBatch {
@@ -122,15 +90,35 @@ pub(in crate::cluster) struct ProduceRequest {
     pub(in crate::cluster) window: Option<StreamWindow>,
     /// Set by the broker that receives the client's stream.
     pub(in crate::cluster) order: Option<Order>,
+    pub(in crate::cluster) transaction: Option<TransactionRef>,
 }
 
 pub(in crate::cluster) struct ProduceResponse {
-    request: ProduceRequest,
-    result: Result<Offset, Rejection>,
+    pub(in crate::cluster) request: ProduceRequest,
+    pub(in crate::cluster) result: Result<Offset, Rejection>,
     leader_hint: Option<MachineId>,
 }
 
 impl ProduceRequest {
+    pub(in crate::cluster) fn transactional(
+        key: PartitionKey,
+        (id, batch): (BatchId, Batch),
+        transaction: TransactionRef,
+    ) -> ProduceRequest {
+        ProduceRequest {
+            id,
+            key,
+            acks: Acks::All,
+            batch: batch.with_transactional(true),
+            attempt: 0,
+            pipeline: PipelinePosition::Unknown,
+            is_direct: true,
+            window: None,
+            order: None,
+            transaction: Some(transaction),
+        }
+    }
+
     pub(in crate::cluster) fn to_append(&self) -> Append {
         Append {
             ticket: Ticket(0),
@@ -143,7 +131,7 @@ impl ProduceRequest {
                 _ => DuplicateMatch::SameSequences,
             },
             pipeline: self.pipeline,
-            transaction: None,
+            transaction: self.transaction.clone().map(TransactionRole::Records),
         }
     }
 }
@@ -159,36 +147,16 @@ impl Producer {
     }
 
     fn create_batch(&mut self, now_ms: u64, record_count: u64) {
-        let keyed = self.keyed.as_ref();
-        let mut builder = BatchBuilder::new(keyed.map_or(Compression::None, |it| it.compression));
-        if let Some(id) = self.id {
-            builder = builder.producer(ProducerIdentity {
-                id,
-                epoch: 0,
-                base_sequence: self.next_sequence,
-            });
-        }
-        let (producer, first_record) = (self.index, self.next_record);
-        for number in first_record..first_record + record_count {
-            let value = [(producer as u64).to_be_bytes(), number.to_be_bytes()].concat();
-            let mut record = Record {
-                value: Some(Bytes::from(value)),
-                timestamp_ms: WALL_MS.saturating_add_unsigned(now_ms),
-                ..Record::default()
-            };
-            if let Some(keyed) = &mut self.keyed {
-                keyed.convert(&mut record, number == first_record, now_ms);
-            }
-            builder.push(&record).expect("the record is small");
-        }
-        self.next_record += record_count;
+        let identity = self.id.map(|id| ProducerIdentity {
+            id,
+            epoch: 0,
+            base_sequence: self.next_sequence,
+        });
+        let (id, batch) = self.source.create(identity, record_count, now_ms);
         self.next_sequence += record_count as i32;
         self.pending.push_back(PendingBatch {
-            id: BatchId {
-                producer,
-                first_record,
-            },
-            batch: builder.build().expect("the batch has records"),
+            id,
+            batch,
             created_ms: now_ms,
             attempt: None,
             was_rejected: false,
@@ -220,11 +188,9 @@ impl Simulation {
         let proxy = self.choose_proxy();
         let has_stream = proxy.is_some() && kind != Kind::Kafka;
         let records_max = self.scenario.batch_records_max;
-        let compaction = self.scenario.compaction;
         let producer = Producer {
             proxy,
             stream: has_stream.then(ProduceStream::default),
-            index,
             kind,
             key,
             acks: *self.rng.choose(&[
@@ -243,7 +209,6 @@ impl Simulation {
             } else {
                 0
             },
-            next_record: 0,
             in_flight_max: if is_plain && !has_stream {
                 1
             } else {
@@ -257,7 +222,7 @@ impl Simulation {
             broker: self.random_machine(),
             last_arrival_ms: 0,
             backoff_until_ms: 0,
-            keyed: compaction.map(|it| KeyedRecords::new(it, Rng::new(self.rng.bits()))),
+            source: self.new_batch_source(index),
         };
         self.producers.push(producer);
         self.schedule(0, Event::Produce(index));
@@ -354,6 +319,7 @@ impl Simulation {
                 window: window.flatten(),
                 order: None,
                 pipeline,
+                transaction: None,
             });
             let (broker, after_ms) = (proxy.unwrap_or(producer.broker), producer.last_arrival_ms);
             self.producers[index].last_arrival_ms = self.send_request(broker, after_ms, request);

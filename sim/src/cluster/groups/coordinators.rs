@@ -6,13 +6,13 @@ use std::sync::Arc;
 use headwater_core::group::limits::{STALL_THRESHOLD_MS, TICK_MS};
 use headwater_core::group::{
     self, Driver, DriverContext, DriverInput, DriverOutput, GroupConfig, GroupMemory, Input,
-    Lookup, Rejection, Replay, ReplicaStatus, Topology,
+    Lookup, Rejection, Replay, ReplicaStatus, Route, Topology,
 };
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::{Command, CreateGroupsTopic, Image};
 use headwater_core::node::PublishedState;
-use headwater_core::replica::{self, StepContext, Ticket};
+use headwater_core::replica::{StepContext, Ticket};
 
 use super::check::check_log_start;
 use super::connection::{Call, Query};
@@ -20,6 +20,7 @@ use super::{GroupEvent, GroupFault, MemberRef};
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::{Caller, Reply, Timer};
 use crate::cluster::simulation::Simulation;
+use crate::cluster::transactions::{CallOrigin, Requester};
 
 /// The drivers of one broker process.
 pub(in crate::cluster) struct Coordinators {
@@ -34,6 +35,8 @@ struct Slot {
     driver: Driver,
     inputs: Vec<DriverInput>,
     calls: BTreeMap<Ticket, Call>,
+    /// The senders of the requests that belong to transactions.
+    requesters: BTreeMap<Ticket, Requester>,
     /// The time since which the coordinator has been able to expire members without a break.
     available_since_ms: u64,
     last_step_ms: u64,
@@ -51,6 +54,7 @@ impl Coordinators {
             driver: Driver::new(PartitionIdx(partition), config, memory.clone()),
             inputs: Vec::new(),
             calls: BTreeMap::new(),
+            requesters: BTreeMap::new(),
             available_since_ms: 0,
             last_step_ms: 0,
         };
@@ -64,6 +68,11 @@ impl Coordinators {
 
     fn slot(&mut self, partition: PartitionIdx) -> &mut Slot {
         &mut self.slots[partition.0 as usize]
+    }
+
+    fn new_ticket(&mut self) -> Ticket {
+        self.next_ticket += 1;
+        Ticket(self.next_ticket)
     }
 
     /// Queues an input for the next step.
@@ -105,16 +114,7 @@ impl Simulation {
                 }
                 Lookup::Respond(result) => return self.respond_to_group_call(call, result, now_ms),
             };
-            let level = route.feature_level.filter(|&it| it > image.feature_level());
-            let raise = level.map(|level| Command::RaiseFeatureLevel { level });
-            let create = route.creates_topic.then(|| {
-                Command::CreateGroupsTopic(CreateGroupsTopic {
-                    id: TopicId(self.rng.uuid()),
-                    create_time_ms: 0,
-                })
-            });
-            if let Some(command) = raise.or(create) {
-                self.propose(broker, command, Caller::Background);
+            if !self.prepare_route(broker, &image, route) {
                 return self.respond_to_group_call(call, unavailable, now_ms);
             }
         }
@@ -123,13 +123,52 @@ impl Simulation {
             return self.respond_to_group_call(call, unavailable, now_ms);
         }
         let coordinators = self.coordinators(broker).expect("the broker is running");
-        coordinators.next_ticket += 1;
-        let ticket = Ticket(coordinators.next_ticket);
+        let ticket = coordinators.new_ticket();
         let input = DriverInput::Coordinator(self.coordinator_input(&call, ticket));
         let coordinators = self.coordinators(broker).expect("the broker is running");
         coordinators.slot(partition).calls.insert(ticket, call);
         coordinators.push(partition, input);
         self.wake_coordinator(broker, partition);
+    }
+
+    /// Returns whether the route is ready. Otherwise proposes the next command that it needs.
+    pub(in crate::cluster) fn prepare_route(
+        &mut self,
+        broker: MachineId,
+        image: &Image,
+        route: Route,
+    ) -> bool {
+        let level = route.feature_level.filter(|&it| it > image.feature_level());
+        let raise = level.map(|level| Command::RaiseFeatureLevel { level });
+        let create = route.creates_topic.then(|| {
+            Command::CreateGroupsTopic(CreateGroupsTopic {
+                id: TopicId(self.rng.uuid()),
+                create_time_ms: 0,
+            })
+        });
+        let Some(command) = raise.or(create) else {
+            return true;
+        };
+        self.propose(broker, command, Caller::Background);
+        false
+    }
+
+    /// Passes a request that belongs to a transaction to a local coordinator.
+    pub(in crate::cluster) fn submit_to_coordinator(
+        &mut self,
+        broker: MachineId,
+        partition: PartitionIdx,
+        requester: Requester,
+        input: impl FnOnce(Ticket) -> Input,
+    ) {
+        if let Some(coordinators) = self.coordinators(broker) {
+            let ticket = coordinators.new_ticket();
+            coordinators
+                .slot(partition)
+                .requesters
+                .insert(ticket, requester);
+            self.push_to_coordinator(broker, partition, DriverInput::Coordinator(input(ticket)));
+        }
     }
 
     /// Cancels the pending requests of a member that has closed its connection.
@@ -160,7 +199,7 @@ impl Simulation {
         Some(&mut self.serving(id)?.coordinators)
     }
 
-    fn accepting_image(&mut self, id: MachineId) -> Option<Arc<Image>> {
+    pub(in crate::cluster) fn accepting_image(&mut self, id: MachineId) -> Option<Arc<Image>> {
         self.accepting(id)?;
         Some(self.metadata(id)?.image.clone())
     }
@@ -179,14 +218,14 @@ impl Simulation {
         }
     }
 
-    pub(in crate::cluster) fn on_group_records_appended(
+    pub(in crate::cluster) fn push_to_coordinator(
         &mut self,
         id: MachineId,
         partition: PartitionIdx,
-        result: Result<(), replica::Rejection>,
+        input: DriverInput,
     ) {
         if let Some(coordinators) = self.coordinators(id) {
-            coordinators.push(partition, DriverInput::Appended(result));
+            coordinators.push(partition, input);
             self.wake_coordinator(id, partition);
         }
     }
@@ -281,7 +320,10 @@ impl Simulation {
                     self.flush(broker);
                 }
                 DriverOutput::Response(ticket, result) => {
-                    if let Some(mut call) = coordinators.slot(partition).calls.remove(&ticket) {
+                    let slot = coordinators.slot(partition);
+                    if let Some(requester) = slot.requesters.remove(&ticket) {
+                        self.respond_to_rpc(broker, requester, result);
+                    } else if let Some(mut call) = slot.calls.remove(&ticket) {
                         // A deposed coordinator serves until it learns of that, or its lease ends.
                         let current = group::coordinator_of(&self.check.image, partition);
                         if current.and_then(|it| self.machine_of(it)) != Some(broker) {
@@ -292,7 +334,7 @@ impl Simulation {
                 }
                 DriverOutput::Assigned { group, member } => self.notify_assigned(&group, &member),
                 DriverOutput::Call(call) => {
-                    panic!("{broker} has no transaction, but sends {call:?}")
+                    self.send_call(broker, CallOrigin::Coordinator(partition), call);
                 }
                 DriverOutput::AdvanceLogStart(start) => {
                     let shard = serving.replicas.shard(key());

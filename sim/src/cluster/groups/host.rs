@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use headwater_core::group::{self, Topology};
 use headwater_log::PartitionKey;
-use headwater_record::{LeaderEpoch, Offset, batches};
+use headwater_record::{Offset, batches};
 
+use crate::cluster::check::Isolation;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
@@ -22,25 +23,16 @@ impl Simulation {
         }
         for group in &mut self.groups.groups {
             if let Some(key) = group::partition_key(&image, group.partition()) {
-                let history = self.check.history(key);
-                let has_loss = history.loss_epoch > LeaderEpoch::default();
-                if has_loss || history.is_loss_accepted || history.is_abandoned {
+                if self.check.history(key).may_have_lost() {
                     group.check.allow_loss();
                 }
             }
         }
     }
 
-    /// Returns the coordinator according to a random broker, whose image may be stale. Returns that
-    /// broker if it knows none.
     pub(super) fn find_coordinator(&mut self, group: usize) -> MachineId {
-        let (id, partition) = (self.random_machine(), self.groups.groups[group].partition());
-        let image = match self.metadata(id) {
-            Some(metadata) => metadata.image.clone(),
-            None => self.check.image.clone(),
-        };
-        let coordinator = group::coordinator_of(&image, partition);
-        coordinator.and_then(|it| self.machine_of(it)).unwrap_or(id)
+        let partition = self.groups.groups[group].partition();
+        self.find_broker(|image| group::coordinator_of(image, partition))
     }
 
     /// Reads records from the partition's leader, and returns the offset after them. Skips records
@@ -60,7 +52,7 @@ impl Simulation {
                 .read(position, state.high_watermark, FETCH_BYTES_MAX);
             for batch in batches(slice.ok()?.bytes) {
                 let batch = batch.expect("the log has verified the batch");
-                history.check_read(&batch, position);
+                history.check_read(&batch, position, Isolation::Uncommitted);
                 position = batch.header().end_offset();
             }
         }

@@ -161,6 +161,11 @@ impl Simulation {
             return self.after_group_event(500, GroupEvent::Create);
         }
         self.groups.enabled_faults = GroupFault::draw(&mut self.rng);
+        if self.scenario.is_healthy {
+            self.groups
+                .enabled_faults
+                .retain(|it| *it != GroupFault::CoordinatorCrash);
+        }
         let assignors = [
             Assignor::Sticky,
             Assignor::Sticky,

@@ -23,6 +23,7 @@ use crate::cluster::check::ReplicaAudit;
 use crate::cluster::clients::ProduceRequest;
 use crate::cluster::clock::Clock;
 use crate::cluster::stream::StreamId;
+use crate::cluster::transactions::Requester;
 
 const RETENTION_INTERVAL_MS: u64 = 2_000;
 
@@ -34,6 +35,7 @@ pub(in crate::cluster) enum Reply {
     GroupAppend(PartitionIdx),
     /// A coordinator ignores the outcome.
     GroupLogStart,
+    Marker(Box<Requester>),
 }
 
 /// An output of a shard or the reconciler. It takes effect unless the process crashes first.
@@ -43,6 +45,7 @@ pub(super) enum Effect {
     Fetch(BrokerId, PartitionKey, Fetch),
     StopFetching(BrokerId, PartitionKey),
     ProposeIsr(PartitionKey, IsrProposal),
+    Call(PartitionKey, Call),
     RoundStarted(usize),
     Reconciled(ReconcileEvent),
     ReplicaAdded,
@@ -117,7 +120,7 @@ impl ShardHost for Host {
     }
 
     fn call(&mut self, key: PartitionKey, call: Call) {
-        panic!("{key:?} has no transaction, but sends {call:?}");
+        self.emit(Effect::Call(key, call));
     }
 
     fn start_round(&mut self, round: SyncRound) {

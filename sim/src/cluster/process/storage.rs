@@ -1,5 +1,6 @@
 //! Schedules the reconciler, the shards and their syncers, and executes their outputs.
 
+use headwater_core::group::DriverInput;
 use headwater_core::node::Reconciler;
 use headwater_core::replica::{Outcome, Rejection};
 
@@ -7,6 +8,7 @@ use super::replicas::{Effect, Replicas, Reply, ShardThreads};
 use super::{Caller, Timer};
 use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::simulation::Simulation;
+use crate::cluster::transactions::CallOrigin;
 
 impl Simulation {
     pub(super) fn schedule_reconcile(&mut self, id: MachineId) {
@@ -152,6 +154,7 @@ impl Simulation {
             }
             Effect::StopFetching(leader, key) => serving.replication.queue(leader).forget(key),
             Effect::ProposeIsr(key, proposal) => serving.isr_proposals.push(key, proposal),
+            Effect::Call(key, call) => _ = self.send_call(id, CallOrigin::Replica(key), call),
             Effect::RoundStarted(shard) => {
                 let latency_ms = self.sync_latency_ms(id);
                 self.set_timer(id, latency_ms, Timer::RoundDone(shard));
@@ -164,9 +167,10 @@ impl Simulation {
     fn on_reply(&mut self, id: MachineId, reply: Reply, result: Result<Outcome, Rejection>) {
         match reply {
             Reply::GroupAppend(partition) => {
-                self.on_group_records_appended(id, partition, result.map(drop))
+                self.push_to_coordinator(id, partition, DriverInput::Appended(result.map(drop)))
             }
             Reply::GroupLogStart => {}
+            Reply::Marker(requester) => self.on_marker_appended(id, *requester, result.is_ok()),
             Reply::Produce(request) => {
                 let result = self.on_appended(id, &request, result);
                 self.respond_to_producer(id, request, result);

@@ -17,6 +17,7 @@ pub(super) use self::history::History;
 pub(super) use self::reads::ReadRequest;
 use self::replicas::ReplicaFacts;
 use crate::bucket::Bucket;
+use crate::cluster::check::Isolation;
 
 /// The ground truth about the store. All times are by the store's clock.
 #[derive(Default)]
@@ -198,6 +199,6 @@ pub(super) fn check_segment(
         "a head references the damaged {object}"
     );
     let records = bytes.slice(..entry.segment_bytes as usize);
-    let end = history.check_batches(records, entry.base_offset, &object);
+    let end = history.check_batches(records, entry.base_offset, Isolation::Uncommitted, &object);
     assert_eq!(end, entry.end, "the end of {object}");
 }

@@ -7,6 +7,7 @@ use headwater_record::Offset;
 use headwater_tier::Tier;
 
 use super::check::ReadRequest;
+use crate::cluster::check::Isolation;
 use crate::cluster::clock::WALL_MS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::ProcessId;
@@ -23,14 +24,30 @@ impl Simulation {
         id: MachineId,
         key: PartitionKey,
         (from, limit): (Offset, Offset),
+        isolation: Isolation,
         respond: impl FnOnce(&mut Simulation, ReadSlice) + Send + 'static,
     ) -> Option<()> {
         let head = self.metadata(id)?.image.partition(key)?.tier?;
         let reader = self
             .reader(id)
             .filter(|_| (head.start..head.end).contains(&from))?;
-        self.spawn_read(reader, ReadRequest { key, head, from }, limit, respond);
+        let request = ReadRequest {
+            key,
+            head,
+            from,
+            isolation,
+        };
+        self.spawn_read(reader, request, limit, respond);
         Some(())
+    }
+
+    pub(super) fn random_isolation(&mut self) -> Isolation {
+        match self.scenario.transactions {
+            Some(_) => *self
+                .rng
+                .choose(&[Isolation::Committed, Isolation::Uncommitted]),
+            None => Isolation::Uncommitted,
+        }
     }
 
     fn reader(&mut self, id: MachineId) -> Option<Reader> {
@@ -46,13 +63,23 @@ impl Simulation {
         limit: Offset,
         respond: impl FnOnce(&mut Simulation, ReadSlice) + Send + 'static,
     ) {
-        let ReadRequest { key, head, from } = request;
+        let ReadRequest {
+            key,
+            head,
+            from,
+            isolation,
+        } = request;
+        let (number, limit) = (head.number, limit.min(head.end));
         let runtime = self.tier_world().runtime.clone();
         let bytes_max = runtime.within(1, 8_000) as usize;
         self.spawn_tier_task(process, async move {
-            let result = tier
-                .read(key, head.number, from, limit.min(head.end), bytes_max)
-                .await;
+            let result = match isolation {
+                Isolation::Committed => {
+                    tier.read_committed(key, number, from, limit, bytes_max)
+                        .await
+                }
+                Isolation::Uncommitted => tier.read(key, number, from, limit, bytes_max).await,
+            };
             runtime.after(0, move |simulation| {
                 let now_ms = simulation.store_now_ms();
                 let (world, history) = simulation.tier_and_history(key);
@@ -81,7 +108,13 @@ impl Simulation {
         let head = head.filter(|head| head.start < head.end)?;
         let (reader, runtime) = (self.reader(id)?, self.tier_world().runtime.clone());
         let from = Offset::new(runtime.within(head.start.get(), head.end.get() - 1));
-        let request = ReadRequest { key, head, from };
+        let isolation = self.random_isolation();
+        let request = ReadRequest {
+            key,
+            head,
+            from,
+            isolation,
+        };
         if runtime.within(0, 4) > 0 {
             self.spawn_read(reader, request, head.end, |_, _| {});
             return Some(());

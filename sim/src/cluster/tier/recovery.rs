@@ -121,13 +121,14 @@ impl Simulation {
         world.bucket.damage(&object, damaged);
         world.check.damaged.insert(object.clone());
         let tier = Arc::new(world.open("an operator".to_owned(), world.check.cluster));
-        let from = entry.start.max(head.start);
-        self.spawn_read(
-            (None, tier.clone()),
-            ReadRequest { key, head, from },
-            head.end,
-            |_, _| {},
-        );
+        let (from, isolation) = (entry.start.max(head.start), self.random_isolation());
+        let request = ReadRequest {
+            key,
+            head,
+            from,
+            isolation,
+        };
+        self.spawn_read((None, tier.clone()), request, head.end, |_, _| {});
         self.spawn_tier_task(None, async move {
             let problem = tier.verify_entry(key, &entry, VerifyDepth::Checksum).await;
             assert!(

@@ -6,7 +6,6 @@ use headwater_core::node::PublishedState;
 use headwater_log::{Disk as _, Log, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset, StoredRecord};
 
-use super::table_of;
 use crate::cluster::faults::Fault;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
@@ -86,7 +85,8 @@ impl Simulation {
         for (id, _, state) in replicas {
             self.check_producers(id, key);
             let mut records = self.audit_replica(id, key, &state);
-            let table = table_of(records.iter().filter(|it| it.offset >= start));
+            let history = self.check.history(key);
+            let table = history.table_of(records.iter().filter(|it| it.offset >= start));
             let expected = first_table.get_or_insert_with(|| table.clone());
             assert_eq!(table, *expected, "{id} has another table of {key:?}");
             // Without tiering, the objects stay as they are, and so do the tombstones for them.
@@ -94,9 +94,13 @@ impl Simulation {
             if keeps_tombstones {
                 records.retain(|it| it.offset >= state.view.local_start());
             }
-            if let Some(offset) =
-                first_removable(&records, keeps_tombstones).filter(|_| is_promised)
-            {
+            let (hidden, records): (Vec<_>, Vec<_>) = records
+                .into_iter()
+                .partition(|it| history.is_hidden(it.offset));
+            let mut hidden = hidden.iter().map(|it| it.offset);
+            let aborted = hidden.find(|it| *it >= history.compaction.loss_end);
+            let removable = aborted.or_else(|| first_removable(&records, keeps_tombstones));
+            if let Some(offset) = removable.filter(|_| is_promised) {
                 let progress = state.view.compaction();
                 return Err(format!(
                     "{id} keeps {offset} of {key:?}: {progress:?}, {head:?}"
@@ -124,7 +128,10 @@ impl Simulation {
         }
         for batch in history.batches.values().rev().take(COMPARED_BATCHES) {
             let header = batch.header();
-            if let Some(producer) = header.producer.filter(|it| compared.insert(it.id)) {
+            if let Some(producer) = header
+                .producer
+                .filter(|it| !header.is_marker() && compared.insert(it.id))
+            {
                 assert_eq!(
                     known.get(&producer.id).copied(),
                     header.last_sequence(),

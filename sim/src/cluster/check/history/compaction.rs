@@ -8,6 +8,7 @@ use headwater_core::ids::BrokerId;
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, StoredRecord};
 
 use super::History;
+use super::transactions::is_unflagged;
 use crate::cluster::machine::MachineId;
 
 #[derive(Default)]
@@ -25,6 +26,8 @@ pub(in crate::cluster) struct CompactionHistory {
     pub(in crate::cluster) loss_end: Offset,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
+    /// The erase end at the last time that each machine's log was empty.
+    pub(in crate::cluster) erase_ends_when_empty: BTreeMap<MachineId, Offset>,
     latest: BTreeMap<Bytes, Offset>,
     /// The records that no later one replaces. A tombstone has its key.
     finals: BTreeMap<Offset, Option<Bytes>>,
@@ -36,9 +39,9 @@ pub(in crate::cluster) fn is_compacted(header: &BatchHeader) -> bool {
     header.is_filler() || header.has_gaps()
 }
 
-/// Returns nothing for a filler.
+/// Returns nothing for a filler or a marker.
 pub(in crate::cluster) fn records_of(batch: &Batch) -> Vec<StoredRecord> {
-    if batch.header().is_filler() {
+    if batch.header().is_control() {
         return Vec::new();
     }
     batch.records(1 << 20).expect("a stored batch decodes")
@@ -79,6 +82,13 @@ impl CompactionHistory {
         }
         for StoredRecord { offset, record } in records_of(batch) {
             let key = record.key.clone();
+            // A later record may have been committed before this one's transaction.
+            if key
+                .as_ref()
+                .is_some_and(|key| self.latest.get(key) > Some(&offset))
+            {
+                continue;
+            }
             if let Some(replaced) = key.and_then(|key| self.latest.insert(key, offset)) {
                 self.finals.remove(&replaced);
             }
@@ -87,13 +97,8 @@ impl CompactionHistory {
         }
     }
 
-    /// Starts again from the batches that a loss has left, which end at `end`.
-    pub(super) fn truncate(
-        &mut self,
-        kept: &BTreeMap<Offset, Batch>,
-        lost: Vec<Batch>,
-        end: Offset,
-    ) {
+    /// Forgets all records. The caller adds those that a loss has left, which end at `end`.
+    pub(super) fn truncate(&mut self, lost: Vec<Batch>, end: Offset) {
         let position = |it: &Batch| (it.header().leader_epoch, it.header().base_offset);
         self.lost
             .extend(lost.into_iter().map(|it| (position(&it), it)));
@@ -101,12 +106,19 @@ impl CompactionHistory {
         self.disk_erase_end = self.disk_erase_end.min(end);
         self.latest.clear();
         self.finals.clear();
-        kept.values().for_each(|batch| self.add(batch));
     }
 }
 
 impl History {
-    /// Records a filler or a thinned batch that a replica reports as committed.
+    /// Whether compaction has cleared the transactional flag of a batch.
+    pub(super) fn has_lost_flag(&self, batch: &Batch) -> bool {
+        let (epoch, offset) = (batch.header().leader_epoch, batch.header().base_offset);
+        let original = self.batches.get(&offset);
+        let original = original.or_else(|| self.compaction.lost.get(&(epoch, offset)));
+        original.is_some_and(|it| is_unflagged(batch, it))
+    }
+
+    /// Records a filler or a rewritten batch that a replica reports as committed.
     pub(super) fn commit_compacted(&mut self, machine: MachineId, batch: &Batch) {
         let (epoch, end) = (batch.header().leader_epoch, batch.header().end_offset());
         while self.end < end && !self.is_abandoned {
@@ -135,7 +147,7 @@ impl History {
         if is_equal || self.is_in_gap(offsets.start) {
             return Ok(());
         }
-        if !is_compacted(header) {
+        if !is_compacted(header) && !self.has_lost_flag(batch) {
             return Err(format!("another batch at {offsets:?}"));
         }
         if self.is_abandoned {
@@ -150,6 +162,9 @@ impl History {
         let compaction = &self.compaction;
         if !is_derived || compaction.compacted_end <= offsets.start {
             return Err(format!("{header:?}, which no pass can have written"));
+        }
+        if !header.is_filler() && !header.needs_marker() {
+            known.map_or(Ok(()), |it| self.check_committed(it))?;
         }
         let erase_end = compaction.disk_erase_end.max(compaction.tier_erase_end);
         for (offset, deleted) in compaction.finals_in(offsets.clone()) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use headwater_record::{Batch, Offset, batches};
 
-use crate::cluster::check;
+use crate::cluster::check::{self, Isolation, records_of};
 
 /// The committed batches by base offset. After some losses the older ones are unknown.
 #[derive(Clone, Copy)]
@@ -48,7 +48,13 @@ impl<'a> History<'a> {
 
     /// Checks that `bytes` are consecutive committed batches, of which the first contains `from`.
     /// Returns their end offset.
-    pub(super) fn check_batches(self, bytes: Bytes, from: Offset, source: &str) -> Offset {
+    pub(super) fn check_batches(
+        self,
+        bytes: Bytes,
+        from: Offset,
+        isolation: Isolation,
+        source: &str,
+    ) -> Offset {
         let mut next = from;
         for batch in batches(bytes) {
             let batch = batch.unwrap_or_else(|error| panic!("{source} at {next}: {error}"));
@@ -58,7 +64,7 @@ impl<'a> History<'a> {
                 "{source} has {base}..{end} at {next}"
             );
             if self.knows(base)
-                && let Err(difference) = self.1.compare(&batch)
+                && let Err(difference) = self.1.compare_read(&batch, isolation)
             {
                 panic!("{source} has {difference}");
             }
@@ -76,7 +82,7 @@ impl<'a> History<'a> {
     ) -> impl Iterator<Item = (Offset, i64)> {
         self.between(from, end)
             .filter(move |batch| batch.header().max_timestamp_ms >= timestamp_ms)
-            .flat_map(|batch| batch.records(1 << 20).expect("a committed batch decodes"))
+            .flat_map(records_of)
             .map(|stored| (stored.offset, stored.record.timestamp_ms))
             .filter(move |&(offset, ms)| (from..end).contains(&offset) && ms >= timestamp_ms)
     }

@@ -5,6 +5,7 @@ use headwater_record::Offset;
 use headwater_tier::{Head, TierError, keys};
 
 use super::{History, TierCheck};
+use crate::cluster::check::Isolation;
 
 /// The start of a read or a timestamp lookup.
 #[derive(Clone, Copy, Debug)]
@@ -12,6 +13,7 @@ pub(in crate::cluster::tier) struct ReadRequest {
     pub key: PartitionKey,
     pub head: Head,
     pub from: Offset,
+    pub isolation: Isolation,
 }
 
 impl TierCheck {
@@ -24,7 +26,12 @@ impl TierCheck {
     ) {
         match result {
             Ok(slice) => {
-                let end = history.check_batches(slice.bytes.clone(), request.from, "a cold read");
+                let end = history.check_batches(
+                    slice.bytes.clone(),
+                    request.from,
+                    request.isolation,
+                    "a cold read",
+                );
                 assert!(end > request.from, "{request:?} returns nothing");
                 assert_eq!(end, slice.next_offset, "the end of {request:?}");
             }

@@ -1,0 +1,158 @@
+//! The transactions in a partition's committed records.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use headwater_core::node::PublishedState;
+use headwater_log::{LogError, LogView, ReadSlice};
+use headwater_record::{Batch, Marker, Offset, TransactionOutcome};
+
+use super::History;
+use crate::cluster::clients::BatchId;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::cluster) enum Isolation {
+    Uncommitted,
+    Committed,
+}
+
+impl Isolation {
+    /// Returns the offset at which reads stop.
+    pub(in crate::cluster) fn end(self, state: &PublishedState) -> Offset {
+        match self {
+            Isolation::Uncommitted => state.high_watermark,
+            Isolation::Committed => state.stable_end,
+        }
+    }
+
+    /// Reads as the broker does, which first tries without the disk.
+    pub(in crate::cluster) fn read(
+        self,
+        view: &LogView,
+        offsets: Range<Offset>,
+        bytes_max: usize,
+    ) -> Result<ReadSlice, LogError> {
+        let slice = view.read(offsets.start, offsets.end, bytes_max)?;
+        if self == Isolation::Uncommitted {
+            return Ok(slice);
+        }
+        view.hide_aborted_nowait(slice.clone())
+            .map_or_else(|| view.hide_aborted(slice), Ok)
+    }
+}
+
+#[derive(Debug)]
+pub(in crate::cluster) enum TransactionChange {
+    /// A producer's first batch after the marker with this serial, or 0.
+    Opened {
+        batch: BatchId,
+        last_serial: u64,
+    },
+    Ended(Marker, Vec<BatchId>),
+}
+
+#[derive(Default)]
+pub(in crate::cluster) struct TransactionHistory {
+    /// The base offsets of each producer's batches since its last marker.
+    open: BTreeMap<i64, Vec<Offset>>,
+    /// The outcomes of the other transactional batches, by base offset.
+    outcomes: BTreeMap<Offset, TransactionOutcome>,
+    last_serials: BTreeMap<i64, u64>,
+    /// Not yet compared with the clients' view.
+    pub(in crate::cluster) changes: Vec<TransactionChange>,
+}
+
+impl History {
+    /// Applies a batch of the history. The records of a transaction count from its commit marker on.
+    pub(super) fn apply(&mut self, batch: &Batch) {
+        let (header, state) = (batch.header(), &mut self.transactions);
+        if let Some(marker) = batch.marker() {
+            let offsets = state.open.remove(&marker.producer_id).unwrap_or_default();
+            let mut ids = Vec::new();
+            for offset in offsets {
+                let ended = &self.batches[&offset];
+                state.outcomes.insert(offset, marker.outcome);
+                ids.push(BatchId::of(ended));
+                if marker.outcome == TransactionOutcome::Commit {
+                    self.compaction.add(ended);
+                }
+            }
+            let last_serial = state.last_serials.entry(marker.producer_id).or_default();
+            *last_serial = marker.serial.max(*last_serial);
+            state.changes.push(TransactionChange::Ended(marker, ids));
+        } else if let Some(producer) = header.producer.filter(|_| header.needs_marker()) {
+            let open = state.open.entry(producer.id).or_default();
+            if open.is_empty() {
+                state.changes.push(TransactionChange::Opened {
+                    batch: BatchId::of(batch),
+                    last_serial: state.last_serials.get(&producer.id).copied().unwrap_or(0),
+                });
+            }
+            open.push(header.base_offset);
+        } else {
+            self.compaction.add(batch);
+        }
+    }
+
+    /// Returns the first batch from `from` on whose transaction is open.
+    pub(in crate::cluster) fn first_open(&self, from: Offset) -> Option<Offset> {
+        let offsets = self.transactions.open.values().flatten().copied();
+        offsets.filter(|it| *it >= from).min()
+    }
+
+    /// Whether the transaction of a batch may have this outcome. A loss may have removed its first
+    /// marker.
+    fn may_have(&self, batch: &Batch, outcome: TransactionOutcome) -> bool {
+        let offset = batch.header().base_offset;
+        let is_unknown = offset < self.compaction.loss_end || self.is_abandoned;
+        is_unknown || self.transactions.outcomes.get(&offset) == Some(&outcome)
+    }
+
+    /// Whether the record belongs to a transaction that is open or aborted.
+    pub(in crate::cluster) fn is_hidden(&self, offset: Offset) -> bool {
+        let batch = self.batches.range(..=offset).next_back();
+        batch.is_some_and(|(base, batch)| {
+            batch.header().needs_marker()
+                && self.transactions.outcomes.get(base) != Some(&TransactionOutcome::Commit)
+        })
+    }
+
+    /// Checks that a copy of the batch may be read without a marker.
+    pub(super) fn check_committed(&self, batch: &Batch) -> Result<(), String> {
+        if batch.header().needs_marker() && !self.may_have(batch, TransactionOutcome::Commit) {
+            let offset = batch.header().base_offset;
+            let outcome = self.transactions.outcomes.get(&offset);
+            return Err(format!(
+                "{offset} as committed, but its outcome is {outcome:?}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Like [`History::compare`], for a batch that a reader has received.
+    pub(in crate::cluster) fn compare_read(
+        &self,
+        batch: &Batch,
+        isolation: Isolation,
+    ) -> Result<(), String> {
+        let header = batch.header();
+        if isolation == Isolation::Committed {
+            let spanned = self.batches.range(header.base_offset..header.end_offset());
+            let mut spanned = spanned.map(|(_, batch)| batch).peekable();
+            let is_aborted = |it: &Batch| {
+                it.header().needs_marker() && self.may_have(it, TransactionOutcome::Abort)
+            };
+            if !header.is_filler() {
+                spanned.try_for_each(|it| self.check_committed(it))?;
+            } else if spanned.peek().is_some() && spanned.all(is_aborted) {
+                return Ok(());
+            }
+        }
+        self.compare(batch)
+    }
+}
+
+/// Whether `copy` is the transactional `batch` without its flag.
+pub(super) fn is_unflagged(copy: &Batch, batch: &Batch) -> bool {
+    batch.header().needs_marker() && copy.bytes() == batch.with_transactional(false).bytes()
+}

@@ -1,0 +1,82 @@
+//! The stable end and the committed reads of each replica.
+
+use headwater_core::node::PublishedState;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::Isolation;
+use crate::cluster::machine::MachineId;
+use crate::cluster::simulation::Simulation;
+
+/// Maximum number of offsets in a sampled read.
+const SAMPLE_OFFSETS_MAX: u64 = 60;
+
+impl Simulation {
+    /// Requires that the history has all records below the replica's high watermark.
+    pub(super) fn observe_transactions(
+        &mut self,
+        id: MachineId,
+        key: PartitionKey,
+        state: &PublishedState,
+    ) {
+        let history = self.check.history(key);
+        let from = state.view.log_start().max(history.compaction.loss_end);
+        if let Some(open) = history.first_open(from) {
+            let end = state.stable_end;
+            assert!(
+                end <= open || history.damaged_on == Some(id) || history.is_abandoned,
+                "{id} has the stable end {end} in {key:?}, but the transaction of {open} is open"
+            );
+        }
+        for change in std::mem::take(&mut history.transactions.changes) {
+            self.check_transaction_change(key, change);
+        }
+    }
+
+    /// Reads a few committed records from each replica. Consumers mostly read a leader's newest ones.
+    pub(in crate::cluster) fn sample_committed_reads(&mut self) {
+        for key in self.transactional_partitions() {
+            for (id, _, state) in self.checked_replicas(key) {
+                let (start, end) = (state.view.local_start(), state.stable_end);
+                let from = Offset::new(self.rng.within(start.get(), end.get()));
+                let offsets = from..from.plus(SAMPLE_OFFSETS_MAX).min(end);
+                self.read_disk(id, key, &state.view, offsets, Isolation::Committed);
+            }
+        }
+    }
+
+    fn transactional_partitions(&self) -> Vec<PartitionKey> {
+        let keys = self
+            .scenario
+            .transactions
+            .map(|_| self.check.user_partitions());
+        keys.unwrap_or_default()
+    }
+
+    /// Checks that each job has committed since the faults, and that no transaction hangs.
+    pub(super) fn have_transactions_ended(&mut self) -> Result<(), String> {
+        self.have_jobs_finished()?;
+        for key in self.transactional_partitions() {
+            for (id, _, state) in self.checked_replicas(key) {
+                let (stable_end, end) = (state.stable_end, state.high_watermark);
+                if stable_end < end {
+                    return Err(format!(
+                        "{id} has {key:?} stable up to {stable_end}, not {end}"
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads all committed records of a recovered cluster, and checks the copies.
+    pub(super) fn audit_transactions(&mut self) {
+        for key in self.transactional_partitions() {
+            for (id, _, state) in self.checked_replicas(key) {
+                let offsets = state.view.local_start()..state.stable_end;
+                self.read_disk(id, key, &state.view, offsets, Isolation::Committed);
+            }
+        }
+        self.check_copies();
+    }
+}

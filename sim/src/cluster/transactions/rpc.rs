@@ -1,0 +1,355 @@
+//! Transports the requests of producers and the calls between brokers, in place of `broker/src/facade`.
+
+use headwater_core::group::{
+    self, CommitInTransaction, CommittedOffset, DriverInput, Enrolled, GroupKey, Input, Rejection,
+};
+use headwater_core::ids::{BrokerId, PartitionIdx};
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::metadata::Image;
+use headwater_core::peer::Destination;
+use headwater_core::replica::{self, Append};
+use headwater_core::transaction::{
+    Call, CallResult, CallTarget, Decision, EndProtocol, Request, Response, Serial,
+    TransactionError,
+};
+use headwater_log::PartitionKey;
+
+use super::{Transactions, Version};
+use crate::cluster::clients;
+use crate::cluster::machine::MachineId;
+use crate::cluster::network::Message;
+use crate::cluster::process::{ProcessId, Reply};
+use crate::cluster::simulation::Simulation;
+
+const UNAVAILABLE: Result<group::Response, Rejection> = Err(Rejection::NotCoordinator);
+const DONE: Result<group::Response, Rejection> = Ok(group::Response::Transaction(Response::Done));
+
+#[derive(Clone, Debug)]
+pub(super) enum Target {
+    Coordinator(PartitionIdx, Request),
+    Group(GroupKey, group::Request),
+    Marker(PartitionKey, Decision),
+}
+
+impl Target {
+    fn server(&self, image: &Image) -> Option<BrokerId> {
+        match self {
+            Target::Coordinator(partition, _) => group::coordinator_of(image, *partition),
+            Target::Group(key, _) => {
+                group::coordinator_of(image, key.partition(GROUPS_TOPIC_PARTITIONS))
+            }
+            Target::Marker(key, _) => image.partition(*key)?.leader,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(in crate::cluster) enum CallOrigin {
+    Replica(PartitionKey),
+    Coordinator(PartitionIdx),
+}
+
+/// One attempt of a producer's step.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::cluster) struct Attempt {
+    pub(super) instance: usize,
+    pub(super) number: u64,
+    /// The instance's current transaction in the ledger.
+    pub(super) transaction: Option<usize>,
+}
+
+#[derive(Clone, Debug)]
+pub(in crate::cluster) enum Requester {
+    Administrator,
+    /// The result is discarded.
+    Detached,
+    Producer(Attempt),
+    /// The enrolment of an offset commit. The broker then stores the offset, also if the producer has
+    /// moved on.
+    OffsetCommit(Attempt, CommittedOffset),
+    Broker(ProcessId, CallOrigin, Call),
+}
+
+#[derive(Clone)]
+pub(in crate::cluster) struct Rpc {
+    target: Target,
+    requester: Requester,
+}
+
+#[derive(Clone)]
+pub(in crate::cluster) struct RpcResult {
+    requester: Requester,
+    result: Result<group::Response, TransactionError>,
+}
+
+impl Simulation {
+    pub(super) fn find_server(&mut self, target: &Target) -> MachineId {
+        self.find_broker(|image| target.server(image))
+    }
+
+    pub(super) fn send_client_rpc(
+        &mut self,
+        broker: MachineId,
+        target: Target,
+        requester: Requester,
+    ) {
+        let rpc = Box::new(Rpc { target, requester });
+        self.send_request(broker, self.now_ms, Message::Rpc(rpc));
+    }
+
+    pub(in crate::cluster) fn send_call(
+        &mut self,
+        id: MachineId,
+        origin: CallOrigin,
+        call: Call,
+    ) -> Option<()> {
+        let target = match call.target.clone() {
+            CallTarget::Coordinator(partition, request) => Target::Coordinator(partition, request),
+            CallTarget::Marker(key, decision) => Target::Marker(key, decision),
+        };
+        if let (
+            CallOrigin::Coordinator(partition),
+            Target::Marker(_, decision) | Target::Coordinator(_, Request::EndOffsets(decision)),
+        ) = (origin, &target)
+        {
+            self.check_decision(partition, *decision);
+        }
+        let requester = Requester::Broker(self.process(id)?.id, origin, call);
+        self.forward_rpc(id, Rpc { target, requester })
+    }
+
+    fn forward_rpc(&mut self, id: MachineId, rpc: Rpc) -> Option<()> {
+        let metadata = self.metadata(id)?;
+        let (own_id, image) = (metadata.own_id, metadata.image.clone());
+        let server = rpc
+            .target
+            .server(&image)
+            .and_then(|broker| match broker == own_id {
+                true => Some(id),
+                false => self.resolve(id, broker),
+            });
+        let is_deleted = |key| {
+            image
+                .partition(key)
+                .or(self.check.image.partition(key))
+                .is_none()
+        };
+        match (server, &rpc.target) {
+            (Some(server), _) => self.send(id, server, Message::Rpc(Box::new(rpc))),
+            (None, Target::Marker(key, _)) if is_deleted(*key) => {
+                self.respond_to_rpc(id, rpc.requester, DONE)
+            }
+            (None, _) => self.respond_to_rpc(id, rpc.requester, UNAVAILABLE),
+        }
+        Some(())
+    }
+
+    pub(in crate::cluster) fn on_rpc(&mut self, id: MachineId, Rpc { target, requester }: Rpc) {
+        self.note(format_args!("{id} receives {target:?}"));
+        if !self.can_serve(id, &target) {
+            return self.respond_to_rpc(id, requester, UNAVAILABLE);
+        }
+        self.exempt_late_request(&target, &requester);
+        match target {
+            Target::Coordinator(partition, request) => {
+                let input = |ticket| Input::Transaction { ticket, request };
+                self.submit_to_coordinator(id, partition, requester, input);
+            }
+            Target::Group(group, request) => {
+                let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
+                let input = |ticket| Input::Request {
+                    ticket,
+                    group,
+                    request,
+                };
+                self.submit_to_coordinator(id, partition, requester, input);
+            }
+            Target::Marker(key, decision) => {
+                let (serving, append) = (
+                    self.serving(id).expect("the broker serves"),
+                    Append::marker(&decision),
+                );
+                serving.storage.charge(append.batch.bytes().len());
+                let reply = Reply::Marker(Box::new(requester));
+                serving.replicas.shard(key).append(key, append, reply);
+                self.flush(id);
+            }
+        }
+    }
+
+    fn can_serve(&mut self, id: MachineId, target: &Target) -> bool {
+        let Some(image) = self.accepting_image(id) else {
+            return false;
+        };
+        let is_ready = match target {
+            Target::Marker(key, _) => {
+                matches!(self.route(id, *key, true), Some(Destination::Local))
+            }
+            Target::Coordinator(_, Request::Init { id: name, .. }) => {
+                group::look_up_transaction(&image, name)
+                    .is_ok_and(|route| self.prepare_route(id, &image, route))
+            }
+            Target::Coordinator(..) | Target::Group(..) => true,
+        };
+        is_ready && target.server(&image).and_then(|it| self.machine_of(it)) == Some(id)
+    }
+
+    /// Version 1 cannot tell two kinds of late request from those of the producer's next transaction:
+    /// an end on a fresh connection, and an offset commit.
+    fn exempt_late_request(&mut self, target: &Target, requester: &Requester) {
+        let attempt = match (target, requester) {
+            (_, Requester::OffsetCommit(attempt, _))
+            | (
+                Target::Coordinator(
+                    _,
+                    Request::End {
+                        protocol: EndProtocol::V1 { serial: None },
+                        ..
+                    },
+                ),
+                Requester::Producer(attempt),
+            ) => attempt,
+            _ => return,
+        };
+        let instance = &self.transactions.instances[attempt.instance];
+        let version = self.transactions.jobs[instance.job].version;
+        if let Some(number) = attempt.transaction
+            && version == Version::V1
+            && instance.transaction != Some(number)
+        {
+            self.transactions.ledger.exempt_successors(number);
+        }
+    }
+
+    pub(in crate::cluster) fn on_marker_appended(
+        &mut self,
+        id: MachineId,
+        requester: Requester,
+        is_committed: bool,
+    ) {
+        self.respond_to_rpc(id, requester, if is_committed { DONE } else { UNAVAILABLE });
+    }
+
+    pub(in crate::cluster) fn respond_to_rpc(
+        &mut self,
+        id: MachineId,
+        requester: Requester,
+        result: Result<group::Response, Rejection>,
+    ) {
+        if matches!(requester, Requester::Detached) {
+            return;
+        }
+        self.note(format_args!("{id} returns {result:?} to {requester:?}"));
+        let result = result.map_err(|rejection| match rejection {
+            Rejection::Transaction(error) => error,
+            _ => TransactionError::Unavailable,
+        });
+        if let Ok(group::Response::Transaction(response)) = &result {
+            self.observe_response(&requester, response);
+            if let (Requester::OffsetCommit(attempt, offset), Response::Enrolled(serial)) =
+                (&requester, response)
+            {
+                let rpc = self.offset_commit(*attempt, *serial, offset.clone());
+                self.forward_rpc(id, rpc);
+                return;
+            }
+        }
+        let process = match &requester {
+            Requester::Broker(process, ..) => Some(*process),
+            _ => None,
+        };
+        let result = Box::new(RpcResult { requester, result });
+        match process {
+            Some(process) => self.send_response(id, process, Message::RpcResult(result)),
+            None => self.respond_to_client(clients::Response::Rpc(result)),
+        }
+    }
+
+    fn observe_response(&mut self, requester: &Requester, response: &Response) {
+        let (ledger, counts) = (&mut self.transactions.ledger, &mut self.check.counts);
+        match (requester, response) {
+            (Requester::Administrator, _) => {
+                counts.count("transactions: aborts by an administrator")
+            }
+            (_, Response::Owned(true)) => counts.count("transactions: owners that were found"),
+            (Requester::Broker(_, CallOrigin::Replica(key), call), Response::Enrolled(serial)) => {
+                if let CallTarget::Coordinator(_, Request::Enrol { producer, .. }) = &call.target {
+                    ledger.record_enrolment(producer.id, *key, *serial);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Builds the second part of an offset commit.
+    fn offset_commit(&mut self, attempt: Attempt, serial: Serial, offset: CommittedOffset) -> Rpc {
+        let Transactions {
+            jobs,
+            instances,
+            ledger,
+        } = &mut self.transactions;
+        let (instance, number) = (
+            &instances[attempt.instance],
+            attempt.transaction.expect("a transaction is open"),
+        );
+        let transaction = &mut ledger.transactions[number];
+        if instance.attempt == attempt.number {
+            transaction.offsets_serial = Some(serial);
+        }
+        let source = jobs[instance.job].source.clone().expect("the job copies");
+        let commit = CommitInTransaction {
+            transaction: Enrolled {
+                id: instance.id.clone(),
+                producer_id: transaction.producer.id,
+                serial,
+            },
+            member: None,
+            offsets: vec![(source.input, offset)],
+        };
+        Rpc {
+            target: Target::Group(
+                source.group,
+                group::Request::CommitInTransaction(Box::new(commit)),
+            ),
+            requester: Requester::Producer(attempt),
+        }
+    }
+
+    pub(in crate::cluster) fn on_rpc_result(&mut self, RpcResult { requester, result }: RpcResult) {
+        match requester {
+            Requester::Administrator | Requester::Detached => {}
+            Requester::Producer(attempt) | Requester::OffsetCommit(attempt, _) => {
+                self.on_step_result(attempt, result)
+            }
+            Requester::Broker(process, origin, call) => {
+                let result = result.map(|response| match response {
+                    group::Response::Transaction(response) => response,
+                    other => panic!("{call:?} returns {other:?}"),
+                });
+                self.deliver_call_result(
+                    process.machine,
+                    origin,
+                    Box::new(CallResult { call, result }),
+                );
+            }
+        }
+    }
+
+    fn deliver_call_result(&mut self, id: MachineId, origin: CallOrigin, result: Box<CallResult>) {
+        match origin {
+            CallOrigin::Replica(key) => {
+                if let Some(serving) = self.serving(id) {
+                    serving
+                        .replicas
+                        .shard(key)
+                        .push_input(key, replica::Input::CallCompleted(result));
+                    self.flush(id);
+                }
+            }
+            CallOrigin::Coordinator(partition) => {
+                let input = DriverInput::Coordinator(Input::CallCompleted(result));
+                self.push_to_coordinator(id, partition, input);
+            }
+        }
+    }
+}
