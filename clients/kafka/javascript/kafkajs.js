@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { createInterface } from 'node:readline'
 
 import zstd from '@mongodb-js/zstd'
 import kafkajs from 'kafkajs'
@@ -32,6 +33,7 @@ const CODECS = {
 }
 
 const COMMIT_INTERVAL_MS = 200
+const readUncommitted = process.env.ISOLATION_LEVEL !== 'read_committed'
 
 const [bootstrap, step, topic, ...args] = process.argv.slice(2)
 const kafka = new Kafka({
@@ -129,7 +131,7 @@ async function read(count, since) {
  * @param {string} groupId
  */
 async function readInGroup(count, groupId) {
-  const consumer = kafka.consumer({ groupId })
+  const consumer = kafka.consumer({ groupId, readUncommitted })
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   let remaining = count
@@ -162,7 +164,7 @@ async function readInGroup(count, groupId) {
  * @param {string | undefined} offset the offset to seek to in partition 0
  */
 async function follow(groupId, offset) {
-  const consumer = kafka.consumer({ groupId })
+  const consumer = kafka.consumer({ groupId, readUncommitted })
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   await consumer.run({
@@ -201,13 +203,27 @@ function printMessage(partition, { offset, timestamp, key, value, headers = {} }
   })
 }
 
-async function transact() {
+/** @param {string} source */
+async function transact(source) {
   const producer = kafka.producer({ transactionalId: topic })
+  /** @type {kafkajs.Transaction} */
+  let transaction
+  /** @type {Record<string, (words: string[]) => Promise<unknown>>} */
+  const commands = {
+    begin: async () => (transaction = await producer.transaction()),
+    send: (keys) => transaction.send({ topic, messages: keys.map((key) => ({ key, value: key })) }),
+    offset: ([offset]) =>
+      transaction.sendOffsets({ consumerGroupId: source, topics: [{ topic: source, partitions: [{ partition: 0, offset }] }] }),
+    commit: () => transaction.commit(),
+    abort: () => transaction.abort(),
+  }
   try {
     await producer.connect()
-    const transaction = await producer.transaction()
-    await transaction.send({ topic, messages: [{ value: 'x' }] })
-    await transaction.commit()
+    for await (const line of createInterface({ input: process.stdin })) {
+      const [command, ...words] = line.split(' ')
+      await commands[command](words)
+      printJson({ done: command })
+    }
   } catch (error) {
     printJson({ error: String(error) })
   }
@@ -262,7 +278,7 @@ switch (step) {
     await administer()
     break
   case 'transact':
-    await transact()
+    await transact(args[0])
     break
   default:
     throw new Error(`unknown step: ${step}`)

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 REQUEST_BYTES_MAX = 2 << 20
 COMMIT_INTERVAL_MS = 200
 RACK = os.environ.get("CLIENT_RACK", "")
+ISOLATION_LEVEL = os.environ.get("ISOLATION_LEVEL", "read_uncommitted")
 
 
 class InputRecord(NamedTuple):
@@ -49,6 +50,36 @@ def text(value: bytes | None) -> str | None:
     return None if value is None else value.decode()
 
 
+class Transactions(NamedTuple):
+    """The commands of the step `transact`."""
+
+    begin: Callable[[], object]
+    send: Callable[[bytes], object]
+    commit: Callable[[], object]
+    abort: Callable[[], object]
+    add_offset: Callable[[int], object] | None = None
+
+    def run_commands(self) -> None:
+        """Runs commands from standard input."""
+        for line in sys.stdin:
+            command, *args = line.split()
+            match command:
+                case "begin":
+                    self.begin()
+                case "send":
+                    for key in args:
+                        self.send(key.encode())
+                case "offset" if self.add_offset:
+                    self.add_offset(int(args[0]))
+                case "commit":
+                    self.commit()
+                case "abort":
+                    self.abort()
+                case _:
+                    sys.exit(f"unknown command: {command}")
+            print_json(done=command)
+
+
 def run(
     *,
     produce: Callable[[str, str, str], None],
@@ -56,7 +87,7 @@ def run(
     group: Callable[[str, str, int, str], None],
     follow: Callable[[str, str, str], None],
     admin: Callable[[str, str], None] | None = None,
-    transact: Callable[[str, str], None] | None = None,
+    transact: Callable[[str, str, str], None] | None = None,
 ) -> None:
     """Runs the step given on the command line: BOOTSTRAP STEP TOPIC ..."""
     bootstrap, step, topic, *args = sys.argv[1:]
@@ -71,9 +102,9 @@ def run(
             follow(bootstrap, topic, name)
         case "admin", [] if admin:
             admin(bootstrap, topic)
-        case "transact", [] if transact:
+        case "transact", [] | [_] if transact:
             try:
-                transact(bootstrap, topic)
+                transact(bootstrap, topic, args[0] if args else "")
             except Exception as error:
                 print_json(error=repr(error))
         case _:

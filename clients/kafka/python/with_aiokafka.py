@@ -3,15 +3,26 @@
 import asyncio
 import sys
 from asyncio import Future
+from collections.abc import Coroutine
+from typing import Any
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.abc import AbstractTokenProvider
 from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
-from aiokafka.structs import RecordMetadata
+from aiokafka.structs import RecordMetadata, TopicPartition
 
 import login
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
+from steps import (
+    COMMIT_INTERVAL_MS,
+    ISOLATION_LEVEL,
+    REQUEST_BYTES_MAX,
+    Transactions,
+    input_records,
+    print_json,
+    run,
+    text,
+)
 
 
 class TokenProvider(AbstractTokenProvider):
@@ -60,6 +71,7 @@ def consumer(
         auto_offset_reset="earliest",
         enable_auto_commit=auto_commit,
         auto_commit_interval_ms=COMMIT_INTERVAL_MS,
+        isolation_level=ISOLATION_LEVEL,
         **LOGIN,
     )
 
@@ -131,10 +143,25 @@ async def print_topic(admin: AIOKafkaAdminClient, topic: str) -> None:
     )
 
 
-async def transact(bootstrap: str, topic: str) -> None:
+async def transact(bootstrap: str, topic: str, source: str) -> None:
     producer = AIOKafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **LOGIN)
-    async with producer, producer.transaction():
-        await producer.send_and_wait(topic, b"x")
+    loop = asyncio.get_running_loop()
+
+    def wait(call: Coroutine[Any, Any, object]) -> None:
+        asyncio.run_coroutine_threadsafe(call, loop).result()
+
+    def add_offset(offset: int) -> None:
+        wait(producer.send_offsets_to_transaction({TopicPartition(source, 0): offset}, source))
+
+    transactions = Transactions(
+        begin=lambda: wait(producer.begin_transaction()),
+        send=lambda key: wait(producer.send_and_wait(topic, key, key)),
+        add_offset=add_offset,
+        commit=lambda: wait(producer.commit_transaction()),
+        abort=lambda: wait(producer.abort_transaction()),
+    )
+    async with producer:
+        await asyncio.to_thread(transactions.run_commands)
 
 
 run(

@@ -8,15 +8,28 @@ from importlib import import_module
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition, __version__
 from kafka.admin import ConfigResource, ConfigResourceType
 from kafka.producer.future import RecordMetadata
+from kafka.structs import OffsetAndMetadata
 
 import login
-from steps import COMMIT_INTERVAL_MS, REQUEST_BYTES_MAX, input_records, print_json, run, text
+from steps import (
+    COMMIT_INTERVAL_MS,
+    ISOLATION_LEVEL,
+    REQUEST_BYTES_MAX,
+    Transactions,
+    input_records,
+    print_json,
+    run,
+    text,
+)
 
 # A rejected login appears only in the log.
 logging.basicConfig(level=logging.ERROR)
 
-# Its module differs between the versions.
-OAUTH = import_module("kafka.oauth" if __version__.startswith("2.0.") else "kafka.net.sasl.oauth")
+IS_2_0 = __version__.startswith("2.0.")
+OAUTH = import_module("kafka.oauth" if IS_2_0 else "kafka.net.sasl.oauth")
+ISOLATION = {} if IS_2_0 else {"isolation_level": ISOLATION_LEVEL}
+# Version 2.0 delivers transaction markers as records, also from Kafka.
+MARKER_KEYS = (b"\0\0\0\0", b"\0\0\0\1")
 
 
 class TokenProvider(OAUTH.AbstractTokenProvider):  # type: ignore[misc, name-defined]
@@ -64,6 +77,7 @@ def consumer(bootstrap: str, group: str | None, auto_commit: bool = False) -> Ka
         auto_offset_reset="earliest",
         enable_auto_commit=auto_commit,
         auto_commit_interval_ms=COMMIT_INTERVAL_MS,
+        **ISOLATION,
         **LOGIN,
     )
 
@@ -97,7 +111,8 @@ def follow(bootstrap: str, topic: str, group: str) -> None:
 
 def print_records(reader: KafkaConsumer, count: int) -> None:
     """Prints exactly `count` records, so that a following commit covers only those."""
-    for _, record in zip(range(count), reader, strict=False):
+    records = (it for it in reader if not (IS_2_0 and it.key in MARKER_KEYS))
+    for _, record in zip(range(count), records, strict=False):
         print_json(
             partition=record.partition,
             offset=record.offset,
@@ -132,12 +147,21 @@ def print_topic(admin: KafkaAdminClient, topic: str) -> None:
     )
 
 
-def transact(bootstrap: str, topic: str) -> None:
+def transact(bootstrap: str, topic: str, source: str) -> None:
     producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=topic, **LOGIN)
+
+    def add_offset(offset: int) -> None:
+        offsets = {TopicPartition(source, 0): OffsetAndMetadata(offset, "", -1)}
+        producer.send_offsets_to_transaction(offsets, source)
+
     producer.init_transactions()
-    producer.begin_transaction()
-    producer.send(topic, b"x")
-    producer.commit_transaction()
+    Transactions(
+        begin=producer.begin_transaction,
+        send=lambda key: producer.send(topic, key, key).get(),
+        add_offset=add_offset,
+        commit=producer.commit_transaction,
+        abort=producer.abort_transaction,
+    ).run_commands()
     producer.close()
 
 

@@ -11,9 +11,11 @@ from typing import NamedTuple
 import login
 from steps import (
     COMMIT_INTERVAL_MS,
+    ISOLATION_LEVEL,
     RACK,
     REQUEST_BYTES_MAX,
     InputRecord,
+    Transactions,
     input_records,
     print_json,
     run,
@@ -22,6 +24,8 @@ from steps import (
 # Without setpriv, kcat would keep running when this process is killed.
 KCAT = ["setpriv", "--pdeathsig", "KILL", "kcat"]
 KCAT += [f"-X{key}={value}" for key, value in login.librdkafka_settings().items()]
+# kcat processes its input once this buffer is full. It skips empty lines.
+INPUT_BUFFER_BYTES = 4096
 DELIVERED = re.compile(r"% Message delivered to partition (\d+) \(offset (\d+)\)")
 
 
@@ -103,7 +107,8 @@ def follow(bootstrap: str, topic: str, group: str) -> None:
 
 
 def print_records(arguments: list[str]) -> None:
-    command = [*KCAT, "-E", "-J", "-u", "-q", f"-Xclient.rack={RACK}", *arguments]
+    command = [*KCAT, "-E", "-J", "-u", "-q", f"-Xclient.rack={RACK}"]
+    command += [f"-Xisolation.level={ISOLATION_LEVEL}", *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, encoding="utf-8") as kcat:
         assert kcat.stdout
         for line in kcat.stdout:
@@ -121,11 +126,43 @@ def print_records(arguments: list[str]) -> None:
         sys.exit(f"kcat exited with {kcat.returncode}")
 
 
-def transact(bootstrap: str, topic: str) -> None:
-    command = [*KCAT, "-P", "-b", bootstrap, "-t", topic, "-X", f"transactional.id={topic}"]
-    kcat = subprocess.run(command, input="x\n", capture_output=True, encoding="utf-8")
-    if kcat.returncode:
-        raise RuntimeError(kcat.stderr)
+class Transaction:
+    """A kcat process is one transaction. It commits when its input ends, and aborts on a signal."""
+
+    def __init__(self, bootstrap: str, topic: str) -> None:
+        self.command = [*KCAT, "-b", bootstrap, "-t", topic]
+        self.transactional_id = topic
+
+    def begin(self) -> None:
+        command = [*self.command, "-P", "-K:", f"-Xtransactional.id={self.transactional_id}"]
+        self.kcat = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+
+    def send(self, key: bytes) -> None:
+        """Waits until the record can be read, because kcat reports no delivery before it exits."""
+        assert self.kcat.stdin
+        self.kcat.stdin.write(key + b":" + key + b"\n" * INPUT_BUFFER_BYTES)
+        self.kcat.stdin.flush()
+        read = [*self.command, "-C", "-e", "-q", "-Xisolation.level=read_uncommitted"]
+        while key not in subprocess.check_output([*read, "-Xfetch.wait.max.ms=1"]).split():
+            if self.kcat.poll() is not None:
+                raise RuntimeError(self.kcat.communicate()[1])
+
+    def commit(self) -> None:
+        self.finish("Transaction successfully committed")
+
+    def abort(self) -> None:
+        self.kcat.terminate()
+        self.finish("Aborting transaction")
+
+    def finish(self, expected: str) -> None:
+        log = self.kcat.communicate()[1].decode()
+        if self.kcat.returncode or expected not in log:
+            raise RuntimeError(log)
+
+
+def transact(bootstrap: str, topic: str, _source: str) -> None:
+    kcat = Transaction(bootstrap, topic)
+    Transactions(kcat.begin, kcat.send, kcat.commit, kcat.abort).run_commands()
 
 
 run(produce=produce, read=read, group=read_in_group, follow=follow, transact=transact)

@@ -1,5 +1,6 @@
 """The steps of ../README.md with librdkafka, through confluent-kafka."""
 
+import os
 import sys
 import time
 from threading import Event, Thread
@@ -23,7 +24,17 @@ from confluent_kafka.admin import (
 )
 
 import login
-from steps import COMMIT_INTERVAL_MS, RACK, REQUEST_BYTES_MAX, input_records, print_json, run, text
+from steps import (
+    COMMIT_INTERVAL_MS,
+    ISOLATION_LEVEL,
+    RACK,
+    REQUEST_BYTES_MAX,
+    Transactions,
+    input_records,
+    print_json,
+    run,
+    text,
+)
 
 # The time after which librdkafka needs a new token.
 TOKEN_SECONDS = 600
@@ -82,6 +93,8 @@ def consumer(bootstrap: str, group: str, auto_commit: bool = False) -> Consumer:
             "bootstrap.servers": bootstrap,
             "client.rack": RACK,
             "group.id": group,
+            "group.protocol": os.environ.get("GROUP_PROTOCOL", "classic"),
+            "isolation.level": ISOLATION_LEVEL,
             "auto.offset.reset": "earliest",
             "enable.auto.commit": auto_commit,
             "auto.commit.interval.ms": COMMIT_INTERVAL_MS,
@@ -164,12 +177,25 @@ def print_topic(admin: AdminClient, topic: str) -> None:
     )
 
 
-def transact(bootstrap: str, topic: str) -> None:
+def transact(bootstrap: str, topic: str, source: str) -> None:
     producer = Producer({**LOGIN, "bootstrap.servers": bootstrap, "transactional.id": topic})
+
+    def send(key: bytes) -> None:
+        producer.produce(topic, key, key)
+        producer.flush()
+
+    def add_offset(offset: int) -> None:
+        group = consumer(bootstrap, source).consumer_group_metadata()
+        producer.send_offsets_to_transaction([TopicPartition(source, 0, offset)], group)
+
     producer.init_transactions()
-    producer.begin_transaction()
-    producer.produce(topic, b"x")
-    producer.commit_transaction()
+    Transactions(
+        begin=producer.begin_transaction,
+        send=send,
+        add_offset=add_offset,
+        commit=producer.commit_transaction,
+        abort=producer.abort_transaction,
+    ).run_commands()
 
 
 run(

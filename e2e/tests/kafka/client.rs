@@ -21,6 +21,7 @@ use crate::login::Login;
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A client and its capabilities.
+#[derive(Clone, Copy)]
 pub(crate) struct KafkaClient {
     pub(crate) name: &'static str,
     /// Whether the client supports explicit record timestamps.
@@ -31,6 +32,8 @@ pub(crate) struct KafkaClient {
     pub(crate) supports_tokens: bool,
     /// Whether the client always reports why its login was rejected, and not just a closed connection.
     pub(crate) has_login_errors: bool,
+    /// Environment variables for each step. `clients/kafka/README.md` lists them.
+    pub(crate) variables: &'static [(&'static str, &'static str)],
 }
 
 /// A record that is passed to a client to produce.
@@ -79,7 +82,12 @@ impl KafkaClient {
             is_idempotent: true,
             supports_tokens: true,
             has_login_errors: true,
+            variables: &[],
         }
+    }
+
+    pub(crate) const fn with(self, variables: &'static [(&str, &str)]) -> KafkaClient {
+        KafkaClient { variables, ..self }
     }
 
     /// Returns small records, round-robin over all partitions. Their timestamps are 1 ms apart if
@@ -111,34 +119,14 @@ impl KafkaClient {
         bootstrap: &str,
         args: &[&str],
     ) -> ClientProcess {
-        let scratch = tempfile::tempdir().unwrap();
-        let stderr = File::create(scratch.path().join(STDERR_FILE)).unwrap();
         let mut command = Command::new(repository().join("clients/kafka/run"));
         command
             .env("HEADWATER_KAFKA_CLIENTS", kafka_clients())
+            .envs(self.variables.iter().copied())
             .envs(login.clone())
             .args([self.name, bootstrap])
-            .args(args)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(stderr);
-        let mut process = Process::start(&mut command).unwrap();
-        let input = process.take_stdin();
-        let output = process.take_stdout().expect("it has a pipe");
-        let (sender, lines) = mpsc::unbounded_channel();
-        std::thread::spawn(move || {
-            for line in BufReader::new(output).lines() {
-                // The receiver is gone if the test has failed.
-                let _ = sender.send(line.unwrap());
-            }
-        });
-        ClientProcess {
-            name: format!("{} {}", self.name, args.join(" ")),
-            process,
-            input,
-            lines,
-            scratch,
-        }
+            .args(args);
+        ClientProcess::start(format!("{} {}", self.name, args.join(" ")), command)
     }
 
     /// Runs a step that takes no input, and returns all its output.
@@ -160,14 +148,43 @@ pub(crate) struct ClientProcess {
 }
 
 impl ClientProcess {
+    pub(crate) fn start(name: String, mut command: Command) -> ClientProcess {
+        let scratch = tempfile::tempdir().unwrap();
+        let stderr = File::create(scratch.path().join(STDERR_FILE)).unwrap();
+        command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(stderr);
+        let mut process = Process::start(&mut command).unwrap();
+        let input = process.take_stdin();
+        let output = process.take_stdout().expect("it has a pipe");
+        let (sender, lines) = mpsc::unbounded_channel();
+        std::thread::spawn(move || {
+            for line in BufReader::new(output).lines() {
+                // The receiver is gone if the test has failed.
+                let _ = sender.send(line.unwrap());
+            }
+        });
+        ClientProcess {
+            name,
+            process,
+            input,
+            lines,
+            scratch,
+        }
+    }
+
     /// Writes records to the client's stdin.
     pub(crate) fn send(&mut self, records: &[InputRecord]) {
-        let input = self.input.as_mut().expect("it is not finished");
         for record in records {
-            let line = serde_json::to_string(record).unwrap();
-            if let Err(error) = writeln!(input, "{line}") {
-                self.fail(&format!("does not accept records: {error}"));
-            }
+            self.send_line(&serde_json::to_string(record).unwrap());
+        }
+    }
+
+    pub(crate) fn send_line(&mut self, line: &str) {
+        let input = self.input.as_mut().expect("it is not finished");
+        if let Err(error) = writeln!(input, "{line}") {
+            self.fail(&format!("does not accept input: {error}"));
         }
     }
 
@@ -214,6 +231,14 @@ impl ClientProcess {
     /// Kills the client and returns its remaining output lines.
     pub(crate) async fn kill<T: DeserializeOwned>(mut self) -> Vec<T> {
         self.process.kill();
+        self.remaining().await
+    }
+
+    /// Sends `SIGTERM` and returns the remaining output lines.
+    pub(crate) async fn stop<T: DeserializeOwned>(mut self) -> Vec<T> {
+        if self.process.stop(TIMEOUT).is_none() {
+            self.fail("ignores SIGTERM");
+        }
         self.remaining().await
     }
 

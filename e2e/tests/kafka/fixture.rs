@@ -24,7 +24,7 @@ pub(crate) fn advertises_all_brokers() -> bool {
 pub(crate) struct Fixture {
     pub(crate) broker: Broker,
     /// The other brokers of the cluster, and the directory with their secret.
-    others: Option<(Vec<Broker>, TempDir)>,
+    _others: Option<(Vec<Broker>, TempDir)>,
     /// The bootstrap address for Kafka clients.
     pub(crate) bootstrap: String,
     pub(crate) client: Client,
@@ -73,20 +73,10 @@ impl Fixture {
             .unwrap();
         Fixture {
             broker,
-            others,
+            _others: others,
             bootstrap: format!("127.0.0.1:{port}"),
             client,
         }
-    }
-
-    /// The logs of all brokers.
-    pub(crate) fn logs(&self) -> String {
-        self.others
-            .iter()
-            .flat_map(|(brokers, _)| brokers)
-            .chain([&self.broker])
-            .map(Broker::log)
-            .collect()
     }
 
     /// Produces records with a client, and returns them as they must be read back.

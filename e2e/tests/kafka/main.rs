@@ -4,6 +4,7 @@
 mod client;
 mod cluster;
 mod compacted;
+mod consumer_protocol;
 mod external;
 mod failover;
 mod fixture;
@@ -14,12 +15,13 @@ mod nearest;
 mod proxy;
 mod scenarios;
 mod tour;
+mod transactions;
 
 use client::KafkaClient;
 
 /// Generates one module per client, with a test for each common scenario and each listed one.
 macro_rules! matrix {
-    ($($module:ident: $client:expr, [$($more:ident)*], [$($failover:ident)*];)*) => {$(
+    ($($module:ident: $client:expr, [$($more:ident)*], [$($failover:ident)*], $transactions:ident;)*) => {$(
         mod $module {
             use super::*;
 
@@ -37,6 +39,7 @@ macro_rules! matrix {
 
             matrix!(@tests login: logs_in_with_each_mechanism);
             matrix!(@tests compacted: reads_a_compacted_tiered_topic);
+            matrix!(@tests transactions: $transactions);
 
             mod failover {
                 use super::CLIENT;
@@ -62,46 +65,45 @@ macro_rules! matrix {
 matrix! {
     aiokafka: KafkaClient::named("aiokafka"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_rejected a_producer_survives_a_recreated_topic
-    ], [];
+        a_producer_survives_a_recreated_topic
+    ], [], runs_transactions;
     // franz-go's producer keeps the old topic id, so it fails for a recreated topic, also against
     // Apache Kafka.
     franz_go: KafkaClient::named("franz-go"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_rejected
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;
     java: KafkaClient::named("java"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_rejected a_producer_survives_a_recreated_topic
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+        a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;
     kafka_go: KafkaClient { is_idempotent: false, supports_tokens: false, ..KafkaClient::named("kafka-go") }, [
         topics_can_be_administered a_producer_survives_a_recreated_topic
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], reads_past_transactions;
     kafka_python: KafkaClient { has_login_errors: false, ..KafkaClient::named("kafka-python") }, [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_rejected a_producer_survives_a_recreated_topic
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+        a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;
     kafka_python_2_0: KafkaClient { is_idempotent: false, has_login_errors: false, ..KafkaClient::named("kafka-python-2.0") }, [
         topics_can_be_administered a_producer_survives_a_recreated_topic
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], reads_past_transactions;
     kafkajs: KafkaClient::named("kafkajs"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_rejected a_producer_survives_a_recreated_topic
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+        a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;
     // kcat reports deliveries only when its input ends or its buffer is full.
     kcat: KafkaClient { supports_timestamps: false, supports_tokens: false, ..KafkaClient::named("kcat") }, [
-        a_lost_response_causes_no_duplicate a_transaction_is_rejected
-    ], [];
+        a_lost_response_causes_no_duplicate
+    ], [], runs_transactions;
     librdkafka: KafkaClient::named("librdkafka"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_rejected a_producer_survives_a_recreated_topic
-    ], [];
+        a_producer_survives_a_recreated_topic
+    ], [], runs_transactions;
     sarama: KafkaClient::named("sarama"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_rejected a_producer_survives_a_recreated_topic
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
-    sarama_1_38: KafkaClient { is_idempotent: false, has_login_errors: false, ..KafkaClient::named("sarama-1.38") }, [
-        topics_can_be_administered a_transaction_is_rejected
         a_producer_survives_a_recreated_topic
-    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;
+    sarama_1_38: KafkaClient { is_idempotent: false, has_login_errors: false, ..KafkaClient::named("sarama-1.38") }, [
+        topics_can_be_administered
+        a_producer_survives_a_recreated_topic
+    ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;
 }

@@ -34,9 +34,9 @@ async fn start_cluster(settings: &[&str]) -> Cluster {
 }
 
 fn start_reader(cluster: &Cluster, name: &'static str, count: u64) -> ClientProcess {
-    let rack = vec![("CLIENT_RACK", "zone-3".to_owned())];
+    let client = KafkaClient::named(name).with(&[("CLIENT_RACK", "zone-3")]);
     let args = ["read", TOPIC, &count.to_string(), "0"];
-    KafkaClient::named(name).start_with(&rack, &cluster.bootstrap, &args)
+    client.start(&cluster.bootstrap, &args)
 }
 
 fn leader_bytes(cluster: &Cluster) -> f64 {

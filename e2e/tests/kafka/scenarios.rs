@@ -264,19 +264,3 @@ pub(crate) async fn a_lost_response_causes_no_duplicate(client: &KafkaClient) {
     assert!(proxy.is_triggered());
     assert_eq!(fixture.read_all().await.len(), sent.len());
 }
-
-/// The rejection must not be retriable. A client that retries reports a timeout or nothing at all.
-pub(crate) async fn a_transaction_is_rejected(client: &KafkaClient) {
-    let fixture = Fixture::new().await;
-    let output: Vec<Value> = client.run(&fixture.bootstrap, &["transact", TOPIC]).await;
-    let error = output.first().expect("it fails")["error"].to_string();
-    let expected = match client.name {
-        // KafkaJS replaces the broker's error message with its own.
-        "kafkajs" => "failed to find group coordinator",
-        _ => "authoriz",
-    };
-    assert!(error.to_lowercase().contains(expected), "{error}");
-    let log = fixture.logs();
-    assert!(log.contains("transactions are not supported"), "{log}");
-    assert_eq!(fixture.read_all().await, []);
-}

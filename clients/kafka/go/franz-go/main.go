@@ -2,7 +2,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"log"
 	"os"
@@ -32,9 +34,19 @@ func main() {
 }
 
 func (c client) connect(options ...kgo.Opt) *kgo.Client {
+	return steps.Must(kgo.NewClient(c.withCommon(options)...))
+}
+
+func (c client) withCommon(options []kgo.Opt) []kgo.Opt {
 	// A producer retries a rejected login forever, and only logs it.
 	options = append(options, kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)))
 	options = append(options, kgo.Rack(os.Getenv("CLIENT_RACK")))
+	if steps.ReadsCommitted {
+		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	}
+	if os.Getenv("GROUP_PROTOCOL") == "consumer" {
+		options = append(options, kgo.ServerSideBalancer())
+	}
 	login := steps.ReadLogin()
 	switch login.Mechanism {
 	case "SCRAM-SHA-256":
@@ -46,7 +58,7 @@ func (c client) connect(options ...kgo.Opt) *kgo.Client {
 	case "OAUTHBEARER":
 		options = append(options, kgo.SASL(oauth.Auth{Token: login.Secret}.AsMechanism()))
 	}
-	return steps.Must(kgo.NewClient(append(options, kgo.SeedBrokers(c.bootstrap...), kgo.DialTLSConfig(login.TLS))...))
+	return append(options, kgo.SeedBrokers(c.bootstrap...), kgo.DialTLSConfig(login.TLS))
 }
 
 func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
@@ -79,16 +91,39 @@ func (c client) Produce(topic, codec string, records iter.Seq[steps.Record]) {
 	steps.Check(kafka.Flush(ctx))
 }
 
-func (c client) Transact(topic string) error {
-	kafka, ctx := c.connect(kgo.TransactionalID(topic)), context.Background()
-	defer kafka.Close()
-	if err := kafka.BeginTransaction(); err != nil {
-		return err
+// transactions uses a session, because franz-go adds only the offsets that a session has consumed.
+type transactions struct {
+	*kgo.GroupTransactSession
+}
+
+func (c client) Transact(topic, source string) steps.Transactions {
+	// A session needs a group, even if it consumes nothing.
+	options := []kgo.Opt{kgo.TransactionalID(topic), kgo.DefaultProduceTopic(topic), kgo.ConsumerGroup(cmp.Or(source, "unused"))}
+	if source != "" {
+		options = append(options, kgo.ConsumeTopics(source))
 	}
-	if err := kafka.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte("x")}).FirstErr(); err != nil {
-		return err
+	return transactions{steps.Must(kgo.NewGroupTransactSession(c.withCommon(options)...))}
+}
+
+func (t transactions) Send(key string) error {
+	return t.ProduceSync(context.Background(), kgo.KeyStringRecord(key, key)).FirstErr()
+}
+
+func (t transactions) AddOffset(offset int64) error {
+	for {
+		fetches := t.PollRecords(context.Background(), 1)
+		if err := fetches.Err(); err != nil || fetches.Records()[0].Offset == offset-1 {
+			return err
+		}
 	}
-	return kafka.EndTransaction(ctx, kgo.TryCommit)
+}
+
+func (t transactions) End(commits bool) error {
+	committed, err := t.GroupTransactSession.End(context.Background(), kgo.TransactionEndTry(commits))
+	if err == nil && committed != commits {
+		return errors.New("the session aborted the transaction")
+	}
+	return err
 }
 
 func (c client) Read(topic string, count int, since time.Time) {

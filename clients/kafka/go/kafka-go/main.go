@@ -2,6 +2,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"iter"
@@ -86,6 +87,9 @@ func (c client) reader(topic string, config kafka.ReaderConfig) *kafka.Reader {
 	// Close waits for the pending fetch, by default for ten seconds.
 	config.MaxWait = time.Second
 	config.ErrorLogger = log.Default()
+	if steps.ReadsCommitted {
+		config.IsolationLevel = kafka.ReadCommitted
+	}
 	return kafka.NewReader(config)
 }
 
@@ -96,13 +100,20 @@ func (c client) Read(topic string, count int, since time.Time) {
 		steps.Check(reader.SetOffsetAt(ctx, since))
 		go func() {
 			for {
-				messages <- steps.Must(reader.FetchMessage(ctx))
+				if message := steps.Must(reader.FetchMessage(ctx)); !isMarker(message) {
+					messages <- message
+				}
 			}
 		}()
 	}
 	for range count {
 		printRecord(<-messages)
 	}
+}
+
+// isMarker recognises a transaction marker by its key. kafka-go delivers markers as messages, also from Kafka.
+func isMarker(message kafka.Message) bool {
+	return bytes.HasPrefix(message.Key, []byte{0, 0, 0})
 }
 
 func (c client) Group(topic string, count int, group string) {

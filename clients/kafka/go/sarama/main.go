@@ -29,6 +29,9 @@ func main() {
 		config.Consumer.Offsets.AutoCommit.Enable = false
 		// Without a retention, sarama 1.38 sends OffsetCommit v1, which Kafka 4 has removed.
 		config.Consumer.Offsets.Retention = 7 * 24 * time.Hour
+		if steps.ReadsCommitted {
+			config.Consumer.IsolationLevel = sarama.ReadCommitted
+		}
 		configureLogin(config, steps.ReadLogin())
 		return client{bootstrap, config}
 	})
@@ -88,25 +91,39 @@ func message(topic string, input steps.Record) *sarama.ProducerMessage {
 	return message
 }
 
-func (c client) Transact(topic string) error {
+type transactions struct {
+	producer      sarama.SyncProducer
+	topic, source string
+}
+
+func (c client) Transact(topic, source string) steps.Transactions {
 	config := c.config
 	config.Producer.Transaction.ID = topic
 	config.Producer.Return.Successes = true
 	config.Producer.Idempotent = true
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Net.MaxOpenRequests = 1
-	producer, err := sarama.NewSyncProducer(c.bootstrap, config)
-	if err != nil {
-		return err
+	return transactions{steps.Must(sarama.NewSyncProducer(c.bootstrap, config)), topic, source}
+}
+
+func (t transactions) Begin() error { return t.producer.BeginTxn() }
+
+func (t transactions) Send(key string) error {
+	text := sarama.StringEncoder(key)
+	_, _, err := t.producer.SendMessage(&sarama.ProducerMessage{Topic: t.topic, Key: text, Value: text})
+	return err
+}
+
+func (t transactions) AddOffset(offset int64) error {
+	offsets := map[string][]*sarama.PartitionOffsetMetadata{t.source: {{Offset: offset}}}
+	return t.producer.AddOffsetsToTxn(offsets, t.source)
+}
+
+func (t transactions) End(commits bool) error {
+	if commits {
+		return t.producer.CommitTxn()
 	}
-	defer producer.Close()
-	if err := producer.BeginTxn(); err != nil {
-		return err
-	}
-	if _, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder("x")}); err != nil {
-		return err
-	}
-	return producer.CommitTxn()
+	return t.producer.AbortTxn()
 }
 
 func (c client) Read(topic string, count int, since time.Time) {

@@ -20,6 +20,9 @@ const RequestBytesMax = 2 << 20
 // CommitInterval is the interval between automatic commits.
 const CommitInterval = 200 * time.Millisecond
 
+// ReadsCommitted reports whether consumers use the isolation level read_committed.
+var ReadsCommitted = os.Getenv("ISOLATION_LEVEL") == "read_committed"
+
 // Record is the JSON form of a record, on both input and output.
 type Record struct {
 	Partition int32             `json:"partition"`
@@ -68,11 +71,6 @@ type Client interface {
 	Admin(topic string)
 }
 
-// transactional is a Client that has a transactional producer.
-type transactional interface {
-	Transact(topic string) error
-}
-
 // Run runs the step specified on the command line: BOOTSTRAP STEP TOPIC ...
 func Run(connect func(bootstrap []string) Client) {
 	log.SetFlags(0)
@@ -90,9 +88,11 @@ func Run(connect func(bootstrap []string) Client) {
 	case "admin":
 		client.Admin(topic)
 	case "transact":
-		if err := client.(transactional).Transact(topic); err != nil {
-			Print(map[string]string{"error": err.Error()})
+		source := ""
+		if len(args) > 0 {
+			source = args[0]
 		}
+		transact(client.(transactional).Transact(topic, source))
 	default:
 		log.Fatalf("unknown step: %s", step)
 	}

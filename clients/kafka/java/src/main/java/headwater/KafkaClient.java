@@ -25,11 +25,13 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -39,6 +41,13 @@ public final class KafkaClient {
     private static final int REQUEST_BYTES_MAX = 2 << 20;
 
     private static final int COMMIT_INTERVAL_MS = 200;
+
+    private static final Map<String, String> CONSUMER_VARIABLES =
+            Map.of(
+                    "CLIENT_RACK", "client.rack",
+                    "ISOLATION_LEVEL", "isolation.level",
+                    "GROUP_PROTOCOL", "group.protocol",
+                    "GROUP_INSTANCE_ID", "group.instance.id");
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final PrintStream OUT =
@@ -53,7 +62,6 @@ public final class KafkaClient {
     private KafkaClient(String bootstrap) throws IOException {
         settings = Login.settings();
         settings.put("bootstrap.servers", bootstrap);
-        settings.put("client.rack", System.getenv().getOrDefault("CLIENT_RACK", ""));
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -65,7 +73,7 @@ public final class KafkaClient {
             case "group" -> client.group(topic, Integer.parseInt(arguments[3]), arguments[4]);
             case "follow" -> client.follow(topic, arguments[3]);
             case "admin" -> client.admin(topic);
-            case "transact" -> client.transact(topic);
+            case "transact" -> client.transact(topic, arguments.length > 3 ? arguments[3] : null);
             default -> throw new IllegalArgumentException("unknown step: " + arguments[1]);
         }
     }
@@ -95,15 +103,35 @@ public final class KafkaClient {
         }
     }
 
-    private void transact(String topic) {
+    private void transact(String topic, String source) throws IOException, InterruptedException {
         var config = new HashMap<>(settings);
         config.put("transactional.id", topic);
-        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+                var input = new BufferedReader(new InputStreamReader(System.in, UTF_8))) {
             producer.initTransactions();
-            producer.beginTransaction();
-            producer.send(new ProducerRecord<>(topic, "x"));
-            producer.commitTransaction();
-        } catch (KafkaException error) {
+            for (String line = input.readLine(); line != null; line = input.readLine()) {
+                var words = List.of(line.split(" "));
+                switch (words.get(0)) {
+                    case "begin" -> producer.beginTransaction();
+                    case "send" -> {
+                        for (String key : words.subList(1, words.size())) {
+                            producer.send(new ProducerRecord<>(topic, key, key)).get();
+                        }
+                    }
+                    case "offset" -> {
+                        var offset = new OffsetAndMetadata(Long.parseLong(words.get(1)));
+                        try (var consumer = consumer(Map.of("group.id", source))) {
+                            producer.sendOffsetsToTransaction(
+                                    Map.of(new TopicPartition(source, 0), offset), consumer.groupMetadata());
+                        }
+                    }
+                    case "commit" -> producer.commitTransaction();
+                    case "abort" -> producer.abortTransaction();
+                    default -> throw new IllegalArgumentException("unknown command: " + line);
+                }
+                print(Map.of("done", words.get(0)));
+            }
+        } catch (KafkaException | ExecutionException error) {
             print(Map.of("error", error + ", caused by " + error.getCause()));
         }
     }
@@ -112,6 +140,8 @@ public final class KafkaClient {
         var config = new HashMap<>(settings);
         config.put("auto.offset.reset", "earliest");
         config.put("enable.auto.commit", false);
+        CONSUMER_VARIABLES.forEach(
+                (variable, setting) -> config.compute(setting, (key, unset) -> System.getenv(variable)));
         config.putAll(overrides);
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
@@ -139,7 +169,7 @@ public final class KafkaClient {
 
     private void group(String topic, int count, String group) {
         try (var consumer = consumer(Map.of("group.id", group))) {
-            consumer.subscribe(List.of(topic));
+            subscribe(consumer, topic);
             consumer.commitSync(printRecords(consumer, count));
         }
     }
@@ -148,8 +178,30 @@ public final class KafkaClient {
         Map<String, Object> overrides =
                 Map.of("group.id", group, "enable.auto.commit", true, "auto.commit.interval.ms", COMMIT_INTERVAL_MS);
         try (var consumer = consumer(overrides)) {
-            consumer.subscribe(List.of(topic));
+            subscribe(consumer, topic);
+            // On SIGTERM, the consumer commits and leaves its group before the JVM exits.
+            Thread reader = Thread.currentThread();
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(consumer, reader)));
             printRecords(consumer, Integer.MAX_VALUE);
+        } catch (WakeupException stopped) {
+            // Closing the consumer has committed.
+        }
+    }
+
+    private static void stop(KafkaConsumer<String, String> consumer, Thread reader) {
+        consumer.wakeup();
+        try {
+            reader.join();
+        } catch (InterruptedException error) {
+            throw new IllegalStateException(error);
+        }
+    }
+
+    private static void subscribe(KafkaConsumer<String, String> consumer, String topic) {
+        if (topic.startsWith("^")) {
+            consumer.subscribe(new SubscriptionPattern(topic));
+        } else {
+            consumer.subscribe(List.of(topic));
         }
     }
 
