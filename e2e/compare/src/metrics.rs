@@ -32,6 +32,7 @@ pub(crate) enum Metric {
     ColdReadMibPerSecond,
     WritesPerGib,
     PassSeconds,
+    TransactionsPerSecond,
     /// CPU steal time during the measurement, as a share of all CPU time.
     StolenPercent,
 }
@@ -60,6 +61,7 @@ impl Metric {
             Metric::ColdReadMibPerSecond => "cold read, MiB/s",
             Metric::WritesPerGib => "store writes/GiB",
             Metric::PassSeconds => "pass, s",
+            Metric::TransactionsPerSecond => "transactions/s",
             Metric::StolenPercent => "stolen by the host, %",
         }
     }
@@ -69,6 +71,7 @@ impl Metric {
         match self {
             Metric::RecordsPerSecond
             | Metric::MibPerSecond
+            | Metric::TransactionsPerSecond
             | Metric::UploadMibPerSecond
             | Metric::ColdReadMibPerSecond => "more",
             _ => "less",

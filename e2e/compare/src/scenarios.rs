@@ -747,6 +747,7 @@ pub(crate) const ALL: &[Scenario] = &[
     special::TLS,
     special::COMPACTION,
     special::COMPACTION_BESIDE,
+    special::TRANSACTIONS,
 ];
 
 #[cfg(test)]

@@ -10,11 +10,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
+import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -85,6 +90,7 @@ public final class Load {
       case "one-at-a-time" -> load.oneAtATime();
       case "paced" -> load.paced();
       case "probe" -> load.probe();
+      case "transact" -> load.transact();
       case "verify" -> load.verify();
       case "verify-keyed" -> load.verifyKeyed();
       default -> throw new IllegalArgumentException(args[0]);
@@ -112,7 +118,10 @@ public final class Load {
   }
 
   private KafkaProducer<byte[], byte[]> producer() {
-    Properties properties = common();
+    return producer(common());
+  }
+
+  private KafkaProducer<byte[], byte[]> producer(Properties properties) {
     properties.put("acks", "all");
     properties.put("linger.ms", arguments.getOrDefault("linger-ms", "0"));
     properties.put("batch.size", arguments.getOrDefault("batch-bytes", "131072"));
@@ -124,6 +133,7 @@ public final class Load {
     Properties properties = common();
     properties.put("enable.auto.commit", "false");
     properties.put("auto.offset.reset", "earliest");
+    properties.put("isolation.level", arguments.getOrDefault("isolation", "read_uncommitted"));
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     List<TopicPartition> partitions = new ArrayList<>();
@@ -272,6 +282,72 @@ public final class Load {
       }
     }
     report(records, System.nanoTime() - start, latencies);
+  }
+
+  /**
+   * Commits transactions back to back from several producers, and reads them back. The report counts transactions, and has
+   * the latencies of the commits.
+   */
+  private void transact() throws Exception {
+    List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try {
+      for (int i = 0; i < number("producers"); i++) {
+        Properties properties = common();
+        properties.put("transactional.id", "load-" + i);
+        producers.add(producer(properties));
+      }
+      for (KafkaProducer<byte[], byte[]> producer : producers) {
+        producer.initTransactions();
+        producer.partitionsFor(topic());
+      }
+      long start = System.nanoTime();
+      long end = start + TimeUnit.MILLISECONDS.toNanos(number("duration-ms"));
+      List<Callable<long[]>> tasks = new ArrayList<>();
+      producers.forEach(producer -> tasks.add(() -> commitUntil(producer, end)));
+      LongStream.Builder all = LongStream.builder();
+      for (Future<long[]> task : threads.invokeAll(tasks)) {
+        Arrays.stream(task.get()).forEach(all);
+      }
+      long elapsed = System.nanoTime() - start;
+      long[] latencies = all.build().toArray();
+      readExactly((long) latencies.length * number("partitions"));
+      report(latencies.length, elapsed, latencies);
+    } finally {
+      threads.shutdown();
+      producers.forEach(KafkaProducer::close);
+    }
+  }
+
+  /** Each transaction has one record for each partition. Its commit starts when they are acknowledged. */
+  private long[] commitUntil(KafkaProducer<byte[], byte[]> producer, long end) {
+    byte[] value = value(1, 0, number("record-bytes"));
+    int partitions = number("partitions");
+    LongStream.Builder latencies = LongStream.builder();
+    while (System.nanoTime() < end) {
+      producer.beginTransaction();
+      for (int partition = 0; partition < partitions; partition++) {
+        producer.send(new ProducerRecord<>(topic(), partition, null, value));
+      }
+      producer.flush();
+      long start = System.nanoTime();
+      producer.commitTransaction();
+      latencies.add(System.nanoTime() - start);
+    }
+    return latencies.build().toArray();
+  }
+
+  private void readExactly(long expected) {
+    long count = 0;
+    try (KafkaConsumer<byte[], byte[]> consumer = consumer(true)) {
+      long deadline = System.nanoTime() + RECEIVE_TIMEOUT.toNanos();
+      while (count < expected && System.nanoTime() < deadline) {
+        count += consumer.poll(Duration.ofMillis(100)).count();
+      }
+    }
+    if (count != expected) {
+      throw new IllegalStateException(count + " of " + expected + " records were read");
+    }
   }
 
   /** Produces on a fixed schedule, while consumers tail the log. */

@@ -289,7 +289,8 @@ impl<'a> Table<'a> {
 
     fn run(&self, client: &mut JavaClient, command: &str) -> Result<()> {
         let arguments = format!("{} compacted-end {}", self.arguments, self.sealed_end);
-        client.run(command, self.subject.port, None, &arguments)
+        client.run(command, self.subject.port, None, &arguments)?;
+        Ok(())
     }
 
     /// Waits until all sealed segments are compacted, and the files that they replace are deleted.

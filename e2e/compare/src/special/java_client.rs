@@ -32,25 +32,27 @@ impl JavaClient {
     }
 
     /// Runs a command of `Load.java`, over TLS if there is a `ca_file`. Arguments are separated by
-    /// spaces.
+    /// spaces. Returns the output.
     pub(super) fn run(
         &mut self,
         command: &str,
         port: u16,
         ca_file: Option<&Path>,
         arguments: &str,
-    ) -> Result<()> {
+    ) -> Result<String> {
         let mut line = format!("{command} server 127.0.0.1:{port} {arguments}").replace(' ', "\t");
         if let Some(ca_file) = ca_file {
             line += &format!("\tca-file\t{}", ca_file.display());
         }
         writeln!(self.input, "{line}")?;
+        let mut printed = String::new();
         for line in (&mut self.output).lines() {
             let line = line?;
             ensure!(!line.starts_with("failed: "), "the client has {line}");
             if line == "done" {
-                return Ok(());
+                return Ok(printed);
             }
+            printed.extend([&line, "\n"]);
         }
         bail!("the client has exited")
     }

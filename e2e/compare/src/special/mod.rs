@@ -8,6 +8,7 @@ mod partitions;
 mod restart;
 mod tier;
 mod tls;
+mod transactions;
 
 use crate::bench::Bench;
 use crate::rounds::Rounds;
@@ -19,6 +20,7 @@ pub(crate) use partitions::partitions;
 pub(crate) use restart::restart;
 pub(crate) use tier::{isolation, requests, tier, tier_s3};
 pub(crate) use tls::TLS;
+pub(crate) use transactions::TRANSACTIONS;
 
 /// A function that measures all subjects of a scenario once.
 pub(crate) type ScenarioFn = fn(&mut Bench, &mut Rounds);

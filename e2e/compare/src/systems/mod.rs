@@ -177,7 +177,7 @@ pub(crate) trait System {
 }
 
 /// Parses the report in the last line of a load generator's output.
-fn parse_report(output: &str) -> Result<LoadReport> {
+pub(crate) fn parse_report(output: &str) -> Result<LoadReport> {
     Ok(serde_json::from_str(
         output.trim().lines().last().unwrap_or_default(),
     )?)
