@@ -3,6 +3,7 @@
 use headwater_log::{AbortedTransactions, PartitionKey, ReadSlice, transactional_range};
 use headwater_record::{BatchHeader, Offset, headers};
 
+use crate::StoreErrorKind;
 use crate::error::TierError;
 use crate::tier::Tier;
 
@@ -10,7 +11,7 @@ impl Tier {
     /// Returns the aborted transactions that overlap `batches`, the result of a read of this manifest.
     ///
     /// # Errors
-    /// [`TierError::DataLoss`] if a footer is damaged, so that the outcomes are unknown.
+    /// [`TierError::DataLoss`] if a footer is damaged or missing, so that the outcomes are unknown.
     pub async fn aborted(
         &self,
         key: PartitionKey,
@@ -29,11 +30,16 @@ impl Tier {
                 continue;
             }
             let entry = self.entry_at(&manifest, offset).await?;
-            let Some(footer) = self.intact_footer(key, &entry).await? else {
+            let footer = match self.intact_footer(key, &entry).await {
+                // The batches were read from the cache.
+                Err(TierError::Store(error)) if error.kind == StoreErrorKind::NotFound => None,
+                footer => footer?,
+            };
+            let Some(footer) = footer else {
                 return Err(TierError::DataLoss {
                     range: entry.start..entry.end,
                     object: entry.object_key(key),
-                    detail: "has a damaged footer, so its aborted transactions are unknown"
+                    detail: "has no intact footer, so its aborted transactions are unknown"
                         .to_owned(),
                 });
             };
