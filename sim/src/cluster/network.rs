@@ -121,7 +121,13 @@ impl Simulation {
         if !self.occurs(Fault::MessageLost, self.scenario.messages.lost) {
             let mut delay_ms = self.network_delay_ms();
             if let Event::Arrive(envelope) = &arrival {
-                delay_ms += self.lateness_ms(&envelope.message);
+                let lateness_ms = self.lateness_ms(&envelope.message);
+                // With a timely copy, the transaction moves on before the late call arrives.
+                let is_call = matches!(envelope.message, Message::Rpc(_));
+                if lateness_ms > 0 && is_call && self.rng.below(4) > 0 {
+                    self.schedule(delay_ms, Event::Arrive(envelope.clone()));
+                }
+                delay_ms += lateness_ms;
             }
             self.schedule(delay_ms, arrival);
         }

@@ -2,7 +2,7 @@
 
 use headwater_log::planted::Bug;
 
-use super::run;
+use super::{FIRST_TRANSACTION_SEED, run};
 
 /// Seeds that a debug build runs within seconds.
 const SEEDS: u64 = 6;
@@ -30,4 +30,11 @@ fn a_planted_bug_fails_a_seed_that_passes_without_it() {
             .is_some()
     };
     assert!((1..=SEEDS).any(fails));
+}
+
+#[test]
+fn a_stable_end_that_passes_an_uncommitted_marker_is_found() {
+    let outcome = run(FIRST_TRANSACTION_SEED, Some(Bug::StableBeforeCommit), false);
+    let failure = outcome.failure.unwrap_or_default();
+    assert!(failure.contains("has the stable end"), "{failure}");
 }

@@ -66,6 +66,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             simulator(1, seeds),
             simulator(FIRST_COMPACTION_SEED, seeds.div_ceil(3)),
             simulator(FIRST_RACK_SEED, seeds.div_ceil(10)),
+            simulator(FIRST_TRANSACTION_SEED, seeds.div_ceil(6)),
         ],
         Proof::Model => vec![
             cargo("test -p headwater-model --features search"),
@@ -172,6 +173,7 @@ fn kafka_proofs(filters: &str) -> Vec<Command> {
 /// See `sim/README.md`.
 const FIRST_COMPACTION_SEED: u64 = 1_000_001;
 const FIRST_RACK_SEED: u64 = 2_000_001;
+const FIRST_TRANSACTION_SEED: u64 = 3_000_001;
 
 fn simulator(first: u64, seeds: u64) -> Command {
     let mut command = cargo("run -p headwater-sim");

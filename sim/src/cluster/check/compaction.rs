@@ -93,6 +93,7 @@ impl Simulation {
         let is_counted = self.was_always_counted(id, key);
         let history = self.check.history(key);
         if state.leading_epoch.is_some() {
+            history.compaction.has_former_replica_led |= !is_counted;
             let erase_end = &mut history.compaction.disk_erase_end;
             *erase_end = state.view.compaction().erase_end.max(*erase_end);
         }
@@ -231,7 +232,8 @@ impl Simulation {
         let is_counted = self.was_always_counted(id, key);
         let mut records = self.tiered_records(key, view.log_start()..view.local_start());
         let history = self.check.history(key);
-        if is_counted && history.loss_epoch == LeaderEpoch::default() {
+        let is_current = is_counted && !history.compaction.has_former_replica_led;
+        if is_current && history.loss_epoch == LeaderEpoch::default() {
             let erase_end = history.compaction.disk_erase_end;
             let source = format!("{id} holds {key:?} below the erase end {erase_end}");
             history.check_deleted(

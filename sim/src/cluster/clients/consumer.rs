@@ -326,7 +326,12 @@ impl Simulation {
             response.request.key,
             &mut self.consumers[response.request.consumer],
         );
-        if consumer.request_number != response.request.number
+        // A committed read of many tiny objects outlasts the interval between two fetches.
+        let is_catching_up = self.phase == Phase::Draining
+            && consumer.isolation == Isolation::Committed
+            && consumer.position == response.request.position
+            && response.fetched.is_some();
+        if (consumer.request_number != response.request.number && !is_catching_up)
             || self.check.image.partition(key).is_none()
         {
             return;

@@ -26,6 +26,8 @@ pub(in crate::cluster) struct CompactionHistory {
     pub(in crate::cluster) loss_end: Offset,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
+    /// Whether one of them has led, so that others may have copied its old records.
+    pub(in crate::cluster) has_former_replica_led: bool,
     /// The erase end at the last time that each machine's log was empty.
     pub(in crate::cluster) erase_ends_when_empty: BTreeMap<MachineId, Offset>,
     latest: BTreeMap<Bytes, Offset>,
@@ -160,7 +162,11 @@ impl History {
                 && (header.is_filler() || is_subset(&records, first))
         });
         let compaction = &self.compaction;
-        if !is_derived || compaction.compacted_end <= offsets.start {
+        // A pass over the tier applies the outcomes of transactions to all of its last object.
+        let is_covered = offsets.start < compaction.compacted_end
+            || (compaction.compacted_end > Offset::ZERO
+                && known.is_some_and(|it| it.header().needs_marker()));
+        if !is_derived || !is_covered {
             return Err(format!("{header:?}, which no pass can have written"));
         }
         if !header.is_filler() && !header.needs_marker() {

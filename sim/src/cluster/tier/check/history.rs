@@ -27,7 +27,9 @@ impl<'a> History<'a> {
     }
 
     pub(super) fn may_be_removed(self, offset: Offset) -> bool {
-        self.1.compaction.may_be_removed(offset)
+        let compaction = &self.1.compaction;
+        compaction.may_be_removed(offset)
+            || (compaction.compacted_end > Offset::ZERO && self.1.is_hidden(offset))
     }
 
     /// Returns the batches that have a record in `from..end`.
