@@ -329,9 +329,9 @@ impl Simulation {
         // A committed read of many tiny objects outlasts the interval between two fetches.
         let is_catching_up = self.phase == Phase::Draining
             && consumer.isolation == Isolation::Committed
-            && consumer.position == response.request.position
             && response.fetched.is_some();
         if (consumer.request_number != response.request.number && !is_catching_up)
+            || consumer.position != response.request.position
             || self.check.image.partition(key).is_none()
         {
             return;

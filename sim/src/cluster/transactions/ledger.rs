@@ -16,6 +16,7 @@ use headwater_record::{Marker, Offset};
 
 use crate::cluster::check::TransactionChange;
 use crate::cluster::clients::BatchId;
+use crate::cluster::faults::Fault;
 use crate::cluster::simulation::Simulation;
 
 /// The serial of the marker with which a leader aborts a transaction that has no owner.
@@ -65,6 +66,8 @@ pub(super) struct Ledger {
     exempt_after: BTreeMap<(i64, i16), usize>,
     /// The outcome in the markers that coordinators have sent, by producer id and serial.
     decisions: BTreeMap<(i64, Serial), TransactionOutcome>,
+    /// The producer ids and serials whose marker a group has confirmed.
+    pub(super) ended_offsets: BTreeSet<(i64, Serial)>,
     /// The highest serial that a partition's leader has received for a producer id.
     enrolments: BTreeMap<(i64, PartitionKey), Serial>,
 }
@@ -108,6 +111,15 @@ impl Simulation {
             earlier.is_none_or(|it| it == decision.outcome)
                 || self.may_coordinator_have_lost(coordinator),
             "{decision:?} contradicts an earlier marker"
+        );
+    }
+
+    /// Fails unless the coordinator may have forgotten the marker of the offsets that it has accepted.
+    pub(super) fn check_late_offsets(&mut self, coordinator: PartitionIdx) {
+        assert!(
+            self.may_coordinator_have_lost(coordinator)
+                || self.scenario.faults.contains(&Fault::ClockJump),
+            "{coordinator:?} accepts offsets of a transaction that has ended, so they hang"
         );
     }
 

@@ -67,6 +67,8 @@ pub(in crate::cluster) enum Requester {
     /// The enrolment of an offset commit. The broker then stores the offset, also if the producer has
     /// moved on.
     OffsetCommit(Attempt, CommittedOffset),
+    /// Offsets that have reached this coordinator after their marker.
+    LateOffsets(Attempt, PartitionIdx),
     Broker(ProcessId, CallOrigin, Call),
 }
 
@@ -157,6 +159,15 @@ impl Simulation {
             }
             Target::Group(group, request) => {
                 let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
+                let ended = &self.transactions.ledger.ended_offsets;
+                let requester = match (&request, requester) {
+                    (group::Request::CommitInTransaction(it), Requester::Producer(attempt))
+                        if ended.contains(&(it.transaction.producer_id, it.transaction.serial)) =>
+                    {
+                        Requester::LateOffsets(attempt, partition)
+                    }
+                    (_, requester) => requester,
+                };
                 let input = |ticket| Input::Request {
                     ticket,
                     group,
@@ -244,6 +255,12 @@ impl Simulation {
             Rejection::Transaction(error) => error,
             _ => TransactionError::Unavailable,
         });
+        if let (Requester::LateOffsets(_, coordinator), Ok(group::Response::Partitions(results))) =
+            (&requester, &result)
+            && results.iter().any(Result::is_ok)
+        {
+            self.check_late_offsets(*coordinator);
+        }
         if let Ok(group::Response::Transaction(response)) = &result {
             self.observe_response(&requester, response);
             if let (Requester::OffsetCommit(attempt, offset), Response::Enrolled(serial)) =
@@ -272,6 +289,11 @@ impl Simulation {
                 counts.count("transactions: aborts by an administrator")
             }
             (_, Response::Owned(true)) => counts.count("transactions: owners that were found"),
+            (Requester::Broker(_, _, call), Response::Done) => {
+                if let CallTarget::Coordinator(_, Request::EndOffsets(it)) = &call.target {
+                    ledger.ended_offsets.insert((it.producer.id, it.serial));
+                }
+            }
             (Requester::Broker(_, CallOrigin::Replica(key), call), Response::Enrolled(serial)) => {
                 if let CallTarget::Coordinator(_, Request::Enrol { producer, .. }) = &call.target {
                     ledger.record_enrolment(producer.id, *key, *serial);
@@ -318,9 +340,9 @@ impl Simulation {
     pub(in crate::cluster) fn on_rpc_result(&mut self, RpcResult { requester, result }: RpcResult) {
         match requester {
             Requester::Administrator | Requester::Detached => {}
-            Requester::Producer(attempt) | Requester::OffsetCommit(attempt, _) => {
-                self.on_step_result(attempt, result)
-            }
+            Requester::Producer(attempt)
+            | Requester::OffsetCommit(attempt, _)
+            | Requester::LateOffsets(attempt, _) => self.on_step_result(attempt, result),
             Requester::Broker(process, origin, call) => {
                 let result = result.map(|response| match response {
                     group::Response::Transaction(response) => response,
