@@ -27,6 +27,9 @@ pub(crate) struct Spec {
     /// Whether the group's state and offsets after the request are compared too.
     #[serde(default)]
     pub(crate) changes_group: bool,
+    /// The same for the transaction.
+    #[serde(default)]
+    pub(crate) changes_transaction: bool,
     pub(crate) requests: Vec<Template>,
 }
 

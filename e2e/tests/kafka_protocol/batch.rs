@@ -12,6 +12,7 @@ const BATCH_BYTES_MAX: usize = 1_048_588;
 /// Size of a batch with one large record, excluding the value.
 const LARGE_BATCH_OVERHEAD: usize = 73;
 const GZIP: i16 = 1;
+const TRANSACTIONAL: i16 = 0x10;
 
 struct Batch {
     base_offset: i64,
@@ -32,18 +33,7 @@ struct Batch {
 /// The batch of the placeholder `$batch:NAME`. With the prefix `gzip-`, its records are compressed.
 pub(crate) fn build_named(name: &str, producer_id: i64) -> Vec<u8> {
     let plain = name.strip_prefix("gzip-");
-    let mut batch = Batch {
-        base_offset: 0,
-        magic: 2,
-        attributes: plain.map_or(0, |_| GZIP),
-        last_offset_delta: 2,
-        max_timestamp_ms: TIMESTAMP_MS + 20,
-        producer: (-1, -1, -1),
-        count: 3,
-        records: vec![(0, 0, 1), (1, 20, 1), (2, 10, 1)],
-        even_key: Some(b"k"),
-        is_compressed: plain.is_some(),
-    };
+    let mut batch = Batch::valid(plain.is_some());
     let name = plain.unwrap_or(name);
     match name {
         "valid" | "twice" | "truncated" | "wrong-crc" | "trailing-bytes" => {}
@@ -85,7 +75,32 @@ pub(crate) fn build_named(name: &str, producer_id: i64) -> Vec<u8> {
     bytes
 }
 
+/// The first batch of a transactional producer's epoch.
+pub(crate) fn build_transactional(producer_id: i64, epoch: i16) -> Vec<u8> {
+    let batch = Batch {
+        attributes: TRANSACTIONAL,
+        producer: (producer_id, epoch, 0),
+        ..Batch::valid(false)
+    };
+    batch.encode()
+}
+
 impl Batch {
+    fn valid(is_compressed: bool) -> Batch {
+        Batch {
+            base_offset: 0,
+            magic: 2,
+            attributes: if is_compressed { GZIP } else { 0 },
+            last_offset_delta: 2,
+            max_timestamp_ms: TIMESTAMP_MS + 20,
+            producer: (-1, -1, -1),
+            count: 3,
+            records: vec![(0, 0, 1), (1, 20, 1), (2, 10, 1)],
+            even_key: Some(b"k"),
+            is_compressed,
+        }
+    }
+
     fn encode(&self) -> Vec<u8> {
         let mut checksummed = Vec::new();
         checksummed.put_i16(self.attributes);

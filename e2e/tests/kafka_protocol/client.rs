@@ -6,9 +6,9 @@ use std::time::Duration;
 use headwater_wait::{Wait, observe};
 use serde_json::{Value, json};
 
-use crate::batch;
 use crate::codec::to_hex;
 use crate::connection::Connection;
+use crate::{batch, transaction};
 
 /// A topic with two partitions on [`LEADER`] and one batch in the first. No case changes it.
 pub(crate) const SHARED_TOPIC: &str = "shared";
@@ -22,7 +22,7 @@ pub(crate) const SUBSCRIPTION: &str = "0000000000010006736861726564ffffffff";
 pub(crate) const ASSIGNMENT: &str = "00000000000100067368617265640000000100000000ffffffff";
 
 /// Longer than any case, so that no member expires.
-const MEMBER_TIMEOUT_MS: i64 = 300_000;
+pub(crate) const MEMBER_TIMEOUT_MS: i64 = 300_000;
 
 pub(crate) fn wait() -> Wait {
     Wait::up_to(Duration::from_secs(120)).every_ms(2)
@@ -146,11 +146,20 @@ impl Client {
                 let response = self.call(coordinator, "OffsetFetch", 7, &request);
                 observe(response, is_success)
             });
+            transaction::initialise(self, &json!(group));
         }
     }
 
     pub(crate) fn coordinator(&mut self, group: &str) -> i64 {
-        let found = self.call_until_success(LEADER, "FindCoordinator", 3, &json!({"Key": group}));
+        self.find_coordinator(&json!({"Key": group}))
+    }
+
+    pub(crate) fn transaction_coordinator(&mut self, id: &Value) -> i64 {
+        self.find_coordinator(&json!({"Key": id, "KeyType": 1}))
+    }
+
+    fn find_coordinator(&mut self, request: &Value) -> i64 {
+        let found = self.call_until_success(LEADER, "FindCoordinator", 3, request);
         found["NodeId"].as_i64().unwrap()
     }
 
@@ -183,7 +192,10 @@ pub(crate) fn is_success(response: &Value) -> bool {
     match response {
         Value::Array(items) => items.iter().all(is_success),
         Value::Object(fields) => {
-            fields.get("ErrorCode").is_none_or(|code| code == 0) && fields.values().all(is_success)
+            let is_error = |name: &str, value: &Value| name.ends_with("ErrorCode") && value != 0;
+            fields
+                .iter()
+                .all(|(name, value)| !is_error(name, value) && is_success(value))
         }
         _ => true,
     }

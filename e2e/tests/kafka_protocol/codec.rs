@@ -94,13 +94,13 @@ impl Codec {
     }
 
     fn decode(self, field: &Field, input: &mut &[u8]) -> Value {
+        let is_nullable = field.nullable_versions.contains(self.version);
         let get_length = |input: &mut &[u8], width| {
             let length = if self.is_flexible {
                 get_varint(input).checked_sub(1)
             } else {
                 usize::try_from(input.get_int(width)).ok()
             };
-            let is_nullable = field.nullable_versions.contains(self.version);
             assert!(length.is_some() || is_nullable, "{} is null", field.name);
             length
         };
@@ -119,6 +119,7 @@ impl Codec {
             Type::Array(element) => get_length(input, 4).map_or(Value::Null, |length| {
                 (0..length).map(|_| self.decode(&element, input)).collect()
             }),
+            Type::Struct if is_nullable && input.get_i8() < 0 => Value::Null,
             Type::Struct => self.decode_struct(&field.fields, input),
         }
     }

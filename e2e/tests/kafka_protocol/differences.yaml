@@ -5,10 +5,6 @@
   matches:
     - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures*"}
 
-- reason: Transactions are not implemented, so a producer with a transactional id fails at once.
-  matches:
-    - {api: InitProducerId, case: "*TransactionalId *", field: ErrorCode, headwater: ErrorCode=53}
-
 - reason: Headwater declines fetch sessions, as Kafka does when its session cache is full.
   matches:
     - {api: Fetch, case: "*SessionEpoch zero", field: SessionId}
@@ -27,6 +23,7 @@
     - {api: CreateAcls|AlterUserScramCredentials|AlterClientQuotas, field: "*ErrorCode", kafka: "*ErrorCode=-1"}
     - {api: DescribeUserScramCredentials, case: "*Name maximum", headwater: "*ErrorCode=91", kafka: ErrorCode=-1}
     - {api: SaslAuthenticate, case: "new-connection: *", headwater: ErrorCode=34, kafka: outcome=connection closed}
+    - {api: ConsumerGroupHeartbeat, case: "* maximum", field: ErrorCode, kafka: ErrorCode=-1}
 
 - reason: Before its login, a connection gets no memory for a large request.
   matches:
@@ -62,24 +59,78 @@
     - {api: Produce, case: "*compacted-topic: valid", field: "*.LogStartOffset"}
     - {api: Produce, case: "wrong-broker: *Records empty|wrong-broker: *Records unknown", headwater: "*ErrorCode=6"}
 
-- reason: A repeated group, partition, resource or ACL is described once, so that a small request cannot cause a huge response.
+- reason: A repeated group, partition, resource, transaction or ACL is described once, so that a small request cannot cause a huge response.
   matches:
     - api: DescribeGroups|OffsetFetch|DescribeConfigs
       case: "*Groups repeated|*Topics repeated|*PartitionIndexes repeated|*Resources repeated"
       field: "*.length|*[1].*"
+    - {api: ConsumerGroupDescribe|DescribeTransactions, case: "*Ids repeated", field: "*.length|*[1].*"}
     - {api: DeleteAcls, case: "own-user: Filters repeated", field: "*.MatchingAcls*"}
 
 - reason: A group id has at most 1,024 bytes, because every stored record of the group repeats it.
   matches:
-    - api: "*Group|*Groups|Heartbeat|Offset*"
-      case: "*GroupId maximum|*Groups[0] maximum|*GroupsNames[0] maximum"
+    - api: "*Group|*Groups|*Heartbeat|*Offset*|ConsumerGroupDescribe"
+      case: "*GroupId maximum|*GroupIds[0] maximum|*Groups[0] maximum|*GroupsNames[0] maximum"
       headwater: "*ErrorCode=24"
+
+- reason: Transactional ids, member ids, instance ids and patterns are bounded, because a coordinator keeps them in memory. A timeout is not negative.
+  matches:
+    - {api: "*Txn*|InitProducerId|DescribeTransactions", case: "*TransactionalId maximum|*TransactionalIds[0] maximum", headwater: "*ErrorCode=42"}
+    - {api: ConsumerGroupHeartbeat, case: "join, *MemberId maximum|join, *InstanceId maximum|join, *RebalanceTimeoutMs minimum", headwater: ErrorCode=42}
+    - {api: ConsumerGroupHeartbeat|ListTransactions, case: "*Regex maximum|*Pattern maximum", headwater: ErrorCode=128}
+
+- reason: A new producer gets its epoch once the open transaction is aborted, without a retry. A producer with a wrong epoch aborts nothing.
+  matches:
+    - {api: InitProducerId, case: "*open-transaction: valid", kafka: ErrorCode=51, headwater: ProducerId=set}
+    - {api: InitProducerId, case: "*open-transaction: ProducerEpoch = 7", kafka: ErrorCode=51, headwater: then.TransactionState=Ongoing}
+
+- reason: The previous epoch also belongs to a producer whose transaction timed out. So it is fenced, unless it repeats its request or asks for the current epoch.
+  matches:
+    - {api: EndTxn, case: "*-transaction-v2: valid", field: ErrorCode, kafka: ErrorCode=48, headwater: ErrorCode=90}
+    - {api: InitProducerId, case: "known producer, *-transaction-v2: valid", field: then.TransactionState}
+
+- reason: A transaction exists only from its first partition to its markers, and a group only from its first member or committed offset. Pending offsets are reported even so.
+  matches:
+    - {api: AddPartitionsToTxn, case: "*Topics empty|*Partitions empty", field: then.TransactionState}
+    - {api: DescribeTransactions, case: "committed-*|aborted-*", field: "*StartTimeMs", headwater: "*StartTimeMs=-1"}
+    - {api: TxnOffsetCommit, case: "no member, *", field: then.State|then.Topics*, kafka: then.State=Empty, headwater: then.State=Dead}
+
+- reason: The broker that receives offsets enrols their group in the transaction, and forwards them to the group's coordinator.
+  matches:
+    - {api: TxnOffsetCommit, case: "*wrong-coordinator: valid", kafka: "*ErrorCode=16", headwater: "then.*ErrorCode=88"}
+
+- reason: A member that its group does not have is unknown, even if the group is empty or missing. A consumer then joins again.
+  matches:
+    - {api: ConsumerGroupHeartbeat, field: ErrorCode, kafka: ErrorCode=69, headwater: ErrorCode=25}
+    - {api: TxnOffsetCommit, case: "member, missing-group: valid|no member, *MemberId *|no member, *InstanceId *", headwater: "*ErrorCode=25"}
+
+- reason: Every change of a group is assigned at once. A group is reconciling only while a member must give up a partition.
+  matches:
+    - {api: "*", case: "*away-consumer-group: *", field: "*State", kafka: "*State=Reconciling", headwater: "*State=Stable"}
+    - api: ConsumerGroupHeartbeat
+      case: "leave, reconciling-*|join, consumer-group: SubscribedTopicNames[0] *|join, stable-group: valid"
+      field: then.State
+      headwater: then.State=Stable
+    - {api: ConsumerGroupHeartbeat, case: "static join, static-group: valid", field: "Assignment.*.Partitions"}
+    - {api: ConsumerGroupDescribe, case: "reconciling-consumer-group: valid", field: "*.Members[0].Assignment.*.Partitions"}
+
+- reason: A classic member of a group with the consumer protocol gets its response once its partitions are free, so that it joins only once.
+  matches:
+    - {api: JoinGroup, case: "new member, consumer-group: valid", headwater: outcome=waits for the other members}
+
+- reason: Groups with the consumer protocol serve old request versions too, as those of gRPC clients do. Checks that protect no offset are omitted.
+  matches:
+    - {api: DescribeGroups, case: "consumer-group: valid", kafka: "*GroupState=Dead", headwater: "*GroupState=Stable"}
+    - {api: OffsetCommit, case: "consumer, *", field: "*ErrorCode|then.Topics*", kafka: "*ErrorCode=35"}
+    - {api: OffsetFetch, case: "*consumer-group: *", kafka: "*ErrorCode=25|*ErrorCode=113|*ErrorCode=-1", headwater: "*.CommittedOffset=1"}
+    - {api: ConsumerGroupHeartbeat, case: "member, *: InstanceId unknown", kafka: ErrorCode=25, headwater: MemberId=$member}
 
 - reason: Headwater 0.1 accepted these requests, and programs written against it keep working.
   matches:
     - {api: ApiVersions, case: "*ClientSoftware*", field: ErrorCode, kafka: ErrorCode=42}
     - {api: JoinGroup, case: "*SessionTimeoutMs = 5999|known member, *: Protocols.Name *", headwater: GenerationId=set}
     - {api: Fetch, case: "shared-topic: *ReplicaId *|shared-topic: *LastFetchedEpoch *", headwater: "*.HighWatermark=3"}
+    - {api: Fetch, case: "wrong-broker: ReplicaState.ReplicaId *", field: "NodeEndpoints*"}
     - {api: ListOffsets|OffsetForLeaderEpoch, case: "shared-topic: *LeaderEpoch minimum"}
     - {api: OffsetCommit, case: "*CommittedLeaderEpoch minimum", field: "*.CommittedLeaderEpoch"}
     - {api: CreateTopics, case: "*segment.bytes,Value:1048575}|*remote.storage.enable,Value:true}", kafka: "*ErrorCode=40"}

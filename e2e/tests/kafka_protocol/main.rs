@@ -14,12 +14,14 @@ mod client;
 mod codec;
 mod comparison;
 mod connection;
+mod consumer;
 mod observation;
 mod pattern;
 mod recorded;
 mod runner;
 mod schema;
 mod state;
+mod transaction;
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -141,7 +143,11 @@ mod long {
         let mut apis = selected();
         apis.retain(|api| is_included(api.spec.requests[0].states[0]));
         let properties = format!(
-            "auto.create.topics.enable=false\noffsets.topic.num.partitions=6\n{properties}"
+            "auto.create.topics.enable=false
+             offsets.topic.num.partitions=6
+             transaction.state.log.num.partitions=6
+             group.consumer.assignment.interval.ms=0
+             {properties}"
         );
         let kafka = ApacheKafka::start(BROKERS as usize, JVM_OPTIONS, &properties);
         let closed = ApacheKafka::start(1, JVM_OPTIONS, SASL_PROPERTIES);

@@ -94,6 +94,10 @@ impl Normalizer<'_> {
     fn belongs_to_case(&self, item: &Value) -> bool {
         match self.api.name.as_str() {
             "ListGroups" => self.fixture.placeholder_of(&item["GroupId"]).is_some(),
+            "ListTransactions" => self
+                .fixture
+                .placeholder_of(&item["TransactionalId"])
+                .is_some(),
             // Omit settings that have their default value. The DescribeConfigs cases compare those.
             "CreateTopics" => item["ConfigSource"] != DEFAULT_CONFIG,
             "DescribeUserScramCredentials" => !self.is_foreign_user(&item["User"]),

@@ -125,18 +125,6 @@
     - states: [shared-topic, missing-topic, wrong-broker]
       body: {ReplicaId: -1, Topics: [{Topic: $topic, Partitions: [{}]}]}
 
-- api: InitProducerId
-  versions: 0-4
-  varies: [ProducerId]
-  requests:
-    - states: [shared-topic]
-      body: {TransactionalId: null, TransactionTimeoutMs: 60000}
-    - name: known producer
-      versions: 3-4
-      states: [shared-topic]
-      body: {TransactionalId: null, ProducerId: 0, ProducerEpoch: 0}
-      values_only: true
-
 - api: Produce
   versions: 3-13
   varies: [BaseOffset, LogAppendTimeMs]
@@ -181,6 +169,19 @@
       values_only: true
       values:
         /TopicData/0/PartitionData/0/Records: [$batch:empty-keys, $batch:gzip-empty-keys]
+    - name: transactional
+      versions: 10-13
+      states: [open-transaction, missing-transaction, empty-transaction, committed-transaction, committed-transaction-v2,
+        fenced-transaction]
+      body:
+        TransactionalId: $transaction
+        Acks: -1
+        TimeoutMs: 60000
+        TopicData: [{Name: $topic, TopicId: $topic_id, PartitionData: [{Records: "$batch:transactional"}]}]
+      values_only: true
+      values:
+        /TransactionalId: [null, $unknown]
+        /TopicData/0/PartitionData/0/Index: [1]
 
 - api: FindCoordinator
   versions: 0-4
@@ -188,6 +189,8 @@
   requests:
     - states: [missing-group]
       body: {Key: $group, CoordinatorKeys: [$group]}
+      values:
+        /KeyType: [1]
 
 - api: ListGroups
   versions: 0-5
@@ -197,6 +200,13 @@
       values:
         /StatesFilter: [[Stable], [stable], [" Stable "], [Empty], [Empty, Stable]]
         /TypesFilter: [[classic], [Classic], [consumer]]
+    - versions: 4-5
+      states: &consumer-groups
+        [consumer-group, static-consumer-group, away-consumer-group, abandoned-consumer-group, reconciling-consumer-group]
+      body: {}
+      values_only: true
+      values:
+        /TypesFilter: [[classic], [consumer]]
 
 - api: DescribeGroups
   versions: 0-5
@@ -206,6 +216,7 @@
         [stable-group, missing-group, empty-group, abandoned-group, completing-group, static-group, rebalancing-group,
          wrong-coordinator]
       body: {Groups: [$group]}
+    - {versions: "5", states: [consumer-group], body: {Groups: [$group]}, values_only: true}
 
 - api: OffsetFetch
   versions: 1-10
@@ -215,6 +226,13 @@
         GroupId: $group
         Topics: [{Name: $topic, PartitionIndexes: [0, 1]}]
         Groups: [{GroupId: $group, Topics: [{Name: $topic, TopicId: $topic_id, PartitionIndexes: [0, 1]}]}]
+    - versions: 9-10
+      states: [consumer-group, abandoned-consumer-group]
+      body: {Groups: [{GroupId: $group, MemberId: $member, MemberEpoch: $generation, Topics: null}]}
+      values_only: true
+      values:
+        /Groups/0/MemberId: [null, "", $unknown]
+        /Groups/0/MemberEpoch: [-1, 0, 2147483647]
 
 - api: Heartbeat
   versions: 0-4
@@ -244,13 +262,20 @@
         [RebalanceTimeoutMs zero, RebalanceTimeoutMs negative, RebalanceTimeoutMs minimum, RebalanceTimeoutMs unknown, Protocols repeated]
     - name: new member
       states: [missing-group, empty-group, abandoned-group]
-      body:
+      body: &new-member
         GroupId: $group
         SessionTimeoutMs: 300000
         RebalanceTimeoutMs: 300000
         ProtocolType: consumer
         Protocols: [{Name: range, Metadata: $subscription}]
       skip: *join-skip
+    - name: new member
+      versions: 3-4
+      states: [consumer-group, abandoned-consumer-group]
+      body: *new-member
+      values_only: true
+      values:
+        /ProtocolType: [connect]
 
 - api: SyncGroup
   versions: 0-5
@@ -291,6 +316,15 @@
     - name: no member
       states: [empty-group, missing-group, stable-group]
       body: {GroupId: $group, Topics: *offsets}
+    - name: consumer
+      versions: 8-10
+      states: *consumer-groups
+      body: {GroupId: $group, GenerationIdOrMemberEpoch: $generation, MemberId: $member, GroupInstanceId: $instance, Topics: *offsets}
+      values_only: true
+      values:
+        /MemberId: ["", $unknown]
+        /GenerationIdOrMemberEpoch: [-1, 0, 2147483647]
+    - {name: no member, versions: "9", states: *consumer-groups, body: {GroupId: $group, Topics: *offsets}, values_only: true}
 
 - api: OffsetDelete
   versions: "0"
@@ -298,6 +332,7 @@
   requests:
     - states: *all-groups
       body: {GroupId: $group, Topics: [{Name: $topic, Partitions: [{}]}]}
+    - {states: *consumer-groups, body: {GroupId: $group, Topics: [{Name: $topic, Partitions: [{}]}]}, values_only: true}
 
 - api: DeleteGroups
   versions: 0-2
@@ -305,6 +340,177 @@
   requests:
     - states: *all-groups
       body: {GroupsNames: [$group]}
+    - {versions: "2", states: *consumer-groups, body: {GroupsNames: [$group]}, values_only: true}
+
+- api: ConsumerGroupHeartbeat
+  versions: 0-1
+  varies: [MemberId, MemberEpoch, HeartbeatIntervalMs]
+  changes_group: true
+  requests:
+    - name: join
+      states: [missing-group, consumer-group]
+      body: &join {GroupId: $group, MemberId: joining-member, RebalanceTimeoutMs: 300000, SubscribedTopicNames: [$topic], TopicPartitions: []}
+      values:
+        /MemberEpoch: [-2]
+        /ServerAssignor: [uniform, range]
+        /SubscribedTopicRegex: ["(", "[^/]+-absent"]
+    - name: join
+      states: [empty-group, abandoned-group, stable-group, abandoned-consumer-group, wrong-coordinator]
+      body: *join
+      values_only: true
+    - name: static join
+      states: [static-consumer-group, away-consumer-group, static-group]
+      body:
+        {GroupId: $group, MemberId: joining-member, InstanceId: $instance, RebalanceTimeoutMs: 300000, SubscribedTopicNames: [$topic],
+         TopicPartitions: []}
+      values_only: true
+    - name: member
+      states: [consumer-group, static-consumer-group]
+      body: &member {GroupId: $group, MemberId: $member, MemberEpoch: $generation, InstanceId: $instance}
+      values:
+        /MemberEpoch: [-2]
+    - name: member
+      states: [missing-group, stable-group, away-consumer-group, abandoned-consumer-group, reconciling-consumer-group]
+      body: *member
+      values_only: true
+    - name: leave
+      states: [missing-group, stable-group, away-consumer-group, abandoned-consumer-group, reconciling-consumer-group]
+      body: {GroupId: $group, MemberId: $member, MemberEpoch: -1, InstanceId: $instance}
+      values_only: true
+
+- api: ConsumerGroupDescribe
+  versions: 0-1
+  varies: [GroupEpoch, AssignmentEpoch, MemberEpoch]
+  requests:
+    - states: [consumer-group, missing-group, empty-group, stable-group, wrong-coordinator]
+      body: {GroupIds: [$group]}
+    - states: [static-consumer-group, away-consumer-group, abandoned-consumer-group, reconciling-consumer-group]
+      body: {GroupIds: [$group]}
+      values_only: true
+
+- api: ListTransactions
+  versions: 0-2
+  varies: [ProducerId]
+  requests:
+    - states: [open-transaction, empty-transaction, committed-transaction, aborted-transaction]
+      body: {}
+      values:
+        /StateFilters: [[Ongoing], [ongoing], [Empty], [Dead, PrepareEpochFence]]
+        /ProducerIdFilters: [[$producer_id]]
+        /TransactionalIdPattern: ["transaction-[0-9]+", transaction, "("]
+      # The result depends on the milliseconds since the transaction began, or repeats a name that varies.
+      skip: [DurationFilter zero, DurationFilter unknown, "StateFilters[0] maximum", "StateFilters[0] unknown"]
+
+- api: DescribeTransactions
+  versions: "0"
+  varies: [ProducerId, TransactionStartTimeMs]
+  requests:
+    - states: &all-transactions
+        [open-transaction, missing-transaction, empty-transaction, committed-transaction, aborted-transaction,
+         committed-transaction-v2, aborted-transaction-v2, fenced-transaction, wrong-transaction-coordinator]
+      body: {TransactionalIds: [$transaction]}
+
+- api: InitProducerId
+  versions: 0-5
+  varies: [ProducerId]
+  changes_transaction: true
+  requests:
+    - name: idempotent
+      states: [missing-transaction]
+      body: {TransactionalId: null, TransactionTimeoutMs: 60000}
+      # The next request covers them.
+      skip: [TransactionalId *]
+    - states: [missing-transaction, empty-transaction]
+      body: &initialise {TransactionalId: $transaction, TransactionTimeoutMs: 60000}
+      values:
+        /TransactionTimeoutMs: [900000, 900001]
+    - name: successor
+      states: *all-transactions
+      body: *initialise
+      values_only: true
+    - name: known producer
+      versions: 3-5
+      states: *all-transactions
+      body: {TransactionalId: $transaction, TransactionTimeoutMs: 60000, ProducerId: $producer_id, ProducerEpoch: $producer_epoch}
+      values_only: true
+      values:
+        /TransactionalId: [null]
+        /ProducerId: [0]
+        /ProducerEpoch: [7]
+
+- api: AddPartitionsToTxn
+  versions: 0-3
+  changes_transaction: true
+  requests:
+    - states: [empty-transaction]
+      body: &add-partitions
+        V3AndBelowTransactionalId: $transaction
+        V3AndBelowProducerId: $producer_id
+        V3AndBelowProducerEpoch: $producer_epoch
+        V3AndBelowTopics: [{Name: $topic, Partitions: [0, 1]}]
+    - {name: any state, states: *all-transactions, body: *add-partitions, values_only: true}
+
+- api: AddOffsetsToTxn
+  versions: 0-4
+  changes_transaction: true
+  requests:
+    - states: [empty-transaction]
+      body: &add-offsets {TransactionalId: $transaction, ProducerId: $producer_id, ProducerEpoch: $producer_epoch, GroupId: $group}
+    - {name: any state, states: *all-transactions, body: *add-offsets, values_only: true}
+
+# In a state of a group, the transaction is open and has that group.
+- api: TxnOffsetCommit
+  versions: 0-5
+  changes_group: true
+  changes_transaction: true
+  requests:
+    - name: no member
+      states: [empty-group]
+      body: &no-member
+        TransactionalId: $transaction
+        ProducerId: $producer_id
+        ProducerEpoch: $producer_epoch
+        GroupId: $group
+        Topics: &pending [{Name: $topic, Partitions: [{CommittedOffset: 2, CommittedMetadata: second}]}]
+      values:
+        /Topics/0/Partitions/0/CommittedMetadata: ["$length:4096", "$length:4097"]
+    - name: no member
+      states: [missing-group, stable-group, consumer-group, wrong-coordinator, missing-transaction, empty-transaction,
+        committed-transaction-v2, fenced-transaction]
+      body: *no-member
+      values_only: true
+    - name: member
+      versions: 3-5
+      states: [stable-group, missing-group, empty-group, completing-group, rebalancing-group]
+      body: &as-member
+        TransactionalId: $transaction
+        ProducerId: $producer_id
+        ProducerEpoch: $producer_epoch
+        GroupId: $group
+        GenerationId: $generation
+        MemberId: $member
+        GroupInstanceId: $instance
+        Topics: *pending
+      values_only: true
+      values: &other-members
+        /GenerationId: [-1, 0, 2147483647]
+        /MemberId: ["", $unknown]
+        /GroupInstanceId: [$unknown]
+    - {name: member, versions: 3-5, states: [static-group], body: *as-member, values_only: true, values: *other-members}
+    - {name: member, versions: 3-5, states: *consumer-groups, body: *as-member, values_only: true, values: *other-members}
+
+- api: EndTxn
+  versions: 0-5
+  varies: [ProducerId]
+  changes_transaction: true
+  requests:
+    - states: [open-transaction]
+      body: &commit {TransactionalId: $transaction, ProducerId: $producer_id, ProducerEpoch: $producer_epoch, Committed: true}
+    - {name: commit, states: *all-transactions, body: *commit, values_only: true}
+    - name: abort
+      states: *all-transactions
+      body: {TransactionalId: $transaction, ProducerId: $producer_id, ProducerEpoch: $producer_epoch}
+      values_only: true
 
 - api: SaslHandshake
   versions: 0-1

@@ -14,7 +14,20 @@ use crate::client::{BROKERS, Client, LEADER, SHARED_TOPIC, WRITTEN_TOPIC, wait};
 use crate::connection::Connection;
 use crate::observation::{Normalizer, Observation, prefixed};
 use crate::state::{Fixture, State};
+use crate::{consumer, transaction};
 
+const GROUP_POINTERS: [&str; 5] = [
+    "/GroupId",
+    "/Groups/0/GroupId",
+    "/Groups/0",
+    "/GroupsNames/0",
+    "/GroupIds/0",
+];
+const TRANSACTION_POINTERS: [&str; 3] = [
+    "/TransactionalId",
+    "/V3AndBelowTransactionalId",
+    "/TransactionalIds/0",
+];
 const THREADS: u64 = 8;
 const CLOSED: &str = "connection closed";
 /// The outcome of a case that timed out or could not be prepared. It always fails the test, even if
@@ -63,9 +76,11 @@ impl Runner {
 
     pub(crate) fn run(&mut self, api: &Api) -> Observations {
         let cases = cases(api);
-        // Load the coordinators only when a case first needs a group. Loading creates Kafka's
-        // offsets topic, which would otherwise appear in the earlier cases that list all topics.
-        if !self.has_coordinators && cases.iter().any(|case| case.state.has_group()) {
+        // Load the coordinators only when a case first needs one. Loading creates Kafka's
+        // internal topics, which would otherwise appear in the earlier cases that list all topics.
+        let needs_coordinator =
+            |case: &Case| case.state.has_group() || case.state.has_transaction();
+        if !self.has_coordinators && cases.iter().any(needs_coordinator) {
             Client::new(&self.ports).load_coordinators();
             self.has_coordinators = true;
         }
@@ -112,25 +127,35 @@ fn run_case(
     case: &Case,
     number: usize,
 ) -> Observation {
-    let mut fixture = Fixture::prepare(client, case.state, number);
+    let mut fixture = Fixture::prepare(client, api, case.state, number);
     let body = fixture.resolve(&case.body);
-    let group = case.state.has_group().then(|| {
-        let pointers = [
-            "/GroupId",
-            "/Groups/0/GroupId",
-            "/Groups/0",
-            "/GroupsNames/0",
-        ];
-        let named = pointers.iter().find_map(|it| body.pointer(it));
-        let group = named.cloned();
-        let group = group.unwrap_or_else(|| fixture.resolve(&json!("$group")));
-        group.as_str().unwrap().to_owned()
+    let mut named = |pointers: &[&str], placeholder| {
+        let mut values = pointers.iter().filter_map(|it| body.pointer(it));
+        let found = values.find(|it| it.is_string()).cloned();
+        found.unwrap_or_else(|| fixture.value_of(placeholder))
+    };
+    let group = (case.state.has_group() || api.spec.changes_group).then(|| {
+        named(&GROUP_POINTERS, "$group")
+            .as_str()
+            .unwrap()
+            .to_owned()
     });
-    let owner = group.as_ref().map_or(LEADER, |it| client.coordinator(it));
+    let owner = match &group {
+        Some(group) => client.coordinator(group),
+        None if case.state.has_transaction() && api.name != "Produce" => {
+            client.transaction_coordinator(&named(&TRANSACTION_POINTERS, "$transaction"))
+        }
+        None => LEADER,
+    };
     let broker = match case.state {
-        State::WrongBroker | State::WrongCoordinator => owner % BROKERS + 1,
+        State::WrongBroker | State::WrongCoordinator | State::WrongTransactionCoordinator => {
+            owner % BROKERS + 1
+        }
         _ => owner,
     };
+    if api.name == "TxnOffsetCommit" && case.state.has_group() {
+        transaction::add_group(&mut fixture, client, group.as_ref().unwrap());
+    }
     let outcome = if case.state.is_before_login() {
         exchange_before_login(login_port, api, case, &body)
     } else {
@@ -151,13 +176,20 @@ fn run_case(
         Err(outcome) => Observation::from([("outcome".to_owned(), json!(outcome))]),
     };
     if let Some(group) = group.filter(|_| api.spec.changes_group) {
-        let described = client.describe_group(owner, &group);
+        let described = if case.state.has_consumers() || api.name == "ConsumerGroupHeartbeat" {
+            consumer::describe(client, owner, &group)
+        } else {
+            client.describe_group(owner, &group)
+        };
         observation.insert("then.State".to_owned(), described["GroupState"].clone());
         observation.insert("then.Members".to_owned(), json!(member_count(&described)));
-        let all = json!({"GroupId": group, "Topics": null});
+        let all = json!({"GroupId": group, "Topics": null, "RequireStable": true});
         let offsets = client.call(owner, "OffsetFetch", 7, &all);
         let offsets = normalize(Api::named("OffsetFetch"), 7, &offsets);
         observation.extend(prefixed("then.", offsets));
+    }
+    if api.spec.changes_transaction {
+        observation.extend(transaction::observe_state(&mut fixture, client));
     }
     observation
 }

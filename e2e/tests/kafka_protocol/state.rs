@@ -7,16 +7,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::api::Api;
-use crate::batch;
 use crate::client::{
     ASSIGNMENT, Client, SHARED_TOPIC, SUBSCRIPTION, WRITTEN_TOPIC, is_success, join_request, wait,
 };
 use crate::codec::to_hex;
 use crate::connection::Connection;
 use crate::schema::with_defaults;
+use crate::{batch, consumer, transaction};
 
-/// The group instance id in [`State::StaticGroup`].
-const INSTANCE: &str = "instance";
+/// The group instance id of a static member.
+pub(crate) const INSTANCE: &str = "instance";
 
 #[derive(Clone, Copy, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -56,6 +56,30 @@ pub(crate) enum State {
     RebalancingGroup,
     /// The request goes to a broker that does not coordinate the group.
     WrongCoordinator,
+    /// A group of the consumer protocol, whose only member owns both partitions.
+    ConsumerGroup,
+    /// The same with a static member.
+    StaticConsumerGroup,
+    /// The same after the static member has left.
+    AwayConsumerGroup,
+    AbandonedConsumerGroup,
+    /// A second member has joined, and the first has not yet learned of it.
+    ReconcilingConsumerGroup,
+    MissingTransaction,
+    /// A transactional id that has only been initialised.
+    EmptyTransaction,
+    /// A transaction with partition 0 of the written topic.
+    OpenTransaction,
+    /// The same after its end with version 1 of the protocol.
+    CommittedTransaction,
+    AbortedTransaction,
+    /// The same with version 2. The request carries the previous epoch, as a retry does.
+    CommittedTransactionV2,
+    AbortedTransactionV2,
+    /// A second producer has initialised the id.
+    FencedTransaction,
+    /// The request goes to a broker that does not coordinate the transactional id.
+    WrongTransactionCoordinator,
 }
 
 impl fmt::Display for State {
@@ -77,7 +101,15 @@ impl State {
                 | MissingTopic
                 | WrongBroker
         );
-        !is_topic && !self.is_for_security()
+        !is_topic && !self.is_for_security() && !self.has_transaction()
+    }
+
+    pub(crate) fn has_consumers(self) -> bool {
+        self.to_string().ends_with("consumer-group")
+    }
+
+    pub(crate) fn has_transaction(self) -> bool {
+        self.to_string().contains("transaction")
     }
 
     fn topic_settings(self) -> &'static [(&'static str, &'static str)] {
@@ -110,7 +142,7 @@ pub(crate) struct Fixture {
 }
 
 impl Fixture {
-    pub(crate) fn prepare(client: &mut Client, state: State, number: usize) -> Fixture {
+    pub(crate) fn prepare(client: &mut Client, api: &Api, state: State, number: usize) -> Fixture {
         let mut fixture = Fixture {
             number,
             bindings: Vec::new(),
@@ -131,6 +163,7 @@ impl Fixture {
                 (own_topic, json!(format!("{:032x}", 1 << 40 | number)))
             }
             State::WrittenTopic | State::WrongBroker => existing(WRITTEN_TOPIC),
+            _ if state.has_transaction() && !api.spec.changes_group => existing(WRITTEN_TOPIC),
             _ => existing(SHARED_TOPIC),
         };
         fixture.bind("$topic", json!(topic));
@@ -145,6 +178,11 @@ impl Fixture {
             client.create_user(&format!("user-{number}"), &topic);
         }
         fixture.prepare_group(client, state);
+        if state.has_transaction() {
+            transaction::prepare(&mut fixture, client, state);
+        } else if api.spec.changes_transaction {
+            transaction::prepare(&mut fixture, client, State::EmptyTransaction);
+        }
         fixture
     }
 
@@ -157,6 +195,9 @@ impl Fixture {
         client.commit_without_member(coordinator, &group);
         if state == State::EmptyGroup {
             return;
+        }
+        if state.has_consumers() {
+            return consumer::prepare(self, client, coordinator, state);
         }
         let mut call = |api, version, body: Value| {
             let response = client.call(coordinator, api, version, &body);
@@ -196,7 +237,7 @@ impl Fixture {
         }
     }
 
-    fn bind(&mut self, placeholder: &str, value: Value) {
+    pub(crate) fn bind(&mut self, placeholder: &str, value: Value) {
         self.bindings.retain(|(name, _)| name != placeholder);
         self.bindings.push((placeholder.to_owned(), value));
     }
@@ -214,7 +255,7 @@ impl Fixture {
         }
     }
 
-    fn value_of(&mut self, placeholder: &str) -> Value {
+    pub(crate) fn value_of(&mut self, placeholder: &str) -> Value {
         if let Some((_, value)) = self.bindings.iter().find(|it| it.0 == placeholder) {
             return value.clone();
         }
@@ -223,7 +264,13 @@ impl Fixture {
             ("$subscription", _) => SUBSCRIPTION.to_owned(),
             ("$assignment", _) => ASSIGNMENT.to_owned(),
             ("$text", text) => to_hex(text.replace('|', "\0").as_bytes()),
+            ("$batch", "transactional") => {
+                let mut number = |name| self.value_of(name).as_i64().unwrap();
+                let (id, epoch) = (number("$producer_id"), number("$producer_epoch"));
+                to_hex(&batch::build_transactional(id, epoch as i16))
+            }
             ("$batch", name) => to_hex(&batch::build_named(name, 1 << 40 | number as i64)),
+            ("$transaction", _) => format!("transaction-{number}"),
             ("$unknown", _) => format!("unknown-{number}"),
             ("$unknown_id", _) => format!("{:032x}", 1 << 41 | number),
             ("$length", length) => format!("{number:x<0$}", length.parse().unwrap()),

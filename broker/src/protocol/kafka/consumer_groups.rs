@@ -15,7 +15,7 @@ use headwater_log::PartitionKey;
 use super::consumers::ASSIGNORS;
 use super::error::{Failure, coordinator_failure, failure};
 use super::group_ids::instance_to_wire;
-use super::groups::{assignor_name, state_name};
+use super::groups::{assignor_name, client_host, state_name};
 use super::operations::group_operations;
 use super::partition_lists::by_topic_name;
 use super::{Caller, distinct, names};
@@ -50,7 +50,7 @@ async fn describe_group(
     with_operations: bool,
 ) -> Result<DescribedGroup, Failure> {
     let to_failure = |error| coordinator_failure(caller, &error);
-    let key = caller.group(name).map_err(to_failure)?;
+    let key = caller.non_empty_group(name).map_err(to_failure)?;
     let group = caller.broker.describe_group(&caller.principal, &key).await;
     let group = group.map_err(to_failure)?;
     let summary = &group.summary;
@@ -100,7 +100,7 @@ fn member_to_wire(caller: &Caller, image: &Image, member: MemberDescription) -> 
         rack_id: None,
         member_epoch: MemberEpoch::from(member.epoch).0,
         client_id: member.client.id.into(),
-        client_host: format!("/{}", member.client.address).into(),
+        client_host: client_host(&member.client.address),
         subscribed_topic_names: topics.into_iter().map(Str::from).collect(),
         subscribed_topic_regex: Some(pattern.map_or("", |it| it.expression()).into()),
         assignment: assignment_to_wire(caller, image, &member.assigned),

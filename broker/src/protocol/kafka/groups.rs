@@ -1,6 +1,8 @@
 //! Group discovery and administration: `ListGroups`, `DescribeGroups` and
 //! `DeleteGroups`.
 
+use std::net::SocketAddr;
+
 use bytes::Bytes;
 use headwater_core::group::classic::CONSUMER_PROTOCOL_TYPE;
 use headwater_core::group::{Assignor, GroupDescription, GroupKind, GroupState, GroupSummary};
@@ -27,6 +29,14 @@ pub(super) fn state_name(group: &GroupSummary) -> &'static str {
         GroupState::Reconciling | GroupState::Preparing => "PreparingRebalance",
         GroupState::Completing => "CompletingRebalance",
         GroupState::Stable => "Stable",
+    }
+}
+
+/// Kafka shows no port, which the address of a gRPC member has.
+pub(super) fn client_host(address: &str) -> Str {
+    match address.parse::<SocketAddr>() {
+        Ok(address) => format!("/{}", address.ip()).into(),
+        Err(_) => format!("/{address}").into(),
     }
 }
 
@@ -141,7 +151,7 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
             member_id: member.id.as_str().into(),
             group_instance_id: member.instance.map(instance_to_wire),
             client_id: member.client.id.into(),
-            client_host: format!("/{}", member.client.address).into(),
+            client_host: client_host(&member.client.address),
             member_assignment: match &member.classic {
                 Some(classic) if group.summary.kind == GroupKind::Classic => {
                     classic.assignment.clone()

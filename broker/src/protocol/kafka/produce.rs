@@ -18,6 +18,7 @@ use super::error::{Failure, failure, to_failure};
 use super::leader_hints::LeaderHints;
 use super::reply::Reply;
 use super::topic_ref::TopicRef;
+use super::transactions::to_abortable;
 use crate::facade::{self, Broker, Route};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
@@ -26,6 +27,7 @@ use crate::storage::partition::reply::ReplyRoute;
 
 /// The first version of `Produce` whose clients can read zstd.
 const ZSTD_VERSION: i16 = 7;
+const ABORTABLE_SINCE: i16 = 11;
 const TOPIC_IDS_SINCE: i16 = 13;
 /// From this version on, a transactional batch adds its partition to the transaction (KIP-890).
 const IMPLICIT_ADD_SINCE: i16 = 12;
@@ -152,6 +154,8 @@ pub(super) async fn append(
             for (header, response) in headers.iter().zip(&mut partition_responses) {
                 if let Some(header) = header {
                     pipelines.complete(&requested, header, response);
+                    let can_abort = header.needs_marker() && version >= ABORTABLE_SINCE;
+                    response.error_code = to_abortable(response.error_code, can_abort);
                 }
             }
             if pipelines.is_over_limit() {

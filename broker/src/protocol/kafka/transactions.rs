@@ -30,6 +30,8 @@ use crate::runtime::error::BrokerError;
 /// the transaction's coordinator.
 const INIT_FENCED_SINCE: i16 = 4;
 const FENCED_SINCE: i16 = 2;
+/// The first version of `TxnOffsetCommit` that knows `TRANSACTION_ABORTABLE`.
+const COMMIT_ABORTABLE_SINCE: i16 = 4;
 /// The first version of `EndTxn` and `TxnOffsetCommit` that uses version 2 of the protocol.
 const PROTOCOL_2_SINCE: i16 = 5;
 
@@ -56,7 +58,12 @@ impl Caller {
 }
 
 fn producer(id: i64, epoch: i16) -> Result<Producer, BrokerError> {
-    Ok(Producer::new(id, epoch.into()).ok_or(TransactionError::UnknownProducer)?)
+    let error = if id < 0 {
+        TransactionError::UnknownProducer
+    } else {
+        TransactionError::Fenced
+    };
+    Ok(Producer::new(id, epoch.into()).ok_or(error)?)
 }
 
 fn error_code(caller: &Caller, error: &BrokerError, knows_fenced: bool) -> i16 {
@@ -66,6 +73,16 @@ fn error_code(caller: &Caller, error: &BrokerError, knows_fenced: bool) -> i16 {
         }
         (_, Some(TransactionError::StillEnding)) => ErrorCode::ConcurrentTransactions.into(),
         (code, _) => code,
+    }
+}
+
+/// Returns the code with which a write outside its transaction lets the producer abort and continue.
+/// Older clients do not know it.
+pub(super) fn to_abortable(code: i16, is_known: bool) -> i16 {
+    if is_known && code == i16::from(ErrorCode::InvalidTxnState) {
+        ErrorCode::TransactionAbortable.into()
+    } else {
+        code
     }
 }
 
@@ -202,7 +219,7 @@ pub(super) async fn commit_offsets(
     let authorized = caller
         .transaction(&request.transactional_id, version >= PROTOCOL_2_SINCE)
         .and_then(|transaction| {
-            let group = caller.group(&request.group_id)?;
+            let group = caller.non_empty_group(&request.group_id)?;
             broker.offsets_participant(principal, &group)?;
             Ok((transaction, group))
         });
@@ -256,7 +273,8 @@ pub(super) async fn commit_offsets(
     };
     let mut codes = checked
         .codes(caller, committed.await)
-        .map(without_stale_epoch);
+        .map(without_stale_epoch)
+        .map(|code| to_abortable(code, version >= COMMIT_ABORTABLE_SINCE));
     let topics = request
         .topics
         .into_iter()

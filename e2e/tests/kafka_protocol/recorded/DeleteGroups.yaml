@@ -55,13 +55,29 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    '2':
+    - 'away-consumer-group: valid'
+  response:
+    Results.length: 1
+    Results[0].ErrorCode: 68
+    Results[0].GroupId: $group
+    then.Members: 1
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
     0 1 2:
     - 'stable-group: GroupsNames repeated'
     - 'stable-group: valid'
     - 'static-group: GroupsNames repeated'
     - 'static-group: valid'
     '2':
+    - 'consumer-group: valid'
     - 'stable-group: unknown tag'
+    - 'static-consumer-group: valid'
     - 'static-group: unknown tag'
   response:
     Results.length: 1
@@ -86,6 +102,20 @@
     Results[0].GroupId: $group
     then.Members: 2
     then.State: PreparingRebalance
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '2':
+    - 'reconciling-consumer-group: valid'
+  response:
+    Results.length: 1
+    Results[0].ErrorCode: 68
+    Results[0].GroupId: $group
+    then.Members: 2
+    then.State: Reconciling
     then.Topics.length: 1
     then.Topics[0].Name: $topic
     then.Topics[0].Partitions.length: 1
@@ -155,6 +185,7 @@
     - 'empty-group: GroupsNames repeated'
     - 'empty-group: valid'
     '2':
+    - 'abandoned-consumer-group: valid'
     - 'abandoned-group: unknown tag'
     - 'empty-group: unknown tag'
   response:

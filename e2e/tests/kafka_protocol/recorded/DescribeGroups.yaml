@@ -138,6 +138,7 @@
     0 1 2 3 4 5:
     - 'missing-group: valid'
     '5':
+    - 'consumer-group: valid'
     - 'missing-group: unknown tag'
   response:
     Groups.length: 1

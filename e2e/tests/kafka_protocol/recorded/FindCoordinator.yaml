@@ -13,6 +13,7 @@
     Coordinators[0].Port: -1
 - cases:
     '4':
+    - 'missing-group: KeyType = 1'
     - 'missing-group: unknown tag'
     - 'missing-group: valid'
   response:
@@ -76,6 +77,8 @@
     - 'missing-group: Key maximum'
     - 'missing-group: Key unknown'
     - 'missing-group: valid'
+    1 2 3:
+    - 'missing-group: KeyType = 1'
     '3':
     - 'missing-group: unknown tag'
   response:

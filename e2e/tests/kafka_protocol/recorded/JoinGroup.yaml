@@ -283,6 +283,18 @@
     then.Members: 0
     then.State: Empty
 - cases:
+    3 4:
+    - 'new member, consumer-group: ProtocolType = connect'
+  response:
+    ErrorCode: 23
+    then.Members: 1
+    then.State: Stable
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
     7 8 9:
     - 'known member, completing-group: GroupId empty'
     - 'known member, missing-group: GroupId empty'
@@ -1095,6 +1107,8 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    '4':
+    - 'new member, abandoned-consumer-group: valid'
     4 5 6:
     - 'new member, abandoned-group: ProtocolType maximum'
     - 'new member, abandoned-group: ProtocolType unknown'
@@ -1168,6 +1182,7 @@
 - cases:
     '4':
     - 'known member, static-group: MemberId empty'
+    - 'new member, consumer-group: valid'
     4 5 6:
     - 'known member, stable-group: MemberId empty'
   response:
@@ -1923,6 +1938,8 @@
     1 2 3:
     - 'new member, abandoned-group: RebalanceTimeoutMs maximum'
     - 'new member, empty-group: RebalanceTimeoutMs maximum'
+    '3':
+    - 'new member, abandoned-consumer-group: valid'
   response:
     GenerationId: set
     Leader: set
@@ -2054,6 +2071,20 @@
     ProtocolName: range
     then.Members: 1
     then.State: CompletingRebalance
+- cases:
+    '3':
+    - 'new member, consumer-group: valid'
+  response:
+    GenerationId: set
+    MemberId: set
+    ProtocolName: range
+    then.Members: 2
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
 - cases:
     0 1 2 3:
     - 'known member, completing-group: MemberId empty'

@@ -38,7 +38,17 @@
     Groups[0].GroupState: Empty
     Groups[0].GroupType: classic
 - cases:
+    '5':
+    - 'abandoned-consumer-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Empty
+    Groups[0].GroupType: consumer
+    Groups[0].ProtocolType: consumer
+- cases:
     '4':
+    - 'abandoned-consumer-group: valid'
     - 'abandoned-group: unknown tag'
     - 'abandoned-group: valid'
   response:
@@ -75,6 +85,25 @@
     Groups[0].ProtocolType: consumer
 - cases:
     '5':
+    - 'away-consumer-group: valid'
+    - 'reconciling-consumer-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Reconciling
+    Groups[0].GroupType: consumer
+    Groups[0].ProtocolType: consumer
+- cases:
+    '4':
+    - 'away-consumer-group: valid'
+    - 'reconciling-consumer-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Reconciling
+    Groups[0].ProtocolType: consumer
+- cases:
+    '5':
     - 'stable-group: StatesFilter = [ Stable ]'
     - 'stable-group: StatesFilter = [Empty,Stable]'
     - 'stable-group: StatesFilter = [Stable]'
@@ -90,13 +119,26 @@
     Groups[0].GroupType: classic
     Groups[0].ProtocolType: consumer
 - cases:
+    '5':
+    - 'consumer-group: TypesFilter = [consumer]'
+    - 'consumer-group: valid'
+    - 'static-consumer-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Stable
+    Groups[0].GroupType: consumer
+    Groups[0].ProtocolType: consumer
+- cases:
     '4':
+    - 'consumer-group: valid'
     - 'stable-group: StatesFilter = [ Stable ]'
     - 'stable-group: StatesFilter = [Empty,Stable]'
     - 'stable-group: StatesFilter = [Stable]'
     - 'stable-group: StatesFilter = [stable]'
     - 'stable-group: unknown tag'
     - 'stable-group: valid'
+    - 'static-consumer-group: valid'
   response:
     Groups.length: 1
     Groups[0].GroupId: $group
@@ -150,6 +192,7 @@
     - 'completing-group: TypesFilter repeated'
     - 'completing-group: TypesFilter[0] maximum'
     - 'completing-group: TypesFilter[0] unknown'
+    - 'consumer-group: TypesFilter = [classic]'
     - 'empty-group: TypesFilter repeated'
     - 'empty-group: TypesFilter[0] maximum'
     - 'empty-group: TypesFilter[0] unknown'

@@ -75,6 +75,38 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    '9':
+    - 'consumer, away-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 113
+    then.Members: 1
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '9':
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = -1'
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = 0'
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = 2147483647'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 113
+    then.Members: 1
+    then.State: Stable
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
     2 3 4 5 6 7 8 9:
     - 'no member, missing-group: Topics.Partitions.CommittedMetadata maximum'
   response:
@@ -340,6 +372,7 @@
     - 'member, empty-group: GroupInstanceId null'
     - 'member, empty-group: GroupInstanceId unknown'
     8 9:
+    - 'consumer, abandoned-consumer-group: valid'
     - 'member, empty-group: unknown tag'
   response:
     Topics.length: 1
@@ -369,6 +402,21 @@
     Topics[0].Partitions[0].ErrorCode: 25
     then.Members: 1
     then.State: CompletingRebalance
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '9':
+    - 'no member, away-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 25
+    then.Members: 1
+    then.State: Reconciling
     then.Topics.length: 1
     then.Topics[0].Name: $topic
     then.Topics[0].Partitions.length: 1
@@ -420,7 +468,12 @@
     - 'no member, stable-group: GroupInstanceId maximum'
     - 'no member, stable-group: GroupInstanceId unknown'
     8 9:
+    - 'consumer, consumer-group: MemberId = '
+    - 'consumer, consumer-group: MemberId = $unknown'
     - 'no member, stable-group: unknown tag'
+    '9':
+    - 'no member, consumer-group: valid'
+    - 'no member, static-consumer-group: valid'
   response:
     Topics.length: 1
     Topics[0].Name: $topic
@@ -449,6 +502,21 @@
     Topics[0].Partitions[0].ErrorCode: 25
     then.Members: 2
     then.State: PreparingRebalance
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '9':
+    - 'no member, reconciling-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 25
+    then.Members: 2
+    then.State: Reconciling
     then.Topics.length: 1
     then.Topics[0].Name: $topic
     then.Topics[0].Partitions.length: 1
@@ -813,6 +881,55 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    '8':
+    - 'consumer, away-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 35
+    then.Members: 1
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '8':
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = -1'
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = 0'
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = 2147483647'
+    - 'consumer, consumer-group: valid'
+    - 'consumer, static-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 35
+    then.Members: 1
+    then.State: Stable
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '8':
+    - 'consumer, reconciling-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 35
+    then.Members: 2
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
     '9':
     - 'member, completing-group: GroupId empty'
     - 'member, completing-group: GroupId maximum'
@@ -1035,6 +1152,8 @@
     8 9:
     - 'no member, empty-group: unknown tag'
     - 'no member, missing-group: unknown tag'
+    '9':
+    - 'no member, abandoned-consumer-group: valid'
   response:
     Topics.length: 1
     Topics[0].Name: $topic
@@ -1262,6 +1381,9 @@
     8 9:
     - 'member, stable-group: unknown tag'
     - 'member, static-group: unknown tag'
+    '9':
+    - 'consumer, consumer-group: valid'
+    - 'consumer, static-consumer-group: valid'
   response:
     Topics.length: 1
     Topics[0].Name: $topic
@@ -1512,6 +1634,20 @@
     then.Topics.length: 1
     then.Topics[0].Name: $topic
     then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].Metadata: second
+- cases:
+    '9':
+    - 'consumer, reconciling-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    then.Members: 2
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 2
     then.Topics[0].Partitions[0].Metadata: second
 - cases:
     2 3 4 5 6 7 8 9:
@@ -1860,6 +1996,38 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     '10':
+    - 'consumer, away-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 113
+    Topics[0].TopicId: $topic_id
+    then.Members: 1
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '10':
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = -1'
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = 0'
+    - 'consumer, consumer-group: GenerationIdOrMemberEpoch = 2147483647'
+  response:
+    Topics.length: 1
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 113
+    Topics[0].TopicId: $topic_id
+    then.Members: 1
+    then.State: Stable
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '10':
     - 'no member, missing-group: Topics.Partitions.CommittedMetadata maximum'
   response:
     Topics.length: 1
@@ -2018,6 +2186,7 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     '10':
+    - 'consumer, abandoned-consumer-group: valid'
     - 'member, empty-group: GenerationIdOrMemberEpoch maximum'
     - 'member, empty-group: GenerationIdOrMemberEpoch unknown'
     - 'member, empty-group: GenerationIdOrMemberEpoch zero'
@@ -2080,6 +2249,8 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     '10':
+    - 'consumer, consumer-group: MemberId = '
+    - 'consumer, consumer-group: MemberId = $unknown'
     - 'member, stable-group: GroupInstanceId empty'
     - 'member, stable-group: GroupInstanceId maximum'
     - 'member, stable-group: GroupInstanceId unknown'
@@ -2987,6 +3158,8 @@
     then.Topics[0].Partitions[0].Metadata: $unknown
 - cases:
     '10':
+    - 'consumer, consumer-group: valid'
+    - 'consumer, static-consumer-group: valid'
     - 'member, stable-group: GroupInstanceId null'
     - 'member, stable-group: unknown tag'
     - 'member, stable-group: valid'
@@ -3236,6 +3409,20 @@
     then.Topics.length: 1
     then.Topics[0].Name: $topic
     then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].Metadata: second
+- cases:
+    '10':
+    - 'consumer, reconciling-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Partitions.length: 1
+    Topics[0].TopicId: $topic_id
+    then.Members: 2
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 2
     then.Topics[0].Partitions[0].Metadata: second
 - cases:
     '10':

@@ -413,7 +413,24 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     '0':
+    - 'away-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 86
+    then.Members: 1
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '0':
+    - 'consumer-group: valid'
     - 'stable-group: valid'
+    - 'static-consumer-group: valid'
     - 'static-group: valid'
   response:
     Topics.length: 1
@@ -444,6 +461,22 @@
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
     '0':
+    - 'reconciling-consumer-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 86
+    then.Members: 2
+    then.State: Reconciling
+    then.Topics.length: 1
+    then.Topics[0].Name: $topic
+    then.Topics[0].Partitions.length: 1
+    then.Topics[0].Partitions[0].CommittedOffset: 1
+    then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '0':
+    - 'abandoned-consumer-group: valid'
     - 'abandoned-group: valid'
     - 'empty-group: valid'
   response:

@@ -24,6 +24,22 @@
   response:
     ErrorCode: 16
 - cases:
+    9 10:
+    - 'consumer-group: Groups.MemberId = null'
+  response:
+    Groups.length: 1
+    Groups[0].ErrorCode: -1
+    Groups[0].GroupId: $group
+- cases:
+    9 10:
+    - 'consumer-group: Groups.MemberEpoch = -1'
+    - 'consumer-group: Groups.MemberEpoch = 0'
+    - 'consumer-group: Groups.MemberEpoch = 2147483647'
+  response:
+    Groups.length: 1
+    Groups[0].ErrorCode: 113
+    Groups[0].GroupId: $group
+- cases:
     '10':
     - 'wrong-coordinator: Groups.Topics.TopicId unknown'
     - 'wrong-coordinator: Groups.Topics.TopicId zero'
@@ -77,6 +93,15 @@
     Groups.length: 1
     Groups[0].ErrorCode: 16
 - cases:
+    9 10:
+    - 'abandoned-consumer-group: valid'
+    - 'consumer-group: Groups.MemberId = '
+    - 'consumer-group: Groups.MemberId = $unknown'
+  response:
+    Groups.length: 1
+    Groups[0].ErrorCode: 25
+    Groups[0].GroupId: $group
+- cases:
     8 9:
     - 'empty-group: Groups.Topics.Name maximum'
     - 'missing-group: Groups.Topics.Name maximum'
@@ -94,6 +119,8 @@
     8 9:
     - 'empty-group: Groups.Topics null'
     - 'rebalancing-group: Groups.Topics null'
+    '9':
+    - 'consumer-group: valid'
   response:
     Groups.length: 1
     Groups[0].GroupId: $group
@@ -268,6 +295,7 @@
     Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
 - cases:
     '10':
+    - 'consumer-group: valid'
     - 'empty-group: Groups.Topics null'
     - 'rebalancing-group: Groups.Topics null'
   response:

@@ -78,10 +78,14 @@
     Responses[0].PartitionResponses[0].LogAppendTimeMs: set
     Responses[0].PartitionResponses[0].LogStartOffset: 0
 - cases:
+    10 11 12:
+    - 'transactional, open-transaction: valid'
     '12':
     - 'keys, compacted-topic: TopicData.PartitionData.Records = $batch:empty-keys'
     - 'keys, compacted-topic: TopicData.PartitionData.Records = $batch:gzip-empty-keys'
     - 'size limit, written-topic: valid'
+    - 'transactional, committed-transaction: valid'
+    - 'transactional, empty-transaction: valid'
     5 6 7 8 9 10 11 12:
     - 'written-topic: Acks = 1'
     - 'written-topic: TimeoutMs maximum'
@@ -174,6 +178,26 @@
     Responses[0].PartitionResponses.length: 1
     Responses[0].PartitionResponses[0].BaseOffset: -1
     Responses[0].PartitionResponses[0].ErrorCode: 10
+- cases:
+    '11':
+    - 'transactional, open-transaction: TopicData.PartitionData.Index = 1'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 120
+    Responses[0].PartitionResponses[0].Index: 1
+- cases:
+    '11':
+    - 'transactional, committed-transaction: valid'
+    - 'transactional, empty-transaction: valid'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 120
 - cases:
     3 4 5 6 7 8 9 10 11 12:
     - 'written-topic: Acks maximum'
@@ -321,6 +345,55 @@
     Responses[0].PartitionResponses[0].BaseOffset: -1
     Responses[0].PartitionResponses[0].ErrorCode: 3
 - cases:
+    10 11 12:
+    - 'transactional, committed-transaction-v2: valid'
+    - 'transactional, fenced-transaction: valid'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 47
+- cases:
+    '10':
+    - 'transactional, open-transaction: TopicData.PartitionData.Index = 1'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 48
+    Responses[0].PartitionResponses[0].Index: 1
+- cases:
+    '10':
+    - 'transactional, committed-transaction: valid'
+    - 'transactional, empty-transaction: valid'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 48
+- cases:
+    10 11 12:
+    - 'transactional, missing-transaction: valid'
+    - 'transactional, open-transaction: TransactionalId = $unknown'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 49
+- cases:
+    10 11 12:
+    - 'transactional, open-transaction: TransactionalId = null'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 53
+- cases:
     3 4 5 6 7 8 9:
     - 'wrong-broker: TimeoutMs maximum'
     - 'wrong-broker: TimeoutMs minimum'
@@ -400,6 +473,15 @@
     Responses[0].PartitionResponses[0].BaseOffset: -1
     Responses[0].PartitionResponses[0].ErrorCode: 87
 - cases:
+    '12':
+    - 'transactional, open-transaction: TopicData.PartitionData.Index = 1'
+  response:
+    Responses.length: 1
+    Responses[0].Name: $topic
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].Index: 1
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+- cases:
     3 4 5 6 7 8 9 10 11 12:
     - 'missing-topic: TopicData.Name unknown'
     - 'written-topic: TopicData.Name unknown'
@@ -412,6 +494,19 @@
     Responses[0].PartitionResponses[0].ErrorCode: 3
 - cases:
     '13':
+    - 'transactional, open-transaction: TopicData.PartitionData.Index = 1'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: set
+    Responses[0].PartitionResponses[0].Index: 1
+    Responses[0].PartitionResponses[0].LogStartOffset: 0
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'transactional, committed-transaction: valid'
+    - 'transactional, empty-transaction: valid'
+    - 'transactional, open-transaction: valid'
     - 'written-topic: Acks = 1'
     - 'written-topic: TimeoutMs maximum'
     - 'written-topic: TimeoutMs minimum'
@@ -629,6 +724,35 @@
     Responses[0].PartitionResponses.length: 1
     Responses[0].PartitionResponses[0].BaseOffset: -1
     Responses[0].PartitionResponses[0].ErrorCode: 3
+- cases:
+    '13':
+    - 'transactional, committed-transaction-v2: valid'
+    - 'transactional, fenced-transaction: valid'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 47
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'transactional, missing-transaction: valid'
+    - 'transactional, open-transaction: TransactionalId = $unknown'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 49
+    Responses[0].TopicId: $topic_id
+- cases:
+    '13':
+    - 'transactional, open-transaction: TransactionalId = null'
+  response:
+    Responses.length: 1
+    Responses[0].PartitionResponses.length: 1
+    Responses[0].PartitionResponses[0].BaseOffset: -1
+    Responses[0].PartitionResponses[0].ErrorCode: 53
+    Responses[0].TopicId: $topic_id
 - cases:
     '13':
     - 'written-topic: TopicData.PartitionData.Records = $batch:base-offset'
