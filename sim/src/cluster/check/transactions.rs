@@ -28,7 +28,17 @@ impl Simulation {
                 "{id} has the stable end {end} in {key:?}, but the transaction of {open} is open"
             );
         }
-        for change in std::mem::take(&mut history.transactions.changes) {
+        // A replica that catches up lacks markers that the history already has.
+        let is_behind = state.high_watermark.plus(SAMPLE_OFFSETS_MAX) < history.end;
+        let is_checked =
+            history.damaged_on != Some(id) && !history.may_lose() && !history.is_abandoned;
+        let changes = std::mem::take(&mut history.transactions.changes);
+        if is_behind && is_checked && state.has_transactions {
+            let from = Offset::new(state.stable_end.get().saturating_sub(SAMPLE_OFFSETS_MAX));
+            let offsets = from.max(state.view.local_start())..state.stable_end;
+            self.read_disk(id, key, &state.view, offsets, Isolation::Committed);
+        }
+        for change in changes {
             self.check_transaction_change(key, change);
         }
     }

@@ -173,6 +173,13 @@ impl History {
             known.map_or(Ok(()), |it| self.check_committed(it))?;
         }
         let erase_end = compaction.disk_erase_end.max(compaction.tier_erase_end);
+        let unerasable = offsets.start.max(erase_end).max(compaction.loss_end);
+        let mut spanned = self.batches.range(unerasable.min(offsets.end)..offsets.end);
+        if let Some((offset, _)) = spanned.find(|(_, it)| it.header().is_marker()) {
+            return Err(format!(
+                "{offsets:?} without the marker at {offset}, which a replica may need"
+            ));
+        }
         for (offset, deleted) in compaction.finals_in(offsets.clone()) {
             let is_erasable = deleted.is_some() && *offset < erase_end;
             if !is_erasable && records.iter().all(|it| it.offset != *offset) {
