@@ -1,6 +1,7 @@
 //! The test suites of franz-go and librdkafka against three brokers.
 //!
-//! Tests listed in `clients/kafka/suites.md` are skipped, and all others must pass.
+//! Tests listed in `clients/kafka/suites.md` are skipped, and all others must pass. A test that
+//! skips itself counts as failed.
 //! `HEADWATER_SUITE_TESTS` is a comma-separated list of tests to run instead. Each test runs in its
 //! own process, because a failure can abort it.
 
@@ -26,6 +27,15 @@ const ACL_TESTS: [&str; 3] = ["0109", "0115", "0119"];
 const COMPACTION_TESTS: [&str; 3] = ["0011", "0052", "0077"];
 /// librdkafka's tests that use transactions.
 const TRANSACTION_TESTS: [&str; 4] = ["0061", "0103", "0129", "0137"];
+/// librdkafka's tests that need brokers which create no topics automatically.
+const MISSING_TOPIC_TESTS: [&str; 4] = [
+    "0045/topic_remove",
+    "0045/non_exist_and_partchange",
+    "0107",
+    "0111",
+];
+/// The values of `group.protocol`.
+const GROUP_PROTOCOLS: [&str; 2] = ["classic", "consumer"];
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
@@ -96,10 +106,11 @@ fn run_franz_go(
         configure(test, command.env("KGO_SEEDS", bootstrap));
         command
     };
-    let skipped = run(tests, command, |output| {
-        output.contains("\n--- PASS") && !output.contains("--- SKIP")
+    run(tests, "", command, |output| {
+        output.contains("\n--- PASS")
+            && !output.contains("--- SKIP")
+            && !output.contains("skipping validation")
     });
-    assert_eq!(skipped, 0, "a skipped test counts as failed");
 }
 
 #[test]
@@ -116,17 +127,38 @@ fn librdkafka_with_the_consumer_protocol() {
 
 fn librdkafka_tests() -> BTreeSet<String> {
     crate::require_installed();
-    // Tests are numbered by their files. Those from 0155 on are for share groups or a mock broker.
-    let names = fs::read_dir(kafka_clients().join("librdkafka/tests"))
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name());
-    let mut tests: BTreeSet<String> = names
-        .filter_map(|name| {
-            let (number, subject) = name.to_str()?.split_once('-')?;
-            (number < "0155" && !subject.contains("mock")).then(|| number.to_owned())
-        })
-        .filter(|number| !needs_scripts(number) && !TRANSACTION_TESTS.contains(&number.as_str()))
+    let source = fs::read_to_string(kafka_clients().join("librdkafka/tests/test.c")).unwrap();
+    // These flags mark tests without a broker, with socket emulation, or with a known bug.
+    let is_flagged = |entry: &str| {
+        ["F_LOCAL", "F_SOCKEM", "F_KNOWN_ISSUE,", "F_KNOWN_ISSUE)"]
+            .iter()
+            .any(|flag| entry.contains(flag))
+    };
+    let entries = source.split("\n    _TEST(").skip(1);
+    let mut tests: BTreeSet<String> = entries
+        .filter(|entry| !is_flagged(entry) && !entry.contains("_mock,"))
+        .map(|entry| entry[..4].to_owned())
+        // Those from 0155 on are for share groups or a mock broker.
+        .filter(|number| number.as_str() < "0155")
         .collect();
+    for test in [
+        &ACL_TESTS[..],
+        &COMPACTION_TESTS,
+        &TRANSACTION_TESTS,
+        &MISSING_TOPIC_TESTS,
+    ]
+    .concat()
+    {
+        tests.remove(&test[..4]);
+    }
+    tests.extend(
+        [
+            "0045/regex",
+            "0045/resubscribe_with_regex",
+            "0045/subscribe_many_updates",
+        ]
+        .map(str::to_owned),
+    );
     // The admin test stops at its first failure, so each API runs alone.
     tests.remove("0081");
     tests.extend(
@@ -141,10 +173,9 @@ fn librdkafka_tests() -> BTreeSet<String> {
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka_with_acls() {
     crate::require_installed();
-    let skipped = run_librdkafka(ACL_TESTS.map(str::to_owned).into(), "classic", |output| {
+    run_librdkafka(ACL_TESTS.map(str::to_owned).into(), "classic", |output| {
         librdkafka_has_passed(output) && output.contains("Adding ACLs for resource")
     });
-    assert_eq!(skipped, 0, "a skipped test counts as failed");
 }
 
 #[test]
@@ -158,22 +189,33 @@ fn librdkafka_with_compaction() {
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka_with_transactions() {
     crate::require_installed();
-    for group_protocol in ["classic", "consumer"] {
+    for group_protocol in GROUP_PROTOCOLS {
         run_librdkafka_completely(&TRANSACTION_TESTS, group_protocol);
+    }
+}
+
+#[test]
+#[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
+fn librdkafka_with_missing_topics() {
+    crate::require_installed();
+    for group_protocol in GROUP_PROTOCOLS {
+        let tests = MISSING_TOPIC_TESTS.map(str::to_owned).into();
+        run_librdkafka(tests, group_protocol, librdkafka_has_passed);
     }
 }
 
 /// Also fails if a test skips one of its parts.
 fn run_librdkafka_completely(tests: &[&str], group_protocol: &str) {
     let tests = tests.iter().map(|it| (*it).to_owned()).collect();
-    let skipped = run_librdkafka(tests, group_protocol, |output| {
+    run_librdkafka(tests, group_protocol, |output| {
         librdkafka_has_passed(output) && !output.contains("SKIPPING")
     });
-    assert_eq!(skipped, 0, "a skipped test counts as failed");
 }
 
 fn needs_scripts(test: &str) -> bool {
-    ACL_TESTS.contains(&test) || COMPACTION_TESTS.contains(&test)
+    [&ACL_TESTS[..], &COMPACTION_TESTS, &MISSING_TOPIC_TESTS]
+        .concat()
+        .contains(&test)
 }
 
 fn librdkafka_has_passed(output: &str) -> bool {
@@ -181,14 +223,14 @@ fn librdkafka_has_passed(output: &str) -> bool {
     lines.any(|line| line.contains("PASSED |") && !line.contains("<MAIN>"))
 }
 
-fn run_librdkafka(
-    tests: BTreeSet<String>,
-    group_protocol: &str,
-    has_run: fn(&str) -> bool,
-) -> usize {
+fn run_librdkafka(tests: BTreeSet<String>, group_protocol: &str, has_run: fn(&str) -> bool) {
     let directory = kafka_clients().join("librdkafka/tests");
+    let creates_topics = !tests.contains(MISSING_TOPIC_TESTS[0]);
     with_cluster(
-        &["topics.auto_create=true", "topics.partitions=4"],
+        &[
+            &format!("topics.auto_create={creates_topics}"),
+            "topics.partitions=4",
+        ],
         |bootstrap| {
             let scratch = tempfile::tempdir().unwrap();
             let settings = format!("bootstrap.servers={bootstrap}\ntest.timeout.multiplier=2\n");
@@ -210,6 +252,9 @@ fn run_librdkafka(
                 if test == "0038" {
                     command.arg("-Q");
                 }
+                if !creates_topics {
+                    command.env("TEST_SCENARIO", "noautocreate");
+                }
                 if needs_scripts(test) {
                     command.env("KAFKA_PATH", repository().join("clients/kafka/apache"));
                     command.env("BROKERS", bootstrap);
@@ -219,9 +264,9 @@ fn run_librdkafka(
                 }
                 command
             };
-            run(tests, command, has_run)
+            run(tests, group_protocol, command, has_run);
         },
-    )
+    );
 }
 
 /// The parts of librdkafka's admin test.
@@ -230,23 +275,26 @@ const ADMIN_APIS: &str = "CreateTopics DeleteTopics CreatePartitions AlterConfig
     DeleteConsumerGroupOffsets ListOffsets AlterConsumerGroupOffsets ListConsumerGroupOffsets CreateAcls DescribeAcls \
     DeleteAcls UserScramCredentials";
 
-fn with_cluster<T>(settings: &[&str], work: impl FnOnce(&str) -> T) -> T {
+fn with_cluster(settings: &[&str], work: impl FnOnce(&str)) {
     let cluster = ThreeBrokers::start(settings);
-    work(&cluster.bootstrap)
+    work(&cluster.bootstrap);
 }
 
-/// Runs the tests concurrently, and asserts that none fails and at least one passes. `has_run` gets
-/// the output of a successful test, and returns `false` if the test skipped itself. Returns the
-/// number of such tests.
+/// Runs the tests concurrently, and asserts that all pass. `has_run` gets the output of a successful
+/// test, and returns `false` if the test skipped itself. Tests listed as `variant:test` are skipped too.
 fn run(
     mut tests: BTreeSet<String>,
+    variant: &str,
     command: impl Fn(&str) -> Command + Sync,
     has_run: fn(&str) -> bool,
-) -> usize {
+) {
     let listed = fs::read_to_string(repository().join("clients/kafka/suites.md")).unwrap();
     match std::env::var("HEADWATER_SUITE_TESTS") {
         Ok(named) => tests.retain(|test| named.split(',').any(|name| name == test)),
-        Err(_) => tests.retain(|test| !listed.contains(&format!("`{test}`"))),
+        Err(_) => tests.retain(|test| {
+            !listed.contains(&format!("`{test}`"))
+                && !listed.contains(&format!("`{variant}:{test}`"))
+        }),
     }
     let (waiting, outcomes) = (Mutex::new(tests), Mutex::new(Vec::new()));
     let next = || waiting.lock().unwrap().pop_first();
@@ -275,6 +323,5 @@ fn run(
     let [passed, skipped, failed] = ["passed", "skipped", "failed"]
         .map(|kind| outcomes.iter().filter(|it| **it == kind).count());
     eprintln!("{passed} passed, {skipped} skipped themselves, {failed} failed");
-    assert!(failed == 0 && passed > 0);
-    skipped
+    assert!(failed == 0 && skipped == 0 && passed > 0);
 }
