@@ -25,6 +25,8 @@ use crate::trace::Trace;
 const SETTLE_MS: u64 = 3_000;
 /// Deadline for the recovery, including the operator's remedies and the consumers' backlog.
 const RECOVERY_MS: u64 = 300_000;
+/// Transactions add records, and a consumer may read thousands of tiny objects from the tier again.
+const TRANSACTIONS_RECOVERY_MS: u64 = 900_000;
 const SUPERVISION_INTERVAL_MS: u64 = 500;
 
 pub(super) enum Event {
@@ -137,8 +139,10 @@ impl Simulation {
         self.end_tier_faults();
         self.run_until(self.now_ms + SETTLE_MS);
         self.phase = Phase::Draining;
+        let transactions = self.scenario.transactions;
+        let recovery_ms = transactions.map_or(RECOVERY_MS, |_| TRANSACTIONS_RECOVERY_MS);
         while let Err(missing) = self.has_recovered() {
-            let is_in_time = self.now_ms < self.scenario.duration_ms + RECOVERY_MS;
+            let is_in_time = self.now_ms < self.scenario.duration_ms + recovery_ms;
             assert!(is_in_time, "the cluster does not recover: {missing}");
             self.note(format_args!("not recovered: {missing}"));
             self.apply_remedies();
