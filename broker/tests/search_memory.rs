@@ -71,6 +71,7 @@ async fn timestamp_lookups_decompress_one_batch_at_a_time() {
         }),
     });
     let request = v1::ListOffsetsRequest {
+        isolation: 0,
         topic: "zeros".to_owned(),
         partitions: partitions.collect(),
     };

@@ -21,6 +21,7 @@ use super::*;
 fn join(client: &str) -> JoinRequest {
     let topic = TopicName::parse("orders", "default").unwrap();
     JoinRequest {
+        owned: Vec::new(),
         member: None,
         instance: None,
         client: Client {
@@ -42,6 +43,7 @@ fn join(client: &str) -> JoinRequest {
 
 fn rejoin(joined: &JoinResponse) -> JoinRequest {
     JoinRequest {
+        owned: Vec::new(),
         member: Some(joined.member.clone()),
         ..join("again")
     }
@@ -168,7 +170,12 @@ async fn classic_members_share_partitions_and_continue_after_a_restart() {
     let offsets = vec![(partition_1, committed.clone())];
     let results = broker.commit_classic(principal, group, caller(&other), offsets);
     assert_eq!(results.await.unwrap(), [Ok(())]);
-    let offsets = broker.group_offsets(principal, group, Some(vec![partition_0, partition_1]));
+    let offsets = broker.group_offsets(
+        principal,
+        group,
+        Some(vec![partition_0, partition_1]),
+        false,
+    );
     assert_eq!(
         offsets.await.unwrap(),
         [
@@ -207,6 +214,7 @@ async fn a_rebalance_does_not_wait_for_a_disconnected_client() {
     let sole_member = client.join(join("first")).await;
     let disconnected = client.clone();
     let short_session_join = JoinRequest {
+        owned: Vec::new(),
         session_timeout_ms: 1_000,
         ..join("gone")
     };

@@ -55,6 +55,7 @@ async fn positions_resolve_offsets_timestamps_bounds_and_last_n() {
             position: Some(position(requested)),
         };
         let request = v1::ListOffsetsRequest {
+            isolation: 0,
             topic: "t".to_owned(),
             partitions: vec![query],
         };

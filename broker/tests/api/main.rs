@@ -39,6 +39,7 @@ mod security;
 mod tier;
 mod tls;
 mod topics;
+mod transactions;
 
 use std::path::Path;
 

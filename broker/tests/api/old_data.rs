@@ -324,6 +324,44 @@ async fn a_closed_broker_of_level_11_opens_and_continues_to_compact() {
     harness.broker.stop().await.unwrap();
 }
 
+#[tokio::test]
+async fn a_closed_broker_of_level_12_opens_and_aborts_its_expired_transaction() {
+    use crate::transactions::{Committed, Uncommitted};
+    let settings = [("form", "false"), ("tier.url", "fs:")];
+    let mut harness = Harness::start_on(fixture("data-0.1-level-12"), &settings).await;
+    let kept = [
+        harness.values("kept", 0).await,
+        harness.values("kept", 1).await,
+    ];
+    assert_eq!(kept.map(|values| values.len()), [16, 24]);
+    Wait::seconds(30)
+        .until("the open transaction has its marker", async || {
+            let data = harness.fetch("t", 0, earliest()).await.unwrap();
+            observe(data.stable_end, |it| *it == Some(10))
+        })
+        .await;
+    assert_eq!(
+        harness.read_with(0, Committed).await,
+        ["tiered commit", "local commit"]
+    );
+    let all = [
+        "tiered commit",
+        "tiered abort",
+        "local commit",
+        "local abort",
+        "open",
+    ];
+    assert_eq!(harness.read_with(0, Uncommitted).await, all);
+    assert_eq!(harness.billing_offsets().await, [1]);
+    let mut groups = GroupServiceClient::new(harness.channel.clone());
+    let group = groups
+        .get_group(message!(GetGroupRequest { group: "billing" }))
+        .await;
+    let group = group.unwrap().into_inner();
+    assert_eq!(group.partitions[0].member_id, "PnWV1wiGRJK7zvkpOVfktA");
+    harness.broker.stop().await.unwrap();
+}
+
 /// Opens the version 0.1 directory, verifies its contents and writes one record.
 async fn open_and_verify(settings: &[(&str, &str)]) -> Harness {
     let mut harness = Harness::start_on(fixture("data-0.1"), settings).await;

@@ -48,6 +48,7 @@ pub(super) async fn three_brokers() -> Vec<Harness> {
 async fn latest(harness: &mut Harness, topic: &str) -> (i64, i64, i64) {
     let latest = position(v1::position::Position::Bound(v1::Bound::Latest.into()));
     let request = v1::ListOffsetsRequest {
+        isolation: 0,
         topic: topic.to_owned(),
         partitions: vec![v1::ListOffsetsPartition {
             partition: 0,

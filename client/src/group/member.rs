@@ -33,7 +33,7 @@ pub(super) struct MemberSettings {
 #[derive(Debug)]
 pub(super) enum Queued {
     Event(GroupEvent),
-    Data(GroupPartition, v1::PartitionData),
+    Data(GroupPartition, Box<v1::PartitionData>),
     /// A batch fetched from a partition leader other than the group's coordinator.
     RemoteBatch(ConsumerBatch),
     Failed(Error),
@@ -197,7 +197,7 @@ impl Member {
                     }
                 }
                 Queued::Data(partition, data) => {
-                    if let Some(batch) = self.decode(partition, data).transpose() {
+                    if let Some(batch) = self.decode(partition, *data).transpose() {
                         break batch.map(GroupEvent::Batch);
                     }
                 }
@@ -237,7 +237,9 @@ impl Member {
         let next_offset = decoded.next_offset.unwrap_or(next_offset);
         let high_watermark = u64::try_from(data.high_watermark).unwrap_or_default();
         match decoded.next_offset {
-            Some(_) => self.queue.push_front(Queued::Data(partition.clone(), data)),
+            Some(_) => self
+                .queue
+                .push_front(Queued::Data(partition.clone(), Box::new(data))),
             None => self.credit_bytes += data.batches.len() as i64,
         }
         if decoded.records.is_empty() {
@@ -565,7 +567,7 @@ impl Member {
         }
         let item = match data.error.take() {
             Some(error) => Queued::Failed(error.into()),
-            None => Queued::Data(partition, data),
+            None => Queued::Data(partition, Box::new(data)),
         };
         self.queue.push_back(item);
     }

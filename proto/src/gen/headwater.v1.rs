@@ -7403,6 +7403,9 @@ pub struct ListOffsetsResponse {
     /// One result for each lookup, in request order.
     #[prost(message, repeated, tag = "1")]
     pub offsets: ::prost::alloc::vec::Vec<PartitionOffset>,
+    /// For each of `offsets`, the offset below which all transactions have ended. Empty from older brokers.
+    #[prost(int64, repeated, tag = "2")]
+    pub stable_ends: ::prost::alloc::vec::Vec<i64>,
 }
 /// The result of an offset lookup.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -7429,9 +7432,6 @@ pub struct PartitionOffset {
     /// The offset after the last committed record.
     #[prost(int64, tag = "7")]
     pub high_watermark: i64,
-    /// All transactions that start below this offset have ended. Absent from older brokers.
-    #[prost(int64, optional, tag = "8")]
-    pub stable_end: ::core::option::Option<i64>,
 }
 /// Request for `DeleteRecords`.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -104,9 +104,10 @@ impl Scenario {
 
     /// Returns the rack of the broker or consumer with this number, or an empty string.
     pub(super) fn rack(&self, number: usize) -> String {
-        match self.has_racks {
-            true => format!("zone-{}", number % 3),
-            false => String::new(),
+        if self.has_racks {
+            format!("zone-{}", number % 3)
+        } else {
+            String::new()
         }
     }
 

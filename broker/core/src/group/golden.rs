@@ -8,12 +8,18 @@ use super::assignor::Assignor;
 use super::backup::GroupOffsets;
 use super::classic::{Generation, GenerationMember, MemberAssignment, MemberInfo};
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
-use super::record::{decode, encode};
-use super::state::{Change, Client, CommittedOffset, GroupKind, Membership, Ownership};
+use super::record::{Decoded, decode, encode};
+use super::state::{
+    Change, Client, CommittedOffset, GroupKind, MemberProtocol, Membership, Ownership,
+};
 use super::subscription::{Subscription, TopicPattern};
+use super::transaction::{self, Enrolled, IdState, PendingOffset};
 use crate::golden::check;
 use crate::ids::PartitionIdx;
 use crate::metadata::testing::{name, topic_id};
+use crate::transaction::{
+    Decision, Participant, Phase, Producer, Serial, TransactionOutcome, TransactionalId,
+};
 
 fn group() -> GroupKey {
     GroupKey::new("shop", "billing").unwrap()
@@ -43,7 +49,7 @@ fn committed(sentinel: Option<i64>) -> CommittedOffset {
     }
 }
 
-fn member(assignor: Assignor) -> Change {
+fn member(assignor: Option<Assignor>, protocol: MemberProtocol) -> Change {
     let topics = vec![name("orders"), name("returns")];
     let pattern = TopicPattern::parse("audit.*", "shop").unwrap();
     let hold = Ownership {
@@ -51,6 +57,7 @@ fn member(assignor: Assignor) -> Change {
         revoked: Some(GroupEpoch(14)),
     };
     let membership = Membership {
+        protocol,
         instance: Some(InstanceId::new("instance").unwrap()),
         client: client(),
         subscription: Subscription::new(topics, Some(pattern)).unwrap(),
@@ -94,9 +101,9 @@ fn records_keep_their_bytes() {
         Change::group(GroupKind::Consumer, GroupEpoch(15), Some(0)),
         Change::group(GroupKind::Classic, GroupEpoch(15), Some(1_700_000_000_000)),
         Change::GroupDeleted,
-        member(Assignor::Sticky),
-        member(Assignor::Range),
-        member(Assignor::RoundRobin),
+        member(Some(Assignor::Sticky), MemberProtocol::Grpc),
+        member(Some(Assignor::Range), MemberProtocol::Grpc),
+        member(Some(Assignor::RoundRobin), MemberProtocol::Grpc),
         Change::MemberRemoved(member_id()),
         Change::Topic {
             topic: topic_id(1),
@@ -109,12 +116,88 @@ fn records_keep_their_bytes() {
         },
         Change::TopicRemoved(topic_id(1)),
         generation(),
+        Change::group(GroupKind::Shared, GroupEpoch(15), None),
+        member(None, MemberProtocol::Consumer { is_away: true }),
+        member(None, MemberProtocol::Classic("range".into())),
     ];
     check(
         "group.Record",
         &changes.map(|change| (group(), change)),
         |(group, change)| encode(group, change),
-        |bytes| decode(bytes).unwrap(),
+        |bytes| match decode(bytes).unwrap() {
+            Decoded::Group(group, change) => (group, change),
+            other => panic!("{other:?}"),
+        },
+    );
+}
+
+#[test]
+fn records_of_transactions_keep_their_bytes() {
+    use transaction::Change;
+    let id = TransactionalId::new("shop", "till").unwrap();
+    let producer = |epoch| Producer { id: 7, epoch };
+    let participants = [
+        Participant::Partition(partition(3)),
+        Participant::Offsets(PartitionIdx(12)),
+    ];
+    let (serial, outcome) = (Serial(40), TransactionOutcome::Commit);
+    let state = |phase| {
+        let state = IdState {
+            producer: producer(3),
+            previous: Some(producer(2)),
+            timeout_ms: 60_000,
+            phase,
+            since_ms: 1_700_000_000_000,
+            participants: participants.into(),
+        };
+        Change::Id(id.clone(), Box::new(state))
+    };
+    let pending = |sentinel| {
+        Some(PendingOffset {
+            offset: committed(sentinel),
+            written_at: Offset::new(41),
+        })
+    };
+    let changes = [
+        state(Phase::Idle {
+            last: Some(TransactionOutcome::Abort),
+        }),
+        state(Phase::Open(serial)),
+        state(Phase::Ending(Decision {
+            producer: producer(3),
+            serial,
+            outcome,
+        })),
+        Change::Enrolled(id.clone(), participants.into()),
+        Change::Forgotten(id.clone()),
+        Change::Pending {
+            transaction: Enrolled {
+                id: id.clone(),
+                producer_id: 7,
+                serial,
+            },
+            group: group(),
+            offsets: vec![
+                (partition(1), pending(None)),
+                (partition(2), pending(Some(-2))),
+                (partition(3), None),
+            ],
+        },
+        Change::OffsetsEnded {
+            producer_id: 7,
+            serial,
+            time_ms: 1_700_000_000_000,
+        },
+        Change::Barrier,
+    ];
+    check(
+        "group.TransactionRecord",
+        &changes,
+        transaction::encode,
+        |bytes| match decode(bytes).unwrap() {
+            Decoded::Transaction(change) => change,
+            other => panic!("{other:?}"),
+        },
     );
 }
 

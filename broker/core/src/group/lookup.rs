@@ -132,7 +132,13 @@ mod tests {
 
     #[test]
     fn only_a_single_broker_concludes_from_its_image_that_no_offset_is_committed() {
-        let (group, fetch) = (key("billing"), Request::FetchOffsets { partitions: None });
+        let (group, fetch) = (
+            key("billing"),
+            Request::FetchOffsets {
+                requires_stable: false,
+                partitions: None,
+            },
+        );
         let no_offsets = Lookup::Respond(Ok(Response::Offsets(Vec::new())));
         assert_eq!(look_up(&cluster(1), &group, &fetch), no_offsets);
         let lookup = look_up(&cluster(2), &group, &fetch);

@@ -12,6 +12,7 @@ use super::*;
 use crate::ids::{PartitionIdx, TopicId};
 use crate::names::TopicName;
 use crate::replica::{StepContext, Ticket};
+use crate::transaction::Call;
 
 pub(super) fn topic_id(number: u128) -> TopicId {
     TopicId(Uuid::from_u128(number))
@@ -94,6 +95,8 @@ pub(super) struct Harness {
     responses: HashMap<Ticket, Result<Response, Rejection>>,
     /// Members that were notified of a new assignment.
     pub(super) notified_members: Vec<String>,
+    /// The calls that the coordinator has sent.
+    pub(super) calls: Vec<Call>,
     pub(super) last_ticket: u64,
 }
 
@@ -127,6 +130,7 @@ impl Harness {
             commits_paused: false,
             responses: HashMap::new(),
             notified_members: Vec::new(),
+            calls: Vec::new(),
             last_ticket: 0,
         }
     }
@@ -165,12 +169,20 @@ impl Harness {
                     );
                 }
                 Output::Assigned { member, .. } => self.notified_members.push(member.to_string()),
+                Output::Call(call) => self.calls.push(call),
                 Output::AdvanceLogStart(start) => self.log_start = start,
             }
         }
         let is_rewriting = self.coordinator.rewrite.is_some() || self.log_start > log_start;
         if self.verify_rewrites && is_rewriting {
-            let replayed = persistent_state(&self.replay(self.log_start).groups);
+            let replay = self.replay(self.log_start);
+            assert!(
+                replay
+                    .transactions
+                    .changes()
+                    .eq(self.coordinator.transactions.changes())
+            );
+            let replayed = persistent_state(&replay.groups);
             assert_eq!(replayed, persistent_state(&self.coordinator.groups));
         }
     }

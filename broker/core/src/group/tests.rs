@@ -1,7 +1,9 @@
 mod classic;
+mod consumer;
 mod driver;
 mod members;
 mod memory;
 mod offsets;
 mod records;
 mod recovery;
+mod transactions;

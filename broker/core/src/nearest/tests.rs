@@ -22,7 +22,7 @@ fn setup(brokers: &[(&str, u32)]) -> (Image, Partition) {
         assignments: vec![(1..=brokers.len() as u32).map(BrokerId).collect()],
         ..create("t", 1, 1)
     };
-    image.apply(&topic.into()).unwrap();
+    image.apply(&Command::CreateTopic(topic)).unwrap();
     let partition = image.topic(&name("t")).unwrap().partitions[0].clone();
     (image, partition)
 }

@@ -102,8 +102,8 @@ pub struct Replica {
 enum Role {
     /// No role has been assigned yet.
     Idle,
-    Leader(Leader),
-    Follower(Follower),
+    Leader(Box<Leader>),
+    Follower(Box<Follower>),
 }
 
 impl Replica {
@@ -303,7 +303,7 @@ impl Replica {
     ) {
         if !matches!(self.role, Role::Leader(_)) {
             self.assert_newer_epoch(epochs.0);
-            self.role = Role::Leader(Leader::new(epochs.0, LogEnd::of(&self.local.log)));
+            self.role = Role::Leader(Box::new(Leader::new(epochs.0, LogEnd::of(&self.local.log))));
         }
         if let Role::Leader(leader) = &mut self.role {
             leader.update_role(&mut self.local, context, epochs, replicas, successors);
@@ -340,7 +340,7 @@ impl Replica {
         }
         self.local.conflicts_with_tier = false;
         self.local.cancel_pending_start();
-        self.role = Role::Follower(Follower::new(epoch, is_leaving));
+        self.role = Role::Follower(Box::new(Follower::new(epoch, is_leaving)));
         self.local.reclaim_leftovers(outputs);
     }
 

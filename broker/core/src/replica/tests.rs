@@ -19,6 +19,7 @@ mod rejection;
 mod storage;
 mod support;
 mod tier;
+mod transactions;
 mod waiting;
 
 use std::sync::Arc;

@@ -17,4 +17,5 @@ mod reset;
 mod retention;
 mod sealed;
 mod seed;
+mod transactions;
 mod unset_timestamps;

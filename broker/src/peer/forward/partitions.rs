@@ -92,12 +92,16 @@ impl Forwarding {
             }],
             isolation: isolation_to_wire(partition.isolation),
         };
-        let response = self
+        let (response, stable_end) = self
             .call_topic_service(partition.leader, |mut service| async move {
                 let response = service
                     .list_offsets(with_timeout(Duration::ZERO, request))
                     .await?;
-                Ok(response.into_inner().offsets.pop())
+                let mut response = response.into_inner();
+                Ok(response
+                    .offsets
+                    .pop()
+                    .map(|it| (it, response.stable_ends.pop())))
             })
             .await
             .flatten()
@@ -112,7 +116,7 @@ impl Forwarding {
             bounds: Bounds {
                 log_start: offset(response.log_start_offset),
                 high_watermark: offset(response.high_watermark),
-                stable_end: offset(response.stable_end.unwrap_or(response.high_watermark)),
+                stable_end: offset(stable_end.unwrap_or(response.high_watermark)),
                 isolation: partition.isolation,
                 leader_epoch: LeaderEpoch(response.leader_epoch as u32),
             },

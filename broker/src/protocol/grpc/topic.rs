@@ -224,7 +224,6 @@ impl TopicService for Service {
                 error: None,
                 log_start_offset: bounds.log_start.to_i64(),
                 high_watermark: bounds.high_watermark.to_i64(),
-                stable_end: Some(bounds.stable_end.to_i64()),
             },
             Err(error) => v1::PartitionOffset {
                 partition,
@@ -233,8 +232,13 @@ impl TopicService for Service {
                 ..Default::default()
             },
         };
-        let offsets = resolved.into_iter().zip(indexes).map(to_wire).collect();
-        Ok(Response::new(v1::ListOffsetsResponse { offsets }))
+        let stable_ends = resolved
+            .iter()
+            .map(|it| it.as_ref().map_or(-1, |it| it.bounds.stable_end.to_i64()));
+        Ok(Response::new(v1::ListOffsetsResponse {
+            stable_ends: stable_ends.collect(),
+            offsets: resolved.into_iter().zip(indexes).map(to_wire).collect(),
+        }))
     }
 
     async fn delete_records(

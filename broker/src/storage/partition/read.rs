@@ -218,9 +218,10 @@ impl PartitionRef {
 
     fn in_range(&self, requested: i64, published: &PublishedState) -> Result<Offset, BrokerError> {
         let bounds = Bounds::of(published, self.isolation);
-        let end = match self.is_follower_read() {
-            true => published.view.end(),
-            false => bounds.high_watermark,
+        let end = if self.is_follower_read() {
+            published.view.end()
+        } else {
+            bounds.high_watermark
         };
         Offset::from_i64(requested)
             .filter(|offset| (bounds.log_start..=end).contains(offset))

@@ -187,6 +187,19 @@ impl TestCluster {
         self.sync().await;
     }
 
+    pub(super) async fn init_transactions(&self, transactional_id: &str) {
+        let mut service = TransactionServiceClient::new(self.brokers[0].channel.clone());
+        WAIT.until("the coordinator registers the id", async || {
+            let request = message!(InitTransactionsRequest { transactional_id });
+            observe(
+                grpc_errors(service.init_transactions(request).await),
+                String::is_empty,
+            )
+        })
+        .await;
+        self.sync().await;
+    }
+
     /// Returns the index of the broker that leads a topic's first partition.
     pub(super) fn leader(&self, topic: &str) -> Option<usize> {
         let broker = self.brokers[0].broker.facade();

@@ -23,6 +23,7 @@ use headwater_core::security::ResourceKind::{Cluster, Group, Producer, Topic};
 use headwater_core::security::{Action, PrincipalChange, ResourceKind, SecurityChange};
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::security_service_client::SecurityServiceClient;
+use headwater_proto::v1::transaction_service_client::TransactionServiceClient;
 use headwater_wait::{Wait, observe};
 use kafka_protocol::messages as kafka;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

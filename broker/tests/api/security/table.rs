@@ -15,6 +15,10 @@ use super::*;
 /// The result of a listing that omits the row's topic or group.
 const OMITTED: &str = "omitted";
 
+const TRANSACTIONAL_ID_AUTHORIZATION_FAILED: &str = "53";
+/// No transactional id has this producer id.
+const UNKNOWN_PRODUCER_ID: i64 = 1 << 40;
+
 type Need = (Action, ResourceKind);
 
 /// A call, and the least permissions for it. A call that has none still needs a login.
@@ -27,6 +31,15 @@ struct Row {
 enum Call {
     Grpc(String, Form),
     Kafka(ApiKey, Form),
+}
+
+impl Call {
+    fn is_produce(&self) -> bool {
+        match self {
+            Call::Grpc(method, _) => method == "Produce",
+            Call::Kafka(api, _) => *api == ApiKey::Produce,
+        }
+    }
 }
 
 /// Distinguishes the uses of one call that need different permissions.
@@ -52,7 +65,17 @@ fn grpc_needs(method: &str) -> Forms {
         "GetCluster" | "ListBrokers" | "GetIdentity" => &[(Plain, &[])],
         "CheckPermission" => &[(Plain, &[]), (Named, &[(Describe, Cluster)])],
         "InitProducer" => &[(Plain, &[(Write, Topic)]), (Named, &[(Write, Producer)])],
-        "Produce" | "ProduceStream" => &[(Plain, &[(Write, Topic)])],
+        "Produce" => &[
+            (Plain, &[(Write, Topic)]),
+            (Named, &[(Write, Topic), (Write, Producer)]),
+        ],
+        "ProduceStream" => &[(Plain, &[(Write, Topic)])],
+        "InitTransactions" | "EndTransaction" | "AbortTransaction" => {
+            &[(Plain, &[(Write, Producer)])]
+        }
+        "AddTransactionOffsets" => &[(Plain, &[(Write, Producer), (Read, Group), (Read, Topic)])],
+        "DescribeTransaction" => &[(Plain, &[(Describe, Producer)])],
+        "ListTransactions" => &[(Listing, &[(Describe, Producer)])],
         "Fetch" | "Subscribe" => &[(Plain, &[(Read, Topic)])],
         "Consume" | "CommitOffsets" | "ResetOffsets" => &[(Plain, &[(Read, Group), (Read, Topic)])],
         "GetTopic" => &[
@@ -102,17 +125,33 @@ fn kafka_needs(api: ApiKey) -> Forms {
         // These precede the login, and every other row uses them.
         SaslHandshake | SaslAuthenticate => &[],
         ApiVersions | DescribeCluster => &[(Plain, &[])],
-        Produce | InitProducerId => &[(Plain, &[(Write, Topic)])],
+        Produce => &[
+            (Plain, &[(Write, Topic)]),
+            (Named, &[(Write, Topic), (Write, Producer)]),
+        ],
+        InitProducerId => &[(Plain, &[(Write, Topic)]), (Named, &[(Write, Producer)])],
+        AddPartitionsToTxn => &[(Plain, &[(Write, Producer), (Write, Topic)])],
+        AddOffsetsToTxn => &[(Plain, &[(Write, Producer), (Read, Group)])],
+        TxnOffsetCommit => &[(Plain, &[(Write, Producer), (Read, Group), (Read, Topic)])],
+        EndTxn => &[(Plain, &[(Write, Producer)])],
+        DescribeTransactions => &[(Plain, &[(Describe, Producer)])],
+        ListTransactions => &[(Listing, &[(Describe, Producer)])],
         Fetch | DescribeProducers => &[(Plain, &[(Read, Topic)])],
         OffsetCommit => &[(Plain, &[(Read, Group), (Read, Topic)])],
-        JoinGroup | SyncGroup | Heartbeat | LeaveGroup => &[(Plain, &[(Read, Group)])],
+        JoinGroup | SyncGroup | Heartbeat | LeaveGroup | ConsumerGroupHeartbeat => {
+            &[(Plain, &[(Read, Group)])]
+        }
         Metadata => &[
             (Plain, &[(Describe, Topic)]),
             (Listing, &[(Describe, Topic)]),
             (FirstUse, &[(Describe, Topic), (Create, Topic)]),
         ],
         ListOffsets | OffsetForLeaderEpoch => &[(Plain, &[(Describe, Topic)])],
-        FindCoordinator | DescribeGroups => &[(Plain, &[(Describe, Group)])],
+        FindCoordinator => &[
+            (Plain, &[(Describe, Group)]),
+            (Named, &[(Describe, Producer)]),
+        ],
+        DescribeGroups | ConsumerGroupDescribe => &[(Plain, &[(Describe, Group)])],
         ListGroups => &[(Listing, &[(Describe, Group)])],
         OffsetFetch => &[(Plain, &[(Describe, Group), (Describe, Topic)])],
         DescribeConfigs => &[
@@ -197,15 +236,33 @@ impl Row {
     /// because the call has nothing to do or would be unsafe.
     fn allowed_errors(&self) -> &'static [&'static str] {
         const UNKNOWN_MEMBER_ID: &str = "25";
+        const INVALID_PRODUCER_ID_MAPPING: &str = "49";
+        const GROUP_ID_NOT_FOUND: &str = "69";
         const MEMBER_ID_REQUIRED: &str = "79";
         const ELECTION_NOT_NEEDED: &str = "84";
         match &self.call {
             Call::Kafka(ApiKey::JoinGroup, _) => &[MEMBER_ID_REQUIRED],
-            Call::Kafka(ApiKey::SyncGroup | ApiKey::Heartbeat | ApiKey::LeaveGroup, _) => {
-                &[UNKNOWN_MEMBER_ID]
-            }
+            Call::Kafka(
+                ApiKey::SyncGroup
+                | ApiKey::Heartbeat
+                | ApiKey::LeaveGroup
+                | ApiKey::ConsumerGroupHeartbeat,
+                _,
+            ) => &[UNKNOWN_MEMBER_ID],
+            Call::Kafka(ApiKey::ConsumerGroupDescribe, _) => &["", GROUP_ID_NOT_FOUND],
+            Call::Kafka(
+                ApiKey::AddPartitionsToTxn
+                | ApiKey::AddOffsetsToTxn
+                | ApiKey::TxnOffsetCommit
+                | ApiKey::EndTxn,
+                _,
+            )
+            | Call::Kafka(ApiKey::Produce, Named) => &[INVALID_PRODUCER_ID_MAPPING],
             Call::Kafka(ApiKey::ElectLeaders, _) => &[ELECTION_NOT_NEEDED],
-            Call::Grpc(method, _) => match &**method {
+            Call::Grpc(method, form) => match &**method {
+                "Produce" if *form == Named => &["TRANSACTIONAL_BATCH"],
+                "AddTransactionOffsets" | "EndTransaction" => &["FENCED"],
+                "AbortTransaction" => &["INVALID_TRANSACTION_STATE"],
                 "DrainBroker" | "DecommissionBroker" => {
                     &["", "LAST_COPY", "INVALID_FIELD", "DISRUPTION_UNSAFE"]
                 }
@@ -221,6 +278,7 @@ impl Row {
             (Call::Grpc(_, Listing) | Call::Kafka(_, Listing), _)
             | (Call::Grpc(_, Settings), (DescribeConfigs, _)) => OMITTED,
             (Call::Grpc(..), _) => "DENIED",
+            (_, (_, Producer)) => TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
             (Call::Kafka(ApiKey::InitProducerId, _), _) | (_, (_, Cluster)) => {
                 CLUSTER_AUTHORIZATION_FAILED
             }
@@ -330,12 +388,19 @@ async fn check_table(brokers: usize, dial: Dial) {
         if cluster.leader(&topic).is_none() && !row.needs.contains(&(Create, Topic)) {
             cluster.create(&topic).await;
         }
+        if row.uses(Producer) {
+            cluster.init_transactions(&group).await;
+        }
         if row.uses(Group) {
             cluster.commit(&group, &topic).await;
         }
         let leader = cluster.leader(&topic).unwrap_or_default();
-        let coordinator = cluster.coordinator(&group).filter(|_| row.uses(Group));
+        // A transactional id has the coordinator of the group with its name.
+        let coordinator = cluster
+            .coordinator(&group)
+            .filter(|_| row.uses(Group) || row.uses(Producer));
         let dialled = match dial {
+            Dial::Responsible if row.call.is_produce() => leader,
             Dial::Responsible => coordinator.unwrap_or(leader),
             Dial::Other => (0..brokers)
                 .find(|it| *it != leader && Some(*it) != coordinator)

@@ -231,7 +231,7 @@ async fn a_topic_id_needs_the_same_permissions_as_the_name() {
     for (id, code) in [
         (id_of("t"), 0),
         (id_of("hidden"), TOPIC_DENIED),
-        (image.groups_topic().unwrap().id.0, UNKNOWN_TOPIC_ID),
+        (image.groups_topic().unwrap().0, UNKNOWN_TOPIC_ID),
     ] {
         let results = crate::kafka::use_topic_id(&mut client, id, "z").await;
         assert_eq!(results.error_codes, [code; 4]);

@@ -8,6 +8,7 @@ use headwater_broker::program::restore::{RestoreOptions, restore};
 use super::retention::shorten_gc;
 use super::*;
 use crate::kafka;
+use crate::transactions::{ABORT, COMMIT, Committed, Till, Uncommitted};
 
 const KEYS: usize = 20;
 
@@ -220,4 +221,87 @@ async fn a_missing_object_raises_a_finding_while_uploads_continue() {
     harness.seal().await;
     harness.wait_for_tier_end(12).await;
     harness.broker.stop().await.unwrap();
+}
+
+/// Writes 24 transactions to three keys, of which the odd ones abort. One more spans them all and
+/// aborts. Returns the committed values.
+async fn write_transactions(harness: &mut Harness) -> Vec<String> {
+    let (mut long, mut short) = (
+        Till::start(harness, "long").await,
+        Till::start(harness, "short").await,
+    );
+    let padding = "x".repeat(SEGMENT_BYTES as usize / 3);
+    let mut committed = Vec::new();
+    for n in 0..24 {
+        long.send(0, &format!("{} long", n % 3)).await.unwrap();
+        let value = format!("{} {n} {padding}", n % 3);
+        short
+            .write(&value, if n % 2 == 0 { COMMIT } else { ABORT })
+            .await;
+        committed.extend((n % 2 == 0).then_some(value));
+    }
+    assert!(
+        harness.tier_status("t").await[0]
+            .tier_end_offset
+            .is_none_or(|end| end == 0),
+        "uploads wait for the stable end"
+    );
+    long.end(ABORT).await.unwrap();
+    // These seal all segments with the records above.
+    for n in 0..6 {
+        short.write(&format!("seal-{n} {padding}"), ABORT).await;
+    }
+    committed
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn aborted_records_stay_hidden_in_the_tier_and_after_a_restore() {
+    let bucket = tempfile::tempdir().unwrap();
+    let mut harness = start(tempfile::tempdir().unwrap(), bucket.path(), "true").await;
+    harness.create_with("t", 1, small_segments()).await.unwrap();
+    let committed = write_transactions(&mut harness).await;
+    Wait::seconds(60)
+        .until("the records are only in the tier", async || {
+            observe(harness.settle("t").await[0].local_start_offset, |it| {
+                *it >= 72
+            })
+        })
+        .await;
+    assert_eq!(harness.read_with(0, Committed).await, committed);
+    assert_eq!(harness.read_with(0, Uncommitted).await.len(), 54);
+    harness.broker.stop().await.unwrap();
+
+    let dir = tempfile::tempdir().unwrap();
+    restore(RestoreOptions::new(
+        &url(bucket.path()),
+        dir.path().to_owned(),
+    ))
+    .await
+    .unwrap();
+    let mut restored = start(dir, bucket.path(), "false").await;
+    Till::start(&restored, "long")
+        .await
+        .write("new", COMMIT)
+        .await;
+    assert_eq!(
+        restored.read_with(0, Committed).await,
+        [committed, vec!["new".to_owned()]].concat()
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_aborted_record_replaces_none_in_the_tier() {
+    let bucket = tempfile::tempdir().unwrap();
+    let mut harness = start_with_topic(bucket.path()).await;
+    let committed = write_transactions(&mut harness).await;
+    Wait::seconds(60)
+        .until("one record per key remains", async || {
+            let values = harness.read_with(0, Uncommitted).await;
+            observe(
+                values.iter().filter(|it| !it.starts_with("seal")).count(),
+                |it| *it == 3,
+            )
+        })
+        .await;
+    assert_eq!(harness.read_with(0, Committed).await, committed[9..]);
 }

@@ -36,6 +36,7 @@ impl Harness {
             position: Some(position(target)),
         };
         let request = v1::ListOffsetsRequest {
+            isolation: 0,
             topic: "t".to_owned(),
             partitions: vec![query],
         };

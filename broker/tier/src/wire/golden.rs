@@ -129,8 +129,21 @@ fn a_footer_keeps_its_bytes() {
         }],
         latest_append_ms: Some(13),
         producers: Some(Vec::new()),
+        aborted_transactions: Vec::new(),
     };
-    check("Footer", footer);
+    check("Footer", footer.clone());
+    let aborted_transactions = vec![AbortedTransaction {
+        producer_id: 7,
+        first_offset: 14,
+        marker_offset: 15,
+    }];
+    check(
+        "Footer",
+        Footer {
+            aborted_transactions,
+            ..footer
+        },
+    );
 }
 
 #[test]

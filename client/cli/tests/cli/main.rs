@@ -37,4 +37,6 @@ mod security;
 mod several_pods;
 mod support;
 mod tier;
+#[cfg(feature = "embedded")]
+mod transactions;
 mod usage;

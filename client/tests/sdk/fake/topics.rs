@@ -114,7 +114,10 @@ impl TopicService for Topics {
             ..v1::PartitionOffset::default()
         };
         let offsets = request.partitions.into_iter().map(response).collect();
-        Ok(Response::new(v1::ListOffsetsResponse { offsets }))
+        Ok(Response::new(v1::ListOffsetsResponse {
+            stable_ends: Vec::new(),
+            offsets,
+        }))
     }
 
     unimplemented_calls! {

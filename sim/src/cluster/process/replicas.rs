@@ -45,7 +45,7 @@ pub(super) enum Effect {
     Fetch(BrokerId, PartitionKey, Fetch),
     StopFetching(BrokerId, PartitionKey),
     ProposeIsr(PartitionKey, IsrProposal),
-    Call(PartitionKey, Call),
+    Call(PartitionKey, Box<Call>),
     RoundStarted(usize),
     Reconciled(ReconcileEvent),
     ReplicaAdded,
@@ -120,7 +120,7 @@ impl ShardHost for Host {
     }
 
     fn call(&mut self, key: PartitionKey, call: Call) {
-        self.emit(Effect::Call(key, call));
+        self.emit(Effect::Call(key, Box::new(call)));
     }
 
     fn start_round(&mut self, round: SyncRound) {

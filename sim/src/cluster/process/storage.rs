@@ -154,7 +154,7 @@ impl Simulation {
             }
             Effect::StopFetching(leader, key) => serving.replication.queue(leader).forget(key),
             Effect::ProposeIsr(key, proposal) => serving.isr_proposals.push(key, proposal),
-            Effect::Call(key, call) => _ = self.send_call(id, CallOrigin::Replica(key), call),
+            Effect::Call(key, call) => _ = self.send_call(id, CallOrigin::Replica(key), *call),
             Effect::RoundStarted(shard) => {
                 let latency_ms = self.sync_latency_ms(id);
                 self.set_timer(id, latency_ms, Timer::RoundDone(shard));

@@ -120,9 +120,10 @@ impl Simulation {
             self.transactions.jobs.push(Job {
                 id,
                 version,
-                timeout_ms: match scenario.has_long_transaction && job == 1 {
-                    true => LONG_TIMEOUT_MS,
-                    false => *self.rng.choose(&[1_500, 5_000, 15_000]),
+                timeout_ms: if scenario.has_long_transaction && job == 1 {
+                    LONG_TIMEOUT_MS
+                } else {
+                    *self.rng.choose(&[1_500, 5_000, 15_000])
                 },
                 source: copies.then_some(CopySource { group, input }),
                 spends_epochs: scenario.exhausts_epochs && job == 0,

@@ -123,13 +123,13 @@ impl Simulation {
     fn forward_rpc(&mut self, id: MachineId, rpc: Rpc) -> Option<()> {
         let metadata = self.metadata(id)?;
         let (own_id, image) = (metadata.own_id, metadata.image.clone());
-        let server = rpc
-            .target
-            .server(&image)
-            .and_then(|broker| match broker == own_id {
-                true => Some(id),
-                false => self.resolve(id, broker),
-            });
+        let server = rpc.target.server(&image).and_then(|broker| {
+            if broker == own_id {
+                Some(id)
+            } else {
+                self.resolve(id, broker)
+            }
+        });
         let is_deleted = |key| {
             image
                 .partition(key)

@@ -22,6 +22,7 @@ const GROUP: &str = "billing";
 /// A join request from a Kafka client that supports the `range` assignor.
 pub(super) fn join(client: &str) -> JoinRequest {
     JoinRequest {
+        owned: Vec::new(),
         member: None,
         instance: None,
         client: Client {

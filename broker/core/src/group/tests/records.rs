@@ -32,6 +32,7 @@ fn membership() -> impl Strategy<Value = Membership> {
         .prop_map(|(named, by_pattern, assignor, timeout_ms, epoch, owned)| {
             let pattern = by_pattern.then(|| TopicPattern::parse("a|b", "shop").unwrap());
             Membership {
+                protocol: crate::group::state::MemberProtocol::Grpc,
                 instance: named.then(|| InstanceId::new("pod-0").unwrap()),
                 client: Client {
                     id: "billing".to_owned(),
@@ -39,8 +40,9 @@ fn membership() -> impl Strategy<Value = Membership> {
                 },
                 subscription: Subscription::new(vec![name("orders"), name("a/b")], pattern)
                     .unwrap(),
-                assignor: [Assignor::Sticky, Assignor::Range, Assignor::RoundRobin]
-                    [assignor as usize],
+                assignor: Some(
+                    [Assignor::Sticky, Assignor::Range, Assignor::RoundRobin][assignor as usize],
+                ),
                 session_timeout_ms: timeout_ms,
                 rebalance_timeout_ms: 7,
                 join_epoch: GroupEpoch(epoch),

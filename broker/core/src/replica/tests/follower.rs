@@ -71,7 +71,7 @@ impl Harness {
                         truncated = true;
                     }
                     Output::Fetch(request) => fetch = Some(request),
-                    Output::Publish | Output::NeedReclaim => {}
+                    Output::Publish | Output::NeedReclaim | Output::Call(_) => {}
                     Output::AlterIsr(request) => self.proposed = Some(request),
                     Output::StorageFailed(error) => panic!("{error}"),
                 }

@@ -40,6 +40,10 @@ impl ForwardHandler for EmptyBroker {
         self.0.send(stream).unwrap();
     }
 
+    async fn append_marker(&self, _: PartitionKey, _: Decision) -> bool {
+        false
+    }
+
     async fn call_coordinator(
         &self,
         _: PartitionIdx,
@@ -59,6 +63,7 @@ fn ordered_batch() -> v1::AppendRequest {
     };
     batch.push(&record).unwrap();
     let (options, _) = Encoding::Protobuf.encode(AppendOptions {
+        transaction: None,
         acks: Acks::All,
         expected_offset: None,
         order: Some(Order {

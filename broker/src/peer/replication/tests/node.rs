@@ -189,6 +189,7 @@ impl Node {
         let (clock, fetches) = (Clock::start(None), Arc::<FetchQueues>::default());
         let in_sync = Arc::<InSyncProposals>::default();
         let env = Arc::new(ShardEnv {
+            calls: Arc::default(),
             storage,
             metrics: metrics.clone(),
             clock: clock.clone(),

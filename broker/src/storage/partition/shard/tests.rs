@@ -50,6 +50,7 @@ impl Fixture {
         let storage = test_storage(disk, 1);
         let marks = storage.env().marks.clone();
         let env = Arc::new(ShardEnv {
+            calls: Arc::default(),
             storage: storage.clone(),
             metrics: Metrics::register(&mut Registry::default()),
             clock: Clock::start(None),
@@ -263,6 +264,7 @@ fn the_tail_cache_does_not_serve_deleted_records() {
     fixture.append().unwrap();
     fixture.append().unwrap();
     let partition = PartitionRef {
+        isolation: Default::default(),
         topic: "default/orders".into(),
         partition: 0,
         handle: fixture.handle.clone(),

@@ -30,7 +30,66 @@ pub(super) async fn call(
         partitions: [0]
     })];
     let validate_only = true;
+    let (transactional_id, producer) = (
+        group,
+        message!(Producer {
+            id: UNKNOWN_PRODUCER_ID
+        }),
+    );
     Ok(match method {
+        "Produce" if form == Named => {
+            let request = message!(ProduceRequest {
+                topic,
+                transactional_id,
+                records: [record("x")]
+            });
+            errors(&send!(ProducerServiceClient.produce, request))
+        }
+        "InitTransactions" => errors(&send!(
+            TransactionServiceClient.init_transactions,
+            message!(InitTransactionsRequest { transactional_id })
+        )),
+        "AddTransactionOffsets" => {
+            let offsets = [message!(TransactionOffset { topic })];
+            let request = message!(AddTransactionOffsetsRequest {
+                transactional_id,
+                producer,
+                group,
+                offsets
+            });
+            errors(&send!(
+                TransactionServiceClient.add_transaction_offsets,
+                request
+            ))
+        }
+        "EndTransaction" => {
+            let outcome = v1::TransactionOutcome::Aborted;
+            errors(&send!(
+                TransactionServiceClient.end_transaction,
+                message!(EndTransactionRequest {
+                    transactional_id,
+                    producer,
+                    outcome
+                })
+            ))
+        }
+        "AbortTransaction" => errors(&send!(
+            TransactionServiceClient.abort_transaction,
+            message!(AbortTransactionRequest { transactional_id })
+        )),
+        "DescribeTransaction" => errors(&send!(
+            TransactionServiceClient.describe_transaction,
+            message!(DescribeTransactionRequest { transactional_id })
+        )),
+        "ListTransactions" => showing(
+            &send!(
+                TransactionServiceClient.list_transactions,
+                message!(ListTransactionsRequest {
+                    includes_idle: true
+                })
+            ),
+            group,
+        ),
         "GetCluster" => errors(&send!(
             ClusterServiceClient.get_cluster,
             v1::GetClusterRequest {}

@@ -1,11 +1,12 @@
 //! A valid request for each Kafka API.
 
+use headwater_record::{Batch, ProducerIdentity};
 use kafka_protocol::messages::*;
 use kafka_protocol::protocol::StrBytes;
 
 use super::{
-    Form, Kafka, Names, expect_text, kafka_create, kafka_errors, kafka_fetch, kafka_metadata,
-    kafka_produce, topic_name,
+    Form, Kafka, Names, UNKNOWN_PRODUCER_ID, expect_text, kafka_create, kafka_errors, kafka_fetch,
+    kafka_metadata, kafka_produce, topic_name,
 };
 
 /// Builds a message with the given fields and defaults for the rest.
@@ -43,10 +44,108 @@ pub(super) async fn call(
         Form::Named => (4_i8, StrBytes::new()),
         _ => (2, topic.0.clone()),
     };
+    let (transactional_id, producer_id) = (
+        TransactionalId(group.0.clone()),
+        ProducerId(UNKNOWN_PRODUCER_ID),
+    );
     Ok(match api {
         SaslHandshake | SaslAuthenticate => unreachable!("it has no row"),
         ApiVersions => send!(0, ApiVersionsRequest::default()),
         DescribeCluster => send!(0, DescribeClusterRequest::default()),
+        Produce if form == Form::Named => {
+            let mut request =
+                kafka_produce(&names.topic, "x").with_transactional_id(Some(transactional_id));
+            let records = request.topic_data[0].partition_data[0]
+                .records
+                .as_mut()
+                .unwrap();
+            let producer = ProducerIdentity {
+                id: UNKNOWN_PRODUCER_ID,
+                epoch: 0,
+                base_sequence: 0,
+            };
+            let batch = Batch::verify(records.clone(), usize::MAX)
+                .unwrap()
+                .produced_by(producer);
+            *records = batch.with_transactional(true).bytes().clone();
+            send!(12, request)
+        }
+        InitProducerId if form == Form::Named => send!(
+            5,
+            new!(InitProducerIdRequest {
+                transactional_id: transactional_id,
+                transaction_timeout_ms: 1_000
+            })
+        ),
+        FindCoordinator if form == Form::Named => send!(
+            3,
+            new!(FindCoordinatorRequest {
+                key: group.0,
+                key_type: 1
+            })
+        ),
+        AddPartitionsToTxn => {
+            let topic = new!(add_partitions_to_txn_request::AddPartitionsToTxnTopic {
+                name: topic,
+                partitions: [0]
+            });
+            send!(
+                3,
+                new!(AddPartitionsToTxnRequest {
+                    v3_and_below_transactional_id: transactional_id,
+                    v3_and_below_producer_id: producer_id,
+                    v3_and_below_topics: [topic]
+                })
+            )
+        }
+        AddOffsetsToTxn => send!(
+            4,
+            new!(AddOffsetsToTxnRequest {
+                transactional_id: transactional_id,
+                producer_id: producer_id,
+                group_id: group
+            })
+        ),
+        TxnOffsetCommit => {
+            let topic = new!(txn_offset_commit_request::TxnOffsetCommitRequestTopic {
+                name: topic,
+                partitions: vec![Default::default()]
+            });
+            send!(
+                5,
+                new!(TxnOffsetCommitRequest {
+                    transactional_id: transactional_id,
+                    producer_id: producer_id,
+                    group_id: group,
+                    topics: [topic]
+                })
+            )
+        }
+        EndTxn => send!(
+            5,
+            new!(EndTxnRequest {
+                transactional_id: transactional_id,
+                producer_id: producer_id
+            })
+        ),
+        DescribeTransactions => send!(
+            0,
+            new!(DescribeTransactionsRequest {
+                transactional_ids: [transactional_id]
+            })
+        ),
+        ListTransactions => send!(0, ListTransactionsRequest::default(), &names.group),
+        ConsumerGroupHeartbeat => send!(
+            1,
+            new!(ConsumerGroupHeartbeatRequest {
+                group_id: group,
+                member_id: "member",
+                member_epoch: 1
+            })
+        ),
+        ConsumerGroupDescribe => {
+            send!(1, new!(ConsumerGroupDescribeRequest { group_ids: [group] }))
+        }
         Produce => send!(12, kafka_produce(&names.topic, "x")),
         InitProducerId => send!(
             4,

@@ -19,6 +19,7 @@ use crate::peer::forward::{AppendOptions, CoordinatorRequest};
 
 pub(super) fn append_options() -> Vec<AppendOptions> {
     let options = |acks, duplicate_if| AppendOptions {
+        transaction: None,
         acks,
         expected_offset: None,
         order: None,
@@ -173,6 +174,7 @@ fn classic_requests() -> Vec<classic::Request> {
         generation: GenerationId(-1),
     };
     let known = classic::JoinRequest {
+        owned: Vec::new(),
         member: Some(member("m")),
         instance: Some(instance()),
         client: client(),
@@ -188,6 +190,7 @@ fn classic_requests() -> Vec<classic::Request> {
         can_skip_assignment: false,
     };
     let new = classic::JoinRequest {
+        owned: Vec::new(),
         member: None,
         instance: None,
         subscription: Subscription::from_topics(Vec::new()).unwrap(),
@@ -279,6 +282,7 @@ pub(super) fn group_results() -> Vec<Result<group::Response, group::Rejection>> 
             }],
         }))),
         Response::Classic(classic::Response::Synced(classic::SyncResponse {
+            partitions: None,
             protocol_type: "consumer".into(),
             protocol: "range".into(),
             assignment: ASSIGNMENT.into(),
@@ -323,6 +327,7 @@ fn classic_group() -> GroupDescription {
             ..consumer_group(GroupState::Completing).summary
         },
         members: vec![MemberDescription {
+            incoming: Vec::new(),
             id: member("m"),
             instance: Some(instance()),
             client: client(),

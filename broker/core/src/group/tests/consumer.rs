@@ -1,0 +1,126 @@
+//! Members of Kafka's consumer protocol.
+
+use headwater_log::PartitionKey;
+
+use crate::group::consumer::{Heartbeat, HeartbeatResponse, MemberEpoch};
+use crate::group::testing::{Consumer, Harness, join, name, offset, partition, settle};
+use crate::group::*;
+
+const GROUP: &str = "billing";
+
+fn heartbeat(member: &str, epoch: MemberEpoch) -> Heartbeat {
+    Heartbeat::new(MemberId::new(member).unwrap(), epoch, 45_000)
+}
+
+fn joining(member: &str, instance: Option<&str>) -> Heartbeat {
+    Heartbeat {
+        topics: Some(vec![name("orders")]),
+        instance: instance.map(|it| InstanceId::new(it).unwrap()),
+        ..heartbeat(member, MemberEpoch::JOIN)
+    }
+}
+
+fn reporting(member: &str, epoch: MemberEpoch, owned: &[PartitionKey]) -> Heartbeat {
+    Heartbeat {
+        owned: Some(owned.to_vec()),
+        ..heartbeat(member, epoch)
+    }
+}
+
+fn send(harness: &mut Harness, heartbeat: Heartbeat) -> Result<HeartbeatResponse, Rejection> {
+    match harness.request(GROUP, Request::Consumer(Box::new(heartbeat)))? {
+        Response::Consumer(response) => Ok(response),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn commit(
+    harness: &mut Harness,
+    member: &str,
+    epoch: MemberEpoch,
+    key: PartitionKey,
+) -> Result<(), Rejection> {
+    let caller = classic::Caller {
+        member: MemberId::new(member).unwrap(),
+        instance: None,
+        generation: classic::GenerationId(epoch.0),
+    };
+    let offsets = vec![(key, offset(5))];
+    match harness.request(
+        GROUP,
+        Request::Classic(classic::Request::Commit { caller, offsets }),
+    )? {
+        Response::Classic(classic::Response::Committed(mut results)) => results.remove(0),
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_partition_moves_only_after_its_kafka_owner_has_reported_the_release() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let both = [partition(1, 0), partition(1, 1)];
+    let joined = send(&mut harness, joining("a", None)).unwrap();
+    assert_eq!(joined.assignment.unwrap(), both);
+    send(&mut harness, reporting("a", joined.epoch, &both)).unwrap();
+    let mut native = Consumer::join(&mut harness, GROUP, join("b", &["orders"]));
+    let revoked = send(&mut harness, heartbeat("a", joined.epoch)).unwrap();
+    let (kept, moved) = (revoked.assignment.unwrap(), revoked.revoking[0]);
+
+    send(&mut harness, heartbeat("a", revoked.epoch)).unwrap();
+    settle(&mut harness, &mut [&mut native]);
+    assert_eq!(native.assigned, [], "the epoch alone releases nothing");
+    assert_eq!(commit(&mut harness, "a", joined.epoch, moved), Ok(()));
+
+    harness.restart();
+    let unreported = send(&mut harness, heartbeat("a", revoked.epoch));
+    assert_eq!(
+        unreported,
+        Err(Rejection::NotCoordinator),
+        "the error makes the client report again"
+    );
+    send(&mut harness, reporting("a", revoked.epoch, &kept)).unwrap();
+    settle(&mut harness, &mut [&mut native]);
+    assert_eq!(native.assigned, [moved]);
+    assert!(matches!(
+        commit(&mut harness, "a", revoked.epoch, moved),
+        Err(Rejection::StaleMemberEpoch { .. })
+    ));
+}
+
+#[test]
+fn a_static_member_keeps_its_partitions_for_its_successor() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let first = send(&mut harness, joining("a", Some("pod-0"))).unwrap();
+    let early = send(&mut harness, joining("b", Some("pod-0")));
+    assert!(matches!(early, Err(Rejection::UnreleasedInstance { .. })));
+    let instance = Some(InstanceId::new("pod-0").unwrap());
+    send(
+        &mut harness,
+        Heartbeat {
+            instance,
+            ..heartbeat("a", MemberEpoch::AWAY)
+        },
+    )
+    .unwrap();
+    harness.restart();
+    assert_eq!(
+        send(&mut harness, joining("b", Some("pod-0")))
+            .unwrap()
+            .assignment,
+        first.assignment
+    );
+    assert!(send(&mut harness, heartbeat("a", first.epoch)).is_err());
+}
+
+#[test]
+fn an_epoch_that_the_member_never_received_is_fenced() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let epoch = send(&mut harness, joining("a", None)).unwrap().epoch;
+    let ahead = send(&mut harness, heartbeat("a", MemberEpoch(epoch.0 + 1)));
+    assert!(matches!(ahead, Err(Rejection::FencedMemberEpoch { .. })));
+    send(&mut harness, heartbeat("a", MemberEpoch::LEAVE)).unwrap();
+    assert!(matches!(
+        send(&mut harness, heartbeat("a", epoch)),
+        Err(Rejection::UnknownMember { .. })
+    ));
+}

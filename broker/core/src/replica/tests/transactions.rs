@@ -1,0 +1,183 @@
+//! A leader's part in transactions.
+
+use super::*;
+use crate::transaction::limits::{CALL_TIMEOUT_MS, OWNER_CHECK_MS};
+use crate::transaction::*;
+
+fn transactional(harness: &mut Harness, epoch: i16, base_sequence: i32) -> Append {
+    let batch = batch_of(
+        1,
+        Some(ProducerIdentity {
+            id: 7,
+            epoch,
+            base_sequence,
+        }),
+    );
+    let id = TransactionalId::new("default", "till").unwrap();
+    Append {
+        transaction: Some(TransactionRole::Records(TransactionRef { id, adds: true })),
+        ..harness.request(batch.with_transactional(true))
+    }
+}
+
+fn marker(epoch: i16, serial: u64) -> Append {
+    Append::marker(&Decision {
+        producer: Producer { id: 7, epoch },
+        serial: Serial(serial),
+        outcome: TransactionOutcome::Commit,
+    })
+}
+
+fn calls(outputs: Vec<Output>) -> Vec<Call> {
+    let call = |output| match output {
+        Output::Call(call) => Some(call),
+        _ => None,
+    };
+    outputs.into_iter().filter_map(call).collect()
+}
+
+fn completed(call: Call, response: Response) -> Input {
+    let result = Ok(response);
+    Input::CallCompleted(Box::new(CallResult { call, result }))
+}
+
+fn errors(responses: Vec<(u64, Result<Outcome, Rejection>)>) -> Vec<Option<Rejection>> {
+    responses
+        .into_iter()
+        .map(|(_, result)| result.err())
+        .collect()
+}
+
+/// A leader with one committed record.
+fn leader() -> Harness {
+    let mut harness = Harness::new(Durability::Fsync);
+    let plain = harness.request(batch_of(1, None));
+    harness.append(plain);
+    harness.sync();
+    harness
+}
+
+/// Sends a transaction's first batch, and returns its enrolment.
+fn begin(harness: &mut Harness, base_sequence: i32) -> Call {
+    let append = transactional(harness, 0, base_sequence);
+    calls(harness.step([Input::Append(append)])).remove(0)
+}
+
+fn open(harness: &mut Harness, base_sequence: i32, serial: u64) {
+    let call = begin(harness, base_sequence);
+    harness.step([completed(call, Response::Enrolled(Serial(serial)))]);
+    assert_eq!(errors(harness.sync()), [None]);
+}
+
+#[test]
+fn batches_wait_for_one_enrolment_and_are_unstable_until_their_marker_is_committed() {
+    let mut harness = leader();
+    let call = begin(&mut harness, 0);
+    let second = transactional(&mut harness, 0, 1);
+    assert_eq!(calls(harness.step([Input::Append(second)])), []);
+    assert_eq!(harness.replica.log().end(), Offset::new(1));
+    harness.step([completed(call, Response::Enrolled(Serial(5)))]);
+    assert_eq!(errors(harness.sync()), [None, None]);
+    harness.storage_full = true;
+    assert!(harness.append(marker(1, 5)).is_empty());
+    assert!(
+        harness.append(marker(1, 5)).is_empty(),
+        "a repetition waits too"
+    );
+    assert_eq!(harness.replica.stable_end(), Offset::new(1));
+    assert_eq!(errors(harness.sync()), [None, None]);
+    assert_eq!(harness.replica.stable_end(), Offset::new(4));
+
+    harness.storage_full = false;
+    let zombie = transactional(&mut harness, 0, 2);
+    assert_eq!(
+        errors(harness.append(zombie)),
+        [Some(Rejection::Fenced { current_epoch: 1 })]
+    );
+    let conditional = Append {
+        expected_offset: Some(Offset::new(3)),
+        ..harness.request(batch_of(1, None))
+    };
+    harness.append(conditional);
+    assert_eq!(
+        errors(harness.sync()),
+        [None],
+        "the expected offset ignores markers"
+    );
+}
+
+#[test]
+fn a_marker_that_overtakes_the_enrolment_rejects_the_batch() {
+    let mut harness = leader();
+    let call = begin(&mut harness, 0);
+    harness.append(marker(0, 5));
+    harness.step([completed(call, Response::Enrolled(Serial(5)))]);
+    let rejected = Rejection::Transaction(TransactionError::NotEnrolled);
+    assert_eq!(errors(harness.sync()), [None, Some(rejected)]);
+    assert_eq!(harness.replica.log().transactions().open_count(), 0);
+}
+
+#[test]
+fn neither_a_late_marker_nor_a_plain_batch_enters_the_next_transaction() {
+    let mut harness = leader();
+    open(&mut harness, 0, 5);
+    harness.append(marker(0, 5));
+    harness.sync();
+    open(&mut harness, 1, 6);
+    assert_eq!(
+        appended_range(&harness.append(marker(0, 5))[0].1),
+        (2, 2, true)
+    );
+    let plain = harness.request(batch_of(
+        1,
+        Some(ProducerIdentity {
+            id: 7,
+            epoch: 0,
+            base_sequence: 2,
+        }),
+    ));
+    assert_eq!(
+        errors(harness.append(plain)),
+        [Some(Rejection::Transaction(TransactionError::InvalidState))]
+    );
+    assert_eq!(harness.replica.stable_end(), Offset::new(3));
+}
+
+#[test]
+fn an_enrolment_times_out_and_its_late_result_is_ignored() {
+    let mut harness = leader();
+    let late = begin(&mut harness, 0);
+    assert!(harness.replica.needs_tick());
+    harness.now.monotonic_ms += CALL_TIMEOUT_MS;
+    let unavailable = Rejection::Transaction(TransactionError::Unavailable);
+    assert_eq!(
+        errors(responses(harness.step([Input::Tick]))),
+        [Some(unavailable)]
+    );
+    begin(&mut harness, 0);
+    harness.step([completed(late, Response::Enrolled(Serial(5)))]);
+    assert_eq!(harness.replica.log().end(), Offset::new(1));
+}
+
+#[test]
+fn a_transaction_is_aborted_only_after_all_coordinators_have_confirmed_that_they_do_not_own_it() {
+    for (owned_count, grows, is_aborted) in [(0, false, true), (1, false, false), (0, true, false)]
+    {
+        let mut harness = leader();
+        open(&mut harness, 0, 5);
+        assert_eq!(calls(harness.step([Input::Tick])), []);
+        harness.now.monotonic_ms += OWNER_CHECK_MS;
+        let first = calls(harness.step([Input::Tick])).into_iter();
+        let confirming =
+            calls(harness.step(first.map(|call| completed(call, Response::Owned(false)))));
+        assert_eq!(confirming.len(), 16);
+        if grows {
+            let append = transactional(&mut harness, 0, 1);
+            harness.append(append);
+        }
+        let result = |(n, call)| completed(call, Response::Owned(n < owned_count));
+        harness.step(confirming.into_iter().enumerate().map(result));
+        harness.sync();
+        assert_eq!(harness.replica.stable_end() == Offset::new(3), is_aborted);
+    }
+}
