@@ -74,6 +74,7 @@ impl LocalLog {
         if may_miss_tombstones {
             self.log.inherit_erase_end(erase_end);
         }
+        self.log.lower_inherited_erase_end(erase_end);
         self.log.raise_erase_end(erase_end);
         true
     }

@@ -92,6 +92,15 @@ impl Log {
         };
     }
 
+    /// Lowers an inherited erase end to that of another leader, whose log may be dirty beyond it. If
+    /// that changes anything, the next append needs a new [`Log::begin_epoch`].
+    pub fn lower_inherited_erase_end(&mut self, erase_end: Offset) {
+        let compacted_end = erase_end.max(self.end());
+        if compacted_end < self.compaction().compacted_end {
+            self.change_compaction().progress.rewind(compacted_end);
+        }
+    }
+
     /// Discards what compaction knows about the offsets from `end` on, which will hold other records.
     /// If there is any, the next append needs a new [`Log::begin_epoch`].
     pub fn rewind_compaction(&mut self, end: Offset) {

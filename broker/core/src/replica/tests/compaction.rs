@@ -211,6 +211,32 @@ fn an_empty_replica_inherits_the_erase_end_before_its_first_record() {
 }
 
 #[test]
+fn an_inherited_erase_end_does_not_cover_the_records_of_a_dirty_leader() {
+    let (mut dirty, mut follower) = (compacted_replica(), compacted_replica());
+    dirty.lead_with(1, &[], &[FOLLOWER]);
+    dirty.put("a", Some("old"));
+    dirty.put("a", None);
+    dirty.put("b", Some("new"));
+    dirty.put("c", Some("new"));
+    let fetch = follower.follow(1);
+    let of_compacted_leader = FetchedRecords {
+        batches: [].into(),
+        erase_end: at(2),
+        ..fetch_response(&dirty, fetch, 1).unwrap()
+    };
+    follower.run(Input::Replicate(of_compacted_leader));
+    assert_eq!(follower.erase_end(), 2);
+
+    catch_up(&mut dirty, &mut follower, fetch);
+    let mut follower = follower.restart();
+    assert_eq!(follower.erase_end(), 0);
+    let fetch = follower.follow(1);
+    catch_up(&mut dirty, &mut follower, fetch);
+    follower.compact();
+    assert_eq!(follower.record_offsets(), [1, 2, 3]);
+}
+
+#[test]
 fn a_follower_inside_a_filler_appends_the_rest_of_it() {
     let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
     leader.lead_with(1, &[], &[FOLLOWER]);
