@@ -91,6 +91,8 @@ mod tests {
         for file in fs::read_dir(goldens).unwrap() {
             let path = file.unwrap().path();
             let stem = path.file_stem().unwrap().to_str().unwrap();
+            // Several files may hold the same message, as `NAME-SUFFIX.hex`.
+            let stem = stem.split('-').next().unwrap();
             let name = format!("headwater.storage.{}", stem.replace('.', ".v1."));
             let descriptor = pool.get_message_by_name(&name).expect(&name);
             for line in fs::read_to_string(&path).unwrap().lines() {

@@ -191,7 +191,7 @@ fn records_of_transactions_keep_their_bytes() {
         Change::Barrier,
     ];
     check(
-        "group.TransactionRecord",
+        "group.Record-transactions",
         &changes,
         transaction::encode,
         |bytes| match decode(bytes).unwrap() {

@@ -2,12 +2,13 @@
 
 use super::*;
 use crate::ids::PartitionIdx;
-use crate::metadata::testing::{cluster, create, name, peer, registration, topic_id};
+use crate::metadata::testing::{create, form_cluster, name, peer, registration, topic_id};
 use crate::metadata::{Command, CreateTopic, FEATURE_LEVEL, RegisterBroker};
 
 /// Returns an image with these racks and feature levels, and a partition that broker 1 leads.
 fn setup(brokers: &[(&str, u32)]) -> (Image, Partition) {
-    let mut image = cluster(0);
+    let mut image = Image::empty_at(FOLLOWER_READS_LEVEL - 1);
+    image.apply(&form_cluster()).unwrap();
     for (number, (rack, level)) in (1_u32..).zip(brokers) {
         let register = RegisterBroker {
             rack: (*rack).to_owned(),

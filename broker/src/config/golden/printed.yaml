@@ -74,6 +74,8 @@ tier:
 groups:
   offsets_retention: 7d  # default
   first_rebalance_delay: 3s  # default
+transactions:
+  timeout_max: 15m  # default
 replication:
   reclaim_leadership: true  # default
   move_bytes_per_second: 100MiB  # default

@@ -1,31 +1,24 @@
-//! Requests that identify topics by id.
+//! Requests that identify topics by id. The test client lacks version 10 of the offset APIs, which
+//! `e2e/tests/kafka_protocol` compares with Kafka.
 
 use headwater_proto::v1;
-use kafka_protocol::messages::offset_commit_request::{
-    OffsetCommitRequestPartition, OffsetCommitRequestTopic,
-};
-use kafka_protocol::messages::offset_fetch_request::{
-    OffsetFetchRequestGroup, OffsetFetchRequestTopics,
-};
+use kafka_protocol::messages::ProduceRequest;
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use kafka_protocol::messages::{GroupId, OffsetCommitRequest, OffsetFetchRequest, ProduceRequest};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::*;
 
-/// The results of Produce, Fetch, OffsetCommit and OffsetFetch for partition 0.
+/// The results of Produce and Fetch for partition 0.
 #[derive(Debug, PartialEq)]
 pub(in super::super) struct Results {
-    pub(in super::super) error_codes: [i16; 4],
+    pub(in super::super) error_codes: [i16; 2],
     high_watermark: i64,
-    committed_offset: i64,
 }
 
-/// Produces a record, fetches it, and commits and fetches offset 1 in `group`.
+/// Produces a record and fetches it.
 pub(in super::super) async fn use_topic_id(
     kafka: &mut Client<impl AsyncRead + AsyncWrite + Unpin>,
     id: Uuid,
-    group: &'static str,
 ) -> Results {
     let records = Some(batch(&["a"]).bytes().clone());
     let topic = TopicProduceData::default()
@@ -42,59 +35,31 @@ pub(in super::super) async fn use_topic_id(
     let request = FetchRequest::default().with_topics(vec![topic]);
     let fetched = kafka.call(18, &request).await.responses.remove(0);
 
-    let partition = OffsetCommitRequestPartition::default().with_committed_offset(1);
-    let topic = OffsetCommitRequestTopic::default()
-        .with_topic_id(id)
-        .with_partitions(vec![partition]);
-    let request = OffsetCommitRequest::default()
-        .with_group_id(GroupId(group.into()))
-        .with_topics(vec![topic]);
-    let committed = kafka.call(10, &request).await.topics.remove(0);
-
-    let topic = OffsetFetchRequestTopics::default()
-        .with_topic_id(id)
-        .with_partition_indexes(vec![0]);
-    let group = OffsetFetchRequestGroup::default()
-        .with_group_id(GroupId(group.into()))
-        .with_topics(Some(vec![topic]));
-    let request = OffsetFetchRequest::default().with_groups(vec![group]);
-    let offsets = kafka.call(10, &request).await.groups[0].topics.remove(0);
-
-    let ids = [
-        produced.topic_id,
-        fetched.topic_id,
-        committed.topic_id,
-        offsets.topic_id,
-    ];
-    assert_eq!(ids, [id; 4]);
+    let ids = [produced.topic_id, fetched.topic_id];
+    assert_eq!(ids, [id; 2]);
     Results {
         error_codes: [
             produced.partition_responses[0].error_code,
             fetched.partitions[0].error_code,
-            committed.partitions[0].error_code,
-            offsets.partitions[0].error_code,
         ],
         high_watermark: fetched.partitions[0].high_watermark,
-        committed_offset: offsets.partitions[0].committed_offset,
     }
 }
 
 #[tokio::test]
 async fn the_id_of_a_deleted_topic_does_not_reach_a_new_topic_of_the_same_name() {
     let served = Results {
-        error_codes: [0; 4],
+        error_codes: [0; 2],
         high_watermark: 1,
-        committed_offset: 1,
     };
     let unknown = Results {
-        error_codes: [UNKNOWN_TOPIC_ID; 4],
+        error_codes: [UNKNOWN_TOPIC_ID; 2],
         high_watermark: -1,
-        committed_offset: -1,
     };
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     let old_id = metadata(&mut kafka, None).await.topics[0].topic_id;
-    assert_eq!(use_topic_id(&mut kafka, old_id, "g").await, served);
+    assert_eq!(use_topic_id(&mut kafka, old_id).await, served);
 
     let request = v1::DeleteTopicRequest {
         name: "t".into(),
@@ -102,7 +67,7 @@ async fn the_id_of_a_deleted_topic_does_not_reach_a_new_topic_of_the_same_name()
     };
     harness.topics.delete_topic(request).await.unwrap();
     harness.create("t", 1).await;
-    assert_eq!(use_topic_id(&mut kafka, old_id, "g").await, unknown);
+    assert_eq!(use_topic_id(&mut kafka, old_id).await, unknown);
     let new_id = metadata(&mut kafka, None).await.topics[0].topic_id;
-    assert_eq!(use_topic_id(&mut kafka, new_id, "g").await, served);
+    assert_eq!(use_topic_id(&mut kafka, new_id).await, served);
 }

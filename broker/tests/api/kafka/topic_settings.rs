@@ -1,7 +1,7 @@
 //! The values of topic settings, and their effects. Expected values are the responses of Kafka 4.3.1.
 
 use bytes::Bytes;
-use headwater_core::metadata::{COMPACTION_LEVEL, KAFKA_LEVEL};
+use headwater_core::metadata::{FEATURE_LEVEL, KAFKA_LEVEL};
 use headwater_proto::v1;
 use headwater_record::{BatchBuilder, Compression, Record};
 use prost_types::FieldMask;
@@ -356,7 +356,7 @@ async fn old_compacted_topics_wait_for_an_explicit_upgrade() {
         assert_eq!(plan.current_level, KAFKA_LEVEL as i32);
         assert_eq!(plan.compacted_topics, ["default/kept", "default/t"]);
     }
-    assert_eq!(harness.broker.image().feature_level(), COMPACTION_LEVEL);
+    assert_eq!(harness.broker.image().feature_level(), FEATURE_LEVEL);
     assert_eq!(waiting(&mut harness).await, None);
     assert_eq!(get(&mut harness, "t").await.config, Some(config));
 }

@@ -233,7 +233,7 @@ async fn a_topic_id_needs_the_same_permissions_as_the_name() {
         (id_of("hidden"), TOPIC_DENIED),
         (image.groups_topic().unwrap().0, UNKNOWN_TOPIC_ID),
     ] {
-        let results = crate::kafka::use_topic_id(&mut client, id, "z").await;
-        assert_eq!(results.error_codes, [code; 4]);
+        let results = crate::kafka::use_topic_id(&mut client, id).await;
+        assert_eq!(results.error_codes, [code; 2]);
     }
 }

@@ -54,6 +54,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/operations/cluster.md#On three machines", "", "needs three hosts; e2e/tests/cluster uses loopback"),
     ("docs/operations/security.md", "", "needs a closed cluster; security.rs runs such commands on one"),
     ("docs/operations/logins.md", "", "needs a closed cluster; security.rs runs such commands on one"),
+    ("docs/transactions.md", "", "needs an open transaction; transactions.rs runs these commands on one"),
     ("docs/operations/quorum-recovery.md", "", "needs a lost quorum; e2e/tests/cluster/recovery.rs recovers one"),
     ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/installation.rs installs into a directory"),
     ("docs/operations/tiering.md#Disaster recovery", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),

@@ -24,7 +24,7 @@ fn order(value: &'static str) -> ProducerRecord {
 
 fn values(broker: &Broker, topic: &str) -> String {
     broker
-        .run(&["consume", topic, "-o", "value"])
+        .run(&["consume", topic, "-o", "template={value}"])
         .exits(0)
         .stdout
 }
