@@ -168,14 +168,14 @@ fn unsupported_apis_and_versions_are_rejected_by_name() {
     let error = Request::read(frame(ApiKey::Produce, 2, &[])).expect_err("it is too old");
     assert_eq!(
         error.to_string(),
-        "Produce is supported in versions 3 to 12, not in 2"
+        "Produce is supported in versions 3 to 13, not in 2"
     );
-    let unknown = Bytes::from_static(&[0, 24, 0, 3, 0, 0, 0, 1, 0xff, 0xff]);
-    let error = Request::read(unknown).expect_err("there are no transactions");
+    let unknown = Bytes::from_static(&[0, 27, 0, 3, 0, 0, 0, 1, 0xff, 0xff]);
+    let error = Request::read(unknown).expect_err("clients may not write markers");
     assert_eq!(
         error,
         RequestError::UnknownApi {
-            key: 24,
+            key: 27,
             version: 3
         }
     );

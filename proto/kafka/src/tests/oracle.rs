@@ -157,7 +157,10 @@ proptest! {
     fn every_message_is_the_same_as_in_the_kafka_protocol_crate(entropy in vec(any::<u8>(), 0..300)) {
         for api in ApiKey::ALL {
             for version in api.versions() {
-                compare_both(api, version, &entropy);
+                // The reference lacks these. `e2e/tests/kafka_protocol` compares them with Kafka.
+                if !matches!((api, version), (ApiKey::OffsetCommit | ApiKey::OffsetFetch, 10)) {
+                    compare_both(api, version, &entropy);
+                }
             }
         }
     }
