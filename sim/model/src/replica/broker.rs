@@ -301,6 +301,7 @@ impl Broker {
                 Output::Fetch(fetch) => self.fetch = Some(fetch),
                 Output::AlterIsr(proposal) => self.effects.proposals.push(proposal),
                 Output::StorageFailed(error) => panic!("storage failed: {error}"),
+                Output::Call(_) => unreachable!("the model has no transactions"),
                 Output::Complete(_, Err(_)) | Output::NeedSync | Output::Publish => {}
             }
         }

@@ -40,7 +40,7 @@ pub(in crate::cluster) enum Reply {
 
 /// An output of a shard or the reconciler. It takes effect unless the process crashes first.
 pub(super) enum Effect {
-    Reply(Reply, Result<Outcome, Rejection>),
+    Reply(Box<Reply>, Result<Outcome, Rejection>),
     Published(Rc<LocalPartition>),
     Fetch(BrokerId, PartitionKey, Fetch),
     StopFetching(BrokerId, PartitionKey),
@@ -99,7 +99,7 @@ impl ShardHost for Host {
     }
 
     fn reply(&mut self, reply: Reply, result: Result<Outcome, Rejection>) {
-        self.emit(Effect::Reply(reply, result));
+        self.emit(Effect::Reply(Box::new(reply), result));
     }
 
     fn publish(&mut self, partition: &Rc<LocalPartition>, state: Option<PublishedState>) {

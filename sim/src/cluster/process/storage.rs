@@ -144,7 +144,7 @@ impl Simulation {
             return;
         };
         match effect {
-            Effect::Reply(reply, result) => self.on_reply(id, reply, result),
+            Effect::Reply(reply, result) => self.on_reply(id, *reply, result),
             Effect::Published(partition) => {
                 serving.replication.wake(&partition);
                 self.observe_replica(id, &partition);
