@@ -27,6 +27,7 @@ pub(super) use self::history::{
 };
 use self::liveness::Progress;
 use super::machine::MachineId;
+pub(super) use transactions::check_open_transactions;
 
 #[derive(Default)]
 pub(super) struct Checker {

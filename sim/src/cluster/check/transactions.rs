@@ -1,7 +1,7 @@
 //! The stable end and the committed reads of each replica.
 
 use headwater_core::node::PublishedState;
-use headwater_log::PartitionKey;
+use headwater_log::{Log, PartitionKey};
 use headwater_record::Offset;
 
 use super::Isolation;
@@ -10,6 +10,15 @@ use crate::cluster::simulation::Simulation;
 
 /// Maximum number of offsets in a sampled read.
 const SAMPLE_OFFSETS_MAX: u64 = 60;
+
+/// Checks that each open transaction starts in the log. Any other might never get a marker.
+pub(in crate::cluster) fn check_open_transactions(id: MachineId, log: &Log) {
+    let (newest, end) = (log.transactions().oldest_first().last(), log.end());
+    assert!(
+        newest.is_none_or(|open| open.first_offset < end),
+        "{id} has the open transaction {newest:?} in a log that ends at {end}"
+    );
+}
 
 impl Simulation {
     /// Requires that the history has all records below the replica's high watermark.

@@ -6,6 +6,7 @@ use headwater_core::replica::{Outcome, Rejection};
 
 use super::replicas::{Effect, Replicas, Reply, ShardThreads};
 use super::{Caller, Timer};
+use crate::cluster::check::check_open_transactions;
 use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::simulation::Simulation;
 use crate::cluster::transactions::CallOrigin;
@@ -147,6 +148,9 @@ impl Simulation {
             Effect::Reply(reply, result) => self.on_reply(id, *reply, result),
             Effect::Published(partition) => {
                 serving.replication.wake(&partition);
+                let shards = serving.replicas.shards.iter();
+                let replicas = shards.filter_map(|it| it.shard.replica(partition.key));
+                replicas.for_each(|replica| check_open_transactions(id, replica.log()));
                 self.observe_replica(id, &partition);
             }
             Effect::Fetch(leader, key, fetch) => {
