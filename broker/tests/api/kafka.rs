@@ -39,7 +39,7 @@ use uuid::Uuid;
 
 pub(super) use self::client::{Client, produce, topic_name};
 pub(super) use self::nearest::{RACK, set_rack};
-pub(super) use self::topic_ids::use_topic_id;
+pub(super) use self::topic_ids::{use_topic_id, use_topic_id_for_offsets};
 use super::{Harness, batch};
 
 const LISTEN: (&str, &str) = ("listen.kafka", "127.0.0.1:0");

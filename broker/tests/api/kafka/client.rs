@@ -44,11 +44,17 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Client<S> {
     }
 
     async fn try_send<R: Request>(&mut self, version: i16, request: &R) -> io::Result<i32> {
+        let mut body = BytesMut::new();
+        request.encode(&mut body, version).unwrap();
         let api = ApiKey::try_from(R::KEY).unwrap();
+        self.send_body(api, version, &body).await
+    }
+
+    async fn send_body(&mut self, api: ApiKey, version: i16, body: &[u8]) -> io::Result<i32> {
         let id = self.next_id;
         self.next_id += 1;
         let header = RequestHeader::default()
-            .with_request_api_key(R::KEY)
+            .with_request_api_key(api as i16)
             .with_request_api_version(version)
             .with_client_id(self.client_id.clone())
             .with_correlation_id(id);
@@ -56,7 +62,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Client<S> {
         header
             .encode(&mut bytes, api.request_header_version(version))
             .unwrap();
-        request.encode(&mut bytes, version).unwrap();
+        bytes.extend_from_slice(body);
         self.stream.write_i32(bytes.len() as i32).await?;
         self.stream.write_all(&bytes).await?;
         self.stream.flush().await?;
@@ -70,15 +76,26 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Client<S> {
 
     async fn try_receive<R: Request>(&mut self, version: i16, id: i32) -> io::Result<R::Response> {
         let api = ApiKey::try_from(R::KEY).unwrap();
+        let mut body = self.receive_body(api, version, id).await?;
+        let response = R::Response::decode(&mut body, version).unwrap();
+        assert!(!body.has_remaining());
+        Ok(response)
+    }
+
+    async fn receive_body(&mut self, api: ApiKey, version: i16, id: i32) -> io::Result<Bytes> {
         let length = self.stream.read_i32().await?;
         let mut frame = vec![0; length as usize];
         self.stream.read_exact(&mut frame).await?;
         let mut frame = Bytes::from(frame);
         let header = ResponseHeader::decode(&mut frame, api.response_header_version(version));
         assert_eq!(header.unwrap().correlation_id, id);
-        let response = R::Response::decode(&mut frame, version).unwrap();
-        assert!(!frame.has_remaining());
-        Ok(response)
+        Ok(frame)
+    }
+
+    /// For versions that the `kafka-protocol` crate cannot encode.
+    pub(super) async fn call_with_body(&mut self, api: ApiKey, version: i16, body: &[u8]) -> Bytes {
+        let id = self.send_body(api, version, body).await.unwrap();
+        self.receive_body(api, version, id).await.unwrap()
     }
 
     pub(in super::super) async fn call<R: Request>(

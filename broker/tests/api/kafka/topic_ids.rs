@@ -1,9 +1,8 @@
-//! Requests that identify topics by id. The test client lacks version 10 of the offset APIs, which
-//! `e2e/tests/kafka_protocol` compares with Kafka.
+//! Requests that identify topics by id.
 
 use headwater_proto::v1;
-use kafka_protocol::messages::ProduceRequest;
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use kafka_protocol::messages::{ApiKey, ProduceRequest};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::*;
@@ -44,6 +43,41 @@ pub(in super::super) async fn use_topic_id(
         ],
         high_watermark: fetched.partitions[0].high_watermark,
     }
+}
+
+/// Commits offset 0 of partition 0 for the group `z`, and fetches it. Returns both error codes.
+pub(in super::super) async fn use_topic_id_for_offsets(
+    kafka: &mut Client<impl AsyncRead + AsyncWrite + Unpin>,
+    id: Uuid,
+) -> [i16; 2] {
+    const VERSION: i16 = 10;
+    const MINUS_ONE: &[u8] = &[0xff; 4];
+    let group: &[u8] = b"\x02z";
+    let partition = [&[2], id.as_bytes().as_slice(), &[2, 0, 0, 0, 0]].concat();
+    // The generation, an empty member id and no instance id; then the offset and its leader epoch.
+    let commit = [
+        group,
+        MINUS_ONE,
+        &[1, 0],
+        &partition,
+        &[0; 8],
+        MINUS_ONE,
+        &[0; 4],
+    ]
+    .concat();
+    // One group, with no member id and no epoch.
+    let fetch = [&[2], group, &[0], MINUS_ONE, &partition, &[0; 4]].concat();
+    let committed = kafka
+        .call_with_body(ApiKey::OffsetCommit, VERSION, &commit)
+        .await;
+    let fetched = kafka
+        .call_with_body(ApiKey::OffsetFetch, VERSION, &fetch)
+        .await;
+    // After the partition's code come empty tagged fields, and in OffsetFetch the group's code.
+    [(committed, 3), (fetched, 6)].map(|(response, trailing)| {
+        let code = &response[response.len() - trailing - 2..];
+        i16::from_be_bytes([code[0], code[1]])
+    })
 }
 
 #[tokio::test]

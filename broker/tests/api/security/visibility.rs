@@ -235,5 +235,7 @@ async fn a_topic_id_needs_the_same_permissions_as_the_name() {
     ] {
         let results = crate::kafka::use_topic_id(&mut client, id).await;
         assert_eq!(results.error_codes, [code; 2]);
+        let codes = crate::kafka::use_topic_id_for_offsets(&mut client, id).await;
+        assert_eq!(codes, [code; 2]);
     }
 }
