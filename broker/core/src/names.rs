@@ -1,7 +1,6 @@
 //! Names of topics and producers, in the form `namespace/name`. They are parsed and validated once,
 //! when a request enters the broker.
 
-use std::fmt;
 use std::sync::Arc;
 
 use crate::limits::{NAME_BYTES_MAX, NAMESPACE_BYTES_MAX};
@@ -49,6 +48,56 @@ pub enum NameError {
     Reserved,
 }
 
+/// Implements `as_str`, `Display` and `Debug` for a newtype of `Arc<str>`.
+macro_rules! text_newtype {
+    ($name:ident) => {
+        impl $name {
+            pub fn as_str(&self) -> &str {
+                &self.0
+            }
+        }
+
+        impl std::fmt::Display for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                std::fmt::Display::fmt(&self.0, f)
+            }
+        }
+
+        impl std::fmt::Debug for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                std::fmt::Display::fmt(&self.0, f)
+            }
+        }
+    };
+}
+pub(crate) use text_newtype;
+
+/// Implements the accessors of a newtype of `Arc<str>` that holds `namespace/name`.
+macro_rules! qualified_name {
+    ($name:ident) => {
+        $crate::names::text_newtype!($name);
+
+        impl $name {
+            /// The part before the first slash.
+            pub fn namespace(&self) -> &str {
+                self.split().0
+            }
+
+            /// The part after the first slash.
+            pub fn name(&self) -> &str {
+                self.split().1
+            }
+
+            fn split(&self) -> (&str, &str) {
+                self.0
+                    .split_once('/')
+                    .expect("a qualified name has a slash")
+            }
+        }
+    };
+}
+pub(crate) use qualified_name;
+
 macro_rules! name {
     ($(#[$doc:meta])* $name:ident, counts_namespace: $counts_namespace:literal) => {
         $(#[$doc])*
@@ -60,38 +109,9 @@ macro_rules! name {
             pub fn parse(input: &str, default_namespace: &str) -> Result<$name, NameError> {
                 parse(input, default_namespace, $counts_namespace).map($name)
             }
-
-            /// `namespace/name`.
-            pub fn as_str(&self) -> &str {
-                &self.0
-            }
-
-            /// The part before the slash.
-            pub fn namespace(&self) -> &str {
-                self.split().0
-            }
-
-            /// The part after the slash.
-            pub fn name(&self) -> &str {
-                self.split().1
-            }
-
-            fn split(&self) -> (&str, &str) {
-                self.0.split_once('/').expect("a parsed name has a slash")
-            }
         }
 
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                self.0.fmt(f)
-            }
-        }
-
-        impl fmt::Debug for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                self.0.fmt(f)
-            }
-        }
+        qualified_name!($name);
     };
 }
 

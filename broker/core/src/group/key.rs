@@ -8,7 +8,7 @@ use headwater_record::partition_for_key;
 use super::limits::{GROUP_NAME_BYTES_MAX, MEMBER_ID_BYTES_MAX};
 use crate::ids::PartitionIdx;
 use crate::limits::NAMESPACE_BYTES_MAX;
-use crate::names::is_namespace;
+use crate::names::{is_namespace, qualified_name, text_newtype};
 
 /// An invalid group name or member id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -64,25 +64,6 @@ impl GroupKey {
         GroupKey::new(namespace, name)
     }
 
-    /// `namespace/name`.
-    pub fn as_str(&self) -> &str {
-        &self.0
-    }
-
-    /// The part before the first slash.
-    pub fn namespace(&self) -> &str {
-        self.split().0
-    }
-
-    /// The part after the first slash.
-    pub fn name(&self) -> &str {
-        self.split().1
-    }
-
-    fn split(&self) -> (&str, &str) {
-        self.0.split_once('/').expect("a key has a slash")
-    }
-
     /// Returns the partition of the groups topic whose leader coordinates the group. The mapping
     /// must never change, because the group's records are stored there.
     pub fn partition(&self, partition_count: u32) -> PartitionIdx {
@@ -90,17 +71,7 @@ impl GroupKey {
     }
 }
 
-impl fmt::Display for GroupKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl fmt::Debug for GroupKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
+qualified_name!(GroupKey);
 
 macro_rules! member_text {
     ($(#[$doc:meta])* $name:ident, $what:literal) => {
@@ -114,23 +85,9 @@ macro_rules! member_text {
                 check_length($what, text, MEMBER_ID_BYTES_MAX)?;
                 Ok($name(text.into()))
             }
-
-            pub fn as_str(&self) -> &str {
-                &self.0
-            }
         }
 
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                self.0.fmt(f)
-            }
-        }
-
-        impl fmt::Debug for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                self.0.fmt(f)
-            }
-        }
+        text_newtype!($name);
     };
 }
 

@@ -1,6 +1,5 @@
 //! Transactional ids.
 
-use std::fmt;
 use std::sync::Arc;
 
 use headwater_record::partition_for_key;
@@ -8,7 +7,7 @@ use headwater_record::partition_for_key;
 use super::limits::TRANSACTIONAL_ID_BYTES_MAX;
 use crate::ids::PartitionIdx;
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
-use crate::names::is_namespace;
+use crate::names::{is_namespace, qualified_name};
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidTransactionalId {
@@ -42,22 +41,6 @@ impl TransactionalId {
         TransactionalId::new(namespace, name)
     }
 
-    pub fn as_str(&self) -> &str {
-        &self.0
-    }
-
-    pub fn namespace(&self) -> &str {
-        self.split().0
-    }
-
-    pub fn name(&self) -> &str {
-        self.split().1
-    }
-
-    fn split(&self) -> (&str, &str) {
-        self.0.split_once('/').expect("an id has a slash")
-    }
-
     /// Returns the partition of the groups topic whose leader is the coordinator. The mapping must
     /// never change, because the id's records are stored there.
     pub fn partition(&self) -> PartitionIdx {
@@ -68,14 +51,4 @@ impl TransactionalId {
     }
 }
 
-impl fmt::Display for TransactionalId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl fmt::Debug for TransactionalId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
+qualified_name!(TransactionalId);

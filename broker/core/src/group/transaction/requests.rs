@@ -199,17 +199,19 @@ impl Coordinator {
         Ok(Attempt::Done(Response::Producer(producer)))
     }
 
+    /// Returns the state of an id that a producer claims to hold.
+    fn producer_state(&self, id: &TransactionalId) -> Result<&IdState, TransactionError> {
+        let state = self.transactions.ids.state(id);
+        state.ok_or(TransactionError::UnknownProducer)
+    }
+
     fn enrol(
         &mut self,
         TransactionRef { id, adds }: &TransactionRef,
         producer: Producer,
         participants: &[Participant],
     ) -> Result<Attempt, Rejection> {
-        let state = self
-            .transactions
-            .ids
-            .state(id)
-            .ok_or(TransactionError::UnknownProducer)?;
+        let state = self.producer_state(id)?;
         state.check_producer(producer)?;
         let missing = participants
             .iter()
@@ -254,11 +256,7 @@ impl Coordinator {
         outcome: TransactionOutcome,
         protocol: EndProtocol,
     ) -> Result<Attempt, Rejection> {
-        let state = self
-            .transactions
-            .ids
-            .state(id)
-            .ok_or(TransactionError::UnknownProducer)?;
+        let state = self.producer_state(id)?;
         let ended_by = match protocol {
             EndProtocol::V1 { .. } => Some(state.producer),
             EndProtocol::V2 { .. } => state.previous,
@@ -310,11 +308,7 @@ impl Coordinator {
         id: &TransactionalId,
         protocol: EndProtocol,
     ) -> Result<Attempt, Rejection> {
-        let state = self
-            .transactions
-            .ids
-            .state(id)
-            .ok_or(TransactionError::UnknownProducer)?;
+        let state = self.producer_state(id)?;
         let mut producer = state.producer;
         let is_ending = matches!(state.phase, Phase::Ending(_));
         // A timeout has used the last epoch.
