@@ -1,10 +1,11 @@
 //! Members of the consumer group protocol: `ConsumerGroupHeartbeat`.
 
+use bytes::Bytes;
 use headwater_core::group::classic::CONSUMER_PROTOCOL_TYPE;
 use headwater_core::group::consumer::{Heartbeat, HeartbeatResponse, MemberEpoch};
 use headwater_core::group::limits::CONSUMER_SESSION_TIMEOUT_MS;
 use headwater_core::group::{
-    Assignor, GroupDescription, GroupKey, MemberId, Rejection, TopicPattern,
+    Assignor, ClassicProtocol, GroupDescription, GroupKey, MemberId, Rejection, TopicPattern,
 };
 use headwater_core::ids::TopicId;
 use headwater_core::names::TopicName;
@@ -29,6 +30,11 @@ const CLIENT_MEMBER_ID_SINCE: i16 = 1;
 /// Kafka's names of the server-side assignors.
 pub(super) const ASSIGNORS: [(&str, Assignor); 2] =
     [("uniform", Assignor::Sticky), ("range", Assignor::Range)];
+
+/// Their members do not depend on an assignment's user data, although librdkafka copies the
+/// subscription's into it.
+const STANDARD_CLASSIC_ASSIGNORS: [&str; 4] =
+    ["range", "roundrobin", "sticky", "cooperative-sticky"];
 
 pub(super) async fn heartbeat(
     caller: &Caller,
@@ -96,16 +102,23 @@ async fn send(
     }
 }
 
-/// Whether the members are consumers whose assignments hold nothing but partitions. Those of Kafka
-/// Streams, for example, hold more.
 fn is_convertible(group: &GroupDescription) -> bool {
-    let protocol = group.summary.classic_protocol.as_ref();
     let payloads = group.members.iter().filter_map(|it| it.classic.as_ref());
-    let mut assignments = payloads.filter(|it| !it.assignment.is_empty());
-    protocol.is_none_or(|it| it.protocol_type == CONSUMER_PROTOCOL_TYPE)
-        && assignments.all(|it| {
-            let parsed = ConsumerProtocolAssignment::read(it.assignment.clone());
-            parsed.is_ok_and(|parsed| parsed.user_data.is_none_or(|data| data.is_empty()))
+    let protocol = group.summary.classic_protocol.as_ref();
+    protocol.is_none_or(|it| assigns_only_partitions(it, payloads.map(|it| &it.assignment)))
+}
+
+/// Whether the members are consumers that need nothing from an assignment but its partitions. Those of
+/// Kafka Streams, for example, need more.
+fn assigns_only_partitions<'a>(
+    protocol: &ClassicProtocol,
+    assignments: impl Iterator<Item = &'a Bytes>,
+) -> bool {
+    let is_standard = STANDARD_CLASSIC_ASSIGNORS.contains(&protocol.protocol.as_str());
+    protocol.protocol_type == CONSUMER_PROTOCOL_TYPE
+        && assignments.filter(|it| !it.is_empty()).all(|it| {
+            ConsumerProtocolAssignment::read(it.clone())
+                .is_ok_and(|parsed| is_standard || parsed.user_data.is_none_or(|it| it.is_empty()))
         })
 }
 
@@ -278,5 +291,28 @@ fn response_to_wire(
         heartbeat_interval_ms: response.interval_ms.cast_signed(),
         assignment,
         ..Default::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn user_data_prevents_a_conversion_only_with_a_custom_assignor() {
+        let converts = |protocol: &str, user_data: &'static [u8]| {
+            let protocol = ClassicProtocol {
+                protocol_type: CONSUMER_PROTOCOL_TYPE.to_owned(),
+                protocol: protocol.to_owned(),
+            };
+            let assignment = ConsumerProtocolAssignment {
+                user_data: Some(Bytes::from_static(user_data)),
+                ..Default::default()
+            };
+            assigns_only_partitions(&protocol, [assignment.write().unwrap()].iter())
+        };
+        assert!(converts("cooperative-sticky", b"previous assignment"));
+        assert!(converts("custom", b""));
+        assert!(!converts("stream", b"tasks"));
     }
 }
