@@ -50,6 +50,8 @@ pub struct Log {
     /// The epoch under which appends are allowed.
     pub(crate) writable_epoch: Option<LeaderEpoch>,
     pub(crate) producers: Producers,
+    /// The damaged ranges whose batches `producers` may lack.
+    pub(crate) unreplayed: Vec<Range<Offset>>,
     pub(crate) append_times: AppendTimes,
     /// Segments with bytes at or above `synced_end`. Their files stay open because closing a handle
     /// could lose a write-back error.

@@ -295,6 +295,15 @@ impl Log {
         })
     }
 
+    /// Returns the local offsets from the first to the last damaged batch that a replay has skipped.
+    /// Any of them may have started or ended a transaction.
+    pub fn unreplayed(&self) -> Option<Range<Offset>> {
+        let ranges = self.unreplayed.iter().cloned();
+        ranges
+            .filter(|it| it.end > self.local_start)
+            .reduce(|a, b| a.start.min(b.start)..a.end.max(b.end))
+    }
+
     /// Frees the state of the markers below `high_watermark`.
     pub fn commit_markers(&mut self, high_watermark: Offset) {
         let uncommitted = &mut self.producers.transactions.uncommitted;

@@ -175,8 +175,14 @@ impl Log {
             epochs: Some(&self.epochs),
             append_times: &self.append_times,
         };
-        let (producers, _) = replay.producers(&snapshots, self.end)?;
-        self.producers = producers;
+        let replayed = replay.producers(&snapshots, self.end)?;
+        self.producers = replayed.producers;
+        self.unreplayed.retain(|it| it.start < replayed.from);
+        for range in replayed.skipped {
+            self.shared.add_damage(range.clone());
+            self.unreplayed.push(range);
+        }
+        self.shared.clip_damage(self.local_start, self.end);
         Ok(())
     }
 }

@@ -191,6 +191,7 @@ impl LogOpener {
         let shared = Shared::new(parts.durable_starts, parts.damaged);
         shared.clip_damage(starts.local, end);
         Log {
+            unreplayed: shared.damaged(),
             env: Arc::clone(&self.env),
             key: self.key,
             config: self.config.clone(),

@@ -10,6 +10,7 @@ use crate::scan::{BatchContext, BatchScanner, ChunkReader, Step};
 use crate::segment::Segment;
 use crate::start_producers::read_snapshot;
 use headwater_record::Offset;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// The inputs for rebuilding the producer state.
@@ -23,22 +24,36 @@ pub(crate) struct Replay<'a> {
     pub(crate) append_times: &'a AppendTimes,
 }
 
+/// The result of a replay.
+pub(crate) struct Replayed {
+    pub(crate) producers: Producers,
+    /// The offset of the snapshot that the state was built from, or 0 if there was none.
+    pub(crate) from: Offset,
+    /// The damaged ranges after the snapshot.
+    pub(crate) skipped: Vec<Range<Offset>>,
+}
+
 impl Replay<'_> {
-    /// Returns the state at `end`, and the offset of the snapshot it was built from (0 if there was
-    /// none).
+    /// Returns the state at `end`.
     pub(crate) fn producers(
         &self,
         snapshots: &[Offset],
         end: Offset,
-    ) -> Result<(Producers, Offset), LogError> {
+    ) -> Result<Replayed, LogError> {
         let (mut producers, from) = self.newest_snapshot(snapshots, end)?;
         producers.transactions.forget_erased(self.erase_end);
+        let mut skipped = Vec::new();
         for segment in self.segments {
             if segment.end_offset() > from && segment.base_offset() < end {
-                self.apply(segment, from, end, &mut producers)?;
+                skipped.extend(self.apply(segment, from, end, &mut producers)?);
             }
         }
-        Ok((producers, from))
+        skipped.retain(|it| from < it.end && it.start < end && !it.is_empty());
+        Ok(Replayed {
+            producers,
+            from,
+            skipped,
+        })
     }
 
     fn newest_snapshot(
@@ -54,13 +69,14 @@ impl Replay<'_> {
         Ok((Producers::default(), Offset::ZERO))
     }
 
+    /// Returns the segment's damaged ranges.
     fn apply(
         &self,
         segment: &Segment,
         from: Offset,
         end: Offset,
         producers: &mut Producers,
-    ) -> Result<(), LogError> {
+    ) -> Result<Vec<Range<Offset>>, LogError> {
         let file = segment.open(self.env)?;
         let reader = ChunkReader::new(file, segment.log_path(), segment.size_bytes());
         let context = BatchContext {
@@ -68,7 +84,9 @@ impl Replay<'_> {
             end_max: segment.end_offset(),
         };
         let mut scanner = BatchScanner::new(reader, context, 0, segment.base_offset());
+        let mut damaged = Vec::new();
         loop {
+            let offset = scanner.offset;
             match scanner.step()? {
                 Step::Batch(_, batch) => {
                     let header = batch.header();
@@ -77,8 +95,14 @@ impl Replay<'_> {
                         producers.apply(header, batch.marker(), self.producers_max, append_time_ms);
                     }
                 }
-                Step::Invalid if scanner.resync()?.is_some() => {}
-                Step::Invalid | Step::End => return Ok(()),
+                Step::Invalid => {
+                    let Some(range) = scanner.resync()? else {
+                        damaged.push(offset..segment.end_offset());
+                        return Ok(damaged);
+                    };
+                    damaged.push(range);
+                }
+                Step::End => return Ok(damaged),
             }
         }
     }

@@ -476,11 +476,16 @@ impl<'a> Recovery<'a> {
             epochs: self.epochs.as_ref(),
             append_times: &self.append_times,
         };
-        let (producers, from) = replay.producers(&opener.files.producer_snapshots, base)?;
+        let replayed = replay.producers(&opener.files.producer_snapshots, base)?;
         // Scanning an earlier segment to rebuild its index may have built up some producer state.
         // Replace it: the replay covers those segments too.
-        self.producers = producers;
-        self.report.producers_rebuilt = from != base;
+        self.producers = replayed.producers;
+        self.report.producers_rebuilt = replayed.from != base;
+        let skipped = replayed.skipped.into_iter();
+        let clipped = skipped.map(|it| it.start.max(self.starts.local)..it.end);
+        self.damaged.extend(clipped.filter(|it| !it.is_empty()));
+        self.damaged.sort_by_key(|it| it.start);
+        self.damaged.dedup();
         Ok(())
     }
 }

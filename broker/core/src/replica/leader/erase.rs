@@ -37,6 +37,10 @@ impl AgedEnds {
             .collect();
     }
 
+    pub(super) fn has_replicas(&self) -> bool {
+        !self.reports.is_empty()
+    }
+
     pub(super) fn record(&mut self, follower: BrokerId, aged_end: Offset, stored_end: Offset) {
         if let Some(report) = self.reports.get_mut(&follower) {
             report.aged_end = planted::substitute(Bug::EraseEndFromStored, aged_end, stored_end);

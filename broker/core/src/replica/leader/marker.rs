@@ -2,7 +2,7 @@
 
 use headwater_log::AppendedBatch;
 use headwater_log::planted::{self, Bug};
-use headwater_record::Marker;
+use headwater_record::{Marker, TransactionOutcome};
 
 use super::Leader;
 use super::duplicate::duplicate_of;
@@ -23,6 +23,17 @@ impl Leader {
         let marker = append.batch.marker().ok_or(Rejection::ControlBatch)?;
         let (id, state) = (marker.producer_id, local.log.transactions());
         let open = state.open(id);
+        // Intact replicas believe the offsets in a marker, so they must not be derived from damage.
+        let unreplayed = local
+            .log
+            .unreplayed()
+            .filter(|_| self.aged_ends.has_replicas());
+        if let Some(range) = &unreplayed
+            && marker.outcome == TransactionOutcome::Abort
+            && state.last_marker(id).is_none_or(|it| it.offset < range.end)
+        {
+            return Err(Rejection::Transaction(TransactionError::Unavailable));
+        }
         if let Some(TransactionRole::OrphanMarker(last_offset)) = append.transaction {
             if open.is_none_or(|it| it.last_offset != last_offset) {
                 return Err(Rejection::Transaction(TransactionError::InvalidState));
@@ -47,7 +58,10 @@ impl Leader {
             oldest_open: state
                 .oldest_first()
                 .find(|it| it.producer_id != id)
-                .map(|it| it.first_offset),
+                .map(|it| it.first_offset)
+                .into_iter()
+                .chain(unreplayed.map(|it| it.start))
+                .min(),
             ..marker
         };
         let appended = self.write(

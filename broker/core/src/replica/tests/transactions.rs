@@ -181,3 +181,42 @@ fn a_transaction_is_aborted_only_after_all_coordinators_have_confirmed_that_they
         assert_eq!(harness.replica.stable_end() == Offset::new(3), is_aborted);
     }
 }
+
+#[test]
+fn a_leader_that_has_replayed_damage_writes_no_abort_for_other_replicas() {
+    for (absent, is_written) in [(vec![BrokerId(2)], false), (Vec::new(), true)] {
+        let mut harness = Harness::new(Durability::Fsync);
+        harness.append(marker(0, 1));
+        harness.sync();
+        open(&mut harness, 0, 5);
+        let second = transactional(&mut harness, 0, 1);
+        harness.append(second);
+        harness.sync();
+        let (key, disk) = (harness.replica.log().key(), harness.disk.clone());
+        drop(harness);
+        // The first recovery raises the sync mark to the log end.
+        drop(Harness::open(disk.clone(), config(Durability::Fsync)));
+        let segment = format!("topics/{}/0/{:020}.log", key.topic, 0);
+        let first_batch = marker(0, 1).batch.bytes().len() as u64;
+        disk.corrupt(std::path::Path::new(&segment), first_batch + 62, 0);
+
+        let mut harness = Harness::open(disk, config(Durability::Fsync));
+        harness.step([Input::Lead {
+            unclean: None,
+            successors: None,
+            epoch: LeaderEpoch(2),
+            partition_epoch: 0,
+            in_sync: Vec::new(),
+            followers: Vec::new(),
+            absent,
+        }]);
+        let damaged = Offset::new(1)..Offset::new(2);
+        assert_eq!(harness.replica.log().unreplayed(), Some(damaged));
+        harness.append(Append::marker(&Decision {
+            producer: Producer { id: 7, epoch: 0 },
+            serial: Serial(5),
+            outcome: TransactionOutcome::Abort,
+        }));
+        assert_eq!(harness.end(), 3 + u64::from(is_written));
+    }
+}
