@@ -25,6 +25,9 @@ spec:
     - jsonPath: .status.effective.replicationFactor
       name: Replicas
       type: integer
+    - jsonPath: .status.writablePartitions
+      name: Writable
+      type: integer
     - jsonPath: .status.inSyncPartitions
       name: In-Sync
       type: integer
@@ -522,6 +525,11 @@ spec:
                 description: Name of the topic in the cluster, as `namespace/name`.
                 nullable: true
                 type: string
+              writablePartitions:
+                description: Number of partitions that have a leader and the minimum of in-sync replicas.
+                format: int32
+                nullable: true
+                type: integer
             type: object
         required:
         - spec

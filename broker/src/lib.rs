@@ -22,24 +22,29 @@ use std::future::Future;
 
 pub use program::startup::{RunningBroker, start};
 
-use crate::config::Settings;
+use tokio_util::sync::CancellationToken;
 
-/// Runs a broker until `shutdown` completes or its data directory fails. The caller is expected to
-/// exit afterwards.
+use crate::config::Settings;
+use crate::program::startup::start_supervised;
+
+/// Runs a broker until `shutdown` completes, its data directory fails or the operator requests a
+/// recovery. The caller is expected to exit afterwards.
 ///
 /// # Errors
 /// When the data directory cannot be opened, an address cannot be bound, or the data directory
 /// fails.
 pub async fn run(settings: Settings, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
+    let restart = CancellationToken::new();
+    let shutdown = restart.run_until_cancelled(shutdown);
     tokio::pin!(shutdown);
     let broker = tokio::select! {
-        broker = start(settings) => broker?,
+        broker = start_supervised(settings, restart.clone()) => broker?,
         // Nothing has been acknowledged yet, and the next start completes any unfinished work.
-        () = &mut shutdown => return Ok(()),
+        _ = &mut shutdown => return Ok(()),
     };
     let mut failure = broker.failure();
     tokio::select! {
-        () = &mut shutdown => {}
+        _ = &mut shutdown => {}
         _ = failure.wait_for(Option::is_some) => {}
     }
     broker.stop_for_exit().await

@@ -5,3 +5,6 @@ mod authorization_header;
 pub(crate) mod external;
 pub(crate) mod grpc;
 pub(crate) mod kafka;
+
+#[doc(hidden)]
+pub use self::grpc::members::{MemberChange, members_response};

@@ -33,7 +33,7 @@ imagePullSecrets: []
 brokerImage: ""
 
 # Namespaces in which the operator manages Clusters. They must exist. Empty: the release namespace.
-# Topics and Users are watched in all namespaces.
+# "*": all, which lets the operator read Secrets everywhere. Other resources are watched in all namespaces.
 clusterNamespaces: []
 
 # Further namespaces in which the operator may write the Secrets of Users. They must exist.
@@ -58,7 +58,7 @@ extraEnv: []
 extraArgs: []
 
 crds:
-  # Install and upgrade the CRDs of Cluster and Topic.
+  # Install and upgrade the CRDs.
   install: true
   # Keep the CRDs on uninstall. Deleting them deletes every Cluster and Topic: brokers stop, volumes
   # stay.
@@ -100,6 +100,13 @@ topologySpreadConstraints: []
 
 # PriorityClass of all pods of the chart.
 priorityClassName: ""
+
+# User ids of the chart's pods and of the brokers. fixed: 65532. assigned: none, as OpenShift requires.
+# auto: assigned if the API server has OpenShift's security API.
+userIds: auto
+
+# Replaces the security context of the chart's pods.
+podSecurityContext: {}
 
 # Annotations of the operator's pods.
 podAnnotations: {}

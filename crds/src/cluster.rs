@@ -7,9 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use k8s_openapi::api::core::v1::{Affinity, Toleration, TopologySpreadConstraint};
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,7 +16,9 @@ use serde::{Deserialize, Serialize};
 use crate::limits::{
     BROKERS_MAX, CLIENTS_FROM_MAX, CONFIG_KEYS_MAX, PARTITIONS_MAX, TOPIC_NAMESPACES_MAX,
 };
+use crate::pod::PodSpec;
 use crate::quantity::{ConfigText, Quantity};
+use crate::recovery::{RecoveryStatus, RestoreSpec, RestoreStatus};
 use crate::security::{ExternalSpec, Login, SecuritySpec};
 use crate::settings::{
     AMOUNT_MAX, Compression, DeletionPolicy, Durability, LocalRetention, Retention, SIZE,
@@ -45,7 +46,8 @@ use crate::tier::TierSpec;
     validation = Rule::new("!has(oldSelf.spec.security) || has(self.spec.security)").message("spec.security cannot be removed; to serve clients without a login, set spec.security.login to Optional"),
     validation = Rule::new("has(oldSelf.spec.security) || !has(self.spec.security) || (has(self.spec.security.login) && self.spec.security.login == 'Optional')").message("spec.security: requiring logins at once would disconnect every client; add it with login: Optional first, and move the applications over"),
     validation = Rule::new("!has(self.spec.external) || has(self.spec.security)").message("spec.external needs spec.security"),
-    printcolumn(name = "Brokers", type_ = "integer", json_path = ".spec.replicas"),
+    validation = Rule::new("!has(self.spec.restoreFrom) || has(self.spec.tier)").message("spec.restoreFrom needs spec.tier, with the bucket and prefix of the old cluster"),
+    printcolumn(name = "Brokers", type_ = "integer", json_path = ".status.desiredReplicas"),
     printcolumn(name = "Up", type_ = "integer", json_path = ".status.readyReplicas"),
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].status"),
     printcolumn(name = "Reason", type_ = "string", json_path = ".status.conditions[?(@.type==\"Ready\")].reason"),
@@ -53,6 +55,7 @@ use crate::tier::TierSpec;
     printcolumn(name = "Login", type_ = "string", json_path = ".status.login"),
     printcolumn(name = "Version", type_ = "string", json_path = ".status.version"),
     printcolumn(name = "Storage", type_ = "string", json_path = ".status.brokers[*].capacity"),
+    printcolumn(name = "Checked", type_ = "date", json_path = ".status.checkedAt"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     printcolumn(name = "Address", type_ = "string", json_path = ".status.address", priority = 1),
     printcolumn(name = "Cluster ID", type_ = "string", json_path = ".status.clusterId", priority = 1),
@@ -62,10 +65,11 @@ use crate::tier::TierSpec;
 pub struct ClusterSpec {
     /// Number of brokers. Three or more tolerate the loss of one. Scaling out moves partitions to
     /// the new brokers. Scaling in moves all partitions off the highest-numbered pods, then deletes
-    /// those pods and their volume claims.
-    #[serde(default = "one")]
+    /// those pods and their volume claims. If unset, a new cluster gets one broker, and a running one
+    /// keeps its brokers. Autoscalers need it set.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = BROKERS_MAX))]
-    pub replicas: i32,
+    pub replicas: Option<i32>,
 
     /// Broker version. Defaults to the operator's version at the time the cluster was created, and
     /// does not change when the operator is upgraded; see `status.version`. Changing it restarts
@@ -120,6 +124,11 @@ pub struct ClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tier: Option<TierSpec>,
 
+    /// Creates the cluster from the objects that another one has left in `spec.tier`, with its topics,
+    /// records, group offsets and users. It has no effect once the cluster is formed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore_from: Option<RestoreSpec>,
+
     /// Settings of the Service that clients connect to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceSpec>,
@@ -167,11 +176,13 @@ pub struct ClusterSpec {
     pub deletion_policy: DeletionPolicy,
 }
 
-fn one() -> i32 {
-    1
-}
-
 impl Cluster {
+    /// Returns the desired number of brokers.
+    pub fn replicas(&self) -> i32 {
+        let kept = || self.status.as_ref()?.desired_replicas;
+        self.spec.replicas.or_else(kept).unwrap_or(1)
+    }
+
     /// Returns the last spec that the operator accepted.
     pub fn last_valid_spec(&self) -> Option<ClusterSpec> {
         serde_json::from_str(self.status.as_ref()?.last_valid_spec.as_ref()?).ok()
@@ -230,11 +241,17 @@ pub struct StorageSpec {
     /// Minimum volume size, such as `10Gi`. Increasing it expands the volume if its StorageClass
     /// allows expansion. Decreasing it does not shrink the volume.
     pub size: Quantity,
-    /// Name of the StorageClass. If unset, the default StorageClass is used. Existing volumes keep
-    /// their class.
+    /// Name of the StorageClass. If unset, new volumes get the default StorageClass. Changing it
+    /// replaces one broker at a time, and needs capacity for one more pod meanwhile.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub class_name: Option<String>,
+    /// Additional labels for the claims.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub labels: BTreeMap<String, String>,
+    /// Additional annotations for the claims.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub annotations: BTreeMap<String, String>,
 }
 
 /// Compute resource requests and limits, as for a container.
@@ -252,43 +269,6 @@ pub struct ResourcesSpec {
     pub limits: BTreeMap<String, Quantity>,
 }
 
-/// Additional settings for the broker pods.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct PodSpec {
-    /// Additional labels for the pods.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub labels: BTreeMap<String, String>,
-    /// Additional annotations for the pods.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub annotations: BTreeMap<String, String>,
-    /// Labels that a node must have for a broker to be scheduled on it.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub node_selector: BTreeMap<String, String>,
-    /// Tolerations of the pods.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub tolerations: Vec<Toleration>,
-    /// Affinity rules for scheduling the pods.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub affinity: Option<Affinity>,
-    /// Topology spread constraints of the pods. By default, brokers are spread across zones and
-    /// nodes where possible.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub topology_spread_constraints: Option<Vec<TopologySpreadConstraint>>,
-    /// Name of the pods' PriorityClass.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 253))]
-    pub priority_class_name: Option<String>,
-    /// Annotations for the ServiceAccount, such as those for a cloud provider's workload identity.
-    /// Providers read them when a pod is created, so delete the broker pods after a change.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub service_account_annotations: BTreeMap<String, String>,
-    /// Seconds that a broker is given to shut down gracefully. Defaults to 120.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 30, max = 3600))]
-    pub termination_grace_period_seconds: Option<i64>,
-}
-
 /// Settings of the Service that clients connect to, and of network access to it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -300,11 +280,46 @@ pub struct ServiceSpec {
     /// Annotations for the Service, such as those that configure a cloud load balancer.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
+    /// Annotations for the headless Service, which gives each broker its name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub headless_annotations: BTreeMap<String, String>,
+    /// Additional labels for all Services of the cluster.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub labels: BTreeMap<String, String>,
+    /// IP family policy of all Services of the cluster. A dual-stack policy makes the brokers listen
+    /// on IPv6 too, which restarts them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ip_family_policy: Option<IpFamilyPolicy>,
+    /// IP families of all Services of the cluster. Defaults to the primary family of Kubernetes. The
+    /// first one cannot be changed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 2))]
+    pub ip_families: Vec<IpFamily>,
     /// Peers that may connect to the client port, as in a NetworkPolicy. If unset, all sources are
     /// allowed. Takes effect only if the network plugin enforces NetworkPolicies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = CLIENTS_FROM_MAX))]
     pub clients_from: Vec<NetworkPolicyPeer>,
+}
+
+/// Determines whether a Service has addresses of both IP families.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::Display)]
+pub enum IpFamilyPolicy {
+    /// One family.
+    SingleStack,
+    /// Both families, if Kubernetes has them.
+    PreferDualStack,
+    /// Both families.
+    RequireDualStack,
+}
+
+/// An IP family.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::Display)]
+pub enum IpFamily {
+    /// Version 4.
+    IPv4,
+    /// Version 6.
+    IPv6,
 }
 
 /// Determines how a Service is exposed.
@@ -362,6 +377,10 @@ pub struct ClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
+    /// Time at which the operator last checked the cluster. It does so every minute, so an older
+    /// status is stale.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checked_at: Option<Time>,
     /// The cluster's UUID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,
@@ -400,6 +419,18 @@ pub struct ClusterStatus {
     /// once a broker has reached the bucket. From then on, `spec.tier` must refer to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tier: Option<String>,
+    /// The result of `spec.restoreFrom`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restore: Option<RestoreStatus>,
+    /// The recovery that is possible after a majority of the voters have lost their volumes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<RecoveryStatus>,
+    /// `spec.replicas` of the last valid spec, or the number of brokers that is kept while that is unset.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub desired_replicas: Option<i32>,
+    /// Number of broker pods that have the current image and configuration.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub updated_replicas: Option<i32>,
     /// Number of broker pods.
     #[serde(default)]
     pub replicas: i32,

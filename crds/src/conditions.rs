@@ -31,6 +31,8 @@ pub enum Reason {
     BrokerFailing,
     /// The pod cannot be scheduled, or its volume cannot be bound.
     Unschedulable,
+    /// The API server rejects a broker's pod, for example because of a quota.
+    PodRejected,
     /// The image cannot be pulled.
     ImagePullFailed,
     /// The cluster is being formed.
@@ -67,6 +69,14 @@ pub enum Reason {
     Replicating,
     /// Too few brokers are up to elect a quorum leader.
     QuorumLost,
+    /// The quorum is being recovered from one volume.
+    Recovering,
+    /// The cluster is being restored from the tier.
+    Restoring,
+    /// The cluster cannot be restored from the tier.
+    RestoreFailed,
+    /// The brokers are moving to volumes of another StorageClass.
+    ChangingStorageClass,
     /// The broker version supports only single-broker clusters.
     VersionTooOld,
     /// The claim of a running broker was deleted.
@@ -76,7 +86,7 @@ pub enum Reason {
     /// The traffic between the brokers is moving to TLS, or the cluster's secret is being replaced.
     Securing,
 
-    /// The Cluster that the Topic or User refers to does not exist.
+    /// The Cluster that the resource refers to does not exist.
     ClusterNotFound,
     /// No operator manages Clusters in the namespace that the Topic refers to.
     ClusterNotOperated,
@@ -90,7 +100,7 @@ pub enum Reason {
     PartitionsCannotShrink,
     /// The cluster rejected the topic, the user or the security settings.
     Refused,
-    /// Some partitions have no leader or lack in-sync replicas.
+    /// Some partitions have no leader, or too few in-sync replicas to accept writes.
     PartitionsNotInSync,
 
     /// The Cluster that the User refers to has no `spec.security`.
@@ -99,6 +109,9 @@ pub enum Reason {
     SecretForbidden,
     /// The Secret with the User's password does not exist, or holds no usable password.
     PasswordMissing,
+
+    /// A reset of offsets waits until the group has no members.
+    GroupNotEmpty,
 
     /// The operator hit a possibly transient error and will retry.
     Error,
@@ -152,6 +165,16 @@ impl Readiness {
         }
     }
 
+    /// Replaces the message, and keeps the kind and the reason.
+    #[must_use]
+    pub fn map_message(mut self, change: impl FnOnce(&str) -> String) -> Readiness {
+        let (Readiness::Ready { message }
+        | Readiness::Reconciling { message, .. }
+        | Readiness::Stalled { message, .. }) = &mut self;
+        *message = change(message);
+        self
+    }
+
     /// Returns the message of the `Ready` condition.
     pub fn message(&self) -> &str {
         match self {
@@ -181,24 +204,29 @@ pub fn set_conditions(
         (RECONCILING, reconciling),
         (STALLED, stalled),
     ] {
-        let old = conditions.iter().position(|old| old.type_ == kind);
-        let unchanged = old
-            .map(|index| &conditions[index])
-            .filter(|old| old.status == status_text(value));
-        let new = Condition {
-            type_: kind.to_owned(),
-            status: status_text(value).to_owned(),
-            reason: reason.as_str().to_owned(),
-            message: message.to_owned(),
-            observed_generation: generation,
-            last_transition_time: unchanged
-                .map_or_else(|| now.clone(), |old| old.last_transition_time.clone()),
-        };
-        match old {
-            Some(index) => conditions[index] = new,
-            None => conditions.push(new),
-        }
+        set_condition(
+            conditions,
+            Condition {
+                type_: kind.to_owned(),
+                status: status_text(value).to_owned(),
+                reason: reason.as_str().to_owned(),
+                message: message.to_owned(),
+                observed_generation: generation,
+                last_transition_time: now.clone(),
+            },
+        );
     }
+}
+
+/// Replaces the condition of the same type. It keeps its transition time if its status is unchanged.
+pub fn set_condition(conditions: &mut Vec<Condition>, mut new: Condition) {
+    let Some(old) = conditions.iter_mut().find(|old| old.type_ == new.type_) else {
+        return conditions.push(new);
+    };
+    if old.status == new.status {
+        new.last_transition_time = old.last_transition_time.clone();
+    }
+    *old = new;
 }
 
 /// Returns the condition of the given type.

@@ -1,4 +1,4 @@
-//! The custom resources [`Cluster`], [`Topic`] and [`User`] in `headwater.dev/v1alpha1`.
+//! The custom resources [`Cluster`], [`Topic`], [`User`] and [`ConsumerGroup`] in `headwater.dev/v1alpha1`.
 //!
 //! This crate holds their types, schemas and status conditions, but no client or reconciler logic.
 //! `cargo xtask codegen` generates the YAML next to `src` from these types. The YAML includes every
@@ -9,9 +9,12 @@
 
 mod cluster;
 mod conditions;
+mod group;
 mod limits;
 mod names;
+mod pod;
 mod quantity;
+mod recovery;
 mod security;
 mod settings;
 mod tier;
@@ -19,19 +22,27 @@ mod topic;
 mod user;
 
 pub use cluster::{
-    BrokerStatus, Cluster, ClusterSpec, ClusterStatus, Finding, ImageSpec, PendingUpgrade, PodSpec,
-    PullPolicy, ResourcesSpec, ServiceSpec, ServiceType, Severity, StorageSpec, TopicDefaults,
+    BrokerStatus, Cluster, ClusterSpec, ClusterStatus, Finding, ImageSpec, IpFamily,
+    IpFamilyPolicy, PendingUpgrade, PullPolicy, ResourcesSpec, ServiceSpec, ServiceType, Severity,
+    StorageSpec, TopicDefaults,
 };
 pub use conditions::{
     READY, RECONCILING, Readiness, Reason, STALLED, condition, is_ready, ready_reason,
-    set_conditions,
+    set_condition, set_conditions,
+};
+pub use group::{
+    AppliedReset, ConsumerGroup, ConsumerGroupSpec, ConsumerGroupStatus, GroupMember,
+    LAG_OBJECTIVE_MET, LagObjective, OffsetReset, ResetTarget,
 };
 pub use limits::BROKERS_MAX;
 pub use names::{
-    CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, INTERNAL_TLS_ANNOTATION, LEASE_SELECTOR,
-    TOPIC_FINALIZER, VERSION, admin_account_name, internal_secret_name, token_audience,
+    CHECK_INTERVAL, CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, INTERNAL_TLS_ANNOTATION,
+    LEASE_SELECTOR, RECOVER_QUORUM_ANNOTATION, TOPIC_FINALIZER, VERSION, admin_account_name,
+    internal_secret_name, token_audience,
 };
+pub use pod::{PodSpec, VolumeSpec};
 pub use quantity::{ConfigText, Quantity};
+pub use recovery::{RecoveryStatus, RestoreSpec, RestoreStatus};
 pub use security::{
     ClusterGrant, ClusterQuota, ExternalSpec, IssuerSpec, Login, Quota, Role, SecuritySpec,
     TlsSpec, TopicGrant,
@@ -49,13 +60,14 @@ pub use user::{PasswordSecret, User, UserGrant, UserSpec, UserStatus};
 use kube::CustomResourceExt as _;
 
 /// Returns the file name and YAML of each CRD, as read by `kubectl apply -f crds/`.
-pub fn definitions() -> [(&'static str, String); 3] {
+pub fn definitions() -> [(&'static str, String); 4] {
     let yaml = |definition| {
         let text = serde_yaml::to_string(&definition).expect("a definition is plain data");
         format!("# Made from crds/src by `cargo xtask codegen`.\n{text}")
     };
     [
         ("cluster.yaml", yaml(Cluster::crd())),
+        ("consumergroup.yaml", yaml(ConsumerGroup::crd())),
         ("topic.yaml", yaml(Topic::crd())),
         ("user.yaml", yaml(User::crd())),
     ]

@@ -14,6 +14,12 @@ pub const TOPIC_FINALIZER: &str = "headwater.dev/topic";
 /// Annotation of the broker pods of a Cluster with `spec.security`: the value of `internal.tls`.
 pub const INTERNAL_TLS_ANNOTATION: &str = "headwater.dev/internal-tls";
 
+/// Annotation of a Cluster that starts the recovery whose `status.recovery.id` it has.
+pub const RECOVER_QUORUM_ANNOTATION: &str = "headwater.dev/recover-quorum";
+
+/// Interval at which the operator renews `status.checkedAt`.
+pub const CHECK_INTERVAL: std::time::Duration = std::time::Duration::from_secs(60);
+
 /// Label selector for the operators' leader election Leases, regardless of their names.
 pub const LEASE_SELECTOR: &str = "app.kubernetes.io/managed-by=headwater-operator";
 

@@ -73,7 +73,7 @@ const SIZE_OR_UNLIMITED: &str =
 /// Schema pattern for durations, analogous to `SIZE`.
 const TIME_OR_FOREVER: &str =
     r"^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$";
-const TIME: &str = r"^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$";
+pub(crate) const TIME: &str = r"^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$";
 /// Maximum length of a size or duration string.
 pub(crate) const AMOUNT_MAX: usize = 24;
 

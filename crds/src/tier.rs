@@ -12,6 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::PREFIX_CHARS_MAX;
+use crate::settings::{AMOUNT_MAX, TIME};
 
 /// An object storage bucket. Its contents are never deleted with the Cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
@@ -48,7 +49,9 @@ pub struct TierSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(
         length(min = 8, max = 512),
-        regex(pattern = r"^https?://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*/?$")
+        regex(
+            pattern = r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*/?$"
+        )
     )]
     pub endpoint: Option<String>,
     /// Region of the bucket, such as `eu-central-1`. Valid only for `s3`, where it is required
@@ -65,6 +68,12 @@ pub struct TierSpec {
     /// role of its ServiceAccount or node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials_secret: Option<CredentialsSecret>,
+    /// Time within which records reach the bucket, at least `10s`. A restore lacks at most the records
+    /// of this time. Each partition that takes writes then uploads twice in that time. If unset, a
+    /// segment is uploaded only when it reaches its topic's segment size or time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = AMOUNT_MAX), regex(pattern = TIME))]
+    pub recovery_point: Option<String>,
 }
 
 /// Object storage protocol.

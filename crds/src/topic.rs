@@ -60,6 +60,11 @@ use crate::settings::{
         json_path = ".status.effective.replicationFactor"
     ),
     printcolumn(
+        name = "Writable",
+        type_ = "integer",
+        json_path = ".status.writablePartitions"
+    ),
+    printcolumn(
         name = "In-Sync",
         type_ = "integer",
         json_path = ".status.inSyncPartitions"
@@ -281,6 +286,9 @@ pub struct TopicStatus {
     /// Current number of partitions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub partitions: Option<i32>,
+    /// Number of partitions that have a leader and the minimum of in-sync replicas.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writable_partitions: Option<i32>,
     /// Number of partitions that have a leader and all replicas in sync.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_sync_partitions: Option<i32>,

@@ -2,7 +2,9 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::policy::v1::Eviction;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, Preconditions};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{
+    DeleteOptions, ObjectMeta, Preconditions, Time,
+};
 use kube::api::{Api, DynamicObject, Patch, PatchParams, PostParams, ValidationDirective};
 use kube::core::gvk::GroupVersionKind;
 use kube::core::{ApiResource, TypeMeta};
@@ -12,7 +14,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use headwater_crds::{FIELD_MANAGER, Quantity};
+use headwater_crds::{CHECK_INTERVAL, FIELD_MANAGER, Quantity};
 
 /// Annotation with a digest of the last applied object, so that the removal of a field is detected
 /// as a change.
@@ -136,7 +138,7 @@ pub(crate) fn ownership<K: Resource<DynamicType = ()>>(
 
 /// Returns whether every field of the desired value is present and equal in the actual one. Allows
 /// for the API server normalising quantities and omitting empty values.
-fn is_subset(desired: &Value, actual: &Value) -> bool {
+pub(crate) fn is_subset(desired: &Value, actual: &Value) -> bool {
     match (desired, actual) {
         (Value::Object(desired), Value::Object(actual)) => desired.iter().all(|(key, value)| {
             let actual = actual.get(key);
@@ -193,6 +195,14 @@ where
     api.patch_status(&object.name_any(), &parameters, &Patch::Apply(patch))
         .await?;
     Ok(())
+}
+
+/// Returns the new `status.checkedAt`. It changes about once per interval, so that a status update
+/// does not cause the next.
+pub(crate) fn checked_at(old: Option<&Time>, now: &Time) -> Time {
+    let is_recent =
+        |old: &&Time| now.0.duration_since(old.0).unsigned_abs() < CHECK_INTERVAL * 3 / 4;
+    old.filter(is_recent).unwrap_or(now).clone()
 }
 
 /// Re-reads a resource from the API server, returning `None` if it was deleted or recreated. Call

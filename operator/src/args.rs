@@ -6,7 +6,9 @@ use clap::{Parser, Subcommand, ValueEnum};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
 
-/// The Headwater operator: reconciles Cluster, Topic and User resources.
+use crate::context::ALL_NAMESPACES;
+
+/// The Headwater operator: reconciles Cluster, Topic, User and ConsumerGroup resources.
 ///
 /// Every flag can also be set as an environment variable: --http-listen is HEADWATER_HTTP_LISTEN.
 #[derive(Clone, Debug, Parser)]
@@ -18,7 +20,7 @@ pub struct Args {
     /// Namespace of the operator and its Lease
     #[arg(long, env = "HEADWATER_NAMESPACE", default_value = "default")]
     pub namespace: String,
-    /// Comma-separated namespaces whose Clusters are managed [default: the operator's namespace]
+    /// Comma-separated namespaces whose Clusters are managed, or * for all [default: the operator's namespace]
     #[arg(long, env = "HEADWATER_CLUSTER_NAMESPACES", value_delimiter = ',')]
     pub cluster_namespaces: Vec<String>,
     /// Broker image for Clusters that do not specify one
@@ -31,7 +33,10 @@ pub struct Args {
     /// Reject new Clusters without spec.security; running ones are unaffected
     #[arg(long, env = "HEADWATER_REQUIRE_SECURITY")]
     pub require_security: bool,
-    /// Listen address for metrics and health checks
+    /// Set no user or group id on broker pods, because the platform assigns them, as OpenShift does
+    #[arg(long, env = "HEADWATER_ASSIGNED_USER_IDS")]
+    pub assigned_user_ids: bool,
+    /// Listen address for metrics and health checks; 0.0.0.0 means [::] where Kubernetes uses IPv6
     #[arg(long, env = "HEADWATER_HTTP_LISTEN", default_value = "0.0.0.0:7680")]
     pub http_listen: SocketAddr,
     /// Name of the Lease for leader election
@@ -105,6 +110,8 @@ impl Args {
             .collect();
         if configured_namespaces.is_empty() {
             vec![self.namespace.clone()]
+        } else if configured_namespaces.iter().any(|it| it == ALL_NAMESPACES) {
+            vec![ALL_NAMESPACES.to_owned()]
         } else {
             configured_namespaces
         }

@@ -9,12 +9,15 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _};
 use headwater_core::reason::Reason;
+use headwater_crds::Readiness;
 use headwater_proto::internal::v1 as internal;
 use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::member_service_client::MemberServiceClient;
+use headwater_proto::internal::v1::recovery_service_client::RecoveryServiceClient;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
+use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::security_service_client::SecurityServiceClient;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
@@ -81,6 +84,21 @@ pub enum BrokerError {
 }
 
 impl BrokerError {
+    /// Returns the conditions of a resource whose request has failed.
+    pub(crate) fn readiness(&self) -> Readiness {
+        let message = self.to_string();
+        match self {
+            BrokerError::Rejected { .. } => Readiness::Stalled {
+                reason: headwater_crds::Reason::Refused,
+                message,
+            },
+            BrokerError::Unreachable(_) | BrokerError::Stale(_) => Readiness::Reconciling {
+                reason: headwater_crds::Reason::ClusterNotReady,
+                message,
+            },
+        }
+    }
+
     /// Returns whether this is a rejection with the given reason.
     pub(crate) fn has_reason(&self, expected: Reason) -> bool {
         matches!(self, BrokerError::Rejected { reason, .. } if reason == expected.name())
@@ -110,10 +128,11 @@ impl From<Status> for BrokerError {
 
 /// The calls that the operator makes to brokers. Every call has a deadline.
 pub trait Brokers: Send + Sync + 'static {
-    /// Returns a broker's identity and state.
+    /// Returns a broker's identity and state, and gives it the addresses of the brokers' host names.
     fn describe_broker(
         &self,
         endpoint: &BrokerEndpoint,
+        hosts: Vec<internal::HostAddress>,
     ) -> ResponseFuture<internal::GetBrokerResponse>;
     /// Forms a cluster and returns the broker's id.
     fn form_cluster(
@@ -193,6 +212,35 @@ pub trait Brokers: Send + Sync + 'static {
         owner: String,
         changes: Vec<v1::SecurityChange>,
     ) -> ResponseFuture<bool>;
+    /// Starts to restore a cluster from the tier into an empty broker.
+    fn restore_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::RestoreClusterRequest,
+    ) -> ResponseFuture<()>;
+    /// Returns the effects of recovering the quorum from this broker.
+    fn plan_recovery(
+        &self,
+        endpoint: &BrokerEndpoint,
+    ) -> ResponseFuture<internal::PlanRecoveryResponse>;
+    /// Makes this broker restart as the only voter.
+    fn recover_quorum(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::RecoverQuorumRequest,
+    ) -> ResponseFuture<()>;
+    /// Returns a group with its members and its lag.
+    fn group(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: v1::GetGroupRequest,
+    ) -> ResponseFuture<v1::GetGroupResponse>;
+    /// Resets the offsets of a group without members, or previews that.
+    fn reset_offsets(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: v1::ResetOffsetsRequest,
+    ) -> ResponseFuture<Vec<v1::ResetOffset>>;
     /// Streams the current metadata and every later change, until the connection closes.
     fn watch_metadata(
         &self,
@@ -316,6 +364,10 @@ fn topic_client(connection: Connection) -> TopicServiceClient<Connection> {
     TopicServiceClient::new(connection).max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
+fn group_client(connection: Connection) -> GroupServiceClient<Connection> {
+    GroupServiceClient::new(connection).max_decoding_message_size(RESPONSE_BYTES_MAX)
+}
+
 /// Unwraps the topic that every response must contain.
 fn require_topic(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
     topic.ok_or_else(|| Status::internal("the response contains no topic"))
@@ -325,11 +377,12 @@ impl Brokers for GrpcBrokers {
     fn describe_broker(
         &self,
         endpoint: &BrokerEndpoint,
+        hosts: Vec<internal::HostAddress>,
     ) -> ResponseFuture<internal::GetBrokerResponse> {
         self.call(endpoint, async |connection| {
             let mut client = BrokerServiceClient::new(connection);
             Ok(client
-                .get_broker(internal::GetBrokerRequest {})
+                .get_broker(internal::GetBrokerRequest { hosts })
                 .await?
                 .into_inner())
         })
@@ -541,6 +594,72 @@ impl Brokers for GrpcBrokers {
         self.call(endpoint, async move |connection| {
             let mut client = SecurityServiceClient::new(connection);
             Ok(client.change_security(request).await?.into_inner().changed)
+        })
+    }
+
+    fn restore_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::RestoreClusterRequest,
+    ) -> ResponseFuture<()> {
+        self.call(endpoint, async move |connection| {
+            RecoveryServiceClient::new(connection)
+                .restore_cluster(request)
+                .await
+                .map(drop)
+        })
+    }
+
+    fn plan_recovery(
+        &self,
+        endpoint: &BrokerEndpoint,
+    ) -> ResponseFuture<internal::PlanRecoveryResponse> {
+        self.call(endpoint, async move |connection| {
+            let mut client = RecoveryServiceClient::new(connection);
+            Ok(client
+                .plan_recovery(internal::PlanRecoveryRequest {})
+                .await?
+                .into_inner())
+        })
+    }
+
+    fn recover_quorum(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::RecoverQuorumRequest,
+    ) -> ResponseFuture<()> {
+        self.call(endpoint, async move |connection| {
+            RecoveryServiceClient::new(connection)
+                .recover_quorum(request)
+                .await
+                .map(drop)
+        })
+    }
+
+    fn group(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: v1::GetGroupRequest,
+    ) -> ResponseFuture<v1::GetGroupResponse> {
+        self.call(endpoint, async move |connection| {
+            Ok(group_client(connection)
+                .get_group(request)
+                .await?
+                .into_inner())
+        })
+    }
+
+    fn reset_offsets(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: v1::ResetOffsetsRequest,
+    ) -> ResponseFuture<Vec<v1::ResetOffset>> {
+        self.call(endpoint, async move |connection| {
+            Ok(group_client(connection)
+                .reset_offsets(request)
+                .await?
+                .into_inner()
+                .offsets)
         })
     }
 

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use headwater_crds::{Cluster, Topic, User};
+use headwater_crds::{Cluster, Readiness, Reason, Topic, User};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::Api;
 use kube::runtime::events::{Recorder, Reporter};
@@ -14,25 +14,42 @@ use crate::brokers::Brokers;
 use crate::directory::Directory;
 use crate::metrics::Metrics;
 
+/// Stands for all namespaces in [`Settings::cluster_namespaces`].
+pub(crate) const ALL_NAMESPACES: &str = "*";
+
 /// The operator's startup settings.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Settings {
     /// The operator's own namespace.
     pub namespace: String,
-    /// Namespaces whose Clusters the operator manages.
+    /// Namespaces whose Clusters the operator manages, or only `*` for all. Each has its own watch.
     pub cluster_namespaces: Vec<String>,
     /// Broker image for Clusters that do not specify one.
     pub default_image: String,
     /// Whether new Clusters need `spec.security`.
     pub requires_security: bool,
+    /// Whether the platform assigns the user ids of pods, as OpenShift does.
+    pub has_assigned_user_ids: bool,
+    /// Whether the primary IP family of Kubernetes is IPv6.
+    pub is_ipv6: bool,
 }
 
 impl Settings {
-    /// Returns whether the operator manages Clusters in `namespace`.
-    pub(crate) fn manages_namespace(&self, namespace: &str) -> bool {
-        self.cluster_namespaces
-            .iter()
-            .any(|operated| operated == namespace)
+    /// Returns the entry of `cluster_namespaces` that covers `namespace`, if any.
+    pub(crate) fn scope_of(&self, namespace: &str) -> Option<&str> {
+        let mut scopes = self.cluster_namespaces.iter().map(String::as_str);
+        scopes.find(|scope| [namespace, ALL_NAMESPACES].contains(scope))
+    }
+}
+
+/// Returns the API for one entry of [`Settings::cluster_namespaces`].
+pub(crate) fn scoped_api<K>(client: &kube::Client, scope: &str) -> Api<K>
+where
+    K: kube::Resource<Scope = kube::core::NamespaceResourceScope, DynamicType = ()>,
+{
+    match scope {
+        ALL_NAMESPACES => Api::all(client.clone()),
+        namespace => Api::namespaced(client.clone(), namespace),
     }
 }
 
@@ -45,6 +62,57 @@ pub(crate) enum ClusterLookup {
     CacheNotSynced,
     Absent,
     Present(Arc<Cluster>),
+}
+
+impl ClusterLookup {
+    /// Returns the Cluster `reference` if it accepts resources of `kind` from `own_namespace`.
+    /// `remedy` says how the resource gets another reference.
+    pub(crate) fn accepting(
+        &self,
+        (namespace, name): (&str, &str),
+        kind: &str,
+        own_namespace: &str,
+        remedy: &str,
+    ) -> Result<&Cluster, Readiness> {
+        let stalled = |reason, message| Err(Readiness::Stalled { reason, message });
+        match self {
+            ClusterLookup::Present(cluster)
+                if cluster.spec.allows_topics_from(own_namespace, namespace) =>
+            {
+                Ok(cluster)
+            }
+            ClusterLookup::Present(_) => stalled(
+                Reason::NamespaceNotAllowed,
+                format!(
+                    "Cluster {name} does not accept {kind}s from namespace {own_namespace}; add it to \
+                     spec.topicNamespaces of the Cluster"
+                ),
+            ),
+            ClusterLookup::Absent | ClusterLookup::CacheNotSynced => Err(Readiness::Reconciling {
+                reason: Reason::ClusterNotFound,
+                message: format!(
+                    "there is no Cluster {name} in namespace {namespace}; create it, or {remedy} spec.clusterRef"
+                ),
+            }),
+            ClusterLookup::NamespaceNotManaged => stalled(
+                Reason::ClusterNotOperated,
+                format!(
+                    "no operator manages Clusters in namespace {namespace}; add it to clusterNamespaces in \
+                     the chart's values, or {remedy} spec.clusterRef.namespace"
+                ),
+            ),
+        }
+    }
+}
+
+/// Reports that a resource waits for its Cluster, which `problem` describes.
+pub(crate) fn cluster_not_ready((namespace, name): (&str, &str), problem: &str) -> Readiness {
+    Readiness::Reconciling {
+        reason: Reason::ClusterNotReady,
+        message: format!(
+            "Cluster {name} {problem}; `kubectl get clusters.headwater.dev {name} -n {namespace} -o wide` shows why"
+        ),
+    }
 }
 
 /// State shared by all reconciliations.
@@ -97,7 +165,8 @@ impl Context {
 
     /// Looks up a Cluster in the cache.
     pub(crate) fn cluster(&self, namespace: &str, name: &str) -> ClusterLookup {
-        let Some(store) = self.clusters.get(namespace) else {
+        let scope = self.settings.scope_of(namespace);
+        let Some(store) = scope.and_then(|scope| self.clusters.get(scope)) else {
             return ClusterLookup::NamespaceNotManaged;
         };
         match store.get() {

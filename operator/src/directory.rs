@@ -2,7 +2,8 @@
 //! controller.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 use tokio::sync::broadcast;
 
@@ -14,6 +15,18 @@ pub(crate) type ClusterKey = (String, String);
 /// Capacity of the change channel. A receiver that falls further behind than this misses
 /// notifications, and rechecks all clusters instead.
 const CHANGES_MAX: usize = 256;
+
+/// Time without a quorum after which it counts as lost. An election takes less.
+const QUORUM_LOST_AFTER: Duration = Duration::from_secs(5);
+
+/// The state of a cluster's quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum QuorumState {
+    Available,
+    MissingSince(Instant),
+    /// The brokers' metadata no longer shows which partitions work.
+    Lost,
+}
 
 /// The known broker endpoints of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +52,7 @@ impl Endpoints {
 /// Maps each cluster to its broker endpoints.
 pub struct Directory {
     endpoints: Mutex<HashMap<ClusterKey, Endpoints>>,
+    quorums: Mutex<HashMap<ClusterKey, QuorumState>>,
     changes: broadcast::Sender<ClusterKey>,
 }
 
@@ -46,6 +60,7 @@ impl Default for Directory {
     fn default() -> Directory {
         Directory {
             endpoints: Mutex::default(),
+            quorums: Mutex::default(),
             changes: broadcast::channel(CHANGES_MAX).0,
         }
     }
@@ -62,6 +77,32 @@ impl Directory {
             (None, Some(_)) => return,
         };
         self.put(endpoints, cluster, new);
+    }
+
+    /// Records whether a cluster has a quorum. Its loss and its return count as changes.
+    pub(crate) fn update_quorum(&self, cluster: ClusterKey, has_quorum: bool) -> QuorumState {
+        let mut quorums = self.quorums.lock().unwrap_or_else(PoisonError::into_inner);
+        let old = quorums.get(&cluster).copied();
+        let new = match old {
+            _ if has_quorum => QuorumState::Available,
+            Some(QuorumState::Available) => QuorumState::MissingSince(Instant::now()),
+            Some(missing @ QuorumState::MissingSince(since))
+                if since.elapsed() < QUORUM_LOST_AFTER =>
+            {
+                missing
+            }
+            _ => QuorumState::Lost,
+        };
+        quorums.insert(cluster.clone(), new);
+        if (old == Some(QuorumState::Lost)) != (new == QuorumState::Lost) {
+            drop(self.changes.send(cluster));
+        }
+        new
+    }
+
+    pub(crate) fn has_lost_quorum(&self, cluster: &ClusterKey) -> bool {
+        let quorums = self.quorums.lock().unwrap_or_else(PoisonError::into_inner);
+        quorums.get(cluster) == Some(&QuorumState::Lost)
     }
 
     /// Records that a cluster is being deleted.

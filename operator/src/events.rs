@@ -1,6 +1,8 @@
 //! Publishes Kubernetes events for actions and problems that matter to users.
 
+use headwater_crds::{Readiness, STALLED, condition};
 use k8s_openapi::api::core::v1::ObjectReference;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::Resource;
 use kube::runtime::events::{Event, EventType};
 
@@ -27,6 +29,21 @@ pub(crate) async fn warning<K: Resource<DynamicType = ()>>(
     note: String,
 ) {
     publish(context, object, EventType::Warning, reason, note).await;
+}
+
+/// Publishes a `Warning` event if the resource is stalled, unless it already was for the same reason.
+pub(crate) async fn warn_if_newly_stalled<K: Resource<DynamicType = ()>>(
+    context: &Context,
+    object: &K,
+    readiness: &Readiness,
+    previous: &[Condition],
+) {
+    let previous = condition(previous, STALLED).filter(|it| it.status == "True");
+    if let Readiness::Stalled { reason, message } = readiness
+        && previous.is_none_or(|it| it.reason != reason.as_str())
+    {
+        warning(context, object, reason.as_str(), message.clone()).await;
+    }
 }
 
 /// Publishes an event on a best-effort basis. The status is the source of truth.

@@ -142,7 +142,7 @@ pub(crate) fn context_with_client(client: kube::Client) -> Arc<Context> {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["headwater".to_owned()],
         default_image: "docker.io/headwater/headwater:0.1.0".to_owned(),
-        requires_security: false,
+        ..Settings::default()
     };
     let brokers = Arc::new(GrpcBrokers::default());
     Context::new(client, settings, brokers, Metrics::default())

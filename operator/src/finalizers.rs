@@ -35,7 +35,7 @@ pub async fn remove_all_finalizers(args: &Args) -> anyhow::Result<()> {
 /// Removes the finalizer from Clusters in namespaces that are no longer managed, which could
 /// otherwise never be deleted. Retries until it succeeds.
 pub(crate) async fn remove_in_unmanaged_namespaces(context: &Context) {
-    let is_unmanaged = |namespace: &str| !context.settings.manages_namespace(namespace);
+    let is_unmanaged = |namespace: &str| context.settings.scope_of(namespace).is_none();
     while let Err(error) =
         remove_finalizer_where::<Cluster>(&context.client, CLUSTER_FINALIZER, is_unmanaged).await
     {

@@ -1,4 +1,4 @@
-//! The Headwater operator, which reconciles Cluster, Topic and User resources.
+//! The Headwater operator, which reconciles Cluster, Topic, User and ConsumerGroup resources.
 //!
 //! Each kind has one controller with the same stages: dereference (all reads), validate and build
 //! or plan (pure), apply, and update the status. [`run`] elects a leader through a Lease and starts
@@ -16,6 +16,7 @@ pub mod events;
 #[cfg(test)]
 mod fake;
 mod finalizers;
+mod group;
 pub mod http;
 pub mod lease;
 pub mod metrics;
@@ -25,6 +26,7 @@ pub mod topic;
 mod triggers;
 mod user;
 
+use std::net::Ipv6Addr;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,6 +35,7 @@ use anyhow::Context as _;
 pub use finalizers::remove_all_finalizers as release_finalizers;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all, join3};
+use k8s_openapi::jiff::Timestamp;
 use kube::client::ClientBuilder;
 use tokio::sync::watch;
 
@@ -71,10 +74,19 @@ async fn run_with_leader_election(
     // Disable the client's own retries. Failed reconciliations are retried anyway, and a rejected
     // request, such as an eviction blocked by a disruption budget, must be reported in the status.
     config.default_retry = false;
+    // In a pod, the API server's address has the primary family.
+    let is_ipv6 = config
+        .cluster_url
+        .host()
+        .is_some_and(|it| it.starts_with('['));
     let client = ClientBuilder::try_from(config)?
         .with_layer(&CountRequestsLayer(metrics.clone()))
         .build();
-    let listener = http::listen(args.http_listen).await?;
+    let mut http_address = args.http_listen;
+    if is_ipv6 && http_address.ip().is_unspecified() {
+        http_address.set_ip(Ipv6Addr::UNSPECIFIED.into());
+    }
+    let listener = http::listen(http_address).await?;
     let server = tokio::spawn(http::serve(listener, Arc::new(registry)));
 
     let shutdown = shutdown.shared();
@@ -89,6 +101,8 @@ async fn run_with_leader_election(
         cluster_namespaces: args.cluster_namespaces(),
         default_image: args.default_image.clone(),
         requires_security: args.require_security,
+        has_assigned_user_ids: args.assigned_user_ids,
+        is_ipv6,
     };
     let brokers = Arc::new(GrpcBrokers::default());
     let outcome = loop {
@@ -163,6 +177,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
     let clusters = join_all(clusters);
     let topics = topic::run(context.clone(), triggered_topics, stopped.clone());
     let users = user::run(context.clone(), stopped.clone());
+    let groups = group::run(context.clone(), stopped.clone());
     let remove_finalizers = finalizers::remove_in_unmanaged_namespaces(&context);
     let background_tasks = async {
         tokio::select! {
@@ -170,7 +185,14 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
             () = wait_for_stop(stopped) => {}
         }
     };
-    futures::join!(clusters, topics, users, background_tasks);
+    futures::join!(clusters, topics, users, groups, background_tasks);
+}
+
+/// Parses a field of format `date-time`. Resources keep it as text, because a value that only the API
+/// server accepts would otherwise break the watch of all resources.
+fn parse_time(field: &str, text: &str) -> Result<Timestamp, String> {
+    let invalid = |error| format!("{field}: {error}; use a time such as 2026-01-01T12:00:00Z");
+    text.parse().map_err(invalid)
 }
 
 /// Completes when shutdown is signalled.

@@ -17,7 +17,7 @@ use kube::runtime::{WatchStreamExt as _, watcher};
 use tokio::sync::broadcast;
 use tokio::task::{AbortHandle, JoinSet};
 
-use crate::context::Context;
+use crate::context::{Context, scoped_api};
 use crate::directory::ClusterKey;
 
 /// Delay before a broken stream is reopened.
@@ -60,7 +60,7 @@ impl Triggers {
     /// Starts watching the Clusters of a namespace. A change to a Cluster's spec triggers a
     /// reconciliation of its Topics.
     pub(crate) fn watch(&mut self, namespace: &str) -> ClusterWatch {
-        let api: Api<Cluster> = Api::namespaced(self.context.client.clone(), namespace);
+        let api: Api<Cluster> = scoped_api(&self.context.client, namespace);
         let (store, writer) = store();
         let (wake, woken) = unbounded();
         self.clusters.insert(namespace.to_owned(), wake);
@@ -164,7 +164,8 @@ impl Triggers {
     }
 
     fn trigger_cluster(&self, (namespace, name): &ClusterKey) {
-        if let Some(clusters) = self.clusters.get(namespace) {
+        let scope = self.context.settings.scope_of(namespace);
+        if let Some(clusters) = scope.and_then(|scope| self.clusters.get(scope)) {
             drop(clusters.unbounded_send(ObjectRef::new(name).within(namespace)));
         }
     }

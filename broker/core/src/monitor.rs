@@ -63,6 +63,8 @@ pub struct Observation {
     pub session_confirmed_ms: u64,
     /// The disk guard rejects new records.
     pub disk_full: bool,
+    /// DNS still has the broker's previous address, so clients could not follow the leadership.
+    pub is_dns_stale: bool,
     /// Age of the pending disk probe, or 0 if there is none.
     pub disk_probe_age_ms: u64,
     pub followers: FollowerLags,
@@ -178,6 +180,7 @@ impl Monitor {
         // Start probing `PROBES_PASSED_MS` before the reclaim delay ends, so that the probes have
         // passed for long enough by then.
         let may_reclaim = self.reclaims_leadership
+            && !observation.is_dns_stale
             && connected_ms >= RECLAIM_DELAY_MS - PROBES_PASSED_MS
             && image.can_reclaim_leadership(local.id);
         self.wants_probes = local.impairment.is_some() || is_lagging || may_reclaim;

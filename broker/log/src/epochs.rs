@@ -83,7 +83,7 @@ impl Epochs {
     }
 
     /// Removes the epochs that start at or above `end`.
-    pub(crate) fn truncate(&mut self, end: Offset) {
+    pub fn truncate(&mut self, end: Offset) {
         let kept = self.entries.partition_point(|&(_, start)| start < end);
         self.entries.truncate(kept);
     }

@@ -183,6 +183,11 @@ impl LogView {
         self.0.append_times.latest_below(end)
     }
 
+    /// Returns a lower bound on the append time of the record at `offset`, or `None` if unknown.
+    pub fn earliest_append_ms(&self, offset: Offset) -> Option<i64> {
+        self.0.append_times.earliest_at(offset)
+    }
+
     /// Returns the producer snapshot at [`LogView::copy_start`], which a follower passes to
     /// [`Log::reset_to`]. Empty if there is no snapshot. Blocking.
     pub fn copy_producers(&self) -> Result<Vec<u8>, LogError> {

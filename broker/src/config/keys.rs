@@ -359,6 +359,13 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
                the environment or the machine's role.",
     },
     Key {
+        name: "tier.recovery_point",
+        default: "forever",
+        form: Some(Form::TimeOrForever(10 * SECOND, TIME_MS_MAX)),
+        help: "Time within which records reach the tier. Active segments roll after half of it. \
+               forever: only the topic's segment size and time apply.",
+    },
+    Key {
         name: "tier.upload_concurrency",
         default: "2",
         form: Some(Form::Count(1, 64)),

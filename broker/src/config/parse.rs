@@ -355,6 +355,11 @@ fn tier(reader: &Reader<'_>) -> Result<Option<Tier>, ConfigError> {
     reader.text("tier.url", |url| {
         crate::tier::store::validate_url(url).map_err(|error| format!("{error:#}"))
     })?;
+    let recovery_point_ms: i64 = reader.number("tier.recovery_point")?;
+    let recovery_point = u64::try_from(recovery_point_ms)
+        .ok()
+        .map(Duration::from_millis);
+    let snapshot_interval = reader.time("tier.snapshot_interval")?;
     Ok(Some(Tier {
         url,
         credentials_dir: reader.text("tier.credentials_dir", optional_path)?,
@@ -363,7 +368,9 @@ fn tier(reader: &Reader<'_>) -> Result<Option<Tier>, ConfigError> {
         commit_interval: reader.time("tier.commit_interval")?,
         gc_grace: reader.time("tier.gc_grace")?,
         gc_interval: reader.time("tier.gc_interval")?,
-        snapshot_interval: reader.time("tier.snapshot_interval")?,
+        snapshot_interval: recovery_point
+            .map_or(snapshot_interval, |it| snapshot_interval.min(it / 2)),
+        recovery_point,
         backlog_tolerated: TIER_BACKLOG_TOLERATED,
         failing_tolerated: TIER_FAILING_TOLERATED,
     }))

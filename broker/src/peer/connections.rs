@@ -1,6 +1,7 @@
 //! Connections to the internal listeners of the cluster's other brokers.
 
 use std::collections::HashMap;
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use headwater_core::ids::{BrokerId, ClusterId};
@@ -18,6 +19,7 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
 use super::dial::Dialer;
+use super::hosts::Hosts;
 use crate::runtime::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, PEER_CONNECT_TIMEOUT,
     PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
@@ -44,6 +46,7 @@ pub type PeerChannel = InterceptedService<Channel, AuthInterceptor>;
 pub struct Peers {
     secret: Arc<Secret>,
     dialer: Dialer,
+    pub(crate) hosts: Hosts,
     /// The sum of the receive windows for fetch responses from all leaders.
     follower_windows_bytes: u64,
     channels: Mutex<HashMap<(String, TrafficClass), Channel>>,
@@ -58,9 +61,11 @@ impl Peers {
         tls: Option<Arc<Tls>>,
         follower_windows_bytes: u64,
     ) -> Peers {
+        let hosts = Hosts::new();
         Peers {
             secret,
-            dialer: Dialer::new(tls),
+            dialer: Dialer::new(tls, hosts.clone()),
+            hosts,
             follower_windows_bytes,
             cluster_id: Arc::default(),
             channels: Mutex::default(),
@@ -113,7 +118,7 @@ impl Peers {
         let mut client = BrokerServiceClient::new(self.channel_to_address(address)?);
         let response = timeout(
             PEER_IDENTIFY_TIMEOUT,
-            client.get_broker(GetBrokerRequest {}),
+            client.get_broker(GetBrokerRequest::default()),
         )
         .await
         .ok()?
@@ -126,6 +131,19 @@ impl Peers {
     /// Records the address that a broker has reported.
     pub(crate) fn record_address(&self, image: &Image, broker: BrokerId, address: &str) {
         self.addresses.lock().record(image, broker, address);
+    }
+
+    /// Takes the IP addresses of host names from the operator. Later calls to a host that has moved
+    /// use a new connection, because the old one may be dead or lead to another broker.
+    pub(crate) fn report_hosts(&self, hosts: HashMap<String, IpAddr>) {
+        let moved = self.hosts.report(hosts);
+        let has_moved = |address: &str| {
+            let host = address.rsplit_once(':').map(|(host, _)| host);
+            moved.iter().any(|it| Some(it.as_str()) == host)
+        };
+        self.channels
+            .lock()
+            .retain(|(address, _), _| !has_moved(address));
     }
 
     /// See [`AddressBook::expire`].
@@ -171,7 +189,6 @@ fn endpoint(address: &str, window_bytes: u32) -> Option<Endpoint> {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
     let endpoint = endpoint
         .connect_timeout(PEER_CONNECT_TIMEOUT)
-        .tcp_nodelay(true)
         .http2_keep_alive_interval(PEER_KEEPALIVE_INTERVAL)
         .keep_alive_timeout(PEER_KEEPALIVE_TIMEOUT)
         .initial_stream_window_size(window_bytes)

@@ -8,6 +8,7 @@ use hyper_util::rt::TokioIo;
 use tonic::transport::{Channel, Endpoint};
 use tower::{BoxError, Service as _, service_fn};
 
+use super::hosts::Hosts;
 use crate::runtime::limits::PEER_CONNECT_TIMEOUT;
 use crate::runtime::log_limit::LogLimit;
 use crate::runtime::tls::Tls;
@@ -15,13 +16,18 @@ use crate::runtime::tls::Tls;
 #[derive(Clone)]
 pub(super) struct Dialer {
     tls: Option<Arc<Tls>>,
+    tcp: HttpConnector<Hosts>,
     warnings: Arc<LogLimit>,
 }
 
 impl Dialer {
-    pub(super) fn new(tls: Option<Arc<Tls>>) -> Dialer {
+    pub(super) fn new(tls: Option<Arc<Tls>>, hosts: Hosts) -> Dialer {
+        let mut tcp = HttpConnector::new_with_resolver(hosts);
+        tcp.set_nodelay(true);
+        tcp.set_connect_timeout(Some(PEER_CONNECT_TIMEOUT));
         Dialer {
             tls,
+            tcp,
             warnings: Arc::default(),
         }
     }
@@ -29,21 +35,18 @@ impl Dialer {
     /// Returns a channel that connects on first use. The endpoint's timeout includes the handshake.
     pub(super) fn channel(&self, endpoint: &Endpoint) -> Channel {
         if self.tls.is_none() {
-            return endpoint.connect_lazy();
+            return endpoint.connect_with_connector_lazy(self.tcp.clone());
         }
         let dialer = self.clone();
         endpoint.connect_with_connector_lazy(service_fn(move |uri| dialer.clone().dial(uri)))
     }
 
-    async fn dial(self, uri: http::Uri) -> Result<TokioIo<Box<dyn Stream>>, BoxError> {
+    async fn dial(mut self, uri: http::Uri) -> Result<TokioIo<Box<dyn Stream>>, BoxError> {
         let address = uri
             .authority()
             .ok_or("the address has no host")?
             .to_string();
-        let mut tcp = HttpConnector::new();
-        tcp.set_nodelay(true);
-        tcp.set_connect_timeout(Some(PEER_CONNECT_TIMEOUT));
-        let tcp = tcp.call(uri).await?.into_inner();
+        let tcp = self.tcp.call(uri).await?.into_inner();
         let Some(connector) = self.tls.as_ref().and_then(|it| it.peer_connector()) else {
             return Ok(TokioIo::new(Box::new(tcp)));
         };

@@ -10,6 +10,7 @@ mod dial;
 pub(crate) mod fan_out;
 pub(crate) mod finding_service;
 pub mod forward;
+mod hosts;
 pub(crate) mod origin;
 pub(crate) mod peer_service;
 pub(crate) mod quorum_service;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use headwater_core::ids::{BrokerId, PartitionIdx, StorageId};
-use headwater_core::metadata::{Format, Identity, Image, Partition};
+use headwater_core::metadata::{Broker, Format, Identity, Image, Partition};
 use headwater_core::quorum::{Survivor, Voters};
 use headwater_log::{Disk, OsDisk};
 use headwater_tier::bucket;
@@ -96,6 +96,13 @@ impl Recovery {
             own_id,
             survivor,
         })
+    }
+
+    /// Returns the current and the outgoing voters.
+    pub(super) fn voters(&self) -> [Vec<&Broker>; 2] {
+        let Survivor { image, voters, .. } = &self.survivor;
+        [&voters.current, &voters.outgoing]
+            .map(|ids| ids.iter().filter_map(|id| image.broker(*id)).collect())
     }
 
     /// Whether the metadata references objects in a tier.
@@ -203,19 +210,24 @@ fn follow_up_commands(image: &Image) -> (Vec<String>, Vec<String>) {
     (writes, replicas)
 }
 
+/// Durably copies the metadata files of a data directory.
+pub(super) fn copy_metadata(dir: &Path, to: &Path) -> std::io::Result<()> {
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(dir.join("metadata"))? {
+        let entry = entry?;
+        let copy = to.join(entry.file_name());
+        fs::copy(entry.path(), &copy)?;
+        File::open(copy)?.sync_all()?;
+    }
+    File::open(to)?.sync_all()
+}
+
 /// Backs up the metadata directory. A complete backup from an interrupted run is not overwritten,
 /// because that run may already have changed the vote file, and the backup has the original.
 fn back_up(dir: &Path, backup: &Path) -> std::io::Result<()> {
     if !backup.exists() {
         let partial = dir.join("metadata.partial");
-        fs::create_dir_all(&partial)?;
-        for entry in fs::read_dir(dir.join("metadata"))? {
-            let entry = entry?;
-            let copy = partial.join(entry.file_name());
-            fs::copy(entry.path(), &copy)?;
-            File::open(copy)?.sync_all()?;
-        }
-        File::open(&partial)?.sync_all()?;
+        copy_metadata(dir, &partial)?;
         fs::rename(partial, backup)?;
     }
     File::open(dir)?.sync_all()

@@ -13,6 +13,7 @@
 mod directory;
 mod groups;
 mod partition;
+mod point_in_time;
 mod protect;
 mod release;
 mod report;
@@ -28,11 +29,11 @@ use futures::future::LocalBoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_core::ids::{ClusterId, ProducerId};
 use headwater_core::metadata::TierHead;
-use headwater_log::highest_producer_id;
+use headwater_log::{Disk, highest_producer_id};
 use headwater_tier::{CacheLimits, Manifest, Store, Tier, VerifyDepth};
 use uuid::Uuid;
 
-pub(crate) use directory::check_finished;
+pub(crate) use directory::{check_finished, is_unfinished};
 pub use release::{ReleaseOptions, release_hold};
 pub use report::{
     HoldReport, LoweredOffset, PartitionReport, ProblemReport, RestoreReport, TopicReport,
@@ -40,7 +41,7 @@ pub use report::{
 };
 
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
-use directory::{DirectoryState, UnfinishedRestore};
+use directory::{Directory, DirectoryState, UnfinishedRestore};
 use groups::RestoredGroups;
 use partition::{PartitionScan, ScanProgress};
 use source::SourceMetadata;
@@ -72,6 +73,8 @@ pub struct RestoreOptions {
     /// Whether to take ownership of the old cluster's objects. The old cluster is fenced, and its
     /// unreferenced objects are deleted later.
     pub adopt: bool,
+    /// Leaves out the records appended after this time, in milliseconds since the Unix epoch.
+    pub until_ms: Option<i64>,
     /// Whether to read every object and verify its checksums, instead of checking only its
     /// existence and length.
     pub checksums: bool,
@@ -79,8 +82,17 @@ pub struct RestoreOptions {
     pub dry_run: bool,
     /// Called with progress updates.
     pub progress: OnProgress,
+    /// Set by a broker that restores its own directory.
+    pub managed: Option<ManagedTarget>,
     #[doc(hidden)]
     pub testing: TestHooks,
+}
+
+/// The locked, empty data directory of a running broker, which the operator has asked to restore.
+pub struct ManagedTarget {
+    pub(super) disk: Arc<dyn Disk>,
+    /// The operator stores this id, so each attempt finds the fence or the holds of the earlier ones.
+    pub(super) new_cluster: Uuid,
 }
 
 impl RestoreOptions {
@@ -92,6 +104,8 @@ impl RestoreOptions {
             data_dir,
             cluster: None,
             adopt: false,
+            until_ms: None,
+            managed: None,
             checksums: false,
             dry_run: false,
             progress: Arc::new(|_| {}),
@@ -167,7 +181,15 @@ pub fn restore(options: RestoreOptions) -> LocalBoxFuture<'static, anyhow::Resul
 
 async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> {
     let url = store::redacted(&options.from);
-    let unfinished = match directory::inspect(&options.data_dir)? {
+    ensure!(
+        !options.adopt || options.until_ms.is_none(),
+        "a restore to a point in time cannot adopt, because the later records would be deleted from the bucket"
+    );
+    let state = match options.managed {
+        Some(_) => DirectoryState::Empty,
+        None => directory::inspect(&options.data_dir)?,
+    };
+    let unfinished = match state {
         DirectoryState::Empty => None,
         DirectoryState::Unfinished(unfinished) => {
             unfinished.check_same(&url, &options)?;
@@ -177,6 +199,7 @@ async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> 
     let credentials = options.credentials_dir.as_deref();
     let store = open_store(&options.from, credentials, &options.data_dir).await?;
     let resumed_cluster = unfinished.as_ref().map(|unfinished| unfinished.new_cluster);
+    let resumed_cluster = resumed_cluster.or(options.managed.as_ref().map(|it| it.new_cluster));
     let requested_cluster = unfinished
         .as_ref()
         .map_or(options.cluster, |unfinished| Some(unfinished.cluster));
@@ -292,6 +315,18 @@ impl Restore {
             cluster: self.old_tier.cluster(),
             new_cluster: self.new_tier.cluster(),
             adopt: self.options.adopt,
+            until_ms: self.options.until_ms,
+            is_managed: self.options.managed.is_some(),
+        }
+    }
+
+    fn begin_directory(&self) -> anyhow::Result<Directory> {
+        match &self.options.managed {
+            Some(target) => Ok(Directory::managed(
+                target.disk.clone(),
+                self.marker_contents(),
+            )),
+            None => directory::begin(&self.options.data_dir, &self.marker_contents()),
         }
     }
 
@@ -303,9 +338,16 @@ impl Restore {
         let partition_scans = partitions.into_iter().map(|(topic, key, committed)| {
             let counters = &counters;
             async move {
-                partition::scan(&self.old_tier, key, committed, depth, counters)
-                    .await
-                    .with_context(|| format!("scanning {topic}/{}", key.index))
+                partition::scan(
+                    &self.old_tier,
+                    key,
+                    committed,
+                    depth,
+                    self.options.until_ms,
+                    counters,
+                )
+                .await
+                .with_context(|| format!("scanning {topic}/{}", key.index))
             }
         });
         let mut partition_scans: Vec<PartitionScan> = stream::iter(partition_scans)

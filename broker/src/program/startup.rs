@@ -9,7 +9,10 @@ mod form;
 mod join;
 mod listen;
 mod maintenance;
+mod managed_recovery;
+mod managed_restore;
 mod monitor;
+mod recovery_service;
 mod registration;
 mod replicas;
 mod restored_groups;
@@ -22,6 +25,7 @@ mod stages;
 mod unfence;
 
 use futures::future::BoxFuture;
+use tokio_util::sync::CancellationToken;
 
 pub use self::running::RunningBroker;
 use self::stages::ListenersBound;
@@ -35,12 +39,20 @@ use crate::config::Settings;
 /// # Errors
 /// When the data directory is in use, damaged, or unformed with no means to form or join a cluster,
 /// or when an address cannot be bound.
+pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
+    start_supervised(settings, CancellationToken::new())
+}
+
+/// Like [`start`]. The broker cancels `restart` if its process should exit and start again.
 // The future is boxed so that it is compiled once here, instead of again in each program that calls
 // this function.
-pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
+pub(crate) fn start_supervised(
+    settings: Settings,
+    restart: CancellationToken,
+) -> BoxFuture<'static, anyhow::Result<RunningBroker>> {
     Box::pin(async {
         let listening = ListenersBound::bind(settings)?;
-        let identified = listening.lock_directory().await?;
+        let identified = listening.lock_directory(restart).await?;
         let formed = identified.form_or_join().await?;
         let opened = formed.open_logs().await?;
         opened.serve().await

@@ -2,6 +2,7 @@
 //! internal listener reports it.
 
 use headwater_core::ids::{BrokerId, ClusterId, StorageId};
+use headwater_proto::internal::v1::RestoreState;
 use tokio::sync::{mpsc, watch};
 
 /// The phases of a broker's lifecycle.
@@ -40,6 +41,8 @@ pub(crate) struct LifecycleHandle {
     /// Accepts the request to form or join a cluster; the first one wins. The receiver is dropped
     /// once the broker belongs to a cluster.
     pub(crate) bootstrap_requests: mpsc::Sender<BootstrapRequest>,
+    /// The restore that the operator has requested, if any.
+    pub(crate) restore: watch::Receiver<Option<RestoreState>>,
 }
 
 /// A request for an unformed broker to enter a cluster.

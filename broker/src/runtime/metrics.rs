@@ -121,6 +121,8 @@ pub struct Metrics {
     pub tier_backlog_segments: Gauge,
     /// Age of the oldest sealed segment that awaits upload.
     pub tier_backlog_age_seconds: Gauge,
+    pub tier_recovery_point_seconds: Gauge,
+    pub tier_recovery_point_objective_seconds: Gauge,
     /// The consumer groups that this broker coordinates, and their lag.
     pub groups: GroupMetrics,
     /// 1 while object store requests fail.
@@ -271,6 +273,16 @@ impl Metrics {
             tier_backlog_age_seconds: registrar.add_seconds(
                 "tier_backlog_age",
                 "Age of the oldest sealed segment that awaits upload to the tier",
+                Gauge::default(),
+            ),
+            tier_recovery_point_seconds: registrar.add_seconds(
+                "tier_recovery_point",
+                "Age of the oldest committed record that the tier lacks, in the tiered partitions that this broker leads",
+                Gauge::default(),
+            ),
+            tier_recovery_point_objective_seconds: registrar.add_seconds(
+                "tier_recovery_point_objective",
+                "The setting tier.recovery_point, or 0 without one",
                 Gauge::default(),
             ),
             groups: GroupMetrics::register(registrar),

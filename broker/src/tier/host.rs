@@ -51,6 +51,9 @@ struct BrokerHost {
 /// Returns the task that drives the tier until `stop`.
 pub fn drive(parts: HostParts, mut stop: watch::Receiver<bool>) -> impl Future<Output = ()> {
     let tier = parts.tier.clone();
+    let objective = tier.settings.recovery_point.unwrap_or_default();
+    let gauge = &parts.metrics.tier_recovery_point_objective_seconds;
+    gauge.set(objective.as_secs() as i64);
     let settings = DriverSettings {
         registration: parts.registration,
         url: tier.url.clone(),
@@ -213,6 +216,10 @@ impl Host for BrokerHost {
             }
             Measurement::DirtyBytes(bytes) => {
                 metrics.compaction.tier.dirty_bytes.set(bytes as i64);
+            }
+            Measurement::UntieredSince(since_ms) => {
+                let age_ms = since_ms.map_or(0, |it| self.now().wall_ms.saturating_sub(it).max(0));
+                metrics.tier_recovery_point_seconds.set(age_ms / 1_000);
             }
             Measurement::Backlog(backlog) => {
                 metrics.tier_backlog_bytes.set(backlog.bytes as i64);

@@ -26,6 +26,7 @@ impl LocalReplica for PartitionHandle {
             leader_epoch: published.serving_epoch?,
             log_start: published.view.log_start(),
             sealed_end: published.sealed_end,
+            high_watermark: published.high_watermark,
         })
     }
 

@@ -21,10 +21,26 @@ pub struct Tier {
     pub gc_interval: Duration,
     /// Minimum interval between metadata snapshots.
     pub snapshot_interval: Duration,
+    /// Time within which a committed record should reach the tier.
+    pub recovery_point: Option<Duration>,
     /// Time that sealed segments may wait for upload before a finding is raised. Always
     /// [`crate::runtime::limits::TIER_BACKLOG_TOLERATED`], except in tests.
     pub backlog_tolerated: Duration,
     /// Time that store requests may fail before a finding is raised. Always
     /// [`crate::runtime::limits::TIER_FAILING_TOLERATED`], except in tests.
     pub failing_tolerated: Duration,
+}
+
+impl Tier {
+    /// Returns the age at which an active segment rolls. It leaves a quarter of the recovery point
+    /// for the check that notices the age, and a quarter for the upload.
+    pub(crate) fn segment_age_max(&self) -> Option<Duration> {
+        self.recovery_point.map(|it| it / 2)
+    }
+
+    /// Shortens the interval at which segments are checked to what the recovery point needs.
+    pub(crate) fn check_interval(&self, configured: Duration) -> Duration {
+        self.recovery_point
+            .map_or(configured, |it| configured.min(it / 4))
+    }
 }

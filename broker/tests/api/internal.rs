@@ -99,7 +99,7 @@ impl StartingBroker {
     async fn describe(&self) -> GetBrokerResponse {
         let mut operator = self.operator().await;
         operator
-            .get_broker(GetBrokerRequest {})
+            .get_broker(GetBrokerRequest::default())
             .await
             .unwrap()
             .into_inner()
@@ -192,12 +192,18 @@ async fn calls_without_the_secret_and_a_role_are_rejected() {
         (SECRET, "visitor", "ROLE_UNKNOWN"),
     ] {
         let mut client = BrokerServiceClient::new(starting.authenticated(secret, role).await);
-        let rejected = client.get_broker(GetBrokerRequest {}).await.unwrap_err();
+        let rejected = client
+            .get_broker(GetBrokerRequest::default())
+            .await
+            .unwrap_err();
         assert_eq!(rejected.code(), Code::Unauthenticated);
         assert_eq!(reason(&rejected), expected);
     }
     let mut anonymous = BrokerServiceClient::new(starting.channel().await);
-    let rejected = anonymous.get_broker(GetBrokerRequest {}).await.unwrap_err();
+    let rejected = anonymous
+        .get_broker(GetBrokerRequest::default())
+        .await
+        .unwrap_err();
     assert_eq!(rejected.code(), Code::Unauthenticated);
     starting.broker.abort();
 }

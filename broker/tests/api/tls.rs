@@ -192,7 +192,10 @@ async fn only_require_rejects_plain_text_on_the_internal_port() {
     let files = Files::new();
     let reason = async |channel: Channel| {
         let mut client = BrokerServiceClient::new(channel);
-        let status = client.get_broker(GetBrokerRequest {}).await.unwrap_err();
+        let status = client
+            .get_broker(GetBrokerRequest::default())
+            .await
+            .unwrap_err();
         status.get_details_error_info().unwrap().reason
     };
     for (mode, expected) in [("prefer", "SECRET_WRONG"), ("require", "TLS_REQUIRED")] {

@@ -16,6 +16,7 @@ mod poll;
 mod probe;
 mod snapshots;
 mod superseded;
+mod untiered;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::pin::pin;
@@ -275,5 +276,8 @@ impl Driver {
         self.parts.state.set_backlog(backlog);
         self.parts.state.set_pending(garbage, uploading);
         self.parts.host.record(Measurement::Backlog(backlog));
+        let tiered = self.partitions.values().filter(|it| it.tiering);
+        let since_ms = tiered.filter_map(|it| it.untiered.since_ms()).min();
+        self.parts.host.record(Measurement::UntieredSince(since_ms));
     }
 }

@@ -85,3 +85,10 @@ impl TierError {
         matches!(self, TierError::DataLoss { .. } | TierError::Damaged { .. })
     }
 }
+
+impl TierError {
+    /// Whether a store request failed, so that the error says nothing about the object.
+    pub fn is_store_failure(&self) -> bool {
+        matches!(self, TierError::Store(error) if error.kind != crate::StoreErrorKind::NotFound)
+    }
+}

@@ -212,6 +212,24 @@ impl Manifest {
         self.epochs.remove_below(self.start);
     }
 
+    /// Removes the offsets from `end` on. `entries` are all entries, including those of the pages.
+    pub fn truncate(&mut self, end: Offset, entries: &[Entry]) {
+        self.end = end.clamp(self.start, self.end);
+        let (is_empty, end) = (self.end == self.start, self.end);
+        self.pages.retain(|page| page.end <= end);
+        let paged_end = self.pages.last().map_or(self.start, |page| page.end);
+        let tail = entries
+            .iter()
+            .filter(|it| !is_empty && paged_end < it.end && it.start < end);
+        self.entries = tail
+            .map(|it| Entry {
+                end: it.end.min(end),
+                ..*it
+            })
+            .collect();
+        self.epochs.truncate(end);
+    }
+
     /// Returns the location of `offset`, or `None` outside `start..end`.
     pub fn locate(&self, offset: Offset) -> Option<Location<'_>> {
         if offset < self.start || offset >= self.end {

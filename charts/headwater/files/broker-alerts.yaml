@@ -108,6 +108,18 @@ groups:
           description: >-
             Broker {{ $labels.namespace }}/{{ $labels.pod }} cannot use the object store. `headwater tier status`
             shows the error.
+      - alert: HeadwaterRecoveryPointMissed
+        expr: >-
+          headwater_tier_recovery_point_seconds{namespace=~".+"}
+          > (headwater_tier_recovery_point_objective_seconds > 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A restore would lack more records than the recovery point allows.
+          description: >-
+            The tier lacks records that broker {{ $labels.namespace }}/{{ $labels.pod }} committed
+            {{ $value | humanizeDuration }} ago. Run `headwater tier status`.
       - alert: HeadwaterTierBacklog
         expr: headwater_tier_backlog_age_seconds{namespace=~".+"} > 3600
         for: 10m

@@ -65,15 +65,28 @@ rejects duplicate keys. The chart's labels take precedence, because selectors re
 {{- end }}
 {{- end }}
 
-{{/* The namespaces in which the operator runs Clusters, as a JSON list. */}}
+{{/* The namespaces in which the operator runs Clusters, as a JSON list. It is only * for all. */}}
 {{- define "headwater.clusterNamespaces" -}}
-{{- .Values.clusterNamespaces | default (list .Release.Namespace) | uniq | toJson }}
+{{- $namespaces := .Values.clusterNamespaces | default (list .Release.Namespace) | uniq }}
+{{- has "*" $namespaces | ternary (list "*") $namespaces | toJson }}
 {{- end }}
 
 {{/* The namespace of the Cluster in NOTES.txt and the test: the release namespace if it runs Clusters, else the first that does. */}}
 {{- define "headwater.exampleNamespace" -}}
 {{- $namespaces := include "headwater.clusterNamespaces" . | fromJsonArray }}
-{{- has .Release.Namespace $namespaces | ternary .Release.Namespace (first $namespaces) }}
+{{- or (has .Release.Namespace $namespaces) (has "*" $namespaces) | ternary .Release.Namespace (first $namespaces) }}
+{{- end }}
+
+{{/* "true" if the platform assigns the user ids of pods, else "false". */}}
+{{- define "headwater.assignedUserIds" -}}
+{{- $setting := .Values.userIds | default "auto" }}
+{{- or (eq $setting "assigned") (and (eq $setting "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
+{{- end }}
+
+{{/* Annotations of the pods that must complete, which an injected proxy would prevent. */}}
+{{- define "headwater.noSidecar" -}}
+sidecar.istio.io/inject: "false"
+linkerd.io/inject: disabled
 {{- end }}
 
 {{/* Environment variables of the operator and its uninstall hook. */}}
@@ -85,6 +98,7 @@ rejects duplicate keys. The chart's labels take precedence, because selectors re
   (dict "name" "HEADWATER_CLUSTER_NAMESPACES" "value" (include "headwater.clusterNamespaces" . | fromJsonArray | join ","))
   (dict "name" "HEADWATER_DEFAULT_IMAGE" "value" (.Values.brokerImage | default (include "headwater.image" .)))
   (dict "name" "HEADWATER_REQUIRE_SECURITY" "value" (.Values.requireSecurity | default false | toString))
+  (dict "name" "HEADWATER_ASSIGNED_USER_IDS" "value" (include "headwater.assignedUserIds" .))
   (dict "name" "HEADWATER_LOG_LEVEL" "value" .Values.logLevel)
   (dict "name" "HEADWATER_LOG_FORMAT" "value" .Values.logFormat) }}
 {{- $names := list }}
@@ -104,12 +118,18 @@ rejects duplicate keys. The chart's labels take precedence, because selectors re
 {{- define "headwater.pod" -}}
 # The environment variables that Kubernetes injects for Services would be mistaken for settings.
 enableServiceLinks: false
+{{- with .Values.podSecurityContext }}
+securityContext: {{- toYaml . | nindent 2 }}
+{{- else }}
 securityContext:
   runAsNonRoot: true
+  {{- if ne (include "headwater.assignedUserIds" .) "true" }}
   runAsUser: 65532
   runAsGroup: 65532
+  {{- end }}
   seccompProfile:
     type: RuntimeDefault
+{{- end }}
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets: {{- toYaml . | nindent 2 }}
 {{- end }}

@@ -8,7 +8,11 @@ metadata:
   labels: {{- include "headwater.labels" (list . "monitoring" .Values.metrics.brokerPodMonitor.labels) | nindent 4 }}
 spec:
   namespaceSelector:
+    {{- if has "*" (include "headwater.clusterNamespaces" . | fromJsonArray) }}
+    any: true
+    {{- else }}
     matchNames: {{ include "headwater.clusterNamespaces" . }}
+    {{- end }}
   selector:
     matchLabels:
       app.kubernetes.io/name: headwater

@@ -1,11 +1,14 @@
 {{- if .Values.rbac.create }}
 {{- range include "headwater.clusterNamespaces" . | fromJsonArray }}
+{{- $kind := eq . "*" | ternary "ClusterRole" "Role" }}
 # Permissions to run Clusters, granted in each of clusterNamespaces.
 apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
+kind: {{ $kind }}
 metadata:
   name: {{ include "headwater.operator" $ }}-clusters
+  {{- if ne . "*" }}
   namespace: {{ . }}
+  {{- end }}
   labels: {{- include "headwater.labels" (list $ "operator") | nindent 4 }}
 rules:
   - apiGroups: [headwater.dev]
@@ -37,6 +40,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch]
+  # Only the events of the StatefulSet show why a pod cannot be created.
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list]
   # Brokers are restarted by eviction, which respects PodDisruptionBudgets.
   - apiGroups: [""]
     resources: [pods/eviction]
@@ -51,14 +58,16 @@ rules:
     verbs: [get, create, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
+kind: {{ $kind }}Binding
 metadata:
   name: {{ include "headwater.operator" $ }}-clusters
+  {{- if ne . "*" }}
   namespace: {{ . }}
+  {{- end }}
   labels: {{- include "headwater.labels" (list $ "operator") | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
-  kind: Role
+  kind: {{ $kind }}
   name: {{ include "headwater.operator" $ }}-clusters
 subjects:
   - kind: ServiceAccount

@@ -1,5 +1,5 @@
 {{- if .Values.rbac.create }}
-# Cluster-wide permissions: watch Topics and Users and update their status, and remove the finalizers of Clusters,
+# Cluster-wide permissions: watch Topics, Users and ConsumerGroups and update their status, and remove the finalizers of Clusters,
 # even after the namespaced Role was deleted with its namespace or by a change of clusterNamespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -17,7 +17,10 @@ rules:
     resources: [users]
     verbs: [list, watch]
   - apiGroups: [headwater.dev]
-    resources: [topics/status, users/status]
+    resources: [consumergroups]
+    verbs: [get, list, watch]
+  - apiGroups: [headwater.dev]
+    resources: [topics/status, users/status, consumergroups/status]
     verbs: [patch]
   - apiGroups: [events.k8s.io]
     resources: [events]

@@ -18,6 +18,7 @@ spec:
   template:
     metadata:
       labels: {{- include "headwater.labels" (list . "uninstall") | nindent 8 }}
+      annotations: {{- include "headwater.noSidecar" . | nindent 8 }}
     spec:
       serviceAccountName: {{ include "headwater.serviceAccount" . }}
       automountServiceAccountToken: true

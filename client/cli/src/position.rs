@@ -96,7 +96,7 @@ impl FromStr for EndPosition {
     }
 }
 
-fn parse_time(text: &str) -> Result<i64, String> {
+pub(crate) fn parse_time(text: &str) -> Result<i64, String> {
     parse_timestamp(text, Timestamp::now(), &crate::zone::local())
 }
 

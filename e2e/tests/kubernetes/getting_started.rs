@@ -181,7 +181,7 @@ async fn kubectl_scale_enforces_the_limit(kube: &Kubernetes) {
         "{rejection}"
     );
     let demo: Cluster = kube.get(NAMESPACE, "demo").await;
-    assert_eq!(demo.spec.replicas, 1);
+    assert_eq!(demo.spec.replicas, Some(1));
     // Scaling to the current size succeeds, so the subresource works.
     let scale = [
         "scale",

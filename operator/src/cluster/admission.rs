@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::dereference::ObservedState;
 use super::validate::{self, ValidCluster};
-use super::{Error, build, fields};
+use super::{Error, build, fields, retained};
 use crate::apply;
 use crate::brokers::BrokerError;
 use crate::context::Context;
@@ -115,5 +115,5 @@ async fn dry_run(
     for child in &children {
         apply::dry_run(&context.client, cluster, child).await?;
     }
-    Ok(())
+    Ok(retained::update_claims(context, cluster, observed, true).await?)
 }

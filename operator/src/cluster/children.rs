@@ -34,7 +34,7 @@ pub(super) async fn ensure_all(
             .to_owned(),
     };
     if let Some(set) = &observed.stateful_set
-        && claims::template_differs(set, claim_size, cluster.spec.storage.class_name.as_deref())
+        && claims::template_differs(set, cluster, claim_size)
         && apply::ownership(set, cluster) == apply::Ownership::Ours
     {
         let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &valid.namespace);

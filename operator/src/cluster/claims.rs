@@ -1,11 +1,12 @@
 //! Pure decisions about the requested size of a broker's claim.
 
-use headwater_crds::Quantity;
+use headwater_crds::{Cluster, Quantity};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{
     PersistentVolumeClaim, PersistentVolumeClaimSpec, PersistentVolumeClaimStatus,
 };
 
+use super::build;
 use crate::apply::is_same_amount;
 
 /// The action to take on a claim's size.
@@ -118,7 +119,7 @@ pub(super) fn is_unprovisioned(claim: &PersistentVolumeClaim) -> bool {
 
 /// Returns the size requested by a StatefulSet's claim template.
 pub(super) fn template_size(set: &StatefulSet) -> Option<&str> {
-    requested_size(claim_template_spec(set)?)
+    requested_size(claim_template(set)?.spec.as_ref()?)
 }
 
 fn requested_size(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
@@ -127,19 +128,25 @@ fn requested_size(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
     Some(&size.0)
 }
 
-/// Returns whether a StatefulSet's claim template has a different size or class. Templates are
-/// immutable, so a change requires replacing the StatefulSet while orphaning its pods.
-pub(super) fn template_differs(set: &StatefulSet, size: &str, class: Option<&str>) -> bool {
-    let Some(claim) = claim_template_spec(set) else {
+/// Returns whether a StatefulSet's claim template has another size, class, label or annotation.
+/// Templates are immutable, so a change requires replacing the StatefulSet while orphaning its pods.
+pub(super) fn template_differs(set: &StatefulSet, cluster: &Cluster, size: &str) -> bool {
+    let Some(claim) = claim_template(set) else {
         return false;
     };
     let same_size = template_size(set).is_some_and(|current| is_same_amount(current, size));
-    !same_size || claim.storage_class_name.as_deref() != class
+    let class = claim
+        .spec
+        .as_ref()
+        .and_then(|spec| spec.storage_class_name.as_ref());
+    let (current, desired) = (&claim.metadata, build::claim_metadata(cluster));
+    !same_size
+        || class != cluster.spec.storage.class_name.as_ref()
+        || (&current.labels, &current.annotations) != (&desired.labels, &desired.annotations)
 }
 
-fn claim_template_spec(set: &StatefulSet) -> Option<&PersistentVolumeClaimSpec> {
-    let templates = set.spec.as_ref()?.volume_claim_templates.as_ref()?;
-    templates.first()?.spec.as_ref()
+fn claim_template(set: &StatefulSet) -> Option<&PersistentVolumeClaim> {
+    set.spec.as_ref()?.volume_claim_templates.as_ref()?.first()
 }
 
 fn amount(quantity: &str) -> Option<f64> {

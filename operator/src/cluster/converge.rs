@@ -9,8 +9,8 @@ use super::outcome::{Outcome, PinnedImage};
 use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
 use super::{
-    Error, admission, children, claims, disk, disruption, form, members, observe, scale, security,
-    upgrade,
+    Error, admission, children, claims, disk, disruption, form, members, observe, progress,
+    recovery, retained, scale, security, upgrade,
 };
 use crate::apply::{self, Ownership};
 use crate::context::Context;
@@ -76,11 +76,15 @@ async fn enforce_last_valid_spec(
     let Some(spec) = cluster.last_valid_spec() else {
         // No last valid spec is recorded: the status was lost, or an older operator wrote it. Take
         // the replica count from the StatefulSet so that no existing pod is removed.
-        effective.spec.replicas = set.and_then(|set| set.spec.as_ref()?.replicas).unwrap_or(1);
+        effective.spec.replicas =
+            Some(set.and_then(|set| set.spec.as_ref()?.replicas).unwrap_or(1));
+        effective.spec.storage.class_name = None;
         return manage_existing_brokers(context, &effective, observed, rejection).await;
     };
     effective.spec = spec;
     let Ok(valid) = validate::validate_spec(&effective, observed, &context.settings) else {
+        // The StatefulSet cannot be changed, so no volume would get the new class.
+        effective.spec.storage.class_name = None;
         return manage_existing_brokers(context, &effective, observed, rejection).await;
     };
     let claim_size = set
@@ -112,6 +116,8 @@ async fn enforce(
     };
     let mut outcome = manage_brokers(context, cluster, &set, &secret, observed).await?;
     let securing = security::advance(context, cluster, &valid, &secret, observed).await?;
+    retained::update_claims(context, cluster, observed, false).await?;
+    retained::update_secrets(context, cluster, observed).await?;
     let is_pinned = should_pin(cluster, &outcome.readiness);
     if let (Readiness::Ready { .. }, Some(securing)) = (&outcome.readiness, securing) {
         outcome.readiness = securing;
@@ -157,6 +163,29 @@ async fn manage_brokers(
     secret: &InternalSecret,
     observed: &ObservedState,
 ) -> Result<Outcome, Error> {
+    let outcome = take_next_step(context, cluster, set, secret, observed).await?;
+    let readiness = progress::describe(cluster, set, observed, outcome.readiness);
+    let (readiness, running_readiness) = match (members::report_last_copies(observed), readiness) {
+        (None, readiness) | (Some(readiness), Readiness::Ready { .. }) => (readiness, None),
+        (Some(lost), other) => (
+            lost.map_message(|it| format!("{it}. Also: {}", other.message())),
+            Some(other),
+        ),
+    };
+    Ok(Outcome {
+        readiness,
+        running_readiness,
+        ..outcome
+    })
+}
+
+async fn take_next_step(
+    context: &Context,
+    cluster: &Cluster,
+    set: &StatefulSet,
+    secret: &InternalSecret,
+    observed: &ObservedState,
+) -> Result<Outcome, Error> {
     let slots = restart::slots_of(set, observed);
     let restart = restart::plan(set, observed);
     let evict = async |eviction| disruption::evict(context, cluster, observed, eviction).await;
@@ -166,6 +195,9 @@ async fn manage_brokers(
         return Ok(Outcome::from_readiness(evict(eviction).await?));
     }
     if let Some(readiness) = form::reconcile_identity(context, cluster, secret, slots).await? {
+        return Ok(Outcome::from_readiness(readiness));
+    }
+    if let Some(readiness) = recovery::advance(context, cluster, observed).await {
         return Ok(Outcome::from_readiness(readiness));
     }
     let scale_outcome = scale::scale(context, cluster, observed).await?;
@@ -190,8 +222,16 @@ async fn manage_brokers(
 
 /// Replaces the readiness with `QuorumLost` if the unready pods have caused a loss of quorum.
 fn with_quorum_loss(blocker: Readiness, observed: &ObservedState) -> Readiness {
+    // A broker that starts without a quorum never gets beyond opening its log.
+    let members_up = observed.brokers().filter(|it| !it.disk_empty).count();
+    let is_waiting = members_up > 0
+        && 2 * members_up <= observed.slots.len()
+        && observed
+            .slots
+            .iter()
+            .any(|it| it.last_status.joined && it.broker.is_some());
     if observed.quorum.is_some()
-        || observed.serving.is_empty()
+        || observed.serving.is_empty() && !is_waiting
         || observed.is_broker_version_too_old()
     {
         return blocker;

@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use headwater_core::metadata::OPERATOR_LEVEL;
-use headwater_crds::{Cluster, ClusterStatus, Finding, Login, internal_secret_name};
-use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse};
+use headwater_crds::{Cluster, ClusterStatus, Finding, IpFamily, Login, internal_secret_name};
+use headwater_proto::internal::v1::{
+    BrokerState, GetBrokerResponse, GetMembersResponse, HostAddress,
+};
 use headwater_proto::v1::UpgradePlan;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
+use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 
@@ -17,7 +19,7 @@ use super::security::rollout::InternalTls;
 use super::security::{self, Certificates, rotation};
 use super::slot::{Node, Slot};
 use super::volume::{self, StrandedVolume};
-use super::{build, findings, placement, upgrade};
+use super::{build, findings, placement, retained, storage_class, upgrade};
 use crate::brokers::{BrokerEndpoint, BrokerError, Trust};
 use crate::context::Context;
 
@@ -74,6 +76,12 @@ impl ObservedState {
         self.slots.split_at(self.slots.len().min(count as usize))
     }
 
+    /// Returns a pod whose name still resolves to the address of its predecessor.
+    pub(super) fn stale_name(&self) -> Option<&str> {
+        let stale = self.brokers().find(|broker| broker.dns_is_stale)?;
+        Some(&stale.node_name)
+    }
+
     /// Returns whether a serving broker's version is too old for a multi-broker cluster.
     pub(super) fn is_broker_version_too_old(&self) -> bool {
         let mut serving = self
@@ -127,6 +135,8 @@ pub(super) struct InternalSecret {
     pub(super) accepted: Option<String>,
     /// The progress of that rotation.
     pub(super) rotation: Option<String>,
+    /// Whether an older operator has created it without the annotations against pruning.
+    pub(super) lacks_annotations: bool,
 }
 
 impl InternalSecret {
@@ -143,6 +153,7 @@ impl InternalSecret {
             formed: text("formed").as_deref() == Some("true"),
             accepted: text(rotation::ACCEPTED_KEY),
             rotation: text(rotation::PROGRESS_KEY),
+            lacks_annotations: !retained::is_annotated(secret),
         }
     }
 
@@ -183,11 +194,16 @@ pub(super) async fn dereference(
     } else {
         Certificates::default()
     };
-    let slots = group_into_slots(cluster, pods.items, claims.items).into_iter();
+    let hosts: Vec<HostAddress> = pods
+        .iter()
+        .filter_map(|pod| host_address(cluster, pod))
+        .collect();
+    let slots =
+        group_into_slots(cluster, stateful_set.as_ref(), pods.items, claims.items).into_iter();
     let is_single_broker = slots.len() == 1;
     let slots = slots.map(|mut slot| {
         slot.endpoint = endpoint(cluster, &slot, secret.as_ref(), &certificates);
-        inspect_slot(context, is_single_broker, slot)
+        inspect_slot(context, is_single_broker, hosts.clone(), slot)
     });
     let mut observed = ObservedState {
         slots: try_join_all(slots).await?,
@@ -202,7 +218,9 @@ pub(super) async fn dereference(
         ..ObservedState::default()
     };
     observed.placement_finding = placement::finding(context, cluster, &observed.slots).await;
+    find_creation_errors(context, &namespace, &mut observed).await;
     query_quorum(context, &mut observed).await;
+    query_recovery_plans(context, &mut observed).await;
     if let Some(serving) = observed.serving.first() {
         observed.findings = findings::collect(context, &observed.serving, &cluster.spec.config)
             .await
@@ -232,6 +250,7 @@ pub(super) async fn dereference(
 /// Groups pods and claims into slots by ordinal.
 fn group_into_slots(
     cluster: &Cluster,
+    set: Option<&StatefulSet>,
     mut pods: Vec<Pod>,
     mut claims: Vec<PersistentVolumeClaim>,
 ) -> Vec<Slot> {
@@ -255,10 +274,117 @@ fn group_into_slots(
         .rposition(|slot| slot.pod.is_some() || slot.claim.is_some());
     // Cover the replica counts of both specs, because the last valid spec stays in effect if the
     // current one is rejected.
-    let last_valid = cluster.last_valid_spec().map_or(0, |spec| spec.replicas);
-    let replicas = cluster.spec.replicas.max(last_valid);
-    slots.truncate(last.map_or(0, |last| last + 1).max(replicas as usize));
+    let last_valid = cluster.last_valid_spec();
+    let specs = [&cluster.spec].into_iter().chain(&last_valid);
+    let counts = specs.map(|spec| {
+        let kept = set
+            .and_then(|set| set.spec.as_ref()?.replicas)
+            .unwrap_or(1)
+            .max(cluster.replicas());
+        let has_spare = slots
+            .iter()
+            .any(|slot| storage_class::is_outdated(spec, slot));
+        let count = spec
+            .replicas
+            .map_or(last.map_or(0, |it| it + 1).max(kept as usize), |it| {
+                it as usize
+            });
+        count + usize::from(has_spare)
+    });
+    let count = counts.fold(last.map_or(0, |last| last + 1), usize::max);
+    slots.truncate(count);
     slots
+}
+
+/// Returns the address that DNS should have for a pod: that of the Services' first IP family.
+fn host_address(cluster: &Cluster, pod: &Pod) -> Option<HostAddress> {
+    let family = cluster
+        .spec
+        .service
+        .as_ref()
+        .and_then(|it| it.ip_families.first());
+    let status = pod.status.as_ref()?;
+    let mut ips = status.pod_ips.iter().flatten().map(|it| &it.ip);
+    let preferred =
+        family.and_then(|family| ips.find(|ip| ip.contains(':') == (*family == IpFamily::IPv6)));
+    Some(HostAddress {
+        host: build::host_name(cluster, &pod.name_any()),
+        ip: preferred.or(status.pod_ip.as_ref())?.clone(),
+    })
+}
+
+/// Reads why pods are missing. Only the StatefulSet's events have the API server's response.
+async fn find_creation_errors(context: &Context, namespace: &str, observed: &mut ObservedState) {
+    let Some(set) = &observed.stateful_set else {
+        return;
+    };
+    let count = set
+        .spec
+        .as_ref()
+        .and_then(|spec| spec.replicas)
+        .unwrap_or(1) as usize;
+    if observed
+        .slots
+        .iter()
+        .take(count)
+        .all(|slot| slot.pod.is_some())
+    {
+        return;
+    }
+    let of_set = ListParams::default().fields(&format!(
+        "involvedObject.uid={}",
+        set.uid().unwrap_or_default()
+    ));
+    let events = Api::<Event>::namespaced(context.client.clone(), namespace)
+        .list(&of_set)
+        .await;
+    let events = events.map(|it| it.items).unwrap_or_default();
+    for slot in observed
+        .slots
+        .iter_mut()
+        .take(count)
+        .filter(|slot| slot.pod.is_none())
+    {
+        let is_about_pod = |event: &&Event| {
+            let mut words = event.message.iter().flat_map(|it| it.split([' ', '"']));
+            words.any(|word| word == slot.name)
+        };
+        let has_failed = |event: &&Event| event.reason.as_deref() == Some("FailedCreate");
+        let newest = events
+            .iter()
+            .filter(is_about_pod)
+            .max_by_key(|it| (it.last_timestamp.clone(), has_failed(it)));
+        slot.creation_error = newest.filter(has_failed).and_then(|it| it.message.clone());
+    }
+}
+
+/// Asks the brokers with data about a recovery, if the quorum is missing and so is a volume.
+async fn query_recovery_plans(context: &Context, observed: &mut ObservedState) {
+    let is_formed = observed.secret.as_ref().is_some_and(|it| it.formed);
+    let has_foreign_broker = observed
+        .brokers()
+        .any(|it| !it.disk_empty && observed.is_foreign(it));
+    if !is_formed
+        || has_foreign_broker
+        || observed.quorum.is_some()
+        || !observed.slots.iter().any(Slot::has_lost_volume)
+    {
+        return;
+    }
+    let intact = observed
+        .slots
+        .iter_mut()
+        .filter(|it| it.broker.is_some() && !it.has_lost_volume());
+    join_all(intact.map(|slot| async move {
+        let response = context.brokers.plan_recovery(slot.endpoint.as_ref()?).await;
+        slot.recovery_plan = match response {
+            Ok(plan) => Some(Some(plan)),
+            Err(BrokerError::Rejected { .. }) => Some(None),
+            Err(_) => None,
+        };
+        Some(())
+    }))
+    .await;
 }
 
 /// Returns the endpoint of a running pod. The secret never goes in plain text to one with TLS.
@@ -276,7 +402,7 @@ fn endpoint(
         None => None,
     };
     Some(BrokerEndpoint {
-        address: internal_listener_address(slot.pod.as_ref())?,
+        address: internal_listener_address(slot)?,
         secret: secret?.secret.clone(),
         trust,
     })
@@ -286,6 +412,7 @@ fn endpoint(
 async fn inspect_slot(
     context: &Context,
     is_single_broker: bool,
+    hosts: Vec<HostAddress>,
     mut slot: Slot,
 ) -> kube::Result<Slot> {
     if !is_single_broker {
@@ -295,8 +422,11 @@ async fn inspect_slot(
     let Some(endpoint) = slot.endpoint.take() else {
         return Ok(slot);
     };
-    let described =
-        tokio::time::timeout(DESCRIBE_TIMEOUT, context.brokers.describe_broker(&endpoint)).await;
+    let described = tokio::time::timeout(
+        DESCRIBE_TIMEOUT,
+        context.brokers.describe_broker(&endpoint, hosts),
+    )
+    .await;
     let timed_out = |_| {
         Err(BrokerError::Unreachable(format!(
             "no response within {DESCRIBE_TIMEOUT:?}"
@@ -419,15 +549,9 @@ fn take_by_name<K: kube::ResourceExt>(objects: &mut Vec<K>, name: &str) -> Optio
 }
 
 /// Returns the address of a running pod's internal listener.
-fn internal_listener_address(pod: Option<&Pod>) -> Option<String> {
-    let status = pod?.status.as_ref()?;
-    let running = status.container_statuses.iter().flatten().any(|container| {
-        container
-            .state
-            .as_ref()
-            .is_some_and(|state| state.running.is_some())
-    });
-    let ip = status.pod_ip.as_deref().filter(|_| running)?;
+fn internal_listener_address(slot: &Slot) -> Option<String> {
+    slot.container()?.state.as_ref()?.running.as_ref()?;
+    let ip = slot.pod.as_ref()?.status.as_ref()?.pod_ip.as_ref()?;
     Some(if ip.contains(':') {
         format!("[{ip}]:{INTERNAL_PORT}")
     } else {

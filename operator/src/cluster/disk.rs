@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::claims::{self, Step};
 use super::dereference::ObservedState;
-use super::{Error, members};
+use super::{Error, members, storage_class};
 use crate::context::Context;
 use crate::{apply, events};
 
@@ -66,7 +66,11 @@ pub(super) async fn resize(
     // Resize only the claims of pods that the StatefulSet keeps. The expansion of a claim that no
     // pod mounts would never finish.
     let (slots, _) = observed.split_slots_at(members::required_pod_count(cluster, observed));
-    for claim in slots.iter().filter_map(|slot| slot.claim.as_ref()) {
+    // A claim that moves to another class gets the new size with its new volume.
+    let staying = slots
+        .iter()
+        .filter(|slot| !storage_class::is_outdated(&cluster.spec, slot));
+    for claim in staying.filter_map(|slot| slot.claim.as_ref()) {
         let disk = resize_claim(context, cluster, claim, template).await?;
         worst = std::cmp::max_by_key(disk, worst, rank);
     }

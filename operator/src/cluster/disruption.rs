@@ -8,7 +8,7 @@ use kube::ResourceExt as _;
 use super::dereference::ObservedState;
 use super::restart::{self, Eviction};
 use super::slot::Slot;
-use super::{Error, build, children, observe};
+use super::{Error, build, children, members, observe};
 use crate::apply::{self, Ownership};
 use crate::context::Context;
 use crate::events;
@@ -118,7 +118,9 @@ pub(super) async fn update_budget(
     let is_serving =
         |slot: &Slot, quorum| slot.is_pending_capacity(quorum) || observe::blocker(slot).is_none();
     let is_safe = quorum.is_some_and(|quorum| {
-        quorum.any_may_stop && slots.iter().all(|slot| is_serving(slot, quorum))
+        quorum.any_may_stop
+            && observed.stale_name().is_none()
+            && slots.iter().all(|slot| is_serving(slot, quorum))
     });
     // A single broker has no peers to wait for, and must not block its node's drain forever.
     let allow_one_eviction =
@@ -134,7 +136,7 @@ async fn set_budget(
 ) -> Result<Option<Readiness>, Error> {
     // Kubernetes counts pods whose brokers never joined as unavailable. Add them to
     // `maxUnavailable` so that they do not use up the one allowed eviction.
-    let (desired_slots, _) = observed.split_slots_at(cluster.spec.replicas);
+    let (desired_slots, _) = observed.split_slots_at(members::desired_count(cluster, observed));
     let is_pending = |slot: &&Slot| {
         observed
             .quorum

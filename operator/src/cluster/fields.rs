@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use headwater_crds::ConfigText;
 
 /// Settings that the operator generates, and their source fields.
-const FIELDS: [(&str, &str); 12] = [
+const FIELDS: [(&str, &str); 13] = [
     ("memory.limit_bytes", "spec.resources.limits.memory"),
     ("tier.credentials_dir", "spec.tier.credentialsSecret"),
+    ("tier.recovery_point", "spec.tier.recoveryPoint"),
     ("tier.url", "spec.tier"),
     ("topics.compression", "spec.topicDefaults.compression"),
     ("topics.durability", "spec.topicDefaults.durability"),

@@ -106,8 +106,9 @@ pub(super) fn changes(
     stream::unfold((context, namespace), |(context, namespace)| async move {
         tokio::time::sleep(POLL_INTERVAL).await;
         let clusters = context.directory.clusters().into_iter();
-        let in_namespace =
-            clusters.filter(|(cluster_namespace, _)| *cluster_namespace == namespace);
+        let in_namespace = clusters.filter(|(cluster_namespace, _)| {
+            context.settings.scope_of(cluster_namespace) == Some(&namespace)
+        });
         let results =
             join_all(in_namespace.map(|cluster| poll_for_change(&context, cluster))).await;
         Some((

@@ -12,7 +12,7 @@ use super::security::rollout::InternalTls;
 use super::security::rotation;
 use super::slot::Slot;
 use super::validate::ValidCluster;
-use super::{Error, build, identity, status};
+use super::{Error, build, identity, restore, status};
 use crate::brokers::BrokerError;
 use crate::context::Context;
 use crate::{events, secrets};
@@ -103,6 +103,10 @@ pub(super) async fn reconcile_identity(
                     ),
                 }));
             };
+            if let Some(spec) = &cluster.spec.restore_from {
+                let restoring = restore::request(context, spec, cluster_id, endpoint, broker);
+                return Ok(Some(restoring.await));
+            }
             match context
                 .brokers
                 .form_cluster(endpoint, uuid, storage_id)

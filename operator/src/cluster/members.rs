@@ -1,14 +1,14 @@
 //! Pure decisions about which brokers join, leave or are replaced. Each step depends only on the
 //! pods, the claims and the quorum, so a new operator can resume wherever the previous one stopped.
 
-use headwater_crds::{Cluster, Readiness, Reason};
+use headwater_crds::{BROKERS_MAX, Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::{BrokerState, GetMembersResponse, Member};
 use k8s_openapi::jiff::Timestamp;
 
 use super::dereference::ObservedState;
 use super::slot::{Node, Slot};
 use super::volume::StrandedVolume;
-use super::{build, claims};
+use super::{build, claims, storage_class};
 
 /// Default of `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
 const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
@@ -28,12 +28,58 @@ pub(super) enum Step<'a> {
     Abandon(&'a Slot, &'a Member),
     /// Remove these brokers.
     ScaleIn(Vec<&'a Member>),
+    /// Remove this broker, so that its slot gets a volume of the new class.
+    ChangeClass(&'a Member),
+    /// Add the replicas that a restore or a recovery has left out.
+    AddReplicas,
     /// Cancel the removal of a broker that is needed again.
     CancelRemoval(&'a Member),
     SetRack(&'a Member, &'a str),
     /// Rebalance the replicas across the set of brokers with this digest.
     Rebalance(String),
     ElectPreferredLeaders,
+}
+
+/// Returns the Cluster with a definite [`Cluster::replicas`]. Without `spec.replicas`, it keeps the
+/// brokers that it has.
+pub(super) fn with_replica_count(cluster: &Cluster, observed: &ObservedState) -> Cluster {
+    let mut cluster = cluster.clone();
+    if cluster.spec.replicas.is_some() {
+        return cluster;
+    }
+    let last = observed
+        .slots
+        .iter()
+        .rposition(|slot| slot.pod.is_some() || slot.claim.is_some());
+    let in_set = observed
+        .stateful_set
+        .as_ref()
+        .and_then(|set| set.spec.as_ref()?.replicas);
+    let running = in_set
+        .unwrap_or(last.map_or(1, |last| last as i32 + 1))
+        .max(1);
+    let was_unset = cluster
+        .last_valid_spec()
+        .is_some_and(|spec| spec.replicas.is_none());
+    let has_spare = observed
+        .slots
+        .iter()
+        .any(|slot| storage_class::is_outdated(&cluster.spec, slot));
+    let desired = &mut cluster.status.get_or_insert_default().desired_replicas;
+    let kept = desired.filter(|desired| was_unset || has_spare && desired + 1 == running);
+    *desired = Some(kept.unwrap_or(running));
+    cluster
+}
+
+/// Returns the number of brokers that should be members now, including a spare one.
+pub(super) fn desired_count(cluster: &Cluster, observed: &ObservedState) -> i32 {
+    let has_spare = !storage_class::outdated_slots(cluster, observed).is_empty();
+    (cluster.replicas() + i32::from(has_spare)).min(BROKERS_MAX as i32)
+}
+
+/// Whether a broker is leaving and will be gone without an administrator's decision.
+pub(super) fn is_moving_out(member: &Member) -> bool {
+    member.leaving && !member.only_last_copies
 }
 
 /// Returns the number of pods that the StatefulSet needs. A pod is not removed until the quorum
@@ -55,7 +101,7 @@ pub(super) fn required_pod_count(cluster: &Cluster, observed: &ObservedState) ->
     };
     let last = observed.slots.iter().rposition(is_needed);
     last.map_or(0, |last| last as i32 + 1)
-        .max(cluster.spec.replicas)
+        .max(desired_count(cluster, observed))
 }
 
 /// Returns the slots whose claims can safely be deleted, because their broker has left or none ever
@@ -83,7 +129,7 @@ pub(super) fn reclaimable_slots<'a>(
     // empty volume and join as new brokers.
     let desired = remaining
         .iter()
-        .take(cluster.spec.replicas as usize)
+        .take(desired_count(cluster, observed) as usize)
         .filter(|slot| has_left(slot));
     surplus
         .chain(desired)
@@ -111,6 +157,24 @@ pub(super) fn report_former_broker_volume(
     })
 }
 
+/// Reports the topics whose last copy was on a lost volume.
+pub(super) fn report_last_copies(observed: &ObservedState) -> Option<Readiness> {
+    let members = &observed.quorum.as_ref()?.members;
+    let old = members.iter().find(|member| member.only_last_copies)?;
+    Some(Readiness::Stalled {
+        reason: Reason::StorageLost,
+        message: format!(
+            "pod {} has lost its volume, which had the last copy of partitions of {}; all other topics are \
+             repaired. Restore the volume of claim {}, or give up those records: `headwater broker replace {} \
+             --accept-loss`",
+            old.node_name,
+            old.last_copy_topics.join(", "),
+            build::claim_name(&old.node_name),
+            old.broker_id
+        ),
+    })
+}
+
 /// Returns the steps that are due. They are independent of each other.
 pub(super) fn plan<'a>(
     cluster: &Cluster,
@@ -120,26 +184,39 @@ pub(super) fn plan<'a>(
     let Some(quorum) = &observed.quorum else {
         return Vec::new();
     };
-    let (desired, _) = observed.split_slots_at(cluster.spec.replicas);
-    let mut steps: Vec<Step<'a>> = desired
-        .iter()
-        .filter_map(|slot| {
-            next_step_for_slot(slot, observed, quorum)
-                .or_else(|| abandon(cluster, slot, quorum, now))
-        })
-        .collect();
+    let (desired, _) = observed.split_slots_at(desired_count(cluster, observed));
+    let outdated = storage_class::outdated_slots(cluster, observed);
+    let step_for = |slot: &'a Slot| {
+        let is_outdated = outdated.iter().any(|it| it.name == slot.name);
+        next_step_for_slot(slot, is_outdated, observed, quorum)
+            .or_else(|| abandon(cluster, slot, quorum, now))
+    };
+    let steps: Vec<Step<'a>> = desired.iter().filter_map(step_for).collect();
     let is_live = |slot: &Slot| {
         !slot.is_pod_terminating() && slot.member(quorum).is_some_and(|member| !member.fenced)
     };
-    if steps.is_empty() && desired.iter().all(is_live) && quorum.partitions_unavailable == 0 {
-        steps.extend(scale_in(cluster, quorum).or_else(|| balance(cluster, quorum)));
+    if !steps.is_empty() || !desired.iter().all(is_live) {
+        return steps;
     }
-    steps
+    let step = if quorum.topics_missing_replicas > 0 {
+        Some(Step::AddReplicas)
+    } else if quorum.partitions_unavailable > 0 {
+        None
+    } else if let Some(scale_in) = scale_in(cluster, observed, quorum) {
+        Some(scale_in)
+    } else if !outdated.is_empty() {
+        storage_class::next_to_leave(&outdated, quorum).map(Step::ChangeClass)
+    } else {
+        // Clients could not follow a leadership to a broker whose name is stale.
+        balance(cluster, quorum).filter(|_| observed.stale_name().is_none())
+    };
+    Vec::from_iter(step)
 }
 
 /// Returns the next step towards making a slot's broker a full member.
 fn next_step_for_slot<'a>(
     slot: &'a Slot,
+    is_outdated: bool,
     observed: &ObservedState,
     quorum: &'a GetMembersResponse,
 ) -> Option<Step<'a>> {
@@ -150,9 +227,14 @@ fn next_step_for_slot<'a>(
     let mut former = slot
         .members(quorum)
         .filter(|member| member.storage_id != broker.storage_id);
-    if broker.state() == BrokerState::Unformed {
+    let is_empty = broker.state() == BrokerState::Unformed;
+    // A volume that was restored after its replacement needs its name back from the successor.
+    let is_restored = slot
+        .member(quorum)
+        .is_some_and(|it| it.leaving && it.fenced);
+    if is_empty || is_restored {
         let Some(old) = former.find(|old| !(old.leaving && old.fenced)) else {
-            return Some(Step::Join(slot));
+            return is_empty.then_some(Step::Join(slot));
         };
         let is_in_other_slot = observed
             .brokers()
@@ -161,7 +243,7 @@ fn next_step_for_slot<'a>(
     }
     let member = slot.member(quorum).filter(|member| !member.fenced)?;
     if member.leaving {
-        return Some(Step::CancelRemoval(member));
+        return (!is_outdated).then_some(Step::CancelRemoval(member));
     }
     if let Node::InZone(zone) = &slot.node
         && *zone != member.rack
@@ -169,7 +251,7 @@ fn next_step_for_slot<'a>(
     {
         return Some(Step::SetRack(member, zone));
     }
-    let old = former.find(|old| old.assigned)?;
+    let old = former.find(|old| old.assigned && !old.only_last_copies)?;
     Some(Step::Replace {
         old,
         new: Some(member),
@@ -193,19 +275,26 @@ fn abandon<'a>(
         .replace_after_seconds
         .unwrap_or(REPLACE_AFTER_SECONDS_DEFAULT);
     let member = slot.member(quorum)?;
-    let fenced_members = quorum.members.iter().filter(|member| member.fenced);
+    let fenced_members = quorum
+        .members
+        .iter()
+        .filter(|member| member.fenced && !member.only_last_copies);
     let is_due = waited.as_secs() >= replace_after
         && fenced_members.eq([member])
         && quorum.partitions_unavailable == 0;
     is_due.then_some(Step::Abandon(slot, member))
 }
 
-/// Returns the members whose pod ordinals are beyond `spec.replicas`, whether or not those pods
+/// Returns the members whose pod ordinals are beyond the desired count, whether or not those pods
 /// exist.
-fn surplus_members<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Vec<&'a Member> {
+fn surplus_members<'a>(
+    cluster: &Cluster,
+    observed: &ObservedState,
+    quorum: &'a GetMembersResponse,
+) -> Vec<&'a Member> {
     let name = cluster.metadata.name.as_deref().unwrap_or_default();
     let names: Vec<String> = build::pod_names(name)
-        .skip(cluster.spec.replicas as usize)
+        .skip(desired_count(cluster, observed) as usize)
         .collect();
     quorum
         .members
@@ -214,8 +303,12 @@ fn surplus_members<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Vec
         .collect()
 }
 
-fn scale_in<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Option<Step<'a>> {
-    let surplus = surplus_members(cluster, quorum);
+fn scale_in<'a>(
+    cluster: &Cluster,
+    observed: &ObservedState,
+    quorum: &'a GetMembersResponse,
+) -> Option<Step<'a>> {
+    let surplus = surplus_members(cluster, observed, quorum);
     surplus
         .iter()
         .any(|member| member.assigned || !member.leaving)
@@ -225,8 +318,7 @@ fn scale_in<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Option<Ste
 /// Returns the rebalance or preferred leader election that is due, if any. Replicas are rebalanced
 /// only once per set of brokers, so that a manual reassignment is not undone.
 fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'static>> {
-    let is_changing =
-        quorum.partitions_syncing > 0 || quorum.members.iter().any(|member| member.leaving);
+    let is_changing = quorum.partitions_syncing > 0 || quorum.members.iter().any(is_moving_out);
     if is_changing || quorum.members.len() == 1 {
         return None;
     }
@@ -248,7 +340,7 @@ fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'stati
 pub(super) fn progress(cluster: &Cluster, observed: &ObservedState) -> Option<Readiness> {
     let reconciling = |reason, message| Some(Readiness::Reconciling { reason, message });
     if observed.is_broker_version_too_old() {
-        return (cluster.spec.replicas > 1).then(|| Readiness::Stalled {
+        return (cluster.replicas() > 1).then(|| Readiness::Stalled {
             reason: Reason::VersionTooOld,
             message: format!(
                 "the broker version supports only single-broker clusters; set spec.version to \
@@ -269,19 +361,23 @@ pub(super) fn progress(cluster: &Cluster, observed: &ObservedState) -> Option<Re
     };
     let describe =
         |member: &Member| format!("broker {} of pod {}", member.broker_id, member.node_name);
-    if let Some(member) = surplus_members(cluster, quorum).last() {
+    if let Some(member) = surplus_members(cluster, observed, quorum).last() {
         return reconciling(
             Reason::Scaling,
             format!("{} is leaving; {partitions}", describe(member)),
         );
     }
-    if let Some(member) = quorum.members.iter().find(|member| member.leaving) {
+    if let Some(member) = quorum.members.iter().find(|member| is_moving_out(member)) {
         return reconciling(
             Reason::Replacing,
             format!("{} is being replaced; {partitions}", describe(member)),
         );
     }
-    if let Some(member) = quorum.members.iter().find(|member| member.fenced) {
+    if let Some(member) = quorum
+        .members
+        .iter()
+        .find(|member| member.fenced && !member.only_last_copies)
+    {
         return reconciling(
             Reason::BrokerNotReady,
             format!(

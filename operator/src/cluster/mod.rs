@@ -18,11 +18,16 @@ mod members;
 mod observe;
 mod outcome;
 mod placement;
+mod progress;
+mod recovery;
 mod restart;
+mod restore;
+mod retained;
 mod scale;
 mod security;
 mod slot;
 mod status;
+mod storage_class;
 #[cfg(test)]
 mod tests;
 mod upgrade;
@@ -34,7 +39,7 @@ use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 use headwater_crds::{
-    CLUSTER_FINALIZER, Cluster, DeletionPolicy, READY, Readiness, Reason, condition,
+    CHECK_INTERVAL, CLUSTER_FINALIZER, Cluster, DeletionPolicy, READY, Readiness, Reason, condition,
 };
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service, ServiceAccount};
@@ -47,9 +52,11 @@ use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher;
 use tokio::sync::watch;
 
+pub(crate) use self::build::digest;
 use self::dereference::ObservedState;
 use self::volume::StrandedVolume;
-use crate::context::Context;
+use crate::context::{Context, scoped_api};
+use crate::directory::QuorumState;
 use crate::triggers::ClusterWatch;
 use crate::{RECONCILE_TIMEOUT, access, apply, events, wait_for_stop};
 
@@ -76,7 +83,7 @@ pub(crate) enum Error {
     Json(#[from] serde_json::Error),
 }
 
-/// Runs the controller for one namespace until stopped.
+/// Runs the controller for one namespace, or for all, until stopped.
 pub(crate) async fn run(
     context: Arc<Context>,
     clusters: ClusterWatch,
@@ -85,18 +92,22 @@ pub(crate) async fn run(
     let client = &context.client;
     let namespace = &*clusters.namespace;
     let managed = || watcher::Config::default().labels(build::MANAGED_SELECTOR);
-    let children = Children { client, namespace };
     Controller::for_stream(clusters.changes, clusters.store)
         .with_config(Config::default().concurrency(CONCURRENCY))
-        .owns(children.api::<StatefulSet>(), managed())
-        .owns(children.api::<Service>(), managed())
-        .owns(children.api::<ConfigMap>(), managed())
-        .owns(children.api::<ServiceAccount>(), managed())
-        .owns(children.api::<NetworkPolicy>(), managed())
-        .owns(children.api::<PodDisruptionBudget>(), managed())
-        .watches(children.api::<Pod>(), managed(), |pod| owning_cluster(&pod))
+        .owns(scoped_api::<StatefulSet>(client, namespace), managed())
+        .owns(scoped_api::<Service>(client, namespace), managed())
+        .owns(scoped_api::<ConfigMap>(client, namespace), managed())
+        .owns(scoped_api::<ServiceAccount>(client, namespace), managed())
+        .owns(scoped_api::<NetworkPolicy>(client, namespace), managed())
+        .owns(
+            scoped_api::<PodDisruptionBudget>(client, namespace),
+            managed(),
+        )
+        .watches(scoped_api::<Pod>(client, namespace), managed(), |pod| {
+            owning_cluster(&pod)
+        })
         .watches(
-            children.api::<PersistentVolumeClaim>(),
+            scoped_api::<PersistentVolumeClaim>(client, namespace),
             managed(),
             |claim| owning_cluster(&claim),
         )
@@ -110,22 +121,6 @@ pub(crate) async fn run(
             }
         })
         .await;
-}
-
-/// Creates the APIs for child resources in one namespace.
-struct Children<'a> {
-    client: &'a kube::Client,
-    namespace: &'a str,
-}
-
-impl Children<'_> {
-    fn api<K>(&self) -> Api<K>
-    where
-        K: kube::Resource<Scope = kube::core::NamespaceResourceScope>,
-        K::DynamicType: Default,
-    {
-        Api::namespaced(self.client.clone(), self.namespace)
-    }
 }
 
 /// Maps an object to its Cluster by its instance label.
@@ -178,19 +173,24 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
     let observed = dereference::dereference(context, cluster).await?;
     let key = (namespace, cluster.name_any());
     if observed.is_foreign_cluster() {
-        context.directory.mark_deleted(key);
+        context.directory.mark_deleted(key.clone());
     } else {
-        context.directory.update(key, observed.serving.clone());
+        context
+            .directory
+            .update(key.clone(), observed.serving.clone());
     }
+    let has_quorum = observed.quorum.is_some() || observed.is_broker_version_too_old();
+    let quorum = context.directory.update_quorum(key, has_quorum);
+    let stored_status = cluster.status.as_ref();
+    let cluster = &members::with_replica_count(cluster, &observed);
     let outcome = converge::converge(context, cluster, &observed).await?;
     let old_status = cluster.status.clone().unwrap_or_default();
     let new_status = status::status(&old_status, cluster, &outcome, &observed);
-    apply::update_status(&api, cluster, cluster.status.as_ref(), &new_status).await?;
+    apply::update_status(&api, cluster, stored_status, &new_status).await?;
     let readiness = &outcome.readiness;
-    if let Readiness::Stalled { reason, message } = readiness
-        && headwater_crds::ready_reason(&old_status.conditions) != Some(reason.as_str())
-    {
-        events::warning(context, cluster, reason.as_str(), message.clone()).await;
+    events::warn_if_newly_stalled(context, cluster, readiness, &old_status.conditions).await;
+    if let (None, Some(restored)) = (&old_status.restore, &new_status.restore) {
+        restore::publish_event(context, cluster, restored).await;
     }
     let previous_message =
         condition(&old_status.conditions, READY).map_or("", |ready| &ready.message);
@@ -204,20 +204,16 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
         }
     }
     let readiness_values = [readiness].into_iter().chain(&outcome.running_readiness);
+    let is_unsettled =
+        matches!(quorum, QuorumState::MissingSince(_)) || observed.stale_name().is_some();
     let delay = readiness_values
         .filter_map(|readiness| requeue_delay(readiness, &observed))
-        .chain(
-            cluster
-                .spec
-                .security
-                .as_ref()
-                .map(|_| access::RESYNC_INTERVAL),
-        )
-        .min();
-    Ok(delay.map_or_else(Action::await_change, Action::requeue))
+        .chain(is_unsettled.then_some(REQUEUE_SHORT))
+        .fold(CHECK_INTERVAL.min(access::RESYNC_INTERVAL), Duration::min);
+    Ok(Action::requeue(delay))
 }
 
-/// Returns the delay until the next reconciliation, or `None` to wait for a watch event. Polling is
+/// Returns the delay until the next reconciliation, or `None` if the regular check is enough. Polling is
 /// needed because a change in a broker's internal state produces no watch event, unlike a change to
 /// a pod, claim or other child resource.
 fn requeue_delay(readiness: &Readiness, observed: &ObservedState) -> Option<Duration> {

@@ -3,6 +3,7 @@
 use headwater_crds::{Readiness, Reason};
 use headwater_proto::internal::v1::BrokerState;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use k8s_openapi::jiff::{SignedDuration, Timestamp};
 
 use super::slot::Slot;
 use super::volume::StrandedVolume;
@@ -16,6 +17,8 @@ const IMAGE_PULL_FAILURE_REASONS: [&str; 5] = [
     "ErrImageNeverPull",
     "ImageInspectError",
 ];
+/// Time after the end of its grace period from which a pod counts as stuck.
+const STOP_OVERDUE_AFTER: SignedDuration = SignedDuration::from_secs(15);
 /// Maximum length of a failed broker's last log line in a condition.
 const LAST_LINE_CHARS_MAX: usize = 600;
 
@@ -37,16 +40,26 @@ pub(super) fn blocker(slot: &Slot) -> Option<Readiness> {
     let reconciling = |reason, message: String| Some(Readiness::Reconciling { reason, message });
     let name = &slot.name;
     let Some(pod) = &slot.pod else {
+        if let Some(error) = &slot.creation_error {
+            return reconciling(
+                Reason::PodRejected,
+                format!("pod {name} cannot be created: {error}"),
+            );
+        }
         return reconciling(
             Reason::BrokerNotReady,
             format!("waiting for the StatefulSet to create pod {name}"),
         );
     };
-    if slot.is_pod_terminating() {
-        let message = format!(
-            "pod {name} is stopping; if its node is permanently lost, delete the Node to \
-             release the pod"
-        );
+    if let Some(deadline) = &pod.metadata.deletion_timestamp {
+        let is_overdue = Timestamp::now().duration_since(deadline.0) > STOP_OVERDUE_AFTER;
+        let message = if is_overdue {
+            format!(
+                "pod {name} does not stop; if its node is permanently lost, delete the Node to release the pod"
+            )
+        } else {
+            format!("pod {name} is stopping")
+        };
         return reconciling(Reason::BrokerNotReady, message);
     }
     if let Some(condition) = slot.unschedulable() {
@@ -72,7 +85,10 @@ pub(super) fn blocker(slot: &Slot) -> Option<Readiness> {
             ),
         );
     }
-    if let Some((reason, message)) = container(pod).and_then(fault) {
+    if let Some((reason, message)) = slot.container().and_then(fault) {
+        return reconciling(reason, format!("pod {name}: {message}"));
+    }
+    if let Some((reason, message)) = injected_fault(pod).filter(|_| !slot.is_ready()) {
         return reconciling(reason, format!("pod {name}: {message}"));
     }
     match (&slot.broker, &slot.describe_error) {
@@ -102,8 +118,24 @@ pub(super) fn blocker(slot: &Slot) -> Option<Readiness> {
     }
 }
 
-fn container(pod: &Pod) -> Option<&ContainerStatus> {
-    pod.status.as_ref()?.container_statuses.as_ref()?.first()
+/// Describes a failing container that an admission webhook has added.
+fn injected_fault(pod: &Pod) -> Option<(Reason, String)> {
+    let status = pod.status.as_ref()?;
+    let containers = [&status.init_container_statuses, &status.container_statuses];
+    containers
+        .into_iter()
+        .flatten()
+        .flatten()
+        .find_map(|container| {
+            let (reason, _) = fault(container)?;
+            let name = &container.name;
+            Some((
+                reason,
+                format!(
+                    "the injected container {name} is failing; `kubectl describe pod` shows why"
+                ),
+            ))
+        })
 }
 
 /// Returns the reason that a container is failing to run, if any.

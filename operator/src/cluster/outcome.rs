@@ -43,15 +43,15 @@ impl Outcome {
 
     /// Makes `blocked`, a change that cannot be applied, the reported readiness. If the running
     /// brokers are not ready, their state is appended to its message.
-    pub(super) fn with_blocked_change(self, mut blocked: Readiness) -> Outcome {
-        let (Readiness::Ready { message }
-        | Readiness::Reconciling { message, .. }
-        | Readiness::Stalled { message, .. }) = &mut blocked;
-        message.push_str(". The last valid spec remains in effect");
-        if !matches!(self.readiness, Readiness::Ready { .. }) {
-            let (reason, state) = (self.readiness.reason().as_str(), self.readiness.message());
-            message.push_str(&format!(" ({reason}: {state})"));
-        }
+    pub(super) fn with_blocked_change(self, blocked: Readiness) -> Outcome {
+        let (reason, state) = (self.readiness.reason(), self.readiness.message());
+        let blocked = blocked.map_message(|message| match reason {
+            Reason::Ready => format!("{message}. The last valid spec remains in effect"),
+            _ => format!(
+                "{message}. The last valid spec remains in effect ({}: {state})",
+                reason.as_str()
+            ),
+        });
         Outcome {
             readiness: blocked,
             running_readiness: self.running_readiness.or(Some(self.readiness)),

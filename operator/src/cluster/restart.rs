@@ -42,6 +42,19 @@ pub(super) fn slots_of<'a>(set: &StatefulSet, observed: &'a ObservedState) -> &'
     observed.split_slots_at(pods.unwrap_or(1)).0
 }
 
+/// Returns whether a slot's pod has the current template, or `None` if there is no pod or the
+/// StatefulSet controller has not seen that template.
+pub(super) fn is_updated(set: &StatefulSet, slot: &Slot) -> Option<bool> {
+    let revision = slot.pod.as_ref()?.labels().get(REVISION_LABEL);
+    Some(revision == Some(update_revision(set)?))
+}
+
+fn update_revision(set: &StatefulSet) -> Option<&String> {
+    let status = set.status.as_ref();
+    let current = status.filter(|status| status.observed_generation == set.metadata.generation);
+    current?.update_revision.as_ref()
+}
+
 /// Compares the pods with the last applied StatefulSet. Broken pods restart first and the quorum
 /// leader last.
 pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
@@ -55,16 +68,12 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
     if running.is_empty() {
         return Step::Nothing;
     }
-    let status = set
-        .status
-        .as_ref()
-        .filter(|status| status.observed_generation == set.metadata.generation);
-    let Some(update_revision) = status.and_then(|status| status.update_revision.as_ref()) else {
+    if update_revision(set).is_none() {
         return Step::Hold(Readiness::Reconciling {
             reason: Reason::Applying,
             message: "waiting for the StatefulSet controller".to_owned(),
         });
-    };
+    }
     let evict = |pod: &Pod, change, token_for| {
         Step::Evict(Eviction {
             pod: pod.name_any(),
@@ -86,9 +95,9 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
         return Step::Hold(report_claim_terminating(&slot.name));
     }
 
-    let is_updated =
-        |(_, pod): &(&Slot, &Pod)| pod.labels().get(REVISION_LABEL) == Some(update_revision);
-    let (updated, mut outdated): (Vec<_>, Vec<_>) = running.into_iter().partition(is_updated);
+    let (updated, mut outdated): (Vec<_>, Vec<_>) = running
+        .into_iter()
+        .partition(|(slot, _)| is_updated(set, slot) == Some(true));
     let blocker_reason = |slot: &Slot| observe::blocker(slot).map(|readiness| readiness.reason());
     let is_failing = |slot: &Slot| {
         matches!(
@@ -137,9 +146,14 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
         })
     };
     match next {
-        Some((slot, pod, member)) if others_are_serving(slot) => {
-            evict(pod, describe_change(set, pod), Some(member.broker_id))
-        }
+        Some((slot, pod, member)) if others_are_serving(slot) => match observed.stale_name() {
+            // The leaderships would move to a broker that clients cannot reach.
+            Some(stale) if stale != slot.name => Step::Hold(Readiness::Reconciling {
+                reason: Reason::Restarting,
+                message: format!("waiting until DNS has the new address of pod {stale}"),
+            }),
+            _ => evict(pod, describe_change(set, pod), Some(member.broker_id)),
+        },
         _ => Step::Nothing,
     }
 }
@@ -157,7 +171,13 @@ fn report_claim_terminating(pod: &str) -> Readiness {
 
 /// Describes how the new template differs from the pod.
 fn describe_change(set: &StatefulSet, pod: &Pod) -> String {
-    let image_of = |spec: Option<&PodSpec>| spec?.containers.first()?.image.clone();
+    let image_of = |spec: Option<&PodSpec>| {
+        let mut containers = spec?.containers.iter();
+        containers
+            .find(|it| it.name == build::BROKER_CONTAINER)?
+            .image
+            .clone()
+    };
     let new = set
         .spec
         .as_ref()

@@ -105,16 +105,21 @@ async fn send_step(
     endpoint: &BrokerEndpoint,
     step: &Step<'_>,
 ) -> Result<(), BrokerError> {
-    let replace = |old: &Member, new: Option<&Member>| {
+    let replace = |old: &Member, new: Option<&Member>, keep_last_copies| {
         Change::Replace(Replace {
             broker_id: old.broker_id,
             replacement_id: new.map(|new| new.broker_id),
+            keep_last_copies,
         })
     };
     let change = match step {
         Step::Join(slot) => return join(context, cluster, observed, endpoint, slot).await,
-        Step::Replace { old, new } => replace(old, *new),
-        Step::Abandon(_, old) => replace(old, None),
+        Step::Replace { old, new } => replace(old, *new, true),
+        // The claim is deleted next, so it must hold no last copy.
+        Step::Abandon(_, old) => replace(old, None, false),
+        Step::ChangeClass(member) => Change::ScaleIn(ScaleIn {
+            broker_ids: vec![member.broker_id],
+        }),
         Step::ScaleIn(members) => Change::ScaleIn(ScaleIn {
             broker_ids: members.iter().map(|member| member.broker_id).collect(),
         }),
@@ -123,7 +128,7 @@ async fn send_step(
             broker_id: member.broker_id,
             rack: (*zone).to_owned(),
         }),
-        Step::Rebalance(_) => Change::Rebalance(Rebalance {
+        Step::Rebalance(_) | Step::AddReplicas => Change::Rebalance(Rebalance {
             leaders_only: false,
         }),
         Step::ElectPreferredLeaders => Change::Rebalance(Rebalance { leaders_only: true }),
@@ -173,7 +178,7 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
             Reason::Replacing,
             "VolumeLost",
             format!(
-                "pod {} has an empty volume; replacing broker {}",
+                "pod {} has another volume; replacing broker {}",
                 old.node_name, old.broker_id
             ),
         ),
@@ -205,6 +210,19 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
                 format!("moving partitions off {}", pods.join(", ")),
             )
         }
+        Step::ChangeClass(member) => (
+            Reason::Replacing,
+            "ChangingStorageClass",
+            format!(
+                "moving partitions off pod {}, which then gets a new volume",
+                member.node_name
+            ),
+        ),
+        Step::AddReplicas => (
+            Reason::Replicating,
+            "AddingReplicas",
+            "copying the restored topics to the other brokers".to_owned(),
+        ),
         Step::CancelRemoval(member) => (
             Reason::Scaling,
             "ScaleInCancelled",
@@ -230,12 +248,15 @@ fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
 
 fn rejection_readiness(step: &Step<'_>, error: &BrokerError) -> Readiness {
     match (step, error) {
-        (Step::ScaleIn(_), BrokerError::Rejected { .. }) => Readiness::Stalled {
-            reason: Reason::ScaleInRefused,
-            message: format!(
-                "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"
-            ),
-        },
+        (Step::ScaleIn(_) | Step::ChangeClass(_), BrokerError::Rejected { .. }) => {
+            Readiness::Stalled {
+                reason: Reason::ScaleInRefused,
+                message: format!(
+                    "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"
+                ),
+            }
+        }
+        // Older brokers do not keep last copies, and reject the replacement.
         (Step::Replace { old, new }, _) if error.has_reason(BrokerReason::LastCopy) => {
             let command = format!("`headwater broker replace {} --accept-loss`", old.broker_id);
             let remedy = match new {

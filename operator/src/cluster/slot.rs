@@ -1,9 +1,12 @@
 //! One broker's position in the StatefulSet. Its ordinal is unrelated to the broker's id.
 
 use headwater_crds::BrokerStatus;
-use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse, GetMembersResponse, Member};
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, PodCondition};
+use headwater_proto::internal::v1::{
+    BrokerState, GetBrokerResponse, GetMembersResponse, Member, PlanRecoveryResponse,
+};
+use k8s_openapi::api::core::v1::{ContainerStatus, PersistentVolumeClaim, Pod, PodCondition};
 
+use super::build::BROKER_CONTAINER;
 use super::volume::StrandedVolume;
 use crate::brokers::{BrokerEndpoint, BrokerError};
 
@@ -27,6 +30,11 @@ pub(super) struct Slot {
     pub(super) broker: Option<GetBrokerResponse>,
     /// The error, if the broker is running but did not respond.
     pub(super) describe_error: Option<BrokerError>,
+    /// The API server's reason for rejecting the pod, if it does not exist.
+    pub(super) creation_error: Option<String>,
+    /// The broker's response about a recovery, if it was asked. The inner value is `None` if it cannot
+    /// be the survivor.
+    pub(super) recovery_plan: Option<Option<PlanRecoveryResponse>>,
 }
 
 /// The result of looking up a node.
@@ -72,6 +80,27 @@ impl Slot {
         self.claim
             .as_ref()
             .is_some_and(|claim| claim.metadata.deletion_timestamp.is_some())
+    }
+
+    /// Returns the status of the broker's container. An injected sidecar may come before it.
+    pub(super) fn container(&self) -> Option<&ContainerStatus> {
+        let containers = self
+            .pod
+            .as_ref()?
+            .status
+            .as_ref()?
+            .container_statuses
+            .as_ref()?;
+        containers.iter().find(|it| it.name == BROKER_CONTAINER)
+    }
+
+    /// Whether the slot holds no broker's data: its volume is empty, absent or gone with its node.
+    pub(super) fn has_lost_volume(&self) -> bool {
+        self.claim.is_none()
+            || self.stranded == Some(StrandedVolume::LostWithNode)
+            || self
+                .broker_if(BrokerState::Unformed)
+                .is_some_and(|it| it.disk_empty)
     }
 
     /// Returns the broker if it responded and is in `state`.

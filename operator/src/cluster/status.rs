@@ -10,7 +10,8 @@ use kube::ResourceExt as _;
 use super::dereference::ObservedState;
 use super::outcome::Outcome;
 use super::slot::{Node, Slot};
-use super::{build, claims, findings, upgrade};
+use super::{build, claims, findings, members, recovery, restart, restore, upgrade};
+use crate::apply;
 
 /// Returns the status after a reconciliation.
 pub(super) fn status(
@@ -33,15 +34,44 @@ pub(super) fn status(
         .quorum
         .iter()
         .flat_map(|quorum| &quorum.members)
-        .any(|member| member.leaving);
+        .any(members::is_moving_out);
     let mut findings = findings::from_brokers(old);
     if let Some(now) = &observed.findings {
         findings = findings::findings_to_publish(&findings, now.clone());
     }
     findings.extend(observed.placement_finding.clone());
     let (ca_fingerprint, next_ca_fingerprint) = observed.certificates.ca_fingerprints();
+    let recovery = recovery::propose(observed).map(|it| it.status());
+    let mut brokers: Vec<BrokerStatus> = observed
+        .slots
+        .iter()
+        .filter_map(|slot| broker_status(slot, observed))
+        .collect();
+    if let Some(recovery) = &recovery {
+        // A recovery also retires intact brokers. They may hold records that the survivor lacks, so
+        // their claims must not be deleted as those of brokers that have left in order.
+        brokers
+            .iter_mut()
+            .for_each(|it| it.joined &= it.pod == recovery.survivor);
+    }
+    let updated_replicas = observed.stateful_set.as_ref().map(|set| {
+        let updated = observed
+            .slots
+            .iter()
+            .filter(|slot| restart::is_updated(set, slot) == Some(true));
+        updated.count() as i32
+    });
     ClusterStatus {
         observed_generation: generation,
+        checked_at: Some(apply::checked_at(old.checked_at.as_ref(), &now)),
+        restore: restore::status(observed).or_else(|| old.restore.clone()),
+        recovery,
+        desired_replicas: outcome
+            .valid_spec
+            .as_ref()
+            .map(|_| cluster.replicas())
+            .or(old.desired_replicas),
+        updated_replicas,
         conditions,
         cluster_id: observed
             .secret
@@ -68,11 +98,7 @@ pub(super) fn status(
         replicas: count(|slot| slot.pod.is_some()),
         ready_replicas: count(|slot| slot.is_ready()),
         selector: Some(build::selector(&name)),
-        brokers: observed
-            .slots
-            .iter()
-            .filter_map(|slot| broker_status(slot, observed))
-            .collect(),
+        brokers,
         balanced_over: outcome
             .balanced_over
             .clone()

@@ -6,8 +6,12 @@ mod deleting;
 mod disk;
 mod members;
 mod pods;
+mod recovery;
 mod rejected;
 mod security;
+mod simulation;
+mod status;
+mod storage;
 mod tier;
 mod upgrade;
 mod world;
@@ -19,7 +23,6 @@ use super::build;
 use super::dereference::{InternalSecret, ObservedState};
 use super::outcome::Outcome;
 use super::slot::Slot;
-use super::status::status;
 use super::validate::{ValidCluster, paused_readiness, validate};
 use crate::context::Settings;
 
@@ -28,7 +31,7 @@ fn settings() -> Settings {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["headwater".to_owned()],
         default_image: "docker.io/headwater/headwater:0.1.0".to_owned(),
-        requires_security: false,
+        ..Settings::default()
     }
 }
 
@@ -147,7 +150,7 @@ fn a_resource_that_lost_its_status_keeps_the_running_image() {
     // writes a status.
     resource.metadata.generation = Some(1);
     let rejected = Outcome::from_readiness(paused_readiness());
-    let status = status(&ClusterStatus::default(), &resource, &rejected, &observed);
+    let status = super::status::status(&ClusterStatus::default(), &resource, &rejected, &observed);
     resource.status = Some(status);
     assert_eq!(image(&resource), "example.com/hw:7");
 }

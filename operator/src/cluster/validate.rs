@@ -1,14 +1,19 @@
 //! Validates a Cluster using only its spec and the observed state, and determines what should run.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
-use headwater_crds::{Cluster, Quantity, Readiness, Reason, ResourcesSpec, specified_settings};
+use headwater_crds::{
+    Cluster, IpFamily, IpFamilyPolicy, Quantity, Readiness, Reason, ResourcesSpec, ServiceSpec,
+    specified_settings,
+};
 use headwater_settings::Form;
+use k8s_openapi::api::core::v1::VolumeMount;
 use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
 use super::security::rollout::{self, PodSecurity};
-use super::{build, immutable, members};
+use super::{build, immutable, members, restore};
 use crate::context::Settings;
 
 /// Default termination grace period, in which a broker transfers leadership, ends its streams and
@@ -31,6 +36,17 @@ pub(super) const TIER_CREDENTIALS_DIR: &str = "/etc/headwater/tier-credentials";
 /// Default memory limit of a broker.
 const MEMORY_DEFAULT: &str = "512Mi";
 const CPU_REQUEST_DEFAULT: &str = "100m";
+
+/// Volumes that the operator adds to a pod, some only with certain fields of the spec.
+const RESERVED_VOLUMES: [&str; 7] = [
+    "data",
+    "config",
+    "internal",
+    "tier-credentials",
+    "tls",
+    "client-ca",
+    "external-tls",
+];
 
 /// A validated Cluster, ready to be built.
 #[derive(Clone, Debug, PartialEq)]
@@ -56,6 +72,8 @@ pub(super) struct ValidCluster {
     pub(super) omits_anti_affinity: bool,
     /// `None` without `spec.security`, and until the brokers can take its first step.
     pub(super) security: Option<PodSecurity>,
+    pub(super) has_assigned_user_ids: bool,
+    pub(super) listens_on_ipv6: bool,
 }
 
 impl ValidCluster {
@@ -121,13 +139,12 @@ pub(super) fn validate_spec(
     let spec = &cluster.spec;
     let namespace = cluster.namespace().unwrap_or_default();
     let pod = spec.pod.clone().unwrap_or_default();
-    for key in pod.labels.keys() {
-        if key.starts_with("app.kubernetes.io/") {
-            return Err(invalid(format!(
-                "spec.pod.labels: {key} is set by the operator; remove it"
-            )));
-        }
-    }
+    check_reserved_names(cluster).map_err(invalid)?;
+    spec.restore_from
+        .as_ref()
+        .map(restore::until_ms)
+        .transpose()
+        .map_err(invalid)?;
     if let Some(message) = immutable::violation(cluster, observed) {
         return Err(invalid(message));
     }
@@ -137,8 +154,9 @@ pub(super) fn validate_spec(
     let grace_seconds = pod
         .termination_grace_period_seconds
         .unwrap_or(GRACE_SECONDS_DEFAULT);
-    let configuration =
-        render_configuration(cluster, &namespace, grace_seconds).map_err(invalid)?;
+    let listens_on_ipv6 = settings.is_ipv6 || spec.service.as_ref().is_some_and(may_use_ipv6);
+    let configuration = render_configuration(cluster, &namespace, grace_seconds, listens_on_ipv6)
+        .map_err(invalid)?;
     let (requests, limits) = resources(cluster).map_err(invalid)?;
     let (image, version) = resolve_image(cluster, observed, settings);
     Ok(ValidCluster {
@@ -155,7 +173,72 @@ pub(super) fn validate_spec(
         tier_secret,
         operator_namespace: settings.namespace.clone(),
         security: rollout::plan(cluster, observed),
+        has_assigned_user_ids: settings.has_assigned_user_ids,
+        listens_on_ipv6,
     })
+}
+
+fn may_use_ipv6(service: &ServiceSpec) -> bool {
+    service.ip_families.contains(&IpFamily::IPv6)
+        || service
+            .ip_family_policy
+            .is_some_and(|it| it != IpFamilyPolicy::SingleStack)
+}
+
+/// Rejects labels, variables, volumes and mounts that would replace the operator's own.
+fn check_reserved_names(cluster: &Cluster) -> Result<(), String> {
+    let (spec, pod) = (&cluster.spec, cluster.spec.pod.clone().unwrap_or_default());
+    let service = spec.service.clone().unwrap_or_default();
+    for (field, labels) in [
+        ("pod", &pod.labels),
+        ("storage", &spec.storage.labels),
+        ("service", &service.labels),
+    ] {
+        if let Some(key) = labels
+            .keys()
+            .find(|key| key.starts_with("app.kubernetes.io/"))
+        {
+            return Err(format!(
+                "spec.{field}.labels: {key} is set by the operator; remove it"
+            ));
+        }
+    }
+    if let Some(variable) = pod.env.iter().find(|it| it.name.starts_with("HEADWATER_")) {
+        return Err(format!(
+            "spec.pod.env: {} would set a setting of the broker; use spec.config",
+            variable.name
+        ));
+    }
+    if let Some(volume) = pod
+        .volumes
+        .iter()
+        .find(|it| RESERVED_VOLUMES.contains(&it.name.as_str()))
+    {
+        return Err(format!(
+            "spec.pod.volumes: the operator uses the name {}; choose another",
+            volume.name
+        ));
+    }
+    for VolumeMount {
+        name, mount_path, ..
+    } in &pod.volume_mounts
+    {
+        if !pod.volumes.iter().any(|it| it.name == *name) {
+            return Err(format!(
+                "spec.pod.volumeMounts: there is no volume {name}; add it to spec.pod.volumes"
+            ));
+        }
+        let path = Path::new(mount_path);
+        if [VOLUME_DIR, "/etc/headwater"]
+            .iter()
+            .any(|it| path.starts_with(it) || Path::new(it).starts_with(path))
+        {
+            return Err(format!(
+                "spec.pod.volumeMounts: {mount_path} would hide the broker's files; choose another path"
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn check_security(
@@ -358,6 +441,7 @@ fn render_configuration(
     cluster: &Cluster,
     namespace: &str,
     grace_seconds: i64,
+    listens_on_ipv6: bool,
 ) -> Result<String, String> {
     let spec = &cluster.spec;
     // Draining connections may take at most half of the grace period that remains after the
@@ -372,6 +456,9 @@ fn render_configuration(
         ("shutdown_delay", format!("{SHUTDOWN_DELAY_SECONDS}s")),
         ("shutdown_grace", format!("{drain_seconds}s")),
     ]);
+    if listens_on_ipv6 {
+        keys.extend(build::ipv6_listeners());
+    }
     let defaults = spec.topic_defaults.clone().unwrap_or_default();
     if let Some(partitions) = defaults.partitions {
         keys.insert("topics.partitions", partitions.to_string());
@@ -385,6 +472,11 @@ fn render_configuration(
     }
     if let Some(tier) = &spec.tier {
         keys.insert("tier.url", tier.url());
+        keys.extend(
+            tier.recovery_point
+                .clone()
+                .map(|it| ("tier.recovery_point", it)),
+        );
         if tier.credentials_secret.is_some() {
             keys.insert("tier.credentials_dir", TIER_CREDENTIALS_DIR.to_owned());
         }

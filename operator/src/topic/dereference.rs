@@ -10,6 +10,7 @@ use crate::directory::Endpoints;
 pub(super) struct ObservedState {
     pub(super) cluster: ClusterLookup,
     pub(super) brokers: Endpoints,
+    pub(super) has_lost_quorum: bool,
     /// Another Topic, as `namespace/name`, that declares the same topic and takes precedence.
     pub(super) conflicting_topic: Option<String>,
 }
@@ -41,11 +42,11 @@ impl ObservedState {
 pub(super) fn dereference(context: &Context, topic: &Topic) -> ObservedState {
     let (namespace, name) = topic.cluster();
     let all = context.all_topics();
+    let key = (namespace.to_owned(), name.to_owned());
     ObservedState {
         cluster: context.cluster(namespace, name),
-        brokers: context
-            .directory
-            .get(&(namespace.to_owned(), name.to_owned())),
+        brokers: context.directory.get(&key),
+        has_lost_quorum: context.directory.has_lost_quorum(&key),
         conflicting_topic: conflicting_topic(topic, all.iter().map(|other| &**other)),
     }
 }

@@ -1,8 +1,10 @@
 //! The Topic controller: dereference, validate, plan, apply, update the status.
 
+mod converge;
 mod delete;
 mod dereference;
 mod effect;
+mod fields;
 mod grants;
 mod plan;
 mod replicas;
@@ -16,7 +18,6 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::channel::mpsc::UnboundedReceiver;
-use headwater_core::reason::Reason as BrokerReason;
 use headwater_crds::{DeletionPolicy, Readiness, Reason, TOPIC_FINALIZER, Topic};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
@@ -26,7 +27,6 @@ use kube::runtime::controller::{Action, Config, Controller};
 use kube::runtime::reflector::ObjectRef;
 use tokio::sync::watch;
 
-use self::plan::Step;
 use self::validate::Rejection;
 use crate::brokers::BrokerError;
 use crate::context::{ClusterLookup, Context};
@@ -144,21 +144,17 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
     let granted = grants::declare(context, topic, &observed).await;
     let (readiness, state) = match validate::validate(topic, &observed) {
         Err(Rejection(readiness)) => (readiness, None),
-        Ok(valid) => match converge(context, topic, &valid).await {
+        Ok(valid) => match converge::converge(context, topic, valid).await {
             Ok(state) => match &granted {
                 Ok(()) => (status::readiness(&state), Some(state)),
-                Err(error) => (error_readiness(error), Some(state)),
+                Err(error) => (error.readiness(), Some(state)),
             },
-            Err(error) => (error_readiness(&error), None),
+            Err(readiness) => (readiness, None),
         },
     };
     let new = status::status(&old, topic, &readiness, state.as_ref(), &now());
     apply::update_status(&api, topic, topic.status.as_ref(), &new).await?;
-    if let Readiness::Stalled { reason, message } = &readiness
-        && headwater_crds::ready_reason(&old.conditions) != Some(reason.as_str())
-    {
-        events::warning(context, topic, reason.as_str(), message.clone()).await;
-    }
+    events::warn_if_newly_stalled(context, topic, &readiness, &old.conditions).await;
     Ok(match readiness {
         // Retry a conflict periodically, because the deletion of the conflicting Topic triggers no
         // event for this one.
@@ -183,114 +179,4 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
 fn is_new(topic: &Topic) -> bool {
     let created = topic.creation_timestamp();
     created.is_some_and(|created| Timestamp::now().duration_since(created.0) < OTHER_OPERATOR_WAIT)
-}
-
-/// Reconciles the topic with the spec and returns its resulting state.
-async fn converge(
-    context: &Context,
-    topic: &Topic,
-    valid: &validate::ValidTopic,
-) -> Result<status::TopicState, BrokerError> {
-    let endpoint = &valid.endpoint;
-    let brokers = &context.brokers;
-    let actual = brokers.topic(endpoint, valid.name.clone()).await?;
-    let published_plan = topic
-        .status
-        .as_ref()
-        .and_then(|status| status.plan.as_ref());
-    let mut applicable_spec = valid.clone();
-    let mut partitions = Vec::new();
-    if let Some(actual) = &actual {
-        partitions = brokers.partitions(endpoint, valid.name.clone()).await?;
-        applicable_spec = replicas::applicable_now(valid, actual, &partitions, published_plan);
-    }
-    let previous_id = topic
-        .status
-        .as_ref()
-        .and_then(|status| status.topic_id.clone());
-    let config_before = actual.as_ref().and_then(|topic| topic.effective_config);
-    let step = plan::plan(&applicable_spec, actual);
-    let has_changes = !matches!(step, Step::Nothing(_));
-    let actual = match step {
-        Step::Nothing(actual) => actual,
-        Step::Create(wanted) => {
-            let created = brokers.create_topic(endpoint, wanted).await?;
-            let note = format!(
-                "created topic {} with {}",
-                created.name,
-                status::format_partition_count(created.partitions as usize)
-            );
-            match previous_id {
-                None => events::normal(context, topic, "TopicCreated", note).await,
-                Some(old) => {
-                    let note =
-                        format!("{note}; the previous topic, {old}, was deleted with its records");
-                    events::warning(context, topic, "TopicMadeAgain", note).await;
-                }
-            }
-            created
-        }
-        Step::Update {
-            desired: wanted,
-            paths,
-            summary,
-        } => {
-            if effect::may_affect_records(&paths) {
-                let after = brokers
-                    .dry_run_update_topic(endpoint, wanted.clone(), paths.clone())
-                    .await?
-                    .effective_config
-                    .unwrap_or_default();
-                let config_before = config_before.unwrap_or_default();
-                if let Some(notice) = effect::notice(&config_before, &after, valid.has_tier) {
-                    notice.publish(context, topic).await;
-                }
-            }
-            let updated = brokers.update_topic(endpoint, wanted, paths).await?;
-            let was_ready = topic.status.as_ref().is_some_and(|status| {
-                headwater_crds::is_ready(&status.conditions, topic.metadata.generation)
-            });
-            let reason = match previous_id {
-                None => "TopicAdopted",
-                // The spec has not changed since it was last applied, so the topic was modified
-                // outside Kubernetes.
-                Some(_) if was_ready => "DriftRepaired",
-                Some(_) => "TopicChanged",
-            };
-            events::normal(context, topic, reason, summary).await;
-            updated
-        }
-    };
-    if has_changes {
-        partitions = brokers.partitions(endpoint, valid.name.clone()).await?;
-    }
-    Ok(status::TopicState {
-        plan: replicas::plan(valid, &actual, &partitions, published_plan),
-        is_deferred: applicable_spec != *valid,
-        topic: actual,
-        partitions,
-    })
-}
-
-/// Converts a broker error to the resource's conditions.
-fn error_readiness(error: &BrokerError) -> Readiness {
-    match error {
-        // This is transient. Validation has confirmed that the Cluster resource specifies enough
-        // brokers, so some have not joined yet.
-        _ if error.has_reason(BrokerReason::NotEnoughBrokers) => Readiness::Reconciling {
-            reason: Reason::ClusterNotReady,
-            message: "waiting for more brokers to join the cluster".to_owned(),
-        },
-        BrokerError::Unreachable(_) | BrokerError::Stale(_) => Readiness::Reconciling {
-            reason: Reason::ClusterNotReady,
-            message: error.to_string(),
-        },
-        BrokerError::Rejected { reason, message } => Readiness::Stalled {
-            reason: match reason.as_str() {
-                "PARTITIONS_SHRINK" => Reason::PartitionsCannotShrink,
-                _ => Reason::Refused,
-            },
-            message: message.clone(),
-        },
-    }
 }

@@ -3,6 +3,7 @@
 use headwater_proto::v1;
 use headwater_settings::{Setting, TOPIC_SETTINGS};
 
+use super::fields::FieldGroup;
 use super::validate::ValidTopic;
 
 /// The action to take on a topic.
@@ -22,8 +23,8 @@ pub(super) enum Step {
     },
 }
 
-/// Compares the desired and actual topic. Even a decrease of the partition count is sent to the
-/// cluster, so that the status shows the cluster's error message.
+/// Compares the desired and actual topic. A decrease of the partition count is a change too, which
+/// the cluster rejects.
 pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
     let Some(actual) = actual else {
         return Step::Create(v1::Topic {
@@ -39,7 +40,11 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
     let (current, desired) = (actual.config.unwrap_or_default(), &valid.config);
     let mut changes = Vec::new();
     let mut change = |path: &str, field: &str, from: String, to: String| {
-        if from != to {
+        let is_skipped = valid
+            .skipped
+            .iter()
+            .any(|it| it.group == FieldGroup::of(path));
+        if from != to && !is_skipped {
             changes.push((path.to_owned(), format!("{field} from {from} to {to}")));
         }
     };

@@ -8,6 +8,8 @@ use headwater_proto::v1;
 use headwater_settings::{RetentionSettings, format_size, format_time};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
+use super::fields::SkippedFields;
+
 /// Maximum number of problem partitions in a status.
 const PROBLEMS_MAX: usize = 16;
 /// Maximum number of partitions for which the status lists leaders. A topic with more lists none.
@@ -21,6 +23,17 @@ pub(super) struct TopicState {
     /// Whether part of the spec has not been sent to the cluster yet, because it is not safe to
     /// apply now.
     pub(super) is_deferred: bool,
+    pub(super) skipped: Vec<SkippedFields>,
+}
+
+impl TopicState {
+    fn writable_count(&self) -> usize {
+        let config = self.topic.effective_config.unwrap_or_default();
+        let is_writable = |it: &&v1::Partition| {
+            it.leader >= 0 && it.in_sync_replicas.len() as i32 >= config.min_in_sync_replicas()
+        };
+        self.partitions.iter().filter(is_writable).count()
+    }
 }
 
 /// Returns the problem with a partition, if any.
@@ -46,10 +59,26 @@ pub(super) fn format_partition_count(count: usize) -> String {
     format!("{count} partition{plural}")
 }
 
-/// Determines the conditions of a topic whose spec has been applied.
+/// Determines the conditions of a topic that exists. It is ready if it has its spec and takes writes.
 pub(super) fn readiness(state: &TopicState) -> Readiness {
-    let unhealthy_count = state.partitions.iter().filter_map(problem).count();
-    let partition_count = state.partitions.len();
+    let applied = applied_readiness(state);
+    let Some((first, others)) = state.skipped.split_first() else {
+        return applied;
+    };
+    first.cause.clone().map_message(|message| {
+        let causes = others.iter().map(|it| it.cause.message());
+        let causes: Vec<&str> = [message].into_iter().chain(causes).collect();
+        format!(
+            "{}. Unrelated fields are applied: {}",
+            causes.join(". "),
+            applied.message()
+        )
+    })
+}
+
+fn applied_readiness(state: &TopicState) -> Readiness {
+    let reconciling = |reason, message| Readiness::Reconciling { reason, message };
+    let partitions = format_partition_count(state.partitions.len());
     if let Some(ReplicationPlan {
         from,
         to,
@@ -57,44 +86,32 @@ pub(super) fn readiness(state: &TopicState) -> Readiness {
         ..
     }) = state.plan
     {
-        return Readiness::Reconciling {
-            reason: Reason::Replicating,
-            message: format!(
-                "changing the replication factor from {from} to {to}, see status.plan and \
-                 status.problemPartitions"
-            ),
-        };
+        let message = format!(
+            "changing the replication factor from {from} to {to}, see status.plan and \
+             status.problemPartitions"
+        );
+        return reconciling(Reason::Replicating, message);
     }
-    if unhealthy_count == 0 && state.is_deferred {
-        return Readiness::Reconciling {
-            reason: Reason::Replicating,
-            message: "spec.minInSyncReplicas will be applied once each partition has that many \
-                 in-sync replicas"
-                .to_owned(),
-        };
+    if let count @ 1.. = state.partitions.len() - state.writable_count() {
+        let message =
+            format!("{count} of {partitions} cannot take writes, see status.problemPartitions");
+        return reconciling(Reason::PartitionsNotInSync, message);
     }
-    if unhealthy_count == 0 {
-        let advice = state.plan.as_ref().map(|plan| {
-            format!(
-                "; set spec.replicationFactor to {} to use the other brokers, see status.plan",
-                plan.to
-            )
-        });
-        return Readiness::Ready {
-            message: format!(
-                "{}, all in sync{}",
-                format_partition_count(partition_count),
-                advice.unwrap_or_default()
-            ),
-        };
+    if state.is_deferred {
+        let message = "spec.minInSyncReplicas will be applied once each partition has that many \
+                       in-sync replicas";
+        return reconciling(Reason::Replicating, message.to_owned());
     }
-    Readiness::Reconciling {
-        reason: Reason::PartitionsNotInSync,
-        message: format!(
-            "{unhealthy_count} of {} not in sync, see status.problemPartitions",
-            format_partition_count(partition_count)
-        ),
+    let mut message = match state.partitions.iter().filter_map(problem).count() {
+        0 => format!("{partitions}, all in sync"),
+        count => format!("{partitions}, all writable, {count} with a replica out of sync"),
+    };
+    if let Some(ReplicationPlan { to, .. }) = &state.plan {
+        message += &format!(
+            "; set spec.replicationFactor to {to} to use the other brokers, see status.plan"
+        );
     }
+    Readiness::Ready { message }
 }
 
 /// Returns the new status. Without a topic state, only the conditions and the observed generation
@@ -108,12 +125,14 @@ pub(super) fn status(
 ) -> TopicStatus {
     let mut conditions = old.conditions.clone();
     set_conditions(&mut conditions, readiness, topic.metadata.generation, now);
-    let Some(TopicState {
-        topic: actual,
-        partitions,
-        plan,
-        ..
-    }) = state
+    let Some(
+        state @ TopicState {
+            topic: actual,
+            partitions,
+            plan,
+            ..
+        },
+    ) = state
     else {
         return TopicStatus {
             observed_generation: topic.metadata.generation,
@@ -131,6 +150,7 @@ pub(super) fn status(
         topic_name: Some(actual.name.clone()),
         topic_id: Some(actual.topic_id.clone()),
         partitions: Some(actual.partitions),
+        writable_partitions: Some(state.writable_count() as i32),
         in_sync_partitions: Some(in_sync as i32),
         problem_partitions: problems,
         leaders: if partitions.len() <= LEADERS_MAX {

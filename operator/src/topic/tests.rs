@@ -45,6 +45,7 @@ fn observed_state() -> ObservedState {
         cluster: ClusterLookup::Present(cluster("")),
         brokers: Endpoints::Serving(vec![endpoint()]),
         conflicting_topic: None,
+        has_lost_quorum: false,
     }
 }
 
@@ -312,6 +313,7 @@ fn topic_state(leaders: &[i32]) -> TopicState {
         ..v1::TopicConfig::default()
     });
     TopicState {
+        skipped: Vec::new(),
         plan: None,
         is_deferred: false,
         topic,
@@ -470,7 +472,7 @@ fn the_state_is_unknown_until_clusters_are_listed_and_observed() {
     let with = |cluster, brokers| ObservedState {
         cluster,
         brokers,
-        conflicting_topic: None,
+        ..observed_state()
     };
     let present = || ClusterLookup::Present(cluster(""));
     assert!(with(ClusterLookup::CacheNotSynced, Endpoints::Unknown).is_cache_warming_up());

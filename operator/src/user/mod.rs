@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
-use headwater_crds::{Readiness, Reason, User, UserStatus, ready_reason, set_conditions};
+use headwater_crds::{Readiness, Reason, User, UserStatus, set_conditions};
 use headwater_proto::v1::SecurityChange;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
@@ -20,7 +20,6 @@ use kube::runtime::controller::{Action, Config, Controller};
 use tokio::sync::watch;
 
 use crate::access::{self, Declarer as _, PASSWORD_OWNER_SUFFIX, RESYNC_INTERVAL, changes};
-use crate::brokers::BrokerError;
 use crate::context::{ClusterLookup, Context};
 use crate::directory::Endpoints;
 use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
@@ -106,7 +105,7 @@ async fn converge(
         let declared = context
             .brokers
             .declare_security(valid.endpoint, owner, changes);
-        if declared.await.map_err(error_readiness)? {
+        if declared.await.map_err(|it| it.readiness())? {
             // The User may have been deleted in the meantime.
             context.access_changed.notify_one();
         }
@@ -134,20 +133,6 @@ async fn converge(
     Ok(Readiness::Ready { message })
 }
 
-fn error_readiness(error: BrokerError) -> Readiness {
-    let message = error.to_string();
-    match error {
-        BrokerError::Rejected { .. } => Readiness::Stalled {
-            reason: Reason::Refused,
-            message,
-        },
-        BrokerError::Unreachable(_) | BrokerError::Stale(_) => Readiness::Reconciling {
-            reason: Reason::ClusterNotReady,
-            message,
-        },
-    }
-}
-
 async fn report(context: &Context, user: &User, readiness: &Readiness) -> kube::Result<()> {
     let old = user.status.clone().unwrap_or_default();
     let is_ready = matches!(readiness, Readiness::Ready { .. });
@@ -168,10 +153,6 @@ async fn report(context: &Context, user: &User, readiness: &Readiness) -> kube::
         &user.namespace().unwrap_or_default(),
     );
     apply::update_status(&api, user, user.status.as_ref(), &new).await?;
-    if let Readiness::Stalled { reason, message } = readiness
-        && ready_reason(&old.conditions) != Some(reason.as_str())
-    {
-        events::warning(context, user, reason.as_str(), message.clone()).await;
-    }
+    events::warn_if_newly_stalled(context, user, readiness, &old.conditions).await;
     Ok(())
 }

@@ -138,7 +138,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         Proof::Compare => vec![e2e("smoke", 1, "")],
         Proof::OperatorCrashes => {
             vec![exhaustive(cargo(
-                "test -p headwater-operator --lib crashes::",
+                "test -p headwater-operator --lib -- crashes:: simulation::",
             ))]
         }
         Proof::Operator => vec![xtask("image"), e2e("kubernetes", 4, "--skip long::")],

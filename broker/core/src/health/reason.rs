@@ -78,7 +78,7 @@ findings! {
         "bring back the brokers that are down; if none is, check the disks and the network between leader and followers";
     BrokerFenced "BROKER_FENCED" Warning,
         "A broker has missed its heartbeats. It leads no partitions.",
-        "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`";
+        "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`, which on Kubernetes the operator does itself";
     BrokerImpaired "BROKER_IMPAIRED" Warning,
         "A broker is live but cannot accept writes. Other brokers lead its partitions where \
          possible.",

@@ -9,6 +9,7 @@ mod disruption;
 mod elections;
 mod groups;
 mod in_sync;
+mod last_copies;
 mod leadership;
 mod live;
 mod log_ends;

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_log::PartitionKey;
 
-pub use self::operation::{Operation, PlannedOperation, default_replacement};
+pub use self::operation::{LastCopies, Operation, PlannedOperation, default_replacement};
 pub use self::plan::{Placement, Plan, PlannedMove};
 use crate::ids::{BrokerId, TopicId};
 use crate::metadata::{AdminState, Image, Partition, Racks, ReplicaMove};

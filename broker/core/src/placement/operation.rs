@@ -9,6 +9,7 @@ use crate::ids::{BrokerId, TopicId};
 use crate::limits::MOVES_PER_COMMAND_MAX;
 use crate::metadata::{
     AdminState, Applied, Broker, Command, Image, MoveReplicas, Partition, Rejected, ReplicaMove,
+    UpdateTopic,
 };
 
 /// An administrative operation on brokers or their replicas.
@@ -32,11 +33,10 @@ pub enum Operation {
         /// The replacement broker, see [`default_replacement`]. If `None`, no replicas move yet: the old
         /// broker is only marked as leaving, which frees its node name for a new broker.
         new: Option<BrokerId>,
-        /// Whether to accept data loss. If set, partitions whose only complete copy was on the old
-        /// broker continue with the records that the other replicas hold.
-        accept_loss: bool,
+        last_copies: LastCopies,
     },
-    /// Spreads replicas and leaders evenly.
+    /// Adds the replicas that a restore or a recovery has left out, and spreads replicas and leaders
+    /// evenly.
     Rebalance,
     /// Transfers leadership to preferred replicas that are in sync. No records move.
     ElectPreferredLeaders,
@@ -48,6 +48,17 @@ pub enum Operation {
         /// Must hold a replica of the partition.
         broker: BrokerId,
     },
+}
+
+/// The treatment of partitions whose only complete copy is on a broker that is being replaced.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LastCopies {
+    /// The operation fails.
+    Reject,
+    /// They stay on that broker, without a leader. All other replicas move.
+    Keep,
+    /// They continue with the records that the other replicas hold.
+    Abandon,
 }
 
 /// The commands for an operation, and the moves they cause.
@@ -82,10 +93,11 @@ impl Operation {
             Operation::Replace {
                 old,
                 new,
-                accept_loss,
-            } => draft.replace(old, new, accept_loss)?,
+                last_copies,
+            } => draft.replace(old, new, last_copies)?,
             Operation::Rebalance => {
-                let mut layout = Layout::from_image(image);
+                draft.add_missing_replicas(image)?;
+                let mut layout = Layout::from_image(&draft.image);
                 layout.balance();
                 draft.apply_layout(&layout)?;
             }
@@ -143,6 +155,20 @@ impl Draft {
         Ok(())
     }
 
+    fn add_missing_replicas(&mut self, image: &Image) -> Result<(), Rejected> {
+        for topic in image.topics_missing_replicas() {
+            self.apply(Command::UpdateTopic(UpdateTopic {
+                id: topic.id,
+                expected_revision: topic.revision,
+                partition_count: None,
+                replication_factor: Some(topic.replication_factor),
+                assignments: Vec::new(),
+                config: topic.config.clone(),
+            }))?;
+        }
+        Ok(())
+    }
+
     fn drain(&mut self, broker: BrokerId) -> Result<(), Rejected> {
         match self.broker(broker)?.admin_state {
             AdminState::Active => self.set_admin_state(broker, AdminState::Drained),
@@ -188,13 +214,13 @@ impl Draft {
         &mut self,
         old: BrokerId,
         new: Option<BrokerId>,
-        accept_loss: bool,
+        last_copies: LastCopies,
     ) -> Result<(), Rejected> {
         if !self.broker(old)?.fenced {
             let allowed = "it is live; drain or decommission it instead";
             return Err(invalid("broker_id", old, allowed));
         }
-        if !accept_loss {
+        if last_copies == LastCopies::Reject {
             self.check_no_last_copies(old, "bring the broker back, or accept the loss")?;
         }
         self.set_admin_state(old, AdminState::Leaving)?;
@@ -205,8 +231,12 @@ impl Draft {
             let allowed = "name a live broker that is not drained";
             return Err(invalid("replacement_id", new, allowed));
         }
-        let lost_partitions = self.last_copies_on(old);
+        let mut lost_partitions = BTreeSet::from_iter(self.image.last_copies_on(old));
         let mut layout = Layout::from_image(&self.image);
+        if last_copies == LastCopies::Keep {
+            let kept = std::mem::take(&mut lost_partitions);
+            layout.partitions.retain(|it| !kept.contains(&it.key));
+        }
         layout
             .replace(old, new)
             .map_err(|error| self.too_few_brokers(old, &error.topics))?;
@@ -231,30 +261,8 @@ impl Draft {
             .ok_or(Rejected::BrokerNotFound { broker })
     }
 
-    /// Returns the partitions whose only complete copy is on this broker, which is down. Brokers
-    /// being replaced do not count as copies.
-    fn last_copies_on(&self, broker: BrokerId) -> Vec<PartitionKey> {
-        let is_being_replaced = |id: &BrokerId| {
-            self.image
-                .broker(*id)
-                .is_some_and(|it| it.fenced && it.admin_state == AdminState::Leaving)
-        };
-        let is_lost = |partition: &Partition| {
-            let complete = partition.isr.iter().chain(&partition.eligible);
-            let mut copies = complete.chain(partition.last_known.keys());
-            partition.leader.is_none()
-                && partition.replicas.contains(&broker)
-                && copies.all(|id| *id == broker || is_being_replaced(id))
-        };
-        self.image
-            .all_partitions()
-            .filter(|(_, partition)| is_lost(partition))
-            .map(|(key, _)| key)
-            .collect()
-    }
-
     fn check_no_last_copies(&self, broker: BrokerId, remedy: &'static str) -> Result<(), Rejected> {
-        let lost_partitions = self.last_copies_on(broker);
+        let lost_partitions = self.image.last_copies_on(broker);
         let topics: BTreeSet<TopicId> = lost_partitions
             .iter()
             .map(|key| TopicId(key.topic))

@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 use super::{RestoreOptions, Step, stop_if_requested};
 use crate::group::RESTORED_OFFSETS_FILE;
-use crate::runtime::clock::boot_id;
+use crate::runtime::clock::{boot_id, format_timestamp};
 
 /// Marker file that exists for the whole duration of a restore. No broker starts while it exists.
 const MARKER: &str = "unfinished-restore";
@@ -52,6 +52,11 @@ pub(super) struct UnfinishedRestore {
     pub(super) new_cluster: Uuid,
     /// Whether to adopt the old cluster's objects.
     pub(super) adopt: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) until_ms: Option<i64>,
+    /// Whether the operator has requested it, and will request it again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_managed: bool,
 }
 
 /// The state of the target directory.
@@ -85,10 +90,20 @@ pub(super) fn inspect(dir: &Path) -> anyhow::Result<DirectoryState> {
     Ok(DirectoryState::Empty)
 }
 
-/// Fails if the directory holds an unfinished restore. Called at broker startup.
+pub(crate) fn is_unfinished(dir: &Path) -> bool {
+    dir.join(MARKER).exists()
+}
+
+/// Fails if the directory holds an unfinished restore, or discards one that the operator will
+/// repeat. Called at broker startup, under the directory's lock.
 pub(crate) fn check_finished(dir: &Path) -> anyhow::Result<()> {
     match read_marker(dir)? {
         None => Ok(()),
+        Some(unfinished) if unfinished.is_managed => {
+            remove_created_entries(dir)?;
+            fs::File::open(dir)?.sync_all()?;
+            Ok(fs::remove_file(dir.join(MARKER))?)
+        }
         Some(unfinished) => bail!(
             "a restore into the data directory {} was not finished; run it again: {}; or remove \
              the directory and start over",
@@ -117,7 +132,7 @@ impl UnfinishedRestore {
     /// Fails unless the new invocation requests the same restore.
     pub(super) fn check_same(&self, url: &str, options: &RestoreOptions) -> anyhow::Result<()> {
         let same = self.from == url
-            && self.adopt == options.adopt
+            && (self.adopt, self.until_ms) == (options.adopt, options.until_ms)
             && options
                 .cluster
                 .is_none_or(|requested_cluster| requested_cluster == self.cluster);
@@ -138,8 +153,13 @@ impl UnfinishedRestore {
             ..
         } = self;
         let adopt = if *adopt { " --adopt" } else { "" };
-        let dir = dir.display();
-        format!("headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}")
+        let until = self
+            .until_ms
+            .map(|ms| format!(" --until {}", format_timestamp(ms)));
+        let (dir, until) = (dir.display(), until.unwrap_or_default());
+        format!(
+            "headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}{until}"
+        )
     }
 }
 
@@ -164,6 +184,8 @@ pub(super) struct Plan {
 /// A locked directory that is marked as unfinished.
 pub(super) struct Directory {
     disk: Arc<dyn Disk>,
+    /// A running broker's directory is marked only when it is filled, so a failed scan leaves it empty.
+    pending_marker: Option<UnfinishedRestore>,
 }
 
 /// Durably marks the directory as unfinished, and removes the leftovers of an earlier attempt.
@@ -175,15 +197,21 @@ pub(super) fn begin(dir: &Path, unfinished: &UnfinishedRestore) -> anyhow::Resul
     inspect(dir)?;
     write_marker(&disk, unfinished)
         .with_context(|| format!("writing {MARKER} in {dir_display}"))?;
-    for name in CREATED_ENTRIES {
-        remove(&dir.join(name)).with_context(|| format!("removing {name} in {dir_display}"))?;
-    }
+    remove_created_entries(dir)?;
     Ok(Directory {
         disk: Arc::new(disk),
+        pending_marker: None,
     })
 }
 
-fn write_marker(disk: &OsDisk, unfinished: &UnfinishedRestore) -> anyhow::Result<()> {
+fn remove_created_entries(dir: &Path) -> anyhow::Result<()> {
+    for name in CREATED_ENTRIES {
+        remove(&dir.join(name)).with_context(|| format!("removing {name} in {}", dir.display()))?;
+    }
+    Ok(())
+}
+
+fn write_marker(disk: &dyn Disk, unfinished: &UnfinishedRestore) -> anyhow::Result<()> {
     let text = serde_json::to_vec_pretty(unfinished)?;
     let file = disk.open(Path::new(MARKER_NEW), true)?;
     file.truncate(0)?;
@@ -206,9 +234,20 @@ fn remove(path: &Path) -> io::Result<()> {
 }
 
 impl Directory {
+    pub(super) fn managed(disk: Arc<dyn Disk>, marker: UnfinishedRestore) -> Directory {
+        let pending_marker = Some(marker);
+        Directory {
+            disk,
+            pending_marker,
+        }
+    }
+
     /// Fills the directory, metadata last, and removes the marker. Blocking.
     pub(super) fn fill(self, plan: Plan, stop_before: Option<Step>) -> anyhow::Result<()> {
         let disk = self.disk;
+        if let Some(marker) = &self.pending_marker {
+            write_marker(&*disk, marker)?;
+        }
         let mut identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
         identity.bind_cluster(plan.cluster)?;
         // One shard is enough: at startup, the broker redistributes the sync marks among its own
@@ -277,6 +316,8 @@ mod tests {
             cluster: Uuid::from_u128(1),
             new_cluster: Uuid::from_u128(2),
             adopt: true,
+            until_ms: None,
+            is_managed: false,
         };
         check_finished(dir.path()).unwrap();
         drop(begin(dir.path(), &unfinished).unwrap());

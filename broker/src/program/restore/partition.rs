@@ -10,11 +10,11 @@ use headwater_log::{LogSeed, PartitionKey, producers_after};
 use headwater_record::Offset;
 use headwater_tier::bucket::{self, Newest};
 use headwater_tier::{
-    Entry, Manifest, ObjectProblem, ProblemKind, StoreErrorKind, Tier, TierError, VerifyDepth, keys,
+    Entry, Manifest, ObjectProblem, ProblemKind, Tier, TierError, VerifyDepth, keys,
 };
 use uuid::Uuid;
 
-use super::{CommittedHead, OnProgress, PartitionReport, ProblemReport, Progress};
+use super::{CommittedHead, OnProgress, PartitionReport, ProblemReport, Progress, point_in_time};
 
 /// Number of objects per partition that are checked concurrently.
 const OBJECT_CONCURRENCY: usize = 8;
@@ -72,6 +72,8 @@ pub(super) struct PartitionScan {
     /// objects are known.
     pub(super) unreadable_object: Option<String>,
     pub(super) report: PartitionReport,
+    /// Whether it keeps records from after the requested point in time.
+    pub(super) exceeds_time: bool,
 }
 
 /// Scans a partition in the tier. Without a `depth`, reads only manifests and pages. Fails only if
@@ -81,6 +83,7 @@ pub(super) async fn scan(
     key: PartitionKey,
     committed: CommittedHead,
     depth: Option<VerifyDepth>,
+    until_ms: Option<i64>,
     counters: &ScanProgress,
 ) -> Result<PartitionScan, TierError> {
     let Newest {
@@ -115,7 +118,7 @@ pub(super) async fn scan(
             from..head.end.max(from),
         );
     }
-    let Some(manifest) = found else {
+    let Some(mut manifest) = found else {
         counters.add(1, 0, 0);
         // Never reuse offsets that are known to have been assigned.
         let start = committed.map_or(Offset::ZERO, |head| head.end);
@@ -127,13 +130,29 @@ pub(super) async fn scan(
         return Ok(PartitionScan {
             key,
             manifest: None,
+            exceeds_time: false,
             origins: BTreeSet::new(),
             report: problems.report(key, &seed, &[], false),
             unreadable_object: problems.unreadable_object,
             seed,
         });
     };
-    let entries = read_entries(old, &manifest, &mut problems).await?;
+    let mut entries = read_entries(old, &manifest, &mut problems).await?;
+    let mut exceeds_time = false;
+    if let Some(until_ms) = until_ms {
+        let end = point_in_time::end_at(old, &manifest, &entries, until_ms).await?;
+        // Compaction has removed the values that later records replace, so those must stay.
+        let mut truncated = manifest.clone();
+        truncated.truncate(end.max(manifest.compacted_end), &entries);
+        if truncated.check().is_ok() {
+            manifest = truncated;
+        }
+        exceeds_time = manifest.end > end.max(manifest.start);
+        entries.retain(|entry| entry.start.max(manifest.start) < manifest.end);
+        if let Some(last) = entries.last_mut() {
+            last.end = last.end.min(manifest.end);
+        }
+    }
     let mut seed = LogSeed {
         log_start: manifest.start,
         end: manifest.end,
@@ -168,6 +187,7 @@ pub(super) async fn scan(
             .chain(manifest.pages.iter().map(|page| page.origin_cluster))
             .collect(),
         manifest: Some(manifest),
+        exceeds_time,
         seed,
     })
 }
@@ -182,7 +202,7 @@ async fn read_entries(
     for page in &manifest.pages {
         match old.page(manifest.key, page).await {
             Ok(page) => entries.extend(page.iter().filter(|entry| entry.end > manifest.start)),
-            Err(error) if is_store_failure(&error) => return Err(error),
+            Err(error) if error.is_store_failure() => return Err(error),
             Err(error) => {
                 let ObjectProblem {
                     object,
@@ -215,7 +235,7 @@ async fn rebuild_producers(
                 from = entry.end;
                 break;
             }
-            Err(error) if is_store_failure(&error) => return Err(error),
+            Err(error) if error.is_store_failure() => return Err(error),
             _ => from = entry.start.max(manifest.start),
         }
     }
@@ -231,7 +251,7 @@ async fn rebuild_producers(
             }
             Ok(_) => break,
             Err(TierError::DataLoss { range, .. }) if range.end > from => from = range.end,
-            Err(error) if is_store_failure(&error) => return Err(error),
+            Err(error) if error.is_store_failure() => return Err(error),
             Err(_) => break,
         }
     }
@@ -240,11 +260,6 @@ async fn rebuild_producers(
     }
     let producers = producers_after(snapshot.as_deref(), headers.into_iter(), PRODUCERS_MAX);
     Ok(Some(producers))
-}
-
-/// Returns whether the store request failed, so that the error says nothing about the object.
-fn is_store_failure(error: &TierError) -> bool {
-    matches!(error, TierError::Store(error) if error.kind != StoreErrorKind::NotFound)
 }
 
 #[derive(Default)]

@@ -10,7 +10,7 @@ use headwater_tier::{TierError, VerifyDepth};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::directory::{self, Directory};
+use super::directory::Directory;
 use super::{BucketScan, Progress, Restore, Step, release};
 
 /// Maximum length of the chain of adoptions to follow: an adopter may itself have been adopted.
@@ -37,7 +37,7 @@ impl Restore {
     pub(super) async fn fence_and_scan(&self, depth: VerifyDepth) -> anyhow::Result<ProtectedScan> {
         let scan = self.scan_bucket(None).await?;
         self.check_may_adopt(&scan).await?;
-        let directory = directory::begin(&self.options.data_dir, &self.marker_contents())?;
+        let directory = self.begin_directory()?;
         self.stop_if_requested(Step::Fence)?;
         let cluster = self.old_tier.cluster();
         match self.new_tier.put_fence(cluster).await {
@@ -61,7 +61,7 @@ impl Restore {
 
     /// Places a hold on the old cluster's objects and scans the bucket.
     pub(super) async fn hold_and_scan(&self, depth: VerifyDepth) -> anyhow::Result<ProtectedScan> {
-        let directory = directory::begin(&self.options.data_dir, &self.marker_contents())?;
+        let directory = self.begin_directory()?;
         self.stop_if_requested(Step::Hold)?;
         let cluster = self.old_tier.cluster();
         self.place_hold(cluster).await?;

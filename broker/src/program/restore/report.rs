@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_core::ids::TopicId;
 use headwater_tier::{ObjectProblem, ProblemKind};
 use serde::Serialize;
 use uuid::Uuid;
@@ -40,6 +41,9 @@ pub struct RestoreReport {
     pub groups: usize,
     /// Committed offsets that were past the restored end and were lowered to it.
     pub lowered_offsets: Vec<LoweredOffset>,
+    /// Compacted partitions that include records from after the point in time, as `topic/partition`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub partitions_after_time: Vec<String>,
     /// Number of missing or damaged objects across all partitions.
     pub problems_total: u64,
     /// The holds placed on other clusters. A held cluster deletes nothing from the tier, because
@@ -179,7 +183,13 @@ impl RestoreReport {
         let problems = partition_scans
             .iter()
             .map(|partition_scan| partition_scan.report.problems_total);
+        let later = partition_scans.iter().filter(|it| it.exceeds_time);
+        let later = later.filter_map(|it| {
+            let topic = source.image.topic_by_id(TopicId(it.key.topic))?;
+            Some(format!("{}/{}", topic.name, it.key.index))
+        });
         RestoreReport {
+            partitions_after_time: later.collect(),
             dry_run,
             from: restore.from.clone(),
             cluster_id: restore.cluster,

@@ -61,12 +61,7 @@ pub(super) async fn select_cluster(
                 "there is no cluster {requested_cluster} in {url}; omit --cluster to list the clusters"
             );
         };
-        if let Some(adopter) = candidate.fenced_by.as_ref().filter(|adopter| {
-            Some(*adopter)
-                != resumed_cluster
-                    .map(|resumed_cluster| resumed_cluster.to_string())
-                    .as_ref()
-        }) {
+        if let Some(adopter) = candidate.other_adopter(resumed_cluster) {
             bail!("cluster {requested_cluster} was adopted by cluster {adopter}: restore that one");
         }
         ensure!(
@@ -75,9 +70,9 @@ pub(super) async fn select_cluster(
         );
         return Ok(requested_cluster);
     }
-    let mut candidates = clusters_in_bucket
-        .iter()
-        .filter(|candidate| candidate.is_restorable() && candidate.fenced_by.is_none());
+    let mut candidates = clusters_in_bucket.iter().filter(|candidate| {
+        candidate.is_restorable() && candidate.other_adopter(resumed_cluster).is_none()
+    });
     match (candidates.next(), candidates.next()) {
         (Some(one), None) => Ok(one.cluster),
         (None, _) => bail!(
@@ -108,6 +103,13 @@ impl Candidate {
                 .with_context(|| format!("checking for a fence on cluster {cluster}"))?,
             source: SourceMetadata::find(&**store, cluster).await?,
         })
+    }
+
+    fn other_adopter(&self, own_cluster: Option<Uuid>) -> Option<&String> {
+        let own_cluster = own_cluster.map(|it| it.to_string());
+        self.fenced_by
+            .as_ref()
+            .filter(|it| Some(*it) != own_cluster.as_ref())
     }
 
     fn is_restorable(&self) -> bool {

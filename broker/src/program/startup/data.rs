@@ -247,11 +247,15 @@ fn open_all(
         findings.add(quarantined.with_remedy(remedy));
     }
     let replication = ReplicationQueues::default();
+    let check_interval = settings.storage.retention_check_interval;
     let env = Arc::new(ShardEnv {
         storage: storage.clone(),
         metrics: metrics.clone(),
         clock: clock.clone(),
-        retention_interval: settings.storage.retention_check_interval,
+        retention_interval: settings
+            .tier
+            .as_ref()
+            .map_or(check_interval, |it| it.check_interval(check_interval)),
         fetches: replication.fetches.clone(),
         in_sync: replication.in_sync.clone(),
         calls: replication.calls.clone(),

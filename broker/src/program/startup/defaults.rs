@@ -4,7 +4,7 @@
 
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{
-    AdminState, Command, EncodedCommand, GROUPS_LEVEL, MetadataError, TopicDefaults,
+    Command, EncodedCommand, GROUPS_LEVEL, MetadataError, TopicDefaults,
 };
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::peer_service_client::PeerServiceClient;
@@ -57,7 +57,7 @@ pub(super) async fn set_if_unanimous(
     // Skip brokers that are being replaced, because they will never respond again.
     let others: Vec<BrokerId> = image
         .brokers()
-        .filter(|other| !(other.fenced && other.admin_state == AdminState::Leaving))
+        .filter(|other| !other.is_being_replaced())
         .map(|other| other.id)
         .filter(|id| *id != metadata.own_id())
         .collect();

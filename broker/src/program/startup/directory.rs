@@ -34,11 +34,19 @@ impl LockedDirectory {
 
 /// Locks the data directory and reads its identity. An empty directory gets a new one.
 pub(super) fn lock_and_read_identity(settings: &Settings) -> anyhow::Result<LockedDirectory> {
+    super::managed_recovery::run_requested(settings)?;
     let data_dir = settings.data_dir.display();
     let disk = OsDisk::open(&settings.data_dir)
         .with_context(|| format!("cannot open the data directory {data_dir}"))?;
     crate::program::restore::check_finished(&settings.data_dir)?;
-    let disk: Arc<dyn Disk> = Arc::new(disk);
+    read_identity(settings, Arc::new(disk))
+}
+
+pub(super) fn read_identity(
+    settings: &Settings,
+    disk: Arc<dyn Disk>,
+) -> anyhow::Result<LockedDirectory> {
+    let data_dir = settings.data_dir.display();
     let identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())
         .with_context(|| format!("in the data directory {data_dir}"))?;
     let empty = identity

@@ -98,7 +98,12 @@ impl Metadata {
         let waiting = LogLimit::default();
         loop {
             match Handle::current().block_on(metadata.propose(command.clone())) {
-                Err(error @ (BrokerError::NoQuorum | BrokerError::CommandOutcomeUnknown)) => {
+                // A restored volume finds its name taken until its successor is replaced in turn.
+                Err(
+                    error @ (BrokerError::NoQuorum
+                    | BrokerError::CommandOutcomeUnknown
+                    | BrokerError::Metadata(Rejected::NodeNameTaken { .. })),
+                ) => {
                     if let Some(retired) = retired.get() {
                         return Err(retired.clone().into());
                     }

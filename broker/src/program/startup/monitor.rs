@@ -77,6 +77,7 @@ pub(super) async fn run(parts: MonitorParts) {
         observation.session_confirmed_ms = session.confirmed_ms();
         observation.session_expired = session.is_expired(observation.now_ms);
         observation.disk_full = storage.is_full();
+        observation.is_dns_stale = peers.hosts.is_own_name_stale();
         if let Some(command) = monitor.step(&metadata.image(), &observation) {
             propose(&metadata, command).await;
         }

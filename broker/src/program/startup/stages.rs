@@ -8,9 +8,12 @@ use anyhow::{Context as _, bail};
 use headwater_core::ids::ClusterId;
 use headwater_core::node::Admission;
 use headwater_core::node::TierPlacement;
+use headwater_proto::internal::v1::recovery_service_server::RecoveryServiceServer;
 use prometheus_client::registry::Registry as MetricsRegistry;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
+use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
 use uuid::Uuid;
 
 use super::data;
@@ -18,6 +21,8 @@ use super::directory::{self, LockedDirectory};
 use super::form::Network;
 use super::join;
 use super::listen::{listen, listen_for_kafka, listeners};
+use super::managed_restore::Restorer;
+use super::recovery_service::RecoveryServer;
 use super::registration::{ClusterMembership, RetiredError};
 use super::running::{Addresses, Process};
 use super::serve::LogsOpen;
@@ -154,7 +159,10 @@ impl ListenersBound {
     /// Locks the data directory. An operator-managed broker waits if another process holds it:
     /// Kubernetes may start a pod while the process of its force-deleted predecessor is still
     /// exiting.
-    pub(super) async fn lock_directory(self) -> anyhow::Result<DirectoryLocked> {
+    pub(super) async fn lock_directory(
+        self,
+        restart: CancellationToken,
+    ) -> anyhow::Result<DirectoryLocked> {
         let ListenersBound { mut base, internal } = self;
         let lock_timeout = match internal {
             Some(_) => DIRECTORY_WAIT,
@@ -181,12 +189,22 @@ impl ListenersBound {
         });
         base.set_cluster(directory.identity.cluster());
         let (admissions, admission_receiver) = mpsc::channel(1);
+        let (restore_requests, restore_receiver) = mpsc::channel(1);
+        let restorer = Restorer::new(restore_receiver);
         let lifecycle = LifecycleHandle {
             storage: directory.identity.storage(),
             disk_empty: directory.is_empty,
             status: base.process.status.subscribe(),
             bootstrap_requests: admissions,
+            restore: restorer.state(),
         };
+        let recovery = RecoveryServiceServer::new(RecoveryServer {
+            settings: base.settings.clone(),
+            lifecycle: lifecycle.clone(),
+            restore_requests,
+            restart,
+            files: Arc::default(),
+        });
         let (serving, serving_receiver) = watch::channel(None);
         let (metadata, metadata_receiver) = watch::channel(None);
         if let (Some((listener, secret)), Some(peers)) = (internal, base.peers.clone()) {
@@ -201,6 +219,7 @@ impl ListenersBound {
                     metadata: metadata_receiver,
                     serving: serving_receiver,
                     stopped_serving: base.process.stopped_serving.subscribe(),
+                    recovery: Routes::new(recovery),
                 },
                 base.process.serving_stopped(),
             )));
@@ -209,6 +228,7 @@ impl ListenersBound {
             base,
             directory,
             admissions: admission_receiver,
+            restorer,
             serving,
             metadata,
         })
@@ -222,6 +242,7 @@ pub(super) struct DirectoryLocked {
     directory: LockedDirectory,
     /// Receives requests to form or join a cluster.
     admissions: mpsc::Receiver<BootstrapRequest>,
+    restorer: Restorer,
     serving: watch::Sender<Option<ServingHandles>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
@@ -310,14 +331,24 @@ impl DirectoryLocked {
             .send_modify(|status| status.phase = Phase::Unformed);
         process.set_not_ready("waiting for FormCluster on the internal listener");
         loop {
-            match self
-                .admissions
-                .recv()
-                .await
-                .context("the internal listener stopped before the cluster was formed")?
+            let restore = tokio::select! {
+                admission = self.admissions.recv() => {
+                    match admission.context("the internal listener stopped before the cluster was formed")? {
+                        BootstrapRequest::Form(_) if !may_form => continue,
+                        admission => return Ok(admission),
+                    }
+                }
+                Some(restore) = self.restorer.requests.recv(), if may_form => restore,
+            };
+            let (settings, disk) = (settings.clone(), self.directory.disk.clone());
+            if self
+                .restorer
+                .restore(restore, &settings, disk.clone())
+                .await?
             {
-                BootstrapRequest::Form(_) if !may_form => {}
-                admission => return Ok(admission),
+                let read = move || directory::read_identity(&settings, disk);
+                self.directory = tokio::task::spawn_blocking(read).await??;
+                return Ok(BootstrapRequest::Form(restore.new_cluster));
             }
         }
     }
@@ -355,6 +386,10 @@ impl ClusterFormed {
         let placement = tier.as_ref().map(|tier| TierPlacement {
             shares_disk: tier.shares_disk,
             is_private: tier.is_private,
+            segment_ms_max: tier
+                .settings
+                .segment_age_max()
+                .map(|it| it.as_millis() as u64),
         });
         let network = Network {
             listeners: base.advertised_addresses.clone(),

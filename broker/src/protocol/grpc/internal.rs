@@ -18,6 +18,7 @@ use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::internal::v1::replica_service_server::ReplicaServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
+use headwater_proto::v1::group_service_server::GroupServiceServer;
 use headwater_proto::v1::security_service_server::SecurityServiceServer;
 use headwater_proto::v1::tier_service_server::TierServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
@@ -68,6 +69,8 @@ pub(crate) struct InternalDeps {
     pub(crate) serving: watch::Receiver<Option<ServingHandles>>,
     /// Becomes `true` when the broker stops serving clients.
     pub(crate) stopped_serving: watch::Receiver<bool>,
+    /// `RecoveryService`, which startup implements.
+    pub(crate) recovery: Routes,
 }
 
 /// The parts of a serving broker that other brokers call.
@@ -93,6 +96,7 @@ pub(crate) async fn serve(
         metadata,
         serving,
         stopped_serving,
+        recovery,
     } = deps;
     let limiter = ConnectionLimit::new(
         INTERNAL_CONNECTIONS_MAX,
@@ -143,6 +147,7 @@ pub(crate) async fn serve(
         lifecycle,
         secret: secret.clone(),
         tls,
+        peers: peers.clone(),
     })
     .max_decoding_message_size(INTERNAL_REQUEST_BYTES_MAX);
     let quorum = QuorumServer {
@@ -153,7 +158,8 @@ pub(crate) async fn serve(
     };
     let quorum =
         QuorumServiceServer::new(quorum).max_decoding_message_size(QUORUM_REQUEST_BYTES_MAX);
-    let routes = Routes::new(broker_service)
+    let routes = recovery
+        .add_service(broker_service)
         .add_service(quorum)
         .add_service(peer);
     let routes = routes.into_axum_router().fallback_service(public);
@@ -231,6 +237,7 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
     };
     Routes::new(TopicServiceServer::new(service.clone()))
         .add_service(reads)
+        .add_service(GroupServiceServer::new(service.clone()))
         .add_service(TierServiceServer::new(service.clone()))
         .add_service(SecurityServiceServer::new(service.clone()))
         .add_service(FindingServiceServer::new(findings))
@@ -276,14 +283,16 @@ struct InternalService {
     lifecycle: LifecycleHandle,
     secret: Arc<Secret>,
     tls: Option<Arc<Tls>>,
+    peers: Arc<Peers>,
 }
 
 #[tonic::async_trait]
 impl BrokerService for InternalService {
     async fn get_broker(
         &self,
-        _: Request<v1::GetBrokerRequest>,
+        request: Request<v1::GetBrokerRequest>,
     ) -> Result<Response<v1::GetBrokerResponse>, Status> {
+        self.report_hosts(request.into_inner().hosts).await;
         let BrokerStatus {
             phase: current_phase,
             cluster,
@@ -312,6 +321,8 @@ impl BrokerService for InternalService {
             secret_fingerprints: self.secret.fingerprints(),
             certificate_fingerprint,
             ca_fingerprints,
+            dns_is_stale: self.peers.hosts.is_own_name_stale(),
+            restore: self.lifecycle.restore.borrow().clone(),
         }))
     }
 
@@ -363,6 +374,20 @@ impl BrokerService for InternalService {
 }
 
 impl InternalService {
+    async fn report_hosts(&self, hosts: Vec<v1::HostAddress>) {
+        if hosts.is_empty() {
+            return;
+        }
+        let parsed = hosts
+            .into_iter()
+            .filter_map(|it| Some((it.host, it.ip.parse().ok()?)));
+        self.peers.report_hosts(parsed.collect());
+        let advertised = self.settings.listen.advertised.as_deref();
+        if let Some((host, _)) = advertised.and_then(|it| it.rsplit_once(':')) {
+            self.peers.hosts.check_own_name(host).await;
+        }
+    }
+
     /// Asks the startup task to form or join a cluster, and waits until the data directory belongs
     /// to that cluster.
     async fn admit(
@@ -371,19 +396,8 @@ impl InternalService {
         storage_id: &str,
         admission: impl FnOnce(ClusterId) -> BootstrapRequest,
     ) -> Result<(), Status> {
-        let uuid = |field: &str, text: &str| {
-            Uuid::parse_str(text).map_err(|_| {
-                let message = format!("{field}: `{text}` is not a UUID");
-                status_with_reason(Reason::InvalidField, message)
-            })
-        };
-        let cluster = ClusterId(uuid("cluster_id", cluster_id)?);
-        let (storage, own_storage) = (uuid("storage_id", storage_id)?, self.lifecycle.storage);
-        if storage != own_storage.0 {
-            let message =
-                format!("storage_id: this data directory is {own_storage}, not {storage}");
-            return Err(status_with_reason(Reason::WrongStorage, message));
-        }
+        let cluster = ClusterId(parse_uuid("cluster_id", cluster_id)?);
+        check_storage_id(&self.lifecycle, storage_id)?;
         let mut status_watch = self.lifecycle.status.clone();
         let current_cluster = status_watch.borrow().cluster;
         if current_cluster.is_none() && !self.lifecycle.disk_empty {
@@ -407,6 +421,26 @@ impl InternalService {
         }
         Ok(())
     }
+}
+
+pub(crate) fn parse_uuid(field: &str, text: &str) -> Result<Uuid, Status> {
+    Uuid::parse_str(text).map_err(|_| {
+        let message = format!("{field}: `{text}` is not a UUID");
+        status_with_reason(Reason::InvalidField, message)
+    })
+}
+
+/// Rejects a request that is meant for another data directory.
+pub(crate) fn check_storage_id(
+    lifecycle: &LifecycleHandle,
+    storage_id: &str,
+) -> Result<(), Status> {
+    let (storage, own_storage) = (parse_uuid("storage_id", storage_id)?, lifecycle.storage);
+    if storage != own_storage.0 {
+        let message = format!("storage_id: this data directory is {own_storage}, not {storage}");
+        return Err(status_with_reason(Reason::WrongStorage, message));
+    }
+    Ok(())
 }
 
 /// Validates a configuration file together with this process's environment variables, as the broker

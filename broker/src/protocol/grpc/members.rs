@@ -1,10 +1,11 @@
 //! `MemberService`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::metadata::{AdminState, Broker, Command, Image};
-use headwater_core::placement::Operation;
+use headwater_core::placement::{LastCopies, Operation};
+use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::member_service_server::MemberService;
@@ -14,6 +15,9 @@ use super::Service;
 use super::operate::parse_broker_id;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
+
+/// Maximum length of `Member.last_copy_topics`.
+const LAST_COPY_TOPICS_MAX: usize = 8;
 
 #[tonic::async_trait]
 impl MemberService for Service {
@@ -43,20 +47,44 @@ impl MemberService for Service {
 
 impl Service {
     async fn change(&self, principal: &Principal, change: Change) -> Result<(), BrokerError> {
+        match MemberChange::parse(change, self.broker.now().wall_ms)? {
+            MemberChange::Command(command) => {
+                self.broker
+                    .propose_broker_command(principal, *command)
+                    .await
+            }
+            MemberChange::Operation(operation) => {
+                let started = self.broker.start_operation(principal, operation, false);
+                started.await.map(drop)
+            }
+        }
+    }
+}
+
+/// The meaning of a `ChangeMembers` request. Public for the operator's simulation.
+pub enum MemberChange {
+    Command(Box<Command>),
+    Operation(Operation),
+}
+
+impl MemberChange {
+    /// # Errors
+    /// If a broker id is invalid.
+    pub fn parse(change: Change, time_ms: i64) -> Result<MemberChange, BrokerError> {
         let id = |id| parse_broker_id("broker_id", id);
-        let command = |command| self.broker.propose_broker_command(principal, command);
+        let command = |command| Ok(MemberChange::Command(Box::new(command)));
         let operation = match change {
             Change::TakeToken(broker) => {
-                let (broker, time_ms) = (id(broker)?, self.broker.now().wall_ms);
-                return command(Command::TakeDisruptionToken { broker, time_ms }).await;
+                let broker = id(broker)?;
+                return command(Command::TakeDisruptionToken { broker, time_ms });
             }
             Change::ReturnToken(broker) => {
                 let broker = id(broker)?;
-                return command(Command::ReturnDisruptionToken { broker }).await;
+                return command(Command::ReturnDisruptionToken { broker });
             }
             Change::SetRack(v1::SetRack { broker_id, rack }) => {
                 let broker = id(broker_id)?;
-                return command(Command::SetRack { broker, rack }).await;
+                return command(Command::SetRack { broker, rack });
             }
             Change::ScaleIn(v1::ScaleIn { broker_ids }) => {
                 Operation::ScaleIn(broker_ids.into_iter().map(id).collect::<Result<_, _>>()?)
@@ -65,25 +93,41 @@ impl Service {
             Change::Replace(replace) => Operation::Replace {
                 old: id(replace.broker_id)?,
                 new: replace.replacement_id.map(id).transpose()?,
-                accept_loss: false,
+                last_copies: if replace.keep_last_copies {
+                    LastCopies::Keep
+                } else {
+                    LastCopies::Reject
+                },
             },
             Change::Rebalance(rebalance) if rebalance.leaders_only => {
                 Operation::ElectPreferredLeaders
             }
             Change::Rebalance(_) => Operation::Rebalance,
         };
-        self.broker
-            .start_operation(principal, operation, false)
-            .await?;
-        Ok(())
+        Ok(MemberChange::Operation(operation))
     }
 }
 
-fn members_response(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMembersResponse {
+/// Describes the members of an image. Public for the operator's simulation.
+pub fn members_response(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMembersResponse {
+    let replaced = image.brokers().filter(|broker| broker.is_being_replaced());
+    let lost: BTreeSet<PartitionKey> = replaced
+        .flat_map(|it| image.last_copies_on(it.id))
+        .collect();
     let mut assigned = BTreeSet::<BrokerId>::new();
+    let mut lost_topics = BTreeMap::<BrokerId, BTreeSet<&str>>::new();
     let (mut syncing_count, mut unavailable_count) = (0, 0);
     for topic in image.all_topics() {
-        for partition in &topic.partitions {
+        for (index, partition) in (0..).map(PartitionIdx).zip(&topic.partitions) {
+            if lost.contains(&topic.id.partition(index)) {
+                for broker in &partition.replicas {
+                    lost_topics
+                        .entry(*broker)
+                        .or_default()
+                        .insert(topic.name.as_str());
+                }
+                continue;
+            }
             assigned.extend(partition.final_replicas());
             let in_sync = partition.isr.len();
             syncing_count +=
@@ -92,14 +136,21 @@ fn members_response(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMe
                 i32::from(partition.leader.is_none() || in_sync < topic.min_in_sync() as usize);
         }
     }
-    let member = |broker: &Broker| v1::Member {
-        broker_id: broker.id.0 as i32,
-        node_name: broker.node_name.clone(),
-        storage_id: broker.storage.to_string(),
-        rack: broker.rack.clone(),
-        fenced: broker.fenced,
-        leaving: broker.admin_state == AdminState::Leaving,
-        assigned: assigned.contains(&broker.id),
+    let member = |broker: &Broker| {
+        let (topics, is_assigned) = (lost_topics.get(&broker.id), assigned.contains(&broker.id));
+        let last_copies = topics.filter(|_| broker.is_being_replaced());
+        let named = last_copies.into_iter().flatten().take(LAST_COPY_TOPICS_MAX);
+        v1::Member {
+            broker_id: broker.id.0 as i32,
+            node_name: broker.node_name.clone(),
+            storage_id: broker.storage.to_string(),
+            rack: broker.rack.clone(),
+            fenced: broker.fenced,
+            leaving: broker.admin_state == AdminState::Leaving,
+            assigned: is_assigned || topics.is_some(),
+            last_copy_topics: named.map(|it| (*it).to_owned()).collect(),
+            only_last_copies: last_copies.is_some() && !is_assigned,
+        }
     };
     v1::GetMembersResponse {
         members: image.brokers().map(member).collect(),
@@ -110,5 +161,6 @@ fn members_response(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMe
         partitions_syncing: syncing_count,
         partitions_unavailable: unavailable_count,
         leaders_displaced: image.partitions_with_non_preferred_leader().count() as i32,
+        topics_missing_replicas: image.topics_missing_replicas().count() as i32,
     }
 }

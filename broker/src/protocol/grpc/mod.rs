@@ -11,7 +11,7 @@ mod group;
 mod health;
 pub(crate) mod internal;
 mod login;
-mod members;
+pub(super) mod members;
 mod offsets;
 mod operate;
 mod producer;

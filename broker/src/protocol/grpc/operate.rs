@@ -2,7 +2,7 @@
 
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::{Broker, COMPACTION_LEVEL, FEATURE_LEVEL, Image, ReplicaMove};
-use headwater_core::placement::{Operation, Plan, PlannedMove, default_replacement};
+use headwater_core::placement::{LastCopies, Operation, Plan, PlannedMove, default_replacement};
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use tonic::Request;
@@ -50,7 +50,11 @@ impl Service {
         let operation = Operation::Replace {
             old,
             new,
-            accept_loss: request.accept_loss,
+            last_copies: if request.accept_loss {
+                LastCopies::Abandon
+            } else {
+                LastCopies::Reject
+            },
         };
         let plan = self.operate(&principal, operation, request.validate_only);
         Ok(v1::ReplaceBrokerResponse {

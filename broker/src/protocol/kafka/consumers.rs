@@ -144,6 +144,12 @@ fn read_heartbeat(
     let topics = request.subscribed_topic_names.as_deref();
     let topics = topics.map(|names| subscribed_topics(caller, names));
     let topics = topics.transpose().map_err(to_failure)?;
+    if is_partial_join(&request) {
+        return Err(failure(
+            ErrorCode::FencedMemberEpoch,
+            "a join needs all fields; join again",
+        ));
+    }
     if let Some(message) = invalid_field(header.version, &request) {
         return Err(failure(ErrorCode::InvalidRequest, message));
     }
@@ -183,6 +189,15 @@ fn read_heartbeat(
             CONSUMER_SESSION_TIMEOUT_MS,
         )
     })
+}
+
+/// Whether a join has only a subscription. librdkafka sends that if it subscribes just after its leave
+/// has succeeded. Kafka's `INVALID_REQUEST` is fatal there, whereas a fenced client joins properly.
+fn is_partial_join(request: &ConsumerGroupHeartbeatRequest) -> bool {
+    MemberEpoch(request.member_epoch) == MemberEpoch::JOIN
+        && request.rebalance_timeout_ms < 0
+        && request.topic_partitions.is_none()
+        && request.subscribed_topic_names.is_some()
 }
 
 /// Returns the message for the first field that the protocol forbids in this request.
@@ -297,6 +312,25 @@ fn response_to_wire(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_join_without_timeout_and_partitions_is_partial() {
+        let is_partial = |member_epoch, rebalance_timeout_ms, topic_partitions| {
+            is_partial_join(&ConsumerGroupHeartbeatRequest {
+                member_epoch,
+                rebalance_timeout_ms,
+                topic_partitions,
+                subscribed_topic_names: Some(vec!["orders".into()]),
+                ..Default::default()
+            })
+        };
+        assert!(is_partial(0, -1, None));
+        assert!(
+            !is_partial(1, -1, None)
+                && !is_partial(0, 1, None)
+                && !is_partial(0, -1, Some(Vec::new()))
+        );
+    }
 
     #[test]
     fn user_data_prevents_a_conversion_only_with_a_custom_assignor() {

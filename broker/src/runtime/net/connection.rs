@@ -109,7 +109,11 @@ impl Connection {
         admission: &Admission,
     ) -> io::Result<Connection> {
         tcp.set_nodelay(true)?;
-        let (peer_address, local_address) = (tcp.peer_addr()?, tcp.local_addr()?);
+        // A listener on `[::]` sees IPv4 addresses mapped into IPv6.
+        let canonical =
+            |address: SocketAddr| SocketAddr::new(address.ip().to_canonical(), address.port());
+        let (peer_address, local_address) =
+            (canonical(tcp.peer_addr()?), canonical(tcp.local_addr()?));
         let (close_handle, status) = (CloseHandle::default(), Arc::<ConnectionStatus>::default());
         let (timeout, preface_bytes) = match admission {
             Admission::Immediate => {

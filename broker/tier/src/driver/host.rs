@@ -100,6 +100,7 @@ pub struct ServingState {
     pub log_start: Offset,
     /// All records below this offset are in sealed segments.
     pub sealed_end: Offset,
+    pub high_watermark: Offset,
 }
 
 /// Store requests that run in the background.
@@ -132,4 +133,6 @@ pub enum Measurement {
     DirtyBytes(u64),
     /// Reported on every tick.
     Backlog(Backlog),
+    /// The append time of the oldest committed record that the tier lacks. Reported on every tick.
+    UntieredSince(Option<i64>),
 }

@@ -6,6 +6,7 @@ use headwater_core::replica::TierView;
 use headwater_record::Offset;
 
 use super::ServingState;
+use super::untiered::UntieredRecords;
 use crate::{Backlog, Head, LogState, Partition};
 
 pub(super) struct PartitionState {
@@ -17,6 +18,7 @@ pub(super) struct PartitionState {
     pub(super) revision: Revision,
     pub(super) tiering: bool,
     pub(super) backlog: Backlog,
+    pub(super) untiered: UntieredRecords,
     pub(super) garbage_objects: u64,
     /// Whether the partition is in the driver's compaction queue.
     pub(super) is_queued: bool,
@@ -31,6 +33,7 @@ impl PartitionState {
             revision,
             tiering: true,
             backlog: Backlog::default(),
+            untiered: UntieredRecords::default(),
             garbage_objects: 0,
             is_queued: false,
         }

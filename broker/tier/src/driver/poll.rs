@@ -96,12 +96,16 @@ impl Driver {
                 .insert(key, PartitionState::new(planner, topic.revision));
         }
         let now_ms = now.monotonic_ms;
-        let partition_state = self.partitions.get_mut(&key);
-        let Some(partition_state) = partition_state
-            .filter(|state| state.is_due(serving, partition.tier, topic.revision, now_ms))
-        else {
+        let Some(partition_state) = self.partitions.get_mut(&key) else {
             return false;
         };
+        let tier_end = partition.tier.map(|head| head.end).unwrap_or_default();
+        partition_state
+            .untiered
+            .observe(serving, tier_end, now.wall_ms);
+        if !partition_state.is_due(serving, partition.tier, topic.revision, now_ms) {
+            return false;
+        }
         // Add jitter, so that partitions created together do not stay synchronized.
         let jitter_ms = self.parts.host.random() % (POLL_INTERVAL_MS / 4 + 1);
         partition_state.poll_at_ms = now_ms + POLL_INTERVAL_MS - jitter_ms;
@@ -140,6 +144,7 @@ impl Driver {
         let Some(partition_state) = self.partitions.get_mut(&key) else {
             return;
         };
+        partition_state.untiered.backdate(&view.view);
         let log = log_state(view);
         partition_state.backlog = backlog(&log, partition.tier, policy.tiering);
         partition_state.tiering = policy.tiering;

@@ -12,6 +12,7 @@ metadata:
     helm.sh/hook: test
     # The pod is kept until the next test, for `helm test --logs` and `kubectl logs`.
     helm.sh/hook-delete-policy: before-hook-creation
+    {{- include "headwater.noSidecar" . | nindent 4 }}
     headwater.dev/contexts: |
       current: test
       contexts:

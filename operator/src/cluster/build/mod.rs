@@ -18,9 +18,10 @@ use kube::{Resource as _, ResourceExt as _};
 use serde_json::Value;
 
 pub(super) use self::network::external_name;
-pub(super) use self::pod::digest;
+pub(super) use self::pod::BROKER_CONTAINER;
+pub(crate) use self::pod::digest;
 pub(super) use self::spread::predates_anti_affinity;
-pub(super) use self::stateful_set::stateful_set;
+pub(super) use self::stateful_set::{claim_metadata, stateful_set};
 use super::validate::ValidCluster;
 use crate::secrets;
 
@@ -61,11 +62,42 @@ pub(super) fn claim_name(pod: &str) -> String {
     format!("{DATA_VOLUME}-{pod}")
 }
 
-/// Returns the stable DNS address at which other brokers reach a pod.
-pub(super) fn internal_address(cluster: &Cluster, pod: &str) -> String {
+/// Returns the stable DNS name of a pod.
+pub(super) fn host_name(cluster: &Cluster, pod: &str) -> String {
     let service = network::headless_name(&cluster.name_any());
     let namespace = cluster.namespace().unwrap_or_default();
-    format!("{pod}.{service}.{namespace}.svc:{INTERNAL_PORT}")
+    format!("{pod}.{service}.{namespace}.svc")
+}
+
+/// Returns the address at which other brokers reach a pod.
+pub(super) fn internal_address(cluster: &Cluster, pod: &str) -> String {
+    format!("{}:{INTERNAL_PORT}", host_name(cluster, pod))
+}
+
+/// Returns the settings that make a broker listen on both IP families. The Kafka port follows the
+/// client port.
+pub(super) fn ipv6_listeners() -> [(&'static str, String); 3] {
+    let ports = [
+        ("listen.client", CLIENT_PORT),
+        ("listen.internal", INTERNAL_PORT),
+        ("listen.http", HTTP_PORT),
+    ];
+    ports.map(|(key, port)| (key, format!("[::]:{port}")))
+}
+
+/// Returns the annotations that keep Argo CD from pruning an object without an owner. It takes such an
+/// object for its own if an Application has the name of the Cluster.
+pub(super) fn retention_annotations() -> BTreeMap<String, String> {
+    let annotations = [
+        (
+            "argocd.argoproj.io/sync-options",
+            "Prune=false,Delete=false",
+        ),
+        ("argocd.argoproj.io/compare-options", "IgnoreExtraneous"),
+    ];
+    annotations
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .into()
 }
 
 /// Returns the label selector for a cluster's pods and claims.
@@ -226,6 +258,7 @@ pub(super) fn retained_secret<'a>(
 ) -> Secret {
     let mut secret = owned_secret(cluster, name, values);
     secret.metadata.owner_references = None;
+    secret.metadata.annotations = Some(retention_annotations());
     secret
 }
 

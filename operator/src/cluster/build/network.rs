@@ -8,7 +8,7 @@ use k8s_openapi::api::networking::v1::{
     NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicyPort,
     NetworkPolicySpec,
 };
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt as _;
 
@@ -48,6 +48,37 @@ fn type_name(service_type: ServiceType) -> String {
     .to_owned()
 }
 
+/// Builds a Service of the brokers with the settings that all of them share.
+fn service(
+    cluster: &Cluster,
+    name: &str,
+    annotations: BTreeMap<String, String>,
+    spec: ServiceSpec,
+) -> Service {
+    let requested = cluster.spec.service.clone().unwrap_or_default();
+    let mut metadata = super::metadata(cluster, name);
+    metadata
+        .labels
+        .get_or_insert_default()
+        .extend(requested.labels);
+    metadata.annotations = super::none_if_empty(annotations);
+    let families: Vec<String> = requested
+        .ip_families
+        .iter()
+        .map(ToString::to_string)
+        .collect();
+    Service {
+        metadata,
+        spec: Some(ServiceSpec {
+            selector: Some(super::selector_labels(&cluster.name_any())),
+            ip_family_policy: requested.ip_family_policy.map(|it| it.to_string()),
+            ip_families: (!families.is_empty()).then_some(families),
+            ..spec
+        }),
+        status: None,
+    }
+}
+
 /// Builds the Service that clients connect to.
 pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service {
     let requested = cluster.spec.service.clone().unwrap_or_default();
@@ -57,39 +88,34 @@ pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service
     if valid.security.is_none() || kind == ServiceType::ClusterIP {
         ports.push(port("http", HTTP_PORT));
     }
-    Service {
-        metadata: ObjectMeta {
-            annotations: super::none_if_empty(requested.annotations),
-            ..super::metadata(cluster, &valid.name)
-        },
-        spec: Some(ServiceSpec {
-            type_: Some(type_name(kind)),
-            ports: Some(ports),
-            selector: Some(super::selector_labels(&valid.name)),
-            ..ServiceSpec::default()
-        }),
-        ..Service::default()
-    }
+    let spec = ServiceSpec {
+        type_: Some(type_name(kind)),
+        ports: Some(ports),
+        ..ServiceSpec::default()
+    };
+    service(cluster, &valid.name, requested.annotations, spec)
 }
 
 /// Builds the headless Service. It gives every broker a DNS name even before it is ready, because
 /// brokers must find each other before they serve.
 pub(super) fn headless_service(cluster: &Cluster, valid: &ValidCluster) -> Service {
-    Service {
-        metadata: super::metadata(cluster, &headless_name(&valid.name)),
-        spec: Some(ServiceSpec {
-            cluster_ip: Some("None".to_owned()),
-            publish_not_ready_addresses: Some(true),
-            ports: Some(vec![
-                grpc_port(valid),
-                port("kafka", KAFKA_PORT),
-                port("internal", INTERNAL_PORT),
-            ]),
-            selector: Some(super::selector_labels(&valid.name)),
-            ..ServiceSpec::default()
-        }),
-        ..Service::default()
-    }
+    let requested = cluster.spec.service.clone().unwrap_or_default();
+    let spec = ServiceSpec {
+        cluster_ip: Some("None".to_owned()),
+        publish_not_ready_addresses: Some(true),
+        ports: Some(vec![
+            grpc_port(valid),
+            port("kafka", KAFKA_PORT),
+            port("internal", INTERNAL_PORT),
+        ]),
+        ..ServiceSpec::default()
+    };
+    service(
+        cluster,
+        &headless_name(&valid.name),
+        requested.headless_annotations,
+        spec,
+    )
 }
 
 pub(super) fn headless_name(cluster: &str) -> String {
@@ -105,23 +131,21 @@ pub(super) fn external_service(cluster: &Cluster, external: &ExternalSpec) -> Se
     let number = external
         .host_and_port()
         .map_or(EXTERNAL_PORT, |(_, port)| port.into());
-    Service {
-        metadata: ObjectMeta {
-            annotations: super::none_if_empty(external.annotations.clone()),
-            ..super::metadata(cluster, &external_name(&name))
-        },
-        spec: Some(ServiceSpec {
-            type_: Some(type_name(external.service_type)),
-            ports: Some(vec![ServicePort {
-                port: number,
-                node_port: (external.service_type == ServiceType::NodePort).then_some(number),
-                ..port("external", EXTERNAL_PORT)
-            }]),
-            selector: Some(super::selector_labels(&name)),
-            ..ServiceSpec::default()
-        }),
-        ..Service::default()
-    }
+    let spec = ServiceSpec {
+        type_: Some(type_name(external.service_type)),
+        ports: Some(vec![ServicePort {
+            port: number,
+            node_port: (external.service_type == ServiceType::NodePort).then_some(number),
+            ..port("external", EXTERNAL_PORT)
+        }]),
+        ..ServiceSpec::default()
+    };
+    service(
+        cluster,
+        &external_name(&name),
+        external.annotations.clone(),
+        spec,
+    )
 }
 
 /// Builds the NetworkPolicy. The client ports are open to `clientsFrom`, the metrics and external

@@ -24,6 +24,7 @@ const CONFIGURATION_DIR: &str = "/etc/headwater/config";
 pub(super) const INTERNAL_VOLUME: &str = "internal";
 /// Name of the volume with the tier's credentials.
 const TIER_CREDENTIALS_VOLUME: &str = "tier-credentials";
+pub(in crate::cluster) const BROKER_CONTAINER: &str = "broker";
 /// UID and GID of the image's user.
 const USER_ID: i64 = 65532;
 /// Annotation with the configuration's digest, so that a configuration change also changes the pod
@@ -60,7 +61,11 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
             // Kubernetes would otherwise inject `HEADWATER_…` environment variables for Services
             // named `headwater-…`, and the broker would read them as settings.
             enable_service_links: Some(false),
-            security_context: Some(pod_security()),
+            security_context: Some(
+                requested
+                    .security_context
+                    .unwrap_or_else(|| pod_security(valid)),
+            ),
             termination_grace_period_seconds: Some(valid.grace_seconds),
             containers: vec![broker_container(valid, &image)],
             image_pull_secrets: pull_secrets(&image),
@@ -74,7 +79,17 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
         }),
     };
     if let Some(security) = &valid.security {
-        super::security::add(&mut template, cluster, security);
+        super::security::add(&mut template, cluster, security, valid.listens_on_ipv6);
+    }
+    let pod = template.spec.get_or_insert_default();
+    let volumes = requested.volumes.into_iter().map(Volume::from);
+    pod.volumes.get_or_insert_default().extend(volumes);
+    if let Some(broker) = pod.containers.first_mut() {
+        broker.env.get_or_insert_default().extend(requested.env);
+        broker
+            .volume_mounts
+            .get_or_insert_default()
+            .extend(requested.volume_mounts);
     }
     template
 }
@@ -89,7 +104,7 @@ fn broker_container(valid: &ValidCluster, image: &ImageSpec) -> Container {
         )
     };
     Container {
-        name: "broker".to_owned(),
+        name: BROKER_CONTAINER.to_owned(),
         image: Some(valid.image.clone()),
         image_pull_policy: image.pull_policy.map(|policy| {
             match policy {
@@ -147,12 +162,13 @@ fn broker_container(valid: &ValidCluster, image: &ImageSpec) -> Container {
     }
 }
 
-fn pod_security() -> PodSecurityContext {
+fn pod_security(valid: &ValidCluster) -> PodSecurityContext {
+    let id = (!valid.has_assigned_user_ids).then_some(USER_ID);
     PodSecurityContext {
         run_as_non_root: Some(true),
-        run_as_user: Some(USER_ID),
-        run_as_group: Some(USER_ID),
-        fs_group: Some(USER_ID),
+        run_as_user: id,
+        run_as_group: id,
+        fs_group: id,
         // Avoids a recursive ownership change of a large volume on every start.
         fs_group_change_policy: Some("OnRootMismatch".to_owned()),
         seccomp_profile: Some(SeccompProfile {
@@ -269,7 +285,7 @@ fn probe(path: &str, period_seconds: i32, failure_threshold: i32) -> Probe {
 }
 
 /// Returns the first 8 bytes of the SHA-256, in hex.
-pub(in crate::cluster) fn digest(text: &str) -> String {
+pub(crate) fn digest(text: &str) -> String {
     let digest = Sha256::digest(text.as_bytes());
     digest
         .iter()

@@ -58,7 +58,12 @@ fn mounted_secrets(cluster: &Cluster) -> [Mounted; 3] {
     ]
 }
 
-pub(super) fn add(template: &mut PodTemplateSpec, cluster: &Cluster, security: &PodSecurity) {
+pub(super) fn add(
+    template: &mut PodTemplateSpec,
+    cluster: &Cluster,
+    security: &PodSecurity,
+    listens_on_ipv6: bool,
+) {
     let internal_tls = security.internal_tls.as_str();
     let annotations = template
         .metadata
@@ -117,9 +122,10 @@ pub(super) fn add(template: &mut PodTemplateSpec, cluster: &Cluster, security: &
         });
     }
     if let Some(external) = &cluster.spec.external {
+        let ip = if listens_on_ipv6 { "[::]" } else { "0.0.0.0" };
         env.push(variable(
             "LISTEN_EXTERNAL",
-            &format!("0.0.0.0:{EXTERNAL_PORT}"),
+            &format!("{ip}:{EXTERNAL_PORT}"),
         ));
         env.push(variable("LISTEN_EXTERNAL_ADVERTISED", &external.address));
         container

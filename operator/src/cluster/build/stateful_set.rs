@@ -14,8 +14,11 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
+use kube::ResourceExt as _;
+
 use super::DATA_VOLUME;
 use super::network::headless_name;
+use crate::cluster::retained::DeclaredKeys;
 use crate::cluster::validate::ValidCluster;
 
 /// Builds the StatefulSet with claims of `size`.
@@ -43,7 +46,7 @@ pub(in crate::cluster) fn stateful_set(
                 },
             ),
             template: super::pod::template(cluster, valid),
-            volume_claim_templates: Some(vec![claim(cluster, valid, size)]),
+            volume_claim_templates: Some(vec![claim(cluster, size)]),
             ..StatefulSetSpec::default()
         }),
         status: None,
@@ -52,14 +55,10 @@ pub(in crate::cluster) fn stateful_set(
 
 /// Builds the claim template. Its labels stay on the claims, so they can be found after all other
 /// objects are deleted.
-fn claim(cluster: &Cluster, valid: &ValidCluster, size: &str) -> PersistentVolumeClaim {
+fn claim(cluster: &Cluster, size: &str) -> PersistentVolumeClaim {
     let request = ("storage".to_owned(), Quantity(size.to_owned()));
     PersistentVolumeClaim {
-        metadata: ObjectMeta {
-            name: Some(DATA_VOLUME.to_owned()),
-            labels: Some(super::labels(&valid.name)),
-            ..ObjectMeta::default()
-        },
+        metadata: claim_metadata(cluster),
         spec: Some(PersistentVolumeClaimSpec {
             access_modes: Some(vec!["ReadWriteOnce".to_owned()]),
             storage_class_name: cluster.spec.storage.class_name.clone(),
@@ -70,5 +69,18 @@ fn claim(cluster: &Cluster, valid: &ValidCluster, size: &str) -> PersistentVolum
             ..PersistentVolumeClaimSpec::default()
         }),
         status: None,
+    }
+}
+
+pub(in crate::cluster) fn claim_metadata(cluster: &Cluster) -> ObjectMeta {
+    let storage = &cluster.spec.storage;
+    let (mut labels, mut annotations) = (storage.labels.clone(), storage.annotations.clone());
+    labels.extend(super::labels(&cluster.name_any()));
+    annotations.extend(DeclaredKeys::of(storage).annotation());
+    ObjectMeta {
+        name: Some(DATA_VOLUME.to_owned()),
+        labels: Some(labels),
+        annotations: super::none_if_empty(annotations),
+        ..ObjectMeta::default()
     }
 }

@@ -19,7 +19,7 @@ const PEM_END: &str = "-----END CERTIFICATE-----\n";
 pub(in crate::cluster) struct Certificates {
     /// The bundle that the brokers mount. `None` if it is missing or damaged.
     pub(super) published: Option<Bundle>,
-    pub(super) authority_secret: Option<Secret>,
+    pub(in crate::cluster) authority_secret: Option<Secret>,
 }
 
 impl Certificates {

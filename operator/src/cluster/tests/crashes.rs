@@ -1,6 +1,7 @@
 //! Crashes the operator after each of its calls, and checks that the next operator converges to the
 //! same state. `HEADWATER_EXHAUSTIVE=1` also crashes it after reads.
 
+use headwater_core::ids::BrokerId;
 use serde_json::json;
 
 use super::world::{World, claim_path};
@@ -10,7 +11,7 @@ const MEMBERS_AFTER_REPLACEMENT: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
 
 /// Crashes the operator after each possible number of calls, and checks that a new operator
 /// converges to `members`. Returns the final states, with that of the uninterrupted run last.
-async fn crash_at_every_call(start: World, members: &str) -> Vec<World> {
+pub(super) async fn crash_at_every_call(start: World, members: &str) -> Vec<World> {
     let mut final_states = Vec::new();
     for call_limit in 0.. {
         let mut world = start.clone();
@@ -22,7 +23,7 @@ async fn crash_at_every_call(start: World, members: &str) -> Vec<World> {
         );
         assert_eq!(world.members(), members, "stopped after {call_limit} calls");
         assert!(
-            world.budget_allows_eviction() && world.quorum.leaders_displaced == 0,
+            world.budget_allows_eviction() && world.quorum.members().leaders_displaced == 0,
             "stopped after {call_limit} calls"
         );
         final_states.push(world);
@@ -46,7 +47,7 @@ async fn recovers_from_a_crash_while_forming_a_cluster() {
 
 #[tokio::test]
 async fn recovers_from_a_crash_while_scaling_from_one_broker_to_three() {
-    let mut world = World::ready(1).await;
+    let mut world = World::with_topic(1).await;
     world.patch_spec(json!({"replicas": 3}));
     for end in crash_at_every_call(world, THREE_MEMBERS).await {
         assert_eq!(end.evicted_pods, [""; 0]);
@@ -55,7 +56,7 @@ async fn recovers_from_a_crash_while_scaling_from_one_broker_to_three() {
 
 #[tokio::test]
 async fn recovers_from_a_crash_while_scaling_from_five_brokers_to_three() {
-    let mut world = World::ready(5).await;
+    let mut world = World::with_topic(5).await;
     world.patch_spec(json!({"replicas": 3}));
     for end in crash_at_every_call(world, THREE_MEMBERS).await {
         assert!(!end.objects.contains_key(&claim_path("demo-3")));
@@ -64,8 +65,8 @@ async fn recovers_from_a_crash_while_scaling_from_five_brokers_to_three() {
 
 #[tokio::test]
 async fn a_rolling_restart_evicts_each_broker_once_and_the_quorum_leader_last_despite_a_crash() {
-    let mut world = World::ready(3).await;
-    world.quorum.quorum_leader = Some(2);
+    let mut world = World::with_topic(3).await;
+    world.quorum.leader = Some(BrokerId(2));
     world.patch_spec(json!({"version": "9.9.9"}));
     for end in crash_at_every_call(world, THREE_MEMBERS).await {
         assert_eq!(end.evicted_pods, ["demo-2", "demo-0", "demo-1"]);
@@ -74,14 +75,14 @@ async fn a_rolling_restart_evicts_each_broker_once_and_the_quorum_leader_last_de
 
 #[tokio::test]
 async fn recovers_from_a_crash_while_replacing_a_lost_volume() {
-    let mut world = World::ready(3).await;
+    let mut world = World::with_topic(3).await;
     world.lose_volume("demo-1");
     crash_at_every_call(world, MEMBERS_AFTER_REPLACEMENT).await;
 }
 
 #[tokio::test]
 async fn recovers_from_a_crash_while_replacing_a_lost_node() {
-    let mut world = World::ready(3).await;
+    let mut world = World::with_topic(3).await;
     world.lose_node("demo-1");
     crash_at_every_call(world, MEMBERS_AFTER_REPLACEMENT).await;
 }

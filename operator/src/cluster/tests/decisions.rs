@@ -189,7 +189,14 @@ fn a_different_size_or_class_requires_a_new_stateful_set() {
         }}))
         .unwrap()
     };
-    let differs = |size, class| claims::template_differs(&set("1Gi", Some("a")), size, class);
+    let differs = |size, class: Option<&str>| {
+        let mut cluster = super::cluster(super::MINIMAL);
+        cluster.spec.storage.class_name = class.map(str::to_owned);
+        let mut set = set("1Gi", Some("a"));
+        let templates = set.spec.as_mut().unwrap().volume_claim_templates.as_mut();
+        templates.unwrap()[0].metadata = crate::cluster::build::claim_metadata(&cluster);
+        claims::template_differs(&set, &cluster, size)
+    };
     assert!(!differs("1Gi", Some("a")) && !differs("1024Mi", Some("a")));
     assert!(differs("2Gi", Some("a")) && differs("512Mi", Some("a")));
     assert!(differs("1Gi", None) && differs("1Gi", Some("b")));

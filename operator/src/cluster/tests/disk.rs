@@ -4,12 +4,11 @@ use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use serde_json::{Value, json};
 
-use super::{MINIMAL, build, cluster, settings, valid};
+use super::{MINIMAL, build, cluster, valid};
 use crate::cluster::claims::{self, Step};
 use crate::cluster::dereference::ObservedState;
 use crate::cluster::disk;
 use crate::cluster::slot::Slot;
-use crate::cluster::validate::validate;
 use crate::fake::context;
 
 const CLAIM: &str = "/api/v1/namespaces/headwater/persistentvolumeclaims/data-demo-0";
@@ -148,42 +147,6 @@ async fn an_infeasible_expansion_stalls_the_cluster() {
             readiness.message()
         );
     }
-}
-
-#[test]
-fn the_storage_class_is_checked_against_the_bound_volume() {
-    let validate_class = |class: Option<&str>, claim: Option<PersistentVolumeClaim>| {
-        let mut resource = cluster_with_size("1Gi");
-        resource.spec.storage.class_name = class.map(str::to_owned);
-        let observed = ObservedState {
-            slots: vec![Slot {
-                claim,
-                ..Slot::default()
-            }],
-            ..ObservedState::default()
-        };
-        let readiness = validate(&resource, &observed, &settings()).map(|_| ());
-        readiness.map_err(|readiness| readiness.message().to_owned())
-    };
-    let bound = || Some(claim("1Gi", "1Gi"));
-    let mut unbound = claim("1Gi", "1Gi");
-    unbound.spec.as_mut().unwrap().volume_name = None;
-    assert_eq!(validate_class(Some("fast"), None), Ok(()));
-    assert_eq!(validate_class(Some("fast"), Some(unbound)), Ok(()));
-    assert_eq!(
-        validate_class(Some("standard"), bound()),
-        Ok(()),
-        "the class that was the default"
-    );
-    assert_eq!(validate_class(None, bound()), Ok(()));
-    let mut manually_bound = claim("1Gi", "1Gi");
-    manually_bound.spec.as_mut().unwrap().storage_class_name = Some(String::new());
-    assert_eq!(validate_class(Some("fast"), Some(manually_bound)), Ok(()));
-    let message = validate_class(Some("fast"), bound()).unwrap_err();
-    assert!(
-        message.contains("set spec.storage.className to standard"),
-        "{message}"
-    );
 }
 
 #[tokio::test]

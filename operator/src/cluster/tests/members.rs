@@ -1,5 +1,8 @@
 //! User errors and faults in a multi-broker cluster.
 
+use headwater_core::ids::BrokerId;
+use headwater_proto::internal::v1::ScaleIn;
+use headwater_proto::internal::v1::change_members_request::Change;
 use serde_json::json;
 
 use super::world::{World, claim_path, pod_path};
@@ -9,12 +12,19 @@ async fn assert_settles_with_same_members(world: &mut World, reason: &str) {
     let members = world.members();
     assert_eq!(world.settle().await, reason);
     assert_eq!(world.members(), members);
-    assert!(world.quorum.members.iter().all(|member| !member.leaving));
+    assert!(
+        world
+            .quorum
+            .members()
+            .members
+            .iter()
+            .all(|member| !member.leaving)
+    );
 }
 
 #[tokio::test]
 async fn a_broken_version_stops_one_broker_and_can_be_rolled_back() {
-    let mut world = World::ready(3).await;
+    let mut world = World::with_topic(3).await;
     world.patch_spec(json!({"version": "broken"}));
     assert_settles_with_same_members(&mut world, "ImagePullFailed").await;
     assert!(!world.budget_allows_eviction());
@@ -29,12 +39,12 @@ async fn a_broken_version_stops_one_broker_and_can_be_rolled_back() {
 
 #[tokio::test]
 async fn a_rollout_waits_for_replicas_and_can_be_paused() {
-    let mut world = World::ready(3).await;
-    world.is_replication_stuck = true;
+    let mut world = World::with_topic(3).await;
+    world.quorum.is_replication_stuck = true;
     world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "Restarting").await;
     assert!(!world.budget_allows_eviction());
-    world.is_replication_stuck = false;
+    world.quorum.is_replication_stuck = false;
     world.patch_spec(json!({"paused": true}));
     assert_settles_with_same_members(&mut world, "Paused").await;
     assert!(world.budget_allows_eviction());
@@ -43,50 +53,59 @@ async fn a_rollout_waits_for_replicas_and_can_be_paused() {
 
 #[tokio::test]
 async fn an_unused_disruption_token_is_returned() {
-    let mut world = World::ready(3).await;
-    world.quorum.token_holder = Some(2);
+    let mut world = World::with_topic(3).await;
+    world.quorum.change_members(Change::TakeToken(2)).unwrap();
     assert_settles_with_same_members(&mut world, "Ready").await;
-    assert_eq!(world.quorum.token_holder, None);
+    assert_eq!(world.quorum.image.disruption_token(), None);
 }
 
 #[tokio::test]
 async fn a_scale_in_is_cancelled_by_restoring_the_replica_count() {
-    let mut world = World::ready(4).await;
-    world.is_replication_stuck = true;
+    let mut world = World::with_topic(4).await;
+    world.quorum.is_replication_stuck = true;
     world.patch_spec(json!({"replicas": 3}));
     assert_eq!(world.settle().await, "Scaling");
     assert_eq!(world.cluster().status.unwrap().balanced_over, None);
-    world.is_replication_stuck = false;
+    world.quorum.is_replication_stuck = false;
     world.patch_spec(json!({"replicas": 4}));
     assert_settles_with_same_members(&mut world, "Ready").await;
 }
 
 #[tokio::test]
 async fn a_removed_broker_that_is_still_desired_gets_an_empty_volume() {
-    let mut world = World::ready(4).await;
-    let removed = world.quorum.members.remove(1);
-    world.quorum.retired_storage_ids.push(removed.storage_id);
+    let mut world = World::with_topic(4).await;
+    world.patch_spec(json!({"paused": true}));
+    world
+        .quorum
+        .change_members(Change::ScaleIn(ScaleIn {
+            broker_ids: vec![2],
+        }))
+        .unwrap();
+    assert_eq!(world.settle().await, "Paused");
+    world.patch_spec(json!({"paused": false}));
     assert_eq!(world.settle().await, "Ready");
     assert!(world.members().ends_with("demo-1=5@z1"));
 }
 
 #[tokio::test]
 async fn a_last_replica_is_never_abandoned() {
-    let mut ready = World::ready(3).await;
-    ready.holds_last_replicas = true;
+    let mut ready = World::with_topic(3).await;
+    ready
+        .quorum
+        .create_topic("scratch", vec![vec![BrokerId(1)]]);
     let [mut smaller, mut volume, mut node] = [(); 3].map(|()| ready.clone());
     smaller.patch_spec(json!({"replicas": 1}));
     assert_settles_with_same_members(&mut smaller, "ScaleInRefused").await;
     volume.lose_volume("demo-0");
-    assert_settles_with_same_members(&mut volume, "StorageLost").await;
+    assert_eq!(volume.settle().await, "StorageLost");
+    assert_eq!(volume.quorum.image.last_copies_on(BrokerId(1)).len(), 1);
     node.lose_node("demo-0");
-    node.quorum.partitions_unavailable = 1;
     assert_settles_with_same_members(&mut node, "Unschedulable").await;
 }
 
 #[tokio::test]
 async fn no_claim_is_deleted_early_or_while_two_nodes_are_gone() {
-    let mut world = World::ready(5).await;
+    let mut world = World::with_topic(5).await;
     world.patch_spec(json!({"replaceAfterSeconds": i64::MAX}));
     world.lose_node("demo-1");
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
@@ -98,7 +117,7 @@ async fn no_claim_is_deleted_early_or_while_two_nodes_are_gone() {
 
 #[tokio::test]
 async fn a_zonal_volume_is_kept_and_a_local_one_is_abandoned_with_a_warning() {
-    let mut zonal = World::ready(3).await;
+    let mut zonal = World::with_topic(3).await;
     let mut local = zonal.clone();
     zonal.lose_zone("demo-1");
     assert_settles_with_same_members(&mut zonal, "Unschedulable").await;
@@ -110,7 +129,7 @@ async fn a_zonal_volume_is_kept_and_a_local_one_is_abandoned_with_a_warning() {
 
 #[tokio::test]
 async fn without_a_quorum_nothing_is_formed_joined_or_removed() {
-    let mut world = World::ready(3).await;
+    let mut world = World::with_topic(3).await;
     world.lose_volume("demo-0");
     world.lose_volume("demo-1");
     assert_settles_with_same_members(&mut world, "QuorumLost").await;
@@ -120,7 +139,7 @@ async fn without_a_quorum_nothing_is_formed_joined_or_removed() {
 
 #[tokio::test]
 async fn a_pod_whose_claim_was_deleted_is_not_restarted() {
-    let mut world = World::ready(3).await;
+    let mut world = World::with_topic(3).await;
     world.terminate(&claim_path("demo-2"));
     assert_settles_with_same_members(&mut world, "ClaimTerminating").await;
     assert!(!world.budget_allows_eviction());
@@ -131,7 +150,7 @@ async fn a_pod_whose_claim_was_deleted_is_not_restarted() {
 
 #[tokio::test]
 async fn a_volume_restored_after_its_replacement_is_kept() {
-    let mut world = World::ready(3).await;
+    let mut world = World::with_topic(3).await;
     let old = world.objects[&claim_path("demo-1")].clone();
     world.lose_volume("demo-1");
     assert_eq!(world.settle().await, "Ready");
@@ -142,7 +161,7 @@ async fn a_volume_restored_after_its_replacement_is_kept() {
 
 #[tokio::test]
 async fn a_new_pod_without_a_node_blocks_neither_drains_nor_restarts() {
-    let mut world = World::ready(3).await;
+    let mut world = World::with_topic(3).await;
     world.schedulable_pod_limit = Some(3);
     world.patch_spec(json!({"replicas": 4}));
     assert_settles_with_same_members(&mut world, "Unschedulable").await;

@@ -1,22 +1,27 @@
-//! A scripted Kubernetes cluster and brokers that run under the real reconciler. Panics on any
-//! action that could lose records or stop two brokers at once.
+//! A fake Kubernetes cluster and brokers that run under the real reconciler. Panics on any action
+//! that could lose records or stop two brokers at once.
 
 mod brokers;
+mod connection;
 mod kubernetes;
+mod quorum;
+mod safety;
 mod security;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use futures::future::{self, BoxFuture};
+use headwater_core::ids::{BrokerId, StorageId};
+use headwater_core::metadata::Image;
 use headwater_crds::{Cluster, ready_reason};
-use headwater_proto::internal::v1::GetMembersResponse;
+use headwater_proto::internal::v1::RestoreState;
 use headwater_proto::v1::SecurityChange;
 use serde_json::{Value, json};
-use tokio::sync::Notify;
 
-use self::kubernetes::{BUDGET, merge};
+use self::connection::{Connection, Faults, Nemesis};
+use self::kubernetes::merge;
 pub(super) use self::kubernetes::{CLUSTER, SET, claim_path, pod_path};
+use self::quorum::Quorum;
 pub(super) use self::security::secret_path;
 use super::{MINIMAL, cluster, settings};
 use crate::cluster::reconcile_once;
@@ -26,23 +31,22 @@ use crate::metrics::Metrics;
 
 /// Maximum number of reconciliations. If the simulated state still changes after this many, the
 /// test fails as not converging.
-const ROUNDS_MAX: usize = 120;
+const ROUNDS_MAX: usize = 400;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct World {
     /// The API server's objects, by path.
     pub(super) objects: BTreeMap<String, Value>,
-    /// The quorum's metadata. A broker's storage id is the UID of its claim.
-    pub(super) quorum: GetMembersResponse,
+    /// A broker's storage id is the UID of its claim.
+    pub(super) quorum: Quorum,
+    /// The metadata in the bucket.
+    pub(super) backup: Option<Image>,
+    /// The pods whose names still resolve to their predecessors.
+    pub(super) stale_names: BTreeSet<String>,
     /// Evicted pods, in order.
     pub(super) evicted_pods: Vec<String>,
     /// Reasons of the `Warning` events.
     pub(super) warning_reasons: BTreeSet<String>,
-    /// Whether the quorum rejects removing a broker because it holds the last replica of a
-    /// partition.
-    pub(super) holds_last_replicas: bool,
-    /// Whether replicas fail to catch up.
-    pub(super) is_replication_stuck: bool,
     /// Number of pods that can be scheduled, if limited.
     pub(super) schedulable_pod_limit: Option<u64>,
     /// Whether the brokers are of a version without logins.
@@ -54,40 +58,12 @@ pub(super) struct World {
     pub(super) declared: BTreeMap<String, Vec<SecurityChange>>,
     /// The Secrets as each pod last saw them.
     mounted: BTreeMap<String, security::Mounted>,
-    cluster_id: Option<String>,
-    /// UIDs of the claims whose volumes no node can mount.
-    stranded_claim_uids: BTreeSet<String>,
+    /// The volumes that belong to the cluster, including those of brokers that are still joining.
+    formatted_volumes: BTreeSet<StorageId>,
+    /// The volumes that no node can mount.
+    stranded_volumes: BTreeSet<StorageId>,
+    restore: Option<RestoreState>,
     last_uid: u32,
-}
-
-/// The operator's connection to the world. It can simulate a crash in the middle of a
-/// reconciliation.
-struct Connection {
-    world: Mutex<World>,
-    /// Number of calls that still get a response. The call after those takes effect, but the
-    /// operator crashes before it sees the response.
-    calls_remaining: Mutex<usize>,
-    stopped: Notify,
-}
-
-impl Connection {
-    fn call<T: Send + 'static>(
-        &self,
-        is_write: bool,
-        action: impl FnOnce(&mut World) -> T,
-    ) -> BoxFuture<'static, T> {
-        let response = action(&mut self.world.lock().unwrap());
-        // Reads are not crash points by default, because a crash after a read leaves the same state
-        // as a crash after the preceding write.
-        let is_counted = is_write || std::env::var_os("HEADWATER_EXHAUSTIVE").is_some();
-        let mut remaining = self.calls_remaining.lock().unwrap();
-        if is_counted && *remaining == 0 {
-            self.stopped.notify_one();
-            return Box::pin(future::pending());
-        }
-        *remaining -= usize::from(is_counted);
-        Box::pin(future::ready(response))
-    }
 }
 
 impl World {
@@ -107,6 +83,21 @@ impl World {
         world
     }
 
+    /// Like [`World::ready`], with a topic of up to three replicas.
+    pub(super) async fn with_topic(replicas: i32) -> World {
+        let mut world = World::ready(replicas).await;
+        let count = replicas as u32;
+        let replicas_from = |first| {
+            (first..first + count.min(3))
+                .map(|it| BrokerId(1 + it % count))
+                .collect()
+        };
+        world
+            .quorum
+            .create_topic("orders", (0..count).map(replicas_from).collect());
+        world
+    }
+
     /// Patches the Cluster's spec.
     pub(super) fn patch_spec(&mut self, spec: Value) {
         let cluster = self.objects.get_mut(CLUSTER).unwrap();
@@ -119,6 +110,15 @@ impl World {
         serde_json::from_value(self.objects[CLUSTER].clone()).unwrap()
     }
 
+    /// Returns the message of the `Ready` condition.
+    pub(super) fn message(&self) -> String {
+        let conditions = self.cluster().status.unwrap().conditions;
+        headwater_crds::condition(&conditions, headwater_crds::READY)
+            .unwrap()
+            .message
+            .clone()
+    }
+
     /// Reconciles until nothing changes, and returns the reason of the `Ready` condition.
     pub(super) async fn settle(&mut self) -> String {
         self.run_operator(usize::MAX).await;
@@ -129,52 +129,101 @@ impl World {
     /// Runs a new operator until nothing changes or it has made `calls` calls. Returns whether it
     /// crashed.
     pub(super) async fn run_operator(&mut self, calls: usize) -> bool {
-        let connection = Arc::new(Connection {
-            world: Mutex::new(self.clone()),
-            calls_remaining: Mutex::new(calls),
-            stopped: Notify::new(),
-        });
-        let api = connection.clone();
-        let client =
-            fake::client(move |request| api.call(request.0 != "GET", |world| world.serve(request)));
-        let context = Context::new(client, settings(), connection.clone(), Metrics::default());
-        let cached = self.cluster();
+        let operator = Operator::start(self, calls, None);
         for _ in 0..ROUNDS_MAX {
-            let is_stopped = tokio::select! {
-                done = reconcile_once(&cached, &context) => done.map(|_| false).unwrap(),
-                () = connection.stopped.notified() => true,
-            };
-            let mut world = connection.world.lock().unwrap();
-            world.run_controllers();
-            world.run_kubelets();
-            world.run_brokers();
-            let is_settled = *world == *self;
-            self.clone_from(&world);
-            if is_stopped || is_settled {
-                return is_stopped;
+            let has_crashed = operator
+                .reconcile()
+                .await
+                .is_none_or(|result| result.map(|_| false).unwrap());
+            let world = operator.world();
+            let is_settled = world == *self;
+            *self = world;
+            if has_crashed || is_settled {
+                return has_crashed;
             }
         }
         panic!(
-            "the cluster does not converge: {:#}",
-            self.objects[CLUSTER]["status"]
+            "the cluster does not converge: {}; {}",
+            self.message(),
+            self.members()
         );
+    }
+
+    /// Runs operators for a number of reconciliations, with failing calls, crashes and stale reads.
+    pub(super) async fn run_with_faults(
+        &mut self,
+        seed: u64,
+        reconciliations: usize,
+        nemesis: Nemesis,
+    ) {
+        let mut operator = Operator::start(self, usize::MAX, Some(Faults::new(seed, nemesis)));
+        for _ in 0..reconciliations {
+            if operator.reconcile().await.is_none() {
+                let faults = operator.connection.state.lock().unwrap().faults.take();
+                operator = Operator::start(&operator.world(), usize::MAX, faults);
+            }
+        }
+        *self = operator.world();
+    }
+
+    fn run_round(&mut self) {
+        self.run_controllers();
+        self.run_kubelets();
+        self.run_brokers();
     }
 
     /// Formats each member as `pod=id@rack`.
     pub(super) fn members(&self) -> String {
         self.quorum
+            .members()
             .members
             .iter()
             .map(|member| format!("{}={}@{}", member.node_name, member.broker_id, member.rack))
             .collect::<Vec<_>>()
             .join(" ")
     }
+}
 
-    /// Returns whether the disruption budget allows evicting a broker.
-    pub(super) fn budget_allows_eviction(&self) -> bool {
-        let pending = self
-            .schedulable_pod_limit
-            .map_or(0, |nodes| self.cluster().spec.replicas as u64 - nodes);
-        self.objects[BUDGET]["spec"]["maxUnavailable"] == 1 + pending
+/// An operator process. Its cache never gets a newer Cluster than the one it starts with.
+struct Operator {
+    connection: Arc<Connection>,
+    context: Arc<Context>,
+    cached: Cluster,
+}
+
+impl Operator {
+    fn start(world: &World, calls: usize, faults: Option<Faults>) -> Operator {
+        let connection = Arc::new(Connection::new(world.clone(), calls, faults));
+        let api = connection.clone();
+        let client = fake::client(move |request| {
+            api.call_with_state(request.0 != "GET", |state| {
+                state.world.check_request(&request, &state.visible);
+                state.world.serve(request)
+            })
+        });
+        let context = Context::new(client, settings(), connection.clone(), Metrics::default());
+        Operator {
+            connection,
+            context,
+            cached: world.cluster(),
+        }
+    }
+
+    /// Runs one reconciliation and one round of the world. Returns `None` after a crash.
+    async fn reconcile(
+        &self,
+    ) -> Option<Result<kube::runtime::controller::Action, crate::cluster::Error>> {
+        self.connection.state.lock().unwrap().begin_reconciliation();
+        let result = tokio::select! {
+            biased;
+            () = self.connection.crashed.notified() => None,
+            result = reconcile_once(&self.cached, &self.context) => Some(result),
+        };
+        self.connection.state.lock().unwrap().run_round();
+        result
+    }
+
+    fn world(&self) -> World {
+        self.connection.state.lock().unwrap().world.clone()
     }
 }

@@ -13,7 +13,7 @@ use crate::brokers::{BrokerEndpoint, BrokerError, Brokers, ResponseFuture};
 use crate::context::{Context, Settings};
 use crate::fake::{RequestLog, server, unexpected_call};
 use crate::metrics::Metrics;
-use crate::topic::converge;
+use crate::topic::converge::converge;
 use crate::topic::validate::validate;
 
 const DAY_MS: i64 = 86_400_000;
@@ -51,6 +51,42 @@ fn respond<T: Send + 'static>(value: T) -> ResponseFuture<T> {
 }
 
 impl Brokers for FakeBrokers {
+    fn restore_cluster(
+        &self,
+        _: &BrokerEndpoint,
+        _: internal::RestoreClusterRequest,
+    ) -> ResponseFuture<()> {
+        unexpected_call()
+    }
+
+    fn plan_recovery(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::PlanRecoveryResponse> {
+        unexpected_call()
+    }
+
+    fn recover_quorum(
+        &self,
+        _: &BrokerEndpoint,
+        _: internal::RecoverQuorumRequest,
+    ) -> ResponseFuture<()> {
+        unexpected_call()
+    }
+
+    fn group(
+        &self,
+        _: &BrokerEndpoint,
+        _: v1::GetGroupRequest,
+    ) -> ResponseFuture<v1::GetGroupResponse> {
+        unexpected_call()
+    }
+
+    fn reset_offsets(
+        &self,
+        _: &BrokerEndpoint,
+        _: v1::ResetOffsetsRequest,
+    ) -> ResponseFuture<Vec<v1::ResetOffset>> {
+        unexpected_call()
+    }
+
     fn security(&self, _: &BrokerEndpoint) -> ResponseFuture<v1::GetSecurityResponse> {
         unexpected_call()
     }
@@ -64,7 +100,11 @@ impl Brokers for FakeBrokers {
         unexpected_call()
     }
 
-    fn describe_broker(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse> {
+    fn describe_broker(
+        &self,
+        _: &BrokerEndpoint,
+        _: Vec<headwater_proto::internal::v1::HostAddress>,
+    ) -> ResponseFuture<internal::GetBrokerResponse> {
         unexpected_call()
     }
 
@@ -173,12 +213,12 @@ async fn events_before_update(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["shop".to_owned()],
         default_image: "headwater".to_owned(),
-        requires_security: false,
+        ..Settings::default()
     };
     let context = Context::new(client, settings, brokers.clone(), Metrics::default());
     let mut valid = valid(spec);
     valid.has_tier = has_tier;
-    converge(&context, &topic(spec), &valid).await.unwrap();
+    converge(&context, &topic(spec), valid).await.unwrap();
     let events = brokers.events_at_update.lock().unwrap().take();
     events
         .expect("the update is requested")

@@ -3,7 +3,10 @@
 use headwater_crds::{Readiness, Reason};
 
 use crate::brokers::BrokerError;
-use crate::topic::error_readiness;
+
+fn error_readiness(error: &BrokerError) -> Readiness {
+    crate::topic::converge::error_readiness(&super::topic(""), error)
+}
 
 #[test]
 fn transient_errors_are_retried_and_permanent_ones_stall() {

@@ -4,7 +4,7 @@
 use clap::ValueEnum;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Image;
-use headwater_core::placement::{Operation, default_replacement};
+use headwater_core::placement::{LastCopies, Operation, default_replacement};
 use headwater_log::PartitionKey;
 
 use crate::cluster::machine::MachineId;
@@ -78,7 +78,7 @@ impl Simulation {
                 Operation::Replace {
                     old,
                     new: default_replacement(&image, old).or(Some(any)),
-                    accept_loss: false,
+                    last_copies: *self.rng.choose(&[LastCopies::Reject, LastCopies::Keep]),
                 }
             }
             OperationKind::Rebalance => Operation::Rebalance,

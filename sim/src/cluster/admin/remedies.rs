@@ -8,7 +8,7 @@ use headwater_core::limits::RECOVERY_LEADER_EPOCH_GAP;
 use headwater_core::metadata::{
     AdminState, Broker, Command, Image, Partition, Rejected, Topic, TopicConfig, UpdateTopic,
 };
-use headwater_core::placement::{Operation, default_replacement};
+use headwater_core::placement::{LastCopies, Operation, default_replacement};
 use headwater_core::quorum::{Survivor, Voters};
 use headwater_log::{Disk as _, Log, PartitionKey};
 
@@ -109,7 +109,7 @@ impl Simulation {
         let operation = Operation::Replace {
             old,
             new,
-            accept_loss: true,
+            last_copies: LastCopies::Abandon,
         };
         let is_short = matches!(
             operation.clone().plan(image),

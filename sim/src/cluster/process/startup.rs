@@ -258,6 +258,7 @@ impl Simulation {
             tier: tier.map(|it| TierPlacement {
                 shares_disk: it.shares_disk,
                 is_private: false,
+                segment_ms_max: self.scenario.transactions.map(|_| 5_000),
             }),
             index_interval_bytes: 512,
             segment_bytes_divisor: self.scenario.segment_bytes_divisor.unwrap_or(divisor),

@@ -200,6 +200,7 @@ impl Simulation {
                 leader_epoch: state.serving_epoch?,
                 log_start: state.view.log_start(),
                 sealed_end: state.sealed_end,
+                high_watermark: state.high_watermark,
             };
             Some((local.key, serving))
         });

@@ -38,9 +38,10 @@ pub(crate) struct Values {
     /// Default broker image of new Clusters, as a full reference. Empty: the operator's image.
     broker_image: String,
     /// Namespaces in which the operator manages Clusters. They must exist. Empty: the release
-    /// namespace. Topics and Users are watched in all namespaces.
+    /// namespace. `*`: all, which lets the operator read Secrets everywhere. Other resources are
+    /// watched in all namespaces.
     #[schemars(
-        inner(length(min = 1, max = 63), regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")),
+        inner(length(min = 1, max = 63), regex(pattern = r"^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$")),
         extend("uniqueItems" = true)
     )]
     cluster_namespaces: Vec<String>,
@@ -79,6 +80,11 @@ pub(crate) struct Values {
     topology_spread_constraints: Vec<Object>,
     /// PriorityClass of all pods of the chart.
     priority_class_name: String,
+    /// User ids of the chart's pods and of the brokers. `fixed`: 65532. `assigned`: none, as
+    /// OpenShift requires. `auto`: `assigned` if the API server has OpenShift's security API.
+    user_ids: UserIds,
+    /// Replaces the security context of the chart's pods.
+    pod_security_context: Object,
     /// Annotations of the operator's pods.
     pod_annotations: BTreeMap<String, String>,
     /// Labels of the operator's pods.
@@ -119,6 +125,8 @@ impl Default for Values {
             affinity: Object::new(),
             topology_spread_constraints: Vec::new(),
             priority_class_name: String::new(),
+            user_ids: UserIds::Auto,
+            pod_security_context: Object::new(),
             pod_annotations: BTreeMap::new(),
             pod_labels: BTreeMap::new(),
             metrics: Metrics::default(),
@@ -179,6 +187,14 @@ enum PullPolicy {
 enum LogFormat {
     Json,
     Text,
+}
+
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+enum UserIds {
+    Auto,
+    Fixed,
+    Assigned,
 }
 
 /// Reference to a Secret.

@@ -12,6 +12,7 @@ use crate::group::{
     classic,
 };
 use crate::replica::{Acks, Append, DuplicateMatch, PipelinePosition, StepContext, Ticket};
+use crate::transaction::TransactionError;
 
 pub(super) struct ActiveCoordinator {
     pub(super) epoch: LeaderEpoch,
@@ -81,7 +82,13 @@ impl ActiveCoordinator {
     /// Logs a rate-limited warning if a request hit the group memory limit. Kafka clients receive
     /// only an error code, so the broker's log is the only place that shows the remedy.
     fn warn_if_out_of_memory(&mut self, response: &Result<Response, Rejection>, now_ms: u64) {
-        let is_limit = |error: &&Rejection| matches!(error, Rejection::MemoryLimitExceeded { .. });
+        let is_limit = |error: &&Rejection| {
+            matches!(
+                error,
+                Rejection::MemoryLimitExceeded { .. }
+                    | Rejection::Transaction(TransactionError::MemoryLimitExceeded { .. })
+            )
+        };
         let error = match response {
             Ok(
                 Response::Partitions(results)
@@ -96,7 +103,7 @@ impl ActiveCoordinator {
             && now_ms >= self.next_memory_warning_ms
         {
             self.next_memory_warning_ms = now_ms + MEMORY_WARNING_INTERVAL_MS;
-            tracing::warn!(%error, "rejected a consumer group request");
+            tracing::warn!(%error, "rejected a group or transaction request");
         }
     }
 }

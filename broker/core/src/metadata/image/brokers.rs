@@ -16,7 +16,7 @@ use crate::metadata::applied::{Applied, BrokerRegistration};
 use crate::metadata::command::{
     ConfirmIncarnation, LostWrites, OPERATOR_LEVEL, OUTCOMES_LEVEL, REPLICAS_LEVEL, RegisterBroker,
 };
-use crate::metadata::entities::{AdminState, Broker};
+use crate::metadata::entities::Broker;
 use crate::metadata::rejected::Rejected;
 use crate::names::is_namespace;
 
@@ -168,8 +168,9 @@ impl Image {
             return Err(Rejected::BrokerTooOld { needed, level });
         }
         let same_name = self.brokers.values().find(|broker| {
-            let is_replaceable = broker.fenced && broker.admin_state == AdminState::Leaving;
-            broker.node_name == *node_name && broker.storage != *storage && !is_replaceable
+            broker.node_name == *node_name
+                && broker.storage != *storage
+                && !broker.is_being_replaced()
         });
         match same_name {
             Some(broker) => Err(Rejected::NodeNameTaken {

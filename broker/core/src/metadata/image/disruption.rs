@@ -18,7 +18,7 @@ impl Image {
     /// Whether the token would be granted to any broker that requests it.
     pub fn may_any_broker_stop(&self) -> bool {
         self.disruption_token.is_none()
-            && self.brokers().all(|broker| !broker.fenced)
+            && !self.brokers().any(|broker| self.is_awaited(broker))
             && self.partition_at_risk(|_| true).is_none()
     }
 
@@ -62,7 +62,7 @@ impl Image {
         // or five voters, whichever brokers are the voters.
         if let Some(down) = self
             .brokers()
-            .find(|other| other.fenced && other.id != broker)
+            .find(|other| other.id != broker && self.is_awaited(other))
         {
             return Some(format!("broker {} is down", down.id));
         }

@@ -70,6 +70,17 @@ impl Image {
         image
     }
 
+    /// Returns the topics that a restore or a recovery has left with fewer replicas than their
+    /// replication factor, and for which there are enough brokers now.
+    pub fn topics_missing_replicas(&self) -> impl Iterator<Item = &Topic> {
+        let host_count = self.brokers().filter(|it| it.accepts_replicas()).count();
+        self.topics().filter(move |topic| {
+            let factor = topic.replication_factor as usize;
+            let is_short = |partition: &Partition| partition.final_replicas().len() < factor;
+            factor <= host_count && topic.partitions.iter().any(is_short)
+        })
+    }
+
     /// Copies a topic from another image, without its replicas. It replaces any topic with the same
     /// id or name. If it replaces a different topic with the same name, returns that topic's id.
     ///

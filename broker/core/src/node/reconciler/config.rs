@@ -15,6 +15,8 @@ pub struct TierPlacement {
     pub shares_disk: bool,
     /// Whether only this broker can read the tier. It then serves no partition with several replicas.
     pub is_private: bool,
+    /// Age at which the active segment of a tiered partition rolls, so that it can be uploaded.
+    pub segment_ms_max: Option<u64>,
 }
 
 /// The part of the broker's configuration that applies to replicas.
@@ -57,6 +59,8 @@ impl ReconcilerConfig {
         let has_tier = |tier: TierPlacement| partition.may_use_tier(tier.is_private);
         let effective = image.effective_config(topic, &self.defaults);
         let (retention_ms, retention_bytes) = effective.retention_limits();
+        let tier = self.tier.filter(|it| has_tier(*it) && effective.tiering);
+        let segment_ms_max = tier.and_then(|it| it.segment_ms_max);
         ReplicaConfig {
             durability: effective.durability,
             message_bytes_max: effective.message_bytes_max as usize,
@@ -66,12 +70,12 @@ impl ReconcilerConfig {
             min_in_sync: effective.min_in_sync_replicas as usize,
             background_sync_ms: self.background_sync_ms,
             uses_reserve: image.groups_topic() == Some(topic.id),
-            tiering: self.tier.is_some_and(has_tier) && effective.tiering,
+            tiering: tier.is_some(),
             local_retention_ms: effective.local_retention_ms.bound(),
             local_retention_bytes: effective.local_retention_bytes.bound(),
             log: LogConfig {
                 segment_bytes: effective.segment_bytes / self.segment_bytes_divisor,
-                segment_ms: effective.segment_ms,
+                segment_ms: effective.segment_ms.min(segment_ms_max.unwrap_or(u64::MAX)),
                 retention_ms,
                 retention_bytes,
                 index_interval_bytes: self.index_interval_bytes,

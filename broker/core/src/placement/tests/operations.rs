@@ -3,6 +3,7 @@
 use crate::ids::BrokerId;
 use crate::metadata::testing::{cluster, create, peer, registration, topic_id};
 use crate::metadata::{AdminState, Command, CreateGroupsTopic, Image, Rejected, ReplicaMove};
+use crate::placement::LastCopies;
 use crate::placement::{Operation, Placement, Plan, PlannedMove, default_replacement};
 
 const ONE: BrokerId = BrokerId(1);
@@ -63,7 +64,11 @@ fn replace(new: Option<BrokerId>, accept_loss: bool) -> Operation {
     Operation::Replace {
         old: THREE,
         new,
-        accept_loss,
+        last_copies: if accept_loss {
+            LastCopies::Abandon
+        } else {
+            LastCopies::Reject
+        },
     }
 }
 

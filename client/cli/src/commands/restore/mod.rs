@@ -13,6 +13,7 @@ use self::view::ReportView;
 use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, print};
+use crate::position::parse_time;
 use crate::session::Session;
 use crate::ui::Ui;
 use crate::units::{format_bytes, format_count, format_duration, pluralize};
@@ -52,6 +53,9 @@ pub(crate) struct Args {
     /// Take ownership of the old cluster's objects and fence that cluster
     #[arg(long)]
     adopt: bool,
+    /// Leave out the records appended after this time, such as 2026-01-01T12:00:00Z or -2h
+    #[arg(long, value_name = "TIME", conflicts_with = "adopt", allow_hyphen_values = true, value_parser = parse_time)]
+    until: Option<i64>,
     /// Read every object and verify its checksum
     #[arg(long)]
     checksums: bool,
@@ -79,6 +83,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     }
     options.credentials_dir = args.credentials_dir;
     options.adopt = args.adopt;
+    options.until_ms = args.until;
     options.checksums = args.checksums;
     options.dry_run = args.confirm.dry_run;
     let bar = RestoreProgress::new(session.ui);
@@ -90,6 +95,11 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         restored.map_err(|error| Failure::new("cannot restore").why(format!("{error:#}")))?;
     let view = ReportView(report);
     print(args.output.output, &view)?;
+    for partition in &view.0.partitions_after_time {
+        session.ui.note(format!(
+            "{partition} is compacted beyond --until, so it keeps later records"
+        ));
+    }
     check_problems(&view)
 }
 

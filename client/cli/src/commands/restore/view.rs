@@ -213,6 +213,7 @@ mod tests {
             detail: "the object is not there".to_owned(),
         };
         RestoreReport {
+            partitions_after_time: Vec::new(),
             dry_run: false,
             from: "s3://logs/prod".to_owned(),
             cluster_id: Default::default(),

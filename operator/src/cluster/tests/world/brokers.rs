@@ -1,20 +1,30 @@
-//! Fake brokers and their quorum. Replicas take two rounds to catch up.
+//! Fake broker processes and their internal API.
 
 use futures::stream::BoxStream;
-use headwater_core::metadata::{COMPACTION_LEVEL, OPERATOR_LEVEL};
+use headwater_core::ids::{ClusterId, IncarnationId, ProducerId, StorageId};
+use headwater_core::metadata::{
+    COMPACTION_LEVEL, Cluster, Command, FormCluster, Image, OPERATOR_LEVEL,
+};
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::{
-    BrokerState, GetBrokerResponse, GetMembersResponse, JoinClusterRequest, Member,
+    BrokerState, GetBrokerResponse, GetMembersResponse, HostAddress, JoinClusterRequest,
+    PlanRecoveryResponse, RecoverQuorumRequest, RestoreClusterRequest, RestoreState,
+    RestoreSummary, Voter,
 };
 use headwater_proto::v1;
-use serde_json::json;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::{Connection, World, pod_path};
+use super::connection::Connection;
+use super::kubernetes::PODS_MAX;
+use super::quorum::Process;
+use super::{World, claim_path, pod_path};
 use crate::brokers::{BrokerEndpoint, BrokerError, Brokers, ResponseFuture};
 use crate::fake::unexpected_call;
 
-const SYNC_ROUNDS: i32 = 2;
+pub(super) fn storage_of(claim_uid: &Value) -> StorageId {
+    StorageId(claim_uid.as_str().unwrap().parse().unwrap())
+}
 
 fn pod_of(endpoint: &BrokerEndpoint) -> &str {
     endpoint.address.trim_end_matches(":7651")
@@ -26,141 +36,134 @@ fn rejected(reason: &str) -> Result<(), BrokerError> {
 }
 
 impl World {
-    pub(super) fn run_brokers(&mut self) {
-        let mut quorum = std::mem::take(&mut self.quorum);
-        quorum.partitions_syncing =
-            (quorum.partitions_syncing - i32::from(!self.is_replication_stuck)).max(0);
-        for member in &mut quorum.members {
-            member.fenced = self.storage_id(&member.node_name).as_ref() != Some(&member.storage_id);
-            if !member.fenced {
-                let pod = self.objects.get_mut(&pod_path(&member.node_name)).unwrap();
-                pod["status"]["conditions"] = json!([{"type": "Ready", "status": "True"}]);
-            } else if member.assigned {
-                (
-                    quorum.token_holder,
-                    quorum.partitions_syncing,
-                    quorum.leaders_displaced,
-                ) = (None, SYNC_ROUNDS, 1);
-            }
-        }
-        let is_synced = quorum.partitions_syncing == 0;
-        let removed = quorum
-            .members
-            .extract_if(.., |member| is_synced && member.leaving && !member.assigned);
-        quorum
-            .retired_storage_ids
-            .extend(removed.map(|member| member.storage_id));
-        let live: Vec<i32> = quorum
-            .members
-            .iter()
-            .filter(|member| !member.fenced)
-            .map(|member| member.broker_id)
-            .collect();
-        let leader = quorum
-            .quorum_leader
-            .filter(|id| live.contains(id))
-            .or(live.first().copied());
-        quorum.quorum_leader = leader.filter(|_| 2 * live.len() > quorum.members.len());
-        quorum.any_may_stop = is_synced && quorum.token_holder.is_none();
-        self.quorum = quorum;
+    pub(in crate::cluster) fn claim_storage(&self, pod: &str) -> Option<StorageId> {
+        Some(storage_of(
+            &self.objects.get(&claim_path(pod))?["metadata"]["uid"],
+        ))
     }
 
-    fn describe(&self, pod: &str) -> GetBrokerResponse {
-        let storage_id = self.storage_id(pod).unwrap();
-        let mut members = self.quorum.members.iter();
-        let member = members.find(|member| member.storage_id == storage_id);
-        let disk_empty = member.is_none() && !self.quorum.retired_storage_ids.contains(&storage_id);
-        let state = if disk_empty {
-            BrokerState::Unformed
-        } else {
-            BrokerState::Serving
+    /// Returns the broker that runs in a pod, whatever its volume holds.
+    pub(super) fn process(&self, pod: &str) -> Option<Process> {
+        let object = self.objects.get(&pod_path(pod))?;
+        let container = &object["status"]["containerStatuses"][0];
+        container["state"]["running"].as_object()?;
+        let (storage, uid) = (
+            self.claim_storage(pod)?,
+            storage_of(&object["metadata"]["uid"]),
+        );
+        let start =
+            uid.0.as_u128() << 16 | u128::from(container["restartCount"].as_u64().unwrap_or(0));
+        let incarnation = IncarnationId(Uuid::from_u128(start << 32 | storage.0.as_u128()));
+        Some(Process {
+            pod: pod.to_owned(),
+            storage,
+            incarnation,
+        })
+    }
+
+    pub(super) fn run_brokers(&mut self) {
+        let processes =
+            (0..PODS_MAX).filter_map(|ordinal| self.process(&format!("demo-{ordinal}")));
+        let processes: Vec<Process> = processes
+            .filter(|it| self.formatted_volumes.contains(&it.storage))
+            .collect();
+        // The probe lags one round behind the broker.
+        for process in &processes {
+            let status = if self.quorum.is_registered(process) {
+                "True"
+            } else {
+                "False"
+            };
+            let pod = self.objects.get_mut(&pod_path(&process.pod)).unwrap();
+            pod["status"]["conditions"] = json!([{"type": "Ready", "status": status}]);
+        }
+        self.quorum.run_round(&processes);
+    }
+
+    fn reach(&self, endpoint: &BrokerEndpoint) -> Result<Process, BrokerError> {
+        self.process(pod_of(endpoint))
+            .ok_or(BrokerError::Unreachable("connection refused".to_owned()))
+    }
+
+    fn describe(&self, process: &Process) -> GetBrokerResponse {
+        let disk_empty = !self.formatted_volumes.contains(&process.storage);
+        let state = match (disk_empty, self.quorum.is_registered(process)) {
+            (true, _) => BrokerState::Unformed,
+            (false, true) => BrokerState::Serving,
+            (false, false) => BrokerState::Opening,
         };
+        let cluster = self.quorum.image.cluster().filter(|_| !disk_empty);
         GetBrokerResponse {
             state: state.into(),
-            node_name: pod.to_owned(),
-            version: String::new(),
+            node_name: process.pod.clone(),
             feature_level_max: if self.has_old_brokers {
                 OPERATOR_LEVEL
             } else {
                 COMPACTION_LEVEL
             } as i32,
-            cluster_id: self
-                .cluster_id
-                .clone()
-                .filter(|_| !disk_empty)
-                .unwrap_or_default(),
-            broker_id: member.map(|member| member.broker_id),
-            storage_id,
+            cluster_id: cluster.map(|it| it.id.to_string()).unwrap_or_default(),
+            broker_id: self
+                .quorum
+                .broker_on(process.storage)
+                .map(|it| it.id.0 as i32),
+            storage_id: process.storage.to_string(),
             disk_empty,
-            ..self.describe_security(pod)
+            dns_is_stale: self.stale_names.contains(&process.pod),
+            restore: self.restore.clone().filter(|_| process.pod == "demo-0"),
+            ..self.describe_security(&process.pod)
         }
     }
 
-    fn register(&mut self, pod: &str, storage_id: String) -> i32 {
-        let members = &mut self.quorum.members;
-        assert!(
-            members
-                .iter()
-                .all(|other| other.node_name != pod || other.leaving),
-            "{pod} is taken"
-        );
-        let broker_id = (members.len() + self.quorum.retired_storage_ids.len() + 1) as i32;
-        members.push(Member {
-            broker_id,
-            node_name: pod.to_owned(),
-            storage_id,
-            assigned: true,
-            ..Member::default()
+    /// Returns the volume of an empty broker, if it is still the one that the operator has seen.
+    fn empty_volume(
+        &self,
+        endpoint: &BrokerEndpoint,
+        storage_id: &str,
+    ) -> Result<StorageId, BrokerError> {
+        let storage = self.reach(endpoint)?.storage;
+        if storage.to_string() != storage_id || self.formatted_volumes.contains(&storage) {
+            rejected("FAILED_PRECONDITION")?;
+        }
+        Ok(storage)
+    }
+
+    fn new_cluster(&mut self, id: Uuid, first_storage: StorageId) -> Cluster {
+        assert_eq!(self.quorum.image.cluster(), None, "a second cluster");
+        self.formatted_volumes.insert(first_storage);
+        Cluster {
+            id: ClusterId(id),
+            first_storage,
+        }
+    }
+
+    fn recovery_plan(&self) -> PlanRecoveryResponse {
+        let voters = self
+            .quorum
+            .voters
+            .iter()
+            .filter_map(|id| self.quorum.image.broker(*id));
+        let voters = voters.map(|it| Voter {
+            node_name: it.node_name.clone(),
+            storage_id: it.storage.to_string(),
         });
-        broker_id
-    }
-
-    fn member(&mut self, id: i32) -> &mut Member {
-        self.quorum
-            .members
-            .iter_mut()
-            .find(|member| member.broker_id == id)
-            .unwrap()
-    }
-
-    fn reassign(&mut self, id: i32, leaving: bool, assigned: bool) {
-        let member = self.member(id);
-        (member.leaving, member.assigned) = (leaving, assigned);
-        self.quorum.partitions_syncing = SYNC_ROUNDS;
-    }
-
-    fn change_members(&mut self, change: Change) -> Result<(), BrokerError> {
-        let quorum = &mut self.quorum;
-        match change {
-            Change::TakeToken(id) if quorum.any_may_stop || quorum.token_holder == Some(id) => {
-                quorum.token_holder = Some(id)
-            }
-            Change::TakeToken(_) => return rejected("DISRUPTION_UNSAFE"),
-            Change::ReturnToken(_) => quorum.token_holder = None,
-            Change::Rebalance(_) => quorum.leaders_displaced = 0,
-            Change::SetRack(set) => self.member(set.broker_id).rack = set.rack,
-            Change::ScaleIn(_) | Change::Replace(_) if self.holds_last_replicas => {
-                return rejected("LAST_COPY");
-            }
-            Change::ScaleIn(leaving) => leaving
-                .broker_ids
-                .into_iter()
-                .for_each(|id| self.reassign(id, true, false)),
-            Change::Keep(id) => self.reassign(id, false, true),
-            Change::Replace(replace) => {
-                assert!(self.member(replace.broker_id).fenced);
-                self.reassign(replace.broker_id, true, replace.replacement_id.is_none());
-            }
+        PlanRecoveryResponse {
+            index: self.quorum.image.revision().0 as i64,
+            voters: voters.collect(),
+            ..PlanRecoveryResponse::default()
         }
-        Ok(())
     }
 }
 
 impl Brokers for Connection {
-    fn describe_broker(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<GetBrokerResponse> {
+    fn describe_broker(
+        &self,
+        endpoint: &BrokerEndpoint,
+        _: Vec<HostAddress>,
+    ) -> ResponseFuture<GetBrokerResponse> {
         self.call(false, |world| {
+            let process = world.reach(endpoint)?;
             world.check_credentials(pod_of(endpoint), endpoint)?;
-            Ok(world.describe(pod_of(endpoint)))
+            Ok(world.describe(&process))
         })
     }
 
@@ -185,12 +188,13 @@ impl Brokers for Connection {
         storage: String,
     ) -> ResponseFuture<i32> {
         self.call(true, |world| {
-            assert_eq!(
-                world.cluster_id.replace(cluster.to_string()),
-                None,
-                "a second cluster"
-            );
-            Ok(world.register(pod_of(endpoint), storage))
+            let storage = world.empty_volume(endpoint, &storage)?;
+            let Cluster { id, first_storage } = world.new_cluster(cluster, storage);
+            world.quorum.apply(Command::FormCluster(FormCluster {
+                cluster: id,
+                first_storage,
+            }));
+            Ok(1)
         })
     }
 
@@ -200,18 +204,84 @@ impl Brokers for Connection {
         request: JoinClusterRequest,
     ) -> ResponseFuture<()> {
         self.call(true, |world| {
-            assert_eq!(world.cluster_id, Some(request.cluster_id));
-            world.register(pod_of(endpoint), request.storage_id);
+            assert_eq!(
+                world.quorum.image.cluster().unwrap().id.to_string(),
+                request.cluster_id
+            );
+            let storage = world.empty_volume(endpoint, &request.storage_id)?;
+            world.formatted_volumes.insert(storage);
             Ok(())
         })
     }
 
-    fn members(&self, _: &BrokerEndpoint) -> ResponseFuture<GetMembersResponse> {
-        self.call(false, |world| Ok(world.quorum.clone()))
+    fn restore_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: RestoreClusterRequest,
+    ) -> ResponseFuture<()> {
+        self.call(true, |world| {
+            let storage = world.empty_volume(endpoint, &request.storage_id)?;
+            let mut state = RestoreState::default();
+            if let Some(backup) = world.backup.clone() {
+                state.summary = Some(RestoreSummary {
+                    topics: backup.topic_count() as i32,
+                    ..RestoreSummary::default()
+                });
+                let cluster = world.new_cluster(request.cluster_id.parse().unwrap(), storage);
+                world.quorum.image = Image::restored(backup, cluster, ProducerId(1));
+            } else {
+                "the bucket has no cluster".clone_into(&mut state.error);
+            }
+            world.restore = Some(state);
+            Ok(())
+        })
     }
 
-    fn change_members(&self, _: &BrokerEndpoint, change: Change) -> ResponseFuture<()> {
-        self.call(true, |world| world.change_members(change))
+    fn plan_recovery(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<PlanRecoveryResponse> {
+        self.call(false, |world| {
+            if world
+                .quorum
+                .broker_on(world.reach(endpoint)?.storage)
+                .is_none()
+            {
+                rejected("FAILED_PRECONDITION")?;
+            }
+            Ok(world.recovery_plan())
+        })
+    }
+
+    fn recover_quorum(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: RecoverQuorumRequest,
+    ) -> ResponseFuture<()> {
+        self.call(true, |world| {
+            let storage = world.reach(endpoint)?.storage;
+            assert_eq!(
+                (request.index, request.storage_id),
+                (world.recovery_plan().index, storage.to_string())
+            );
+            assert_eq!(world.quorum.leader, None, "a working quorum is recovered");
+            let survivor = world.quorum.broker_on(storage).unwrap().id;
+            world.quorum.image = world.quorum.image.clone().into_recovered(survivor).unwrap();
+            world.quorum.voters = [survivor].into();
+            world.crash(pod_of(endpoint));
+            Ok(())
+        })
+    }
+
+    fn members(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<GetMembersResponse> {
+        self.call_with_state(false, |state| {
+            state.world.reach(endpoint)?;
+            Ok(state.lagging_quorum().members())
+        })
+    }
+
+    fn change_members(&self, endpoint: &BrokerEndpoint, change: Change) -> ResponseFuture<()> {
+        self.call(true, |world| {
+            world.reach(endpoint)?;
+            world.quorum.change_members(change)
+        })
     }
 
     fn check_configuration(&self, _: &BrokerEndpoint, file: String) -> ResponseFuture<Vec<String>> {
@@ -278,6 +348,22 @@ impl Brokers for Connection {
     }
 
     fn partitions(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Vec<v1::Partition>> {
+        unexpected_call()
+    }
+
+    fn group(
+        &self,
+        _: &BrokerEndpoint,
+        _: v1::GetGroupRequest,
+    ) -> ResponseFuture<v1::GetGroupResponse> {
+        unexpected_call()
+    }
+
+    fn reset_offsets(
+        &self,
+        _: &BrokerEndpoint,
+        _: v1::ResetOffsetsRequest,
+    ) -> ResponseFuture<Vec<v1::ResetOffset>> {
         unexpected_call()
     }
 

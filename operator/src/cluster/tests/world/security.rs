@@ -50,7 +50,7 @@ impl World {
     }
 
     fn mount(&self, pod: &str) -> Option<Mounted> {
-        self.storage_id(pod)?;
+        self.process(pod)?;
         let metadata = &self.objects[&pod_path(pod)]["metadata"];
         let setting = metadata["annotations"][INTERNAL_TLS_ANNOTATION].as_str();
         let step = [None, Some("accept"), Some("prefer"), Some("require")]

@@ -138,7 +138,7 @@ fn the_second_of_two_lost_disks_has_the_last_copy() {
     let replace = |old| Operation::Replace {
         old: BrokerId(old),
         new: None,
-        accept_loss: false,
+        last_copies: crate::placement::LastCopies::Reject,
     };
     for command in replace(1).plan(&image).unwrap().commands {
         apply_and_round_trip(&mut image, command);

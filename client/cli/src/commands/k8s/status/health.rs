@@ -59,14 +59,17 @@ fn warning(finding: &headwater_crds::Finding) -> Finding {
     }
 }
 
-/// Deduplicates findings and sorts them by descending severity. Unless every broker reports a
+/// Merges the findings with the same reason and subject, and sorts them by descending severity. Unless every broker reports a
 /// finding, its message lists the pods that reported it.
 fn merge(responses: Vec<(String, GetHealthResponse)>, broker_count: usize) -> GetHealthResponse {
     let healthy = responses.iter().all(|(_, health)| health.healthy);
     let mut merged: Vec<(Finding, Vec<String>)> = Vec::new();
     for (pod, health) in responses {
         for finding in health.findings {
-            match merged.iter_mut().find(|(known, _)| *known == finding) {
+            match merged.iter_mut().find(|(known, _)| {
+                (known.severity, &known.reason, &known.subject)
+                    == (finding.severity, &finding.reason, &finding.subject)
+            }) {
                 Some((_, pods)) => pods.push(pod.clone()),
                 None => merged.push((finding, vec![pod.clone()])),
             }

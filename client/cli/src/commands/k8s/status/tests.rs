@@ -122,7 +122,7 @@ fn healthy_cluster_fits_on_one_screen() {
 fn every_broker_has_a_row_even_without_a_pod() {
     let mut snapshot = healthy_snapshot();
     let cluster = &mut snapshot.clusters[0];
-    cluster.spec.replicas = 3;
+    cluster.spec.replicas = Some(3);
     cluster
         .status
         .as_mut()
@@ -159,7 +159,6 @@ fn problems_are_shown_with_reasons_and_fail_the_command() {
         "2 partitions lack replicas",
     );
     snapshot.topics.push(topic("clicks", not_ready, 4));
-    snapshot.operators = Some(Vec::new());
     let container = json!({
         "name": "headwater", "image": "i", "imageID": "", "ready": false, "restartCount": 3,
         "state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 5m"}},
@@ -179,7 +178,6 @@ fn problems_are_shown_with_reasons_and_fail_the_command() {
         "2 Topics: 1 not Ready",
         "shop/clicks            6         4   Reconciling   PartitionsNotInSync",
         "shop/clicks: 2 partitions lack replicas",
-        "✗ no operator is running",
     ] {
         assert!(text.contains(part), "{part:?} is not in\n{text}");
     }
@@ -213,6 +211,36 @@ fn missing_or_outdated_status_is_not_ready() {
         cluster.metadata.deletion_timestamp = Some(parse(json!(NOW)));
     };
     check(&deleting, "Ready");
+}
+
+#[test]
+fn a_status_that_no_operator_renews_is_shown_as_stale() {
+    let mut without_operator = healthy_snapshot();
+    without_operator.operators = Some(Vec::new());
+    let mut unchecked = healthy_snapshot();
+    unchecked.clusters[0].status.as_mut().unwrap().checked_at =
+        Some(parse(json!("2026-01-01T11:50:00Z")));
+    for (snapshot, cause) in [
+        (without_operator, "no operator is running"),
+        (unchecked, "the operator last checked the Cluster 10m ago"),
+    ] {
+        let status = view(&snapshot);
+        let heading = format!(
+            "! Cluster shop/demo is Unknown (StatusStale)\n  why: {cause}. The last status was Ready"
+        );
+        assert!(status.table().starts_with(&heading), "{}", status.table());
+        assert_eq!(status.problems().len(), 2);
+    }
+}
+
+#[test]
+fn warnings_of_an_ordinary_start_are_hidden_once_the_pod_is_ready() {
+    let mut snapshot = healthy_snapshot();
+    snapshot.clusters = vec![cluster(conditions(false, false, "Restarting", ""))];
+    snapshot.events = vec![event("Pod", "demo-0", NOW, "Readiness probe failed: 503")];
+    assert!(!view(&snapshot).table().contains("503"));
+    snapshot.pods[0].status = None;
+    assert!(view(&snapshot).table().contains("503"));
 }
 
 #[test]

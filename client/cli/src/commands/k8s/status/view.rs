@@ -1,6 +1,8 @@
 //! The status of each Cluster, built from its Kubernetes objects.
 
-use headwater_crds::{Cluster, Finding, READY, RECONCILING, STALLED, Topic, condition};
+use headwater_crds::{
+    CHECK_INTERVAL, Cluster, Finding, READY, RECONCILING, STALLED, Topic, condition,
+};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta};
@@ -13,7 +15,7 @@ use super::warnings::{WarningView, warnings};
 use crate::commands::cluster::HealthView;
 use crate::kubernetes::lease::Operator;
 use crate::ui::Paint;
-use crate::units::pluralize;
+use crate::units::{format_age, pluralize};
 
 /// The complete output of the command.
 #[derive(Debug, Serialize)]
@@ -73,7 +75,7 @@ pub(super) struct TopicView {
 pub(super) struct Readiness {
     /// True if the status is Ready for the latest generation of the spec.
     pub(super) ready: bool,
-    /// `Ready`, `Reconciling`, `Stalled`, or `Unknown` if the status is missing or outdated.
+    /// `Ready`, `Reconciling`, `Stalled`, or `Unknown` if the status is missing, outdated or stale.
     pub(super) state: &'static str,
     pub(super) reason: String,
     pub(super) message: String,
@@ -119,6 +121,38 @@ impl Readiness {
             deleting,
         }
     }
+
+    fn unless_stale(self, cause: Option<&str>) -> Readiness {
+        let Some(cause) = cause.filter(|_| self.state != "Unknown") else {
+            return self;
+        };
+        Readiness {
+            ready: false,
+            state: "Unknown",
+            reason: "StatusStale".to_owned(),
+            message: format!(
+                "{cause}. The last status was {}: {}",
+                self.reason, self.message
+            ),
+            deleting: self.deleting,
+        }
+    }
+}
+
+/// Returns the reason why the statuses of a Cluster and its Topics may no longer be true, if any.
+fn stale_cause(cluster: &Cluster, snapshot: &Snapshot, now: Timestamp) -> Option<String> {
+    let operators = snapshot.operators.as_ref();
+    if operators.is_some_and(|all| !all.iter().any(|operator| operator.acts)) {
+        return Some("no operator is running".to_owned());
+    }
+    let checked_at = cluster.status.as_ref()?.checked_at.as_ref()?;
+    let age = now.duration_since(checked_at.0).try_into().ok()?;
+    (age > 3 * CHECK_INTERVAL).then(|| {
+        format!(
+            "the operator last checked the Cluster {} ago",
+            format_age(age)
+        )
+    })
 }
 
 impl StatusView {
@@ -179,7 +213,8 @@ impl ClusterView {
             .filter(|pod| belongs_to(*pod, cluster))
             .collect();
         let claims = claims(cluster, &pods, &snapshot.claims);
-        let topics = topics(&namespace, &name, &snapshot.topics);
+        let stale_cause = stale_cause(cluster, snapshot, now);
+        let topics = topics(&namespace, &name, &snapshot.topics, stale_cause.as_deref());
         let topics_here = topics.iter().filter(|topic| topic.namespace == namespace);
         let warnings = warnings(
             cluster,
@@ -190,6 +225,7 @@ impl ClusterView {
                 .iter()
                 .map(|claim| claim.claim.as_str())
                 .collect::<Vec<_>>(),
+            &pods,
             &snapshot.events,
             now,
         );
@@ -200,13 +236,14 @@ impl ClusterView {
             .as_ref()
             .and_then(|image| image.reference.clone());
         ClusterView {
-            readiness: Readiness::new(&cluster.metadata, &status.conditions),
+            readiness: Readiness::new(&cluster.metadata, &status.conditions)
+                .unless_stale(stale_cause.as_deref()),
             paused: spec.paused,
             version: status.version.or_else(|| spec.version.clone()),
             image: status.image.or(reference),
             address: status.address,
             cluster_id: status.cluster_id,
-            replicas: spec.replicas,
+            replicas: cluster.replicas(),
             storage_size: spec.storage.size.to_string(),
             brokers: brokers(cluster, &pods),
             claims,
@@ -226,7 +263,12 @@ impl ClusterView {
 }
 
 /// Returns the Topics that reference the Cluster. Topics that are not Ready are sorted first.
-fn topics(namespace: &str, name: &str, topics: &[Topic]) -> Vec<TopicView> {
+fn topics(
+    namespace: &str,
+    name: &str,
+    topics: &[Topic],
+    stale_cause: Option<&str>,
+) -> Vec<TopicView> {
     let cluster_topics = topics
         .iter()
         .filter(|topic| topic.cluster() == (namespace, name));
@@ -236,7 +278,8 @@ fn topics(namespace: &str, name: &str, topics: &[Topic]) -> Vec<TopicView> {
             namespace: topic.namespace().unwrap_or_default(),
             name: topic.name_any(),
             topic: topic.full_name(),
-            readiness: Readiness::new(&topic.metadata, &status.conditions),
+            readiness: Readiness::new(&topic.metadata, &status.conditions)
+                .unless_stale(stale_cause),
             partitions: status.partitions,
             in_sync_partitions: status.in_sync_partitions,
         }

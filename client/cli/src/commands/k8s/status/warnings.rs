@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use headwater_crds::{Cluster, READY, condition};
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Event;
+use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::ResourceExt as _;
 use serde::Serialize;
+
+use crate::kubernetes::brokers::is_ready;
 
 /// Older events are ignored. Kubernetes keeps events for an hour by default.
 const AGE_MAX: Duration = Duration::from_secs(3600);
@@ -33,6 +35,7 @@ pub(super) fn warnings(
     cluster: &Cluster,
     topics: &[&str],
     claims: &[&str],
+    pods: &[&Pod],
     events: &[Event],
     now: Timestamp,
 ) -> Vec<WarningView> {
@@ -55,6 +58,10 @@ pub(super) fn warnings(
         };
         let is_resolved = !matches!(kind, "Cluster" | "Topic")
             && ready_since.is_some_and(|ready| last_seen(event) <= ready);
+        let is_pod_ready = pods
+            .iter()
+            .any(|pod| pod.name_any() == object_name && is_ready(pod));
+        let is_resolved = is_resolved || kind == "Pod" && is_pod_ready && is_part_of_a_start(event);
         belongs_to_cluster && !is_resolved && event.metadata.namespace == cluster.metadata.namespace
     };
     let warning = |event: &Event| {
@@ -81,6 +88,13 @@ pub(super) fn warnings(
     warnings.retain(|warning| warning.age <= AGE_MAX);
     warnings.sort_by_key(|warning| std::cmp::Reverse(warning.last_seen));
     deduplicate(warnings)
+}
+
+/// Whether the event occurs whenever a pod waits for its volume, opens its log or stops.
+fn is_part_of_a_start(event: &Event) -> bool {
+    let message = event.message.as_deref().unwrap_or_default();
+    event.reason.as_deref() == Some("FailedScheduling")
+        || message.starts_with("Readiness probe failed")
 }
 
 /// Returns the time the Cluster became Ready, or `None` if it is not Ready.

@@ -1,0 +1,90 @@
+//! The age of a partition's oldest committed record that the tier lacks.
+
+use std::collections::VecDeque;
+
+use headwater_log::LogView;
+use headwater_record::Offset;
+
+use super::ServingState;
+
+/// Beyond this many waiting segments, later ones count as old as the last of these.
+const SEGMENTS_MAX: usize = 64;
+
+/// The log records append times only once a minute, so the driver notes when it first sees a segment.
+#[derive(Default)]
+pub(super) struct UntieredRecords {
+    /// The first offset of each segment that waits, and the wall time at which it was seen.
+    segments: VecDeque<(Offset, i64)>,
+    is_backdated: bool,
+}
+
+impl UntieredRecords {
+    pub(super) fn observe(&mut self, serving: ServingState, tier_end: Offset, wall_ms: i64) {
+        let start = tier_end.max(serving.log_start);
+        if serving.high_watermark <= start {
+            return self.segments.clear();
+        }
+        for offset in [start, serving.sealed_end] {
+            let is_new = self.segments.back().is_none_or(|(last, _)| *last < offset);
+            let is_next = self.segments.is_empty() || offset == serving.sealed_end;
+            if is_new
+                && is_next
+                && offset < serving.high_watermark
+                && self.segments.len() < SEGMENTS_MAX
+            {
+                self.segments.push_back((offset, wall_ms));
+            }
+        }
+        while self.segments.get(1).is_some_and(|(next, _)| *next <= start) {
+            self.segments.pop_front();
+        }
+    }
+
+    /// Dates the records from before this leadership by the log. Only the first call has an effect.
+    pub(super) fn backdate(&mut self, view: &LogView) {
+        if !std::mem::replace(&mut self.is_backdated, true) {
+            for (offset, seen_ms) in &mut self.segments {
+                *seen_ms = view
+                    .earliest_append_ms(*offset)
+                    .unwrap_or(*seen_ms)
+                    .min(*seen_ms);
+            }
+        }
+    }
+
+    pub(super) fn since_ms(&self) -> Option<i64> {
+        self.segments.front().map(|(_, ms)| *ms)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_record::LeaderEpoch;
+
+    use super::*;
+
+    #[test]
+    fn the_age_is_that_of_the_oldest_segment_that_the_tier_lacks() {
+        let mut untiered = UntieredRecords::default();
+        // The tier's end, the sealed end, the high watermark, and the expected time.
+        let steps = [
+            (0, 0, 0, None),
+            (0, 0, 5, Some(1)),
+            (0, 9, 9, Some(1)),
+            (0, 9, 12, Some(1)),
+            (9, 9, 14, Some(3)),
+            (12, 20, 20, Some(3)),
+            (20, 20, 20, None),
+        ];
+        for (now_ms, (tier_end, sealed_end, high_watermark, expected)) in (0..).zip(steps) {
+            let serving = ServingState {
+                leader_epoch: LeaderEpoch(1),
+                log_start: Offset::ZERO,
+                sealed_end: Offset::new(sealed_end),
+                high_watermark: Offset::new(high_watermark),
+            };
+            untiered.observe(serving, Offset::new(tier_end), now_ms);
+            assert_eq!(untiered.since_ms(), expected, "step {now_ms}");
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! The writes that an operator must never make.
+//!
+//! A claim is judged by the present metadata. A pod is judged by all the metadata that the
+//! reconciliation may have seen, because a broker may become live just after any check.
+
+use headwater_core::metadata::{AdminState, Broker};
+use serde_json::Value;
+
+use super::kubernetes::SET;
+use super::quorum::Quorum;
+use super::{World, pod_path};
+use crate::fake::RecordedRequest;
+
+impl World {
+    pub(super) fn check_request(&self, (method, path, body): &RecordedRequest, visible: &[Quorum]) {
+        let always =
+            |holds: &dyn Fn(&Quorum) -> bool| visible.iter().chain([&self.quorum]).all(holds);
+        let target_uid = |path: &str| self.objects.get(path).map(|it| &it["metadata"]["uid"]);
+        if method == "DELETE" && path.contains("/persistentvolumeclaims/") {
+            if let Some(uid) = target_uid(path).filter(|uid| **uid == body["preconditions"]["uid"])
+            {
+                self.check_claim_deletion(uid);
+            }
+        } else if path.ends_with("/eviction") {
+            let pod = body["metadata"]["name"].as_str().unwrap();
+            let is_current =
+                target_uid(&pod_path(pod)) == Some(&body["deleteOptions"]["preconditions"]["uid"]);
+            let Some(process) = self.process(pod).filter(|_| is_current) else {
+                return;
+            };
+            let is_live = |quorum: &Quorum| {
+                let broker = quorum.broker_on(process.storage).filter(|it| !it.fenced);
+                broker
+                    .filter(|_| quorum.is_registered(&process) && quorum.leader.is_some())
+                    .map(|it| it.id)
+            };
+            let holder = self.quorum.image.disruption_token().map(|it| it.broker);
+            let needs_token = always(&|it| is_live(it).is_some() && it.image.brokers().count() > 1);
+            assert!(
+                !needs_token || holder == is_live(&self.quorum),
+                "{pod} is evicted without the token"
+            );
+        } else if method == "PATCH" && path == SET {
+            for ordinal in body["spec"]["replicas"].as_u64().unwrap()..self.pod_count() {
+                let pod = format!("demo-{ordinal}");
+                let is_needed = |quorum: &Quorum| {
+                    let broker = self.claim_storage(&pod).and_then(|it| quorum.broker_on(it));
+                    broker.is_some_and(|it| it.replica_count > 0 || quorum.voters.contains(&it.id))
+                };
+                assert!(
+                    !is_needed(&self.quorum) || self.process(&pod).is_none(),
+                    "{pod} is removed before it has left"
+                );
+            }
+        }
+    }
+
+    fn check_claim_deletion(&self, uid: &Value) {
+        let storage = super::brokers::storage_of(uid);
+        let is_given_up = |it: &Broker| {
+            it.admin_state == AdminState::Leaving && self.stranded_volumes.contains(&storage)
+        };
+        if let Some(broker) = self.quorum.broker_on(storage) {
+            assert!(
+                is_given_up(broker),
+                "the claim of broker {} is in use",
+                broker.id
+            );
+            assert_eq!(
+                self.quorum.image.last_copies_on(broker.id),
+                [],
+                "the claim has last copies"
+            );
+        }
+    }
+}

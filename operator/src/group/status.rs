@@ -1,0 +1,148 @@
+//! Pure functions that compute a ConsumerGroup's status.
+
+use headwater_crds::{
+    ConsumerGroup, ConsumerGroupStatus, GroupMember, LAG_OBJECTIVE_MET, set_condition,
+    set_conditions,
+};
+use headwater_proto::v1;
+use headwater_settings::{Form, format_time};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+
+use super::Outcome;
+use crate::apply;
+
+const MEMBERS_SHOWN_MAX: usize = 32;
+/// Clients choose their ids freely.
+const CLIENT_ID_CHARS_MAX: usize = 128;
+
+/// The lag of the partitions that have a committed offset.
+struct Lag {
+    records: i64,
+    ms: i64,
+    /// Whether the lag of some partition is unknown, so that these are lower bounds.
+    is_partial: bool,
+}
+
+impl Lag {
+    fn of(partitions: &[v1::GroupPartition]) -> Option<Lag> {
+        let committed = || partitions.iter().filter(|it| it.committed.is_some());
+        committed().next()?;
+        Some(Lag {
+            records: committed()
+                .filter_map(|it| it.lag)
+                .fold(0, i64::saturating_add),
+            ms: committed().filter_map(|it| it.lag_ms).max().unwrap_or(0),
+            is_partial: committed().any(|it| it.lag.is_none() || it.lag_ms.is_none()),
+        })
+    }
+}
+
+pub(super) fn lag_ms_max(group: &ConsumerGroup) -> Result<Option<i64>, String> {
+    let text = group
+        .spec
+        .lag_objective
+        .as_ref()
+        .and_then(|it| it.time.as_ref());
+    let parse = |text: &String| {
+        let parsed = Form::Time(0, i64::MAX.unsigned_abs()).parse(text);
+        parsed.map_err(|problem| format!("spec.lagObjective.time: `{text}` {problem}"))
+    };
+    text.map(parse).transpose()
+}
+
+pub(super) fn summary(name: &str, observed: &v1::GetGroupResponse) -> String {
+    match (&observed.group, observed.members.len()) {
+        (None, _) => format!("group {name} has neither members nor offsets"),
+        (_, 1) => format!("group {name} has 1 member"),
+        (_, count) => format!("group {name} has {count} members"),
+    }
+}
+
+/// Leaves out members and lag while they are unknown, so that no stale value is shown.
+pub(super) fn status(
+    old: &ConsumerGroupStatus,
+    group: &ConsumerGroup,
+    outcome: &Outcome,
+    now: &Time,
+) -> ConsumerGroupStatus {
+    let (name, observed) = outcome.group.as_ref().map(|(name, it)| (name, it)).unzip();
+    let lag = observed.and_then(|it| Lag::of(&it.partitions));
+    let (mut conditions, generation) = (old.conditions.clone(), group.metadata.generation);
+    set_conditions(&mut conditions, &outcome.readiness, generation, now);
+    match objective(group, lag.as_ref()) {
+        None => conditions.retain(|it| it.type_ != LAG_OBJECTIVE_MET),
+        Some((status, reason, message)) => set_condition(
+            &mut conditions,
+            Condition {
+                type_: LAG_OBJECTIVE_MET.to_owned(),
+                status: status.to_owned(),
+                reason: reason.to_owned(),
+                message,
+                observed_generation: generation,
+                last_transition_time: now.clone(),
+            },
+        ),
+    }
+    let members = observed.iter().flat_map(|it| &it.members);
+    ConsumerGroupStatus {
+        observed_generation: generation,
+        conditions,
+        checked_at: Some(apply::checked_at(old.checked_at.as_ref(), now)),
+        group_name: name.or(old.group_name.as_ref()).cloned(),
+        state: observed.map(|it| state(it).to_owned()),
+        member_count: observed.map(|it| it.members.len() as i32),
+        members: members.take(MEMBERS_SHOWN_MAX).map(member).collect(),
+        lag_records: lag.as_ref().map(|it| it.records),
+        lag_seconds: lag.as_ref().map(|it| it.ms / 1_000),
+        reset: outcome.reset.clone().or_else(|| old.reset.clone()),
+    }
+}
+
+/// Returns the status, reason and message of the condition, or `None` without an objective.
+fn objective(
+    group: &ConsumerGroup,
+    lag: Option<&Lag>,
+) -> Option<(&'static str, &'static str, String)> {
+    let records_max = group.spec.lag_objective.as_ref()?.records;
+    let unknown = |cause: &str| ("Unknown", "LagUnknown", cause.to_owned());
+    let missed = |message| ("False", "LagTooHigh", message);
+    let Some(lag) = lag else {
+        return Some(unknown("no committed offset is known"));
+    };
+    Some(match (records_max, lag_ms_max(group).ok().flatten()) {
+        (Some(max), _) if lag.records > max => {
+            missed(format!("more than {max} records are unread"))
+        }
+        (_, Some(max)) if lag.ms > max => missed(format!(
+            "the oldest unread record is older than {}",
+            format_time(max.unsigned_abs())
+        )),
+        _ if lag.is_partial => unknown("the lag of some partitions cannot be read"),
+        _ => (
+            "True",
+            "LagWithinObjective",
+            "the lag is within spec.lagObjective".to_owned(),
+        ),
+    })
+}
+
+fn state(observed: &v1::GetGroupResponse) -> &'static str {
+    match observed.group.as_ref().map(v1::Group::state) {
+        None => "Absent",
+        Some(v1::GroupState::Empty) => "Empty",
+        Some(v1::GroupState::Stable) => "Stable",
+        Some(v1::GroupState::Reconciling | v1::GroupState::Unspecified) => "Reconciling",
+    }
+}
+
+fn member(member: &v1::GroupMember) -> GroupMember {
+    GroupMember {
+        client_id: member.client_id.chars().take(CLIENT_ID_CHARS_MAX).collect(),
+        address: member.client_address.clone(),
+        partitions: member
+            .assigned
+            .iter()
+            .map(|it| it.partitions.len() as i32)
+            .sum(),
+    }
+}

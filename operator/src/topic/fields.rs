@@ -1,0 +1,34 @@
+//! The groups in which a Topic's fields are applied. A rejected field holds back only its group.
+
+use headwater_crds::Readiness;
+use headwater_settings::{RETENTION_PATHS, TOPIC_SETTINGS};
+
+/// Fields that are applied together or not at all.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum FieldGroup {
+    /// The replication factor and the minimum ISR.
+    Replication,
+    /// The settings that remove records. One without the others could remove more than was declared.
+    Cleanup,
+    /// One independent field, by its path in an update mask.
+    Single(String),
+}
+
+impl FieldGroup {
+    pub(super) fn of(path: &str) -> FieldGroup {
+        let setting = TOPIC_SETTINGS.iter().find(|setting| setting.path == path);
+        let is_compaction = setting.is_some_and(|it| it.field.starts_with("compaction."));
+        match path {
+            "replication_factor" | "config.min_in_sync_replicas" => FieldGroup::Replication,
+            _ if is_compaction || RETENTION_PATHS.contains(&path) => FieldGroup::Cleanup,
+            _ => FieldGroup::Single(path.to_owned()),
+        }
+    }
+}
+
+/// A group that cannot be applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct SkippedFields {
+    pub(super) group: FieldGroup,
+    pub(super) cause: Readiness,
+}
