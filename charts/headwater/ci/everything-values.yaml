@@ -18,6 +18,7 @@ userNamespaces: [shop]
 requireSecurity: true
 clusterNamespaces: [team-a, team-b, team-a-staging]
 replicas: 2
+podSecurityContext: {runAsNonRoot: true, runAsUser: 1000}
 logLevel: info,headwater_operator=debug
 logFormat: text
 extraEnv:

@@ -1,6 +1,8 @@
 //! Reading and waiting for the status conditions of a resource.
 
-use headwater_crds::{Cluster, READY, RECONCILING, Reason, STALLED, Topic, User, condition};
+use headwater_crds::{
+    Cluster, ConsumerGroup, READY, RECONCILING, Reason, STALLED, Topic, User, condition,
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
 use super::{Kubernetes, Object};
@@ -36,6 +38,13 @@ impl HasConditions for Cluster {
 }
 
 impl HasConditions for Topic {
+    fn conditions(&self) -> &[Condition] {
+        let status = self.status.as_ref();
+        status.map_or(&[], |status| &status.conditions)
+    }
+}
+
+impl HasConditions for ConsumerGroup {
     fn conditions(&self) -> &[Condition] {
         let status = self.status.as_ref();
         status.map_or(&[], |status| &status.conditions)

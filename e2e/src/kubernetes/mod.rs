@@ -7,6 +7,7 @@
 //! All tests share one cluster and one chart release. Tests that touch only their own resources run
 //! concurrently; the others run exclusively.
 
+mod admission;
 mod apply;
 mod brokers;
 mod chart;
@@ -37,6 +38,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 
+pub use self::admission::AdmissionPolicy;
 pub use self::apply::Rejection;
 pub use self::brokers::uid;
 pub use self::commands::{CommandOutput, headwater, helm, kubectl};
@@ -45,7 +47,7 @@ pub use self::forward::PortForward;
 pub use self::metrics::Counters;
 pub use self::outage::ApiOutage;
 pub use self::records::{expect_intact, produce};
-pub use self::resources::{SHARED_CLUSTER, cluster, topic, user};
+pub use self::resources::{SHARED_CLUSTER, cluster, consumer_group, topic, user};
 pub use self::storage::Expansion;
 pub use self::versitygw::ObjectStorage;
 

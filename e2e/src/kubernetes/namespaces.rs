@@ -36,7 +36,7 @@ impl Kubernetes {
         }
     }
 
-    pub(super) async fn create_namespace(&self, name: &str) {
+    pub async fn create_namespace(&self, name: &str) {
         let namespace: Namespace = serde_json::from_value(json!({"metadata": {
             "name": name,
             "labels": {"pod-security.kubernetes.io/enforce": "restricted", TEST_LABEL: "true"},

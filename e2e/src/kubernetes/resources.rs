@@ -23,6 +23,10 @@ pub fn user(name: &str, spec: &str) -> String {
     resource("User", name, spec)
 }
 
+pub fn consumer_group(name: &str, spec: &str) -> String {
+    resource("ConsumerGroup", name, spec)
+}
+
 fn resource(kind: &str, name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: headwater.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\n\

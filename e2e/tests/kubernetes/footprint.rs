@@ -95,7 +95,8 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
 
     discard(&kube).await;
     let unexpected = steady_end.since(&steady_start);
-    assert_eq!(steady_writes, 0.0, "in the steady state: {unexpected:#?}");
+    // Only `status.checkedAt` of the Cluster advances.
+    assert!(steady_writes <= 2.0, "in the steady state: {unexpected:#?}");
     assert!(busy_bytes < 128 << 20, "{}", mebibytes(busy_bytes));
     assert!(ready < Duration::from_secs(120), "{ready:?}");
 }

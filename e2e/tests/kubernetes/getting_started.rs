@@ -237,7 +237,7 @@ async fn chart_notes_refer_to_the_installed_release() {
     let kube = Kubernetes::start().await;
     let notes = helm(&["get", "notes", "headwater", "-n", NAMESPACE]).expect_success();
     for part in [
-        "kubectl apply -n headwater",
+        "kubectl create --save-config -n headwater",
         "headwater context import demo -n headwater",
         "rollout status deployment/headwater-operator",
     ] {

@@ -4,9 +4,14 @@
 //! test needs `HEADWATER_E2E_EARLIER`.
 
 mod api_outage;
+mod disaster;
+mod dns;
 mod growth;
 mod lost_node;
+mod lost_volumes;
 mod many_topics;
+mod platforms;
 mod rejected_edit;
 mod spread;
+mod storage_class;
 mod upgrade;

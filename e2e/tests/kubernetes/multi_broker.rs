@@ -141,6 +141,33 @@ impl<'a> MultiBroker<'a> {
         self.await_replacement(&lost).await;
     }
 
+    /// Kills the pods at once, after deleting their claims if `with_volumes` is set.
+    pub(crate) fn kill(&self, ordinals: &[usize], with_volumes: bool) {
+        let delete = |prefix: &str, flags: &[&str]| {
+            let names: Vec<String> = ordinals
+                .iter()
+                .map(|it| format!("{prefix}{}-{it}", self.name))
+                .collect();
+            let names: Vec<&str> = names.iter().map(String::as_str).collect();
+            kubectl(&[&["delete", "-n", NAMESPACE, "--wait=false"], flags, &names].concat())
+                .expect_success();
+        };
+        if with_volumes {
+            delete("pvc/data-", &[]);
+        }
+        delete("pod/", &["--force", "--grace-period=0"]);
+    }
+
+    pub(crate) async fn await_all_in_sync(&self) {
+        let is_in_sync = |topic: &Topic| {
+            let status = topic.status.as_ref().filter(|_| topic.is_ready());
+            status.is_some_and(|it| it.in_sync_partitions == Some(PARTITIONS as i32))
+        };
+        self.kube
+            .await_condition(NAMESPACE, self.name, "is in sync", is_in_sync)
+            .await;
+    }
+
     /// Waits until a broker with a new id has replaced `lost` and all replicas are in sync.
     pub(crate) async fn await_replacement(&self, lost: &BrokerStatus) {
         let start = Instant::now();

@@ -18,7 +18,7 @@ use tempfile::TempDir;
 
 const RECORDS: usize = 30_000;
 
-fn node_address(port: u16) -> String {
+pub(crate) fn node_address(port: u16) -> String {
     let path = "jsonpath={.items[0].status.addresses[?(@.type==\"InternalIP\")].address}";
     format!(
         "{}:{port}",
@@ -27,13 +27,13 @@ fn node_address(port: u16) -> String {
 }
 
 /// The Secret of a User, saved as files.
-struct Credentials {
+pub(crate) struct Credentials {
     directory: TempDir,
-    address: String,
+    pub(crate) address: String,
 }
 
 impl Credentials {
-    async fn of(kube: &Kubernetes, namespace: &str, name: &str) -> Credentials {
+    pub(crate) async fn of(kube: &Kubernetes, namespace: &str, name: &str) -> Credentials {
         kube.await_ready::<User>(namespace, name).await;
         let data = kube.get::<Secret>(namespace, name).await.data.unwrap();
         let directory = tempfile::tempdir().unwrap();
@@ -46,7 +46,7 @@ impl Credentials {
         }
     }
 
-    fn path(&self, key: &str) -> String {
+    pub(crate) fn path(&self, key: &str) -> String {
         self.directory.path().join(key).display().to_string()
     }
 
@@ -70,7 +70,7 @@ impl Credentials {
             .unwrap()
     }
 
-    fn headwater(&self, login: &[&str], arguments: &[&str]) -> CommandOutput {
+    pub(crate) fn headwater(&self, login: &[&str], arguments: &[&str]) -> CommandOutput {
         let connection = [
             "--endpoint",
             &self.address,
@@ -83,7 +83,7 @@ impl Credentials {
         )
     }
 
-    fn with_password(&self, arguments: &[&str]) -> CommandOutput {
+    pub(crate) fn with_password(&self, arguments: &[&str]) -> CommandOutput {
         let name = std::fs::read_to_string(self.path("username")).unwrap();
         self.headwater(
             &["--user", &name, "--password-file", &self.path("password")],

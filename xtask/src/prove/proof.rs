@@ -80,7 +80,7 @@ pub(super) enum Proof {
     Examples,
     /// Runs a short benchmark of Headwater, Kafka and NATS.
     Compare,
-    /// Stops the operator after each of its calls to a scripted API server.
+    /// Stops the operator after each of its calls to a fake API server, and runs its simulation.
     OperatorCrashes,
     /// Tests Clusters, Topics, permissions and uninstalling on the Kubernetes of KUBECONFIG. It must be disposable.
     Operator,
@@ -132,7 +132,7 @@ impl Proof {
             }
             Proof::Examples => vec!["broker", "proto", "examples", "e2e/tests/spring_boot"],
             Proof::Compare => vec!["e2e/compare", "e2e/src", "xtask/floor"],
-            Proof::OperatorCrashes => OPERATOR_SOURCES.to_vec(),
+            Proof::OperatorCrashes => [OPERATOR_SOURCES, &["broker/core/src/metadata", "broker/core/src/placement"]].concat(),
             Proof::Operator | Proof::Kubernetes => {
                 let specific = ["charts", "examples/kubernetes", "e2e/tests/kubernetes"];
                 [

@@ -385,15 +385,28 @@ impl TestBroker {
             base_sequence: (number * BATCH_RECORDS) as i32,
         };
         let builder = BatchBuilder::new(Compression::None).producer(identity);
-        self.produce(builder, topic, partition, number).await
+        self.produce(builder, topic, partition, number, 1_000 + number as i64)
+            .await
     }
 
     /// Like `produce_as`, without a producer id.
     pub(crate) async fn fill(&mut self, topic: &str, partition: i32, number: usize) {
         let builder = BatchBuilder::new(Compression::None);
-        self.produce(builder, topic, partition, number)
+        self.produce(builder, topic, partition, number, 1_000 + number as i64)
             .await
             .unwrap();
+    }
+
+    pub(crate) async fn fill_at(&mut self, topic: &str, number: usize, timestamp_ms: i64) {
+        self.produce(
+            BatchBuilder::new(Compression::None),
+            topic,
+            0,
+            number,
+            timestamp_ms,
+        )
+        .await
+        .unwrap();
     }
 
     async fn produce(
@@ -402,11 +415,12 @@ impl TestBroker {
         topic: &str,
         partition: i32,
         number: usize,
+        timestamp_ms: i64,
     ) -> Result<v1::PartitionAck, Status> {
         for value in batch_values(number..number + 1) {
             let record = Record {
                 value: Some(Bytes::from(value)),
-                timestamp_ms: 1_000 + number as i64,
+                timestamp_ms,
                 ..Record::default()
             };
             builder.push(&record).unwrap();

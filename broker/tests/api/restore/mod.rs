@@ -5,6 +5,7 @@ mod adopt;
 mod groups;
 mod harness;
 mod hold;
+mod point_in_time;
 mod source;
 mod unfinished;
 

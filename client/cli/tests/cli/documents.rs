@@ -57,7 +57,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/transactions.md", "", "needs an open transaction; transactions.rs runs these commands on one"),
     ("docs/operations/quorum-recovery.md", "", "needs a lost quorum; e2e/tests/cluster/recovery.rs recovers one"),
     ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/installation.rs installs into a directory"),
-    ("docs/operations/tiering.md#Disaster recovery", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
+    ("docs/operations/disaster-recovery.md", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
     ("clients/", "", "needs other toolchains; .ci/run runs these programs"),
     ("examples/", "", "needs other toolchains; examples/check builds these programs"),
     ("docs/design/", "cargo ", "takes minutes; .ci/run runs the exhaustive search"),

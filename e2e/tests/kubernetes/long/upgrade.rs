@@ -1,7 +1,7 @@
 //! An upgrade of the chart restarts no broker; `spec.version` does.
 
 use headwater_crds::{Cluster, Reason};
-use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE};
+use headwater_e2e::kubernetes::{HasConditions as _, Kubernetes, NAMESPACE, kubectl};
 use headwater_e2e::required_path;
 use serde_json::json;
 
@@ -11,35 +11,53 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and HEADWATER_E2E_EARLIER"]
-async fn a_cluster_of_the_earlier_chart_is_upgraded_and_grows_with_its_data() {
+async fn a_cluster_of_the_released_chart_is_upgraded_under_load_with_its_manifests() {
     let checkout = required_path(
         "HEADWATER_E2E_EARLIER",
         "a checkout of the last release after `cargo xtask image`",
     );
     let kube = Kubernetes::start().await;
     kube.install_from(&checkout);
-    let earlier = MultiBroker::start(&kube, "earlier", "replicas: 1").await;
+    let earlier = MultiBroker::start(&kube, "earlier", "replicas: 3").await;
     let forward = kube.forward("earlier").await;
     let client = forward.client().await;
     let load = earlier.start_load(&client);
     let pods = earlier.pod_uids().await;
 
     kube.install();
-    earlier.patch(json!({"replicas": 3})).await;
-    kube.await_not_ready::<Cluster>(NAMESPACE, "earlier", Reason::VersionTooOld)
-        .await;
-    earlier.patch_and_await_ready(json!({"replicas": 1})).await;
+    let is_taken_over =
+        |it: &Cluster| it.is_ready() && it.status.as_ref().unwrap().checked_at.is_some();
+    kube.await_condition(
+        NAMESPACE,
+        "earlier",
+        "is run by the new operator",
+        is_taken_over,
+    )
+    .await;
+    MultiBroker::start(&kube, "earlier", "replicas: 3").await;
+    for example in ["flights.yaml", "tier.yaml"] {
+        let file = checkout.join("examples/kubernetes").join(example);
+        kubectl(&[
+            "apply",
+            "--dry-run=server",
+            "-n",
+            NAMESPACE,
+            "-f",
+            file.to_str().unwrap(),
+        ])
+        .expect_success();
+    }
     earlier
         .patch_topic_and_await_ready(json!({"retention": {"time": "30d"}}))
         .await;
     assert_eq!(earlier.pod_uids().await, pods);
 
     earlier
-        .patch_and_await_ready(json!({"version": VERSION, "replicas": 3}))
+        .patch_and_await_ready(json!({"version": VERSION}))
         .await;
-    earlier
-        .patch_topic_and_await_ready(json!({"replicationFactor": 3}))
-        .await;
+    assert!(earlier.pod_uids().await.iter().all(|it| !pods.contains(it)));
+    let plan = client.admin().upgrade_cluster(None, true).await.unwrap();
+    assert_eq!(plan.current_level, plan.target_level);
     earlier.finish_load(&client, load).await;
     earlier.discard().await;
 }

@@ -96,9 +96,7 @@ async fn no_recovery_is_offered_while_a_second_volume_may_return() {
 #[tokio::test]
 async fn a_restore_never_forms_an_empty_cluster_and_regains_the_replicas() {
     let mut world = World::with_cluster(3);
-    world.patch_spec(
-        json!({"restoreFrom": {}, "tier": {"url": "s3://backup/demo?region=eu-west-1"}}),
-    );
+    world.patch_spec(json!({"restoreFrom": {}, "tier": {"backend": "gcs", "bucket": "backup"}}));
     assert_eq!(world.settle().await, "RestoreFailed", "{}", world.message());
     assert_eq!(world.members(), "");
     world.backup = Some(World::with_topic(3).await.quorum.image);

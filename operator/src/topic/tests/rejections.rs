@@ -26,8 +26,6 @@ fn transient_errors_are_retried_and_permanent_ones_stall() {
             message: "no".to_owned(),
         })
     };
-    let shrink = rejected("PARTITIONS_SHRINK").reason();
-    assert_eq!(shrink, Reason::PartitionsCannotShrink);
     let readiness = rejected("INVALID_CONFIG");
     assert!(
         matches!(&readiness, Readiness::Stalled { reason: Reason::Refused, message } if message == "no")

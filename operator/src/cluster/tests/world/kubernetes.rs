@@ -70,6 +70,9 @@ impl World {
             _ if body["spec"]["template"]["metadata"]["labels"]["not a key"].is_string() => {
                 return failure(422);
             }
+            DRY_RUN if path.contains("/persistentvolumeclaims/") => {
+                return read(&self.objects, &path);
+            }
             DRY_RUN => {}
             _ if path.contains("/events") => {
                 if body["type"] == "Warning" {

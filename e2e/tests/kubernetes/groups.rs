@@ -1,0 +1,98 @@
+//! The ConsumerGroup resource.
+
+use headwater_crds::{ConsumerGroup, LAG_OBJECTIVE_MET, Reason, Topic, condition};
+use headwater_e2e::kubernetes::{
+    HasConditions as _, Kubernetes, NAMESPACE, SHARED_CLUSTER, consumer_group, produce, topic,
+};
+use headwater_e2e::{Process, Program};
+use serde_json::json;
+
+const NAME: &str = "billing";
+
+async fn await_lag(kube: &Kubernetes, records: i64, is_met: &str) -> ConsumerGroup {
+    let has_lag = |group: &ConsumerGroup| {
+        let objective = condition(group.conditions(), LAG_OBJECTIVE_MET);
+        group.is_ready()
+            && group
+                .status
+                .as_ref()
+                .is_some_and(|it| it.lag_records == Some(records))
+            && objective.is_some_and(|it| it.status == is_met)
+    };
+    kube.await_condition(NAMESPACE, NAME, &format!("has a lag of {records}"), has_lag)
+        .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn a_reset_waits_for_the_members_runs_once_and_shows_in_the_lag() {
+    let kube = Kubernetes::start_shared().await;
+    kube.ensure_shared_cluster().await;
+    let reference = format!("clusterRef: {{name: {SHARED_CLUSTER}}}");
+    let manifests = topic(NAME, &format!("{{{reference}, partitions: 2}}"))
+        + &consumer_group(
+            NAME,
+            &format!("{{{reference}, lagObjective: {{records: 10}}}}"),
+        );
+    kube.apply(NAMESPACE, &manifests).await.unwrap();
+    kube.await_ready::<Topic>(NAMESPACE, NAME).await;
+    let forward = kube.forward(SHARED_CLUSTER).await;
+    produce(&forward.client().await, NAME, 2, 100).await;
+    let consumer = || {
+        let mut command = std::process::Command::new(Program::Cli.path());
+        command.args([
+            "consume",
+            NAME,
+            "--group",
+            NAME,
+            "--from",
+            "begin",
+            "--endpoint",
+            &forward.endpoint(),
+        ]);
+        command.stdout(std::process::Stdio::null());
+        command
+    };
+    let member = Process::start(&mut consumer()).unwrap();
+    let status = await_lag(&kube, 0, "True").await.status.unwrap();
+    assert_eq!(
+        (status.member_count, status.members[0].partitions),
+        (Some(1), 2)
+    );
+
+    let reset = json!({"to": "offset", "offset": 20, "deadline": "2999-01-01T00:00:00Z"});
+    kube.patch::<ConsumerGroup>(NAMESPACE, NAME, json!({"spec": {"reset": reset}}))
+        .await;
+    kube.await_not_ready::<ConsumerGroup>(NAMESPACE, NAME, Reason::GroupNotEmpty)
+        .await;
+    drop(member);
+    let applied = await_lag(&kube, 60, "False")
+        .await
+        .status
+        .unwrap()
+        .reset
+        .unwrap();
+    assert_eq!(applied.partitions, 2);
+
+    assert!(consumer().args(["--max", "60"]).status().unwrap().success());
+    let stricter = json!({"spec": {"lagObjective": {"records": 0}}});
+    kube.patch::<ConsumerGroup>(NAMESPACE, NAME, stricter).await;
+    assert_eq!(
+        await_lag(&kube, 0, "True").await.status.unwrap().reset,
+        Some(applied)
+    );
+
+    kube.delete::<ConsumerGroup>(NAMESPACE, NAME).await;
+    assert_eq!(
+        forward
+            .client()
+            .await
+            .admin()
+            .group_offsets(NAME)
+            .await
+            .unwrap()
+            .len(),
+        2
+    );
+    kube.delete::<Topic>(NAMESPACE, NAME).await;
+}
