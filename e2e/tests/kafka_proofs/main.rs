@@ -14,6 +14,7 @@ mod frameworks;
 mod job;
 mod mariadb;
 mod mirror;
+mod schemas;
 mod security_tools;
 mod servers;
 mod streams;

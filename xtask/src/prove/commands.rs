@@ -122,7 +122,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             ]
         }
         Proof::KafkaEcosystem => {
-            kafka_proofs("tools:: connect:: streams:: versioned_store:: mirror::")
+            kafka_proofs("tools:: connect:: streams:: versioned_store:: mirror:: schemas::")
         }
         Proof::Debezium => kafka_proofs("debezium::"),
         Proof::KafkaCompaction => kafka_proofs("compaction::"),

@@ -59,7 +59,7 @@ pub(super) enum Proof {
     MetadataCost,
     /// Runs all Kafka clients against one broker, and against three with each value of listen.kafka_brokers.
     KafkaClients,
-    /// Runs Kafka's tools, Connect, Streams and MirrorMaker 2.
+    /// Runs Kafka's tools, Connect, Streams, MirrorMaker 2 and Confluent's serializers.
     KafkaEcosystem,
     /// Runs Kafka's LogCompactionTester against three brokers that are killed in turn, with and without a tier.
     KafkaCompaction,

@@ -1,5 +1,6 @@
 //! `headwater consume` and `headwater tail`.
 
+use std::fmt;
 use std::io::{IsTerminal, Write};
 use std::ops::ControlFlow;
 use std::time::Instant;
@@ -12,6 +13,7 @@ use crate::output::stdout_closed;
 use crate::position::{EndPosition, StartPosition};
 use crate::records::read::{ReadPlan, Sink, read};
 use crate::records::render::{RecordFormat, Renderer};
+use crate::records::schemas::Decoder;
 use crate::records::table::read_table;
 use crate::session::Session;
 use crate::signal::interrupted;
@@ -90,6 +92,27 @@ pub(crate) struct Args {
         allow_hyphen_values = true
     )]
     null_marker: String,
+    #[command(flatten)]
+    schemas: SchemaArgs,
+}
+
+#[derive(clap::Args)]
+struct SchemaArgs {
+    /// Decode Avro, Protobuf and JSON Schema records with this schema registry, except for -o ndjson
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "HEADWATER_SCHEMAS_URL",
+        hide_env_values = true
+    )]
+    schemas_url: Option<String>,
+}
+
+/// Omits the URL, which may contain a password.
+impl fmt::Debug for SchemaArgs {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SchemaArgs").finish_non_exhaustive()
+    }
 }
 
 /// Show the newest records and wait for more
@@ -118,6 +141,8 @@ pub(crate) struct TailArgs {
     /// Output format: pretty, text, json, ndjson, template=…
     #[arg(short, long, value_name = "FORMAT", default_value = "pretty")]
     output: RecordFormat,
+    #[command(flatten)]
+    schemas: SchemaArgs,
 }
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
@@ -145,6 +170,7 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
         max: args.max,
         output: args.output,
         null_marker: String::new(),
+        schemas: args.schemas,
     };
     let (outcome, printer) = consume(args, session).await?;
     session.ui.note(session.ui.err.dim(printer.summary()));
@@ -156,6 +182,10 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         return Err(Failure::usage("--latest-per-key reads one topic")
             .fix("run the command once for each topic"));
     }
+    let schemas_url = args.schemas.schemas_url.filter(|url| !url.is_empty());
+    let decoder = schemas_url
+        .map(|url| Decoder::new(&url, session.ui))
+        .transpose()?;
     let (client, target) = session.connect("read records").await?;
     let plan = ReadPlan {
         topics: args
@@ -177,6 +207,7 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
     );
     let mut printer = RecordPrinter {
         renderer,
+        decoder,
         buffer: Vec::with_capacity(OUTPUT_BUFFER_BYTES + (64 << 10)),
         remaining_records: args.max.unwrap_or(u64::MAX),
         record_count: 0,
@@ -218,6 +249,7 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
 /// Prints records to stdout.
 struct RecordPrinter {
     renderer: Renderer,
+    decoder: Option<Decoder>,
     buffer: Vec<u8>,
     remaining_records: u64,
     record_count: u64,
@@ -240,7 +272,11 @@ impl RecordPrinter {
 
 impl Sink for RecordPrinter {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>> {
-        self.renderer.render(&mut self.buffer, record);
+        let (renderer, out) = (&self.renderer, &mut self.buffer);
+        match &mut self.decoder {
+            Some(decoder) => renderer.render_decoded(out, record, decoder),
+            None => renderer.render(out, record),
+        }
         self.record_count += 1;
         self.remaining_records -= 1;
         if self.buffer.len() >= OUTPUT_BUFFER_BYTES {

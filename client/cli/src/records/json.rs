@@ -92,7 +92,8 @@ fn push_base64(out: &mut Vec<u8>, name: &str, bytes: &[u8]) {
     push_string(out, &STANDARD.encode(bytes));
 }
 
-fn push_raw(out: &mut Vec<u8>, name: &str, raw: &[u8]) {
+/// Appends `"name":…` for bytes that are already JSON.
+pub(super) fn push_raw(out: &mut Vec<u8>, name: &str, raw: &[u8]) {
     push_name(out, name, "");
     out.extend_from_slice(raw);
 }

@@ -9,6 +9,7 @@ pub(crate) mod json;
 pub(crate) mod parsed;
 pub(crate) mod read;
 pub(crate) mod render;
+pub(crate) mod schemas;
 pub(crate) mod source;
 pub(crate) mod table;
 pub(crate) mod template;

@@ -3,10 +3,12 @@
 use std::io::Write;
 use std::str::FromStr;
 
+use bytes::Bytes;
 use headwater_client::ConsumerRecord;
 use jiff::tz::TimeZone;
 
-use super::json::{push_headers, push_string, push_text, push_value};
+use super::json::{push_headers, push_raw, push_string, push_text, push_value};
+use super::schemas::{Decoded, Decoder};
 use super::template::Template;
 use crate::timestamp::format_in_zone;
 use crate::ui::Paint;
@@ -85,17 +87,38 @@ impl Renderer {
             }
             RecordFormat::Pretty => self.pretty(out, record),
             RecordFormat::Json => {
-                out.extend_from_slice(b"{\"topic\":");
-                push_string(out, &record.topic);
-                push(out, format_args!(",\"partition\":{}", record.partition));
-                push(out, format_args!(",\"offset\":{},", record.offset));
-                push_record(out, record);
+                push_position(out, record);
+                push_record(out, record, &Decoded::default());
             }
             RecordFormat::Ndjson => {
                 out.push(b'{');
-                push_record(out, record);
+                push_record(out, record, &Decoded::default());
             }
         }
+    }
+
+    /// Like [`Renderer::render`], but with JSON in place of a key or value that has a schema.
+    pub(crate) fn render_decoded(
+        &self,
+        out: &mut Vec<u8>,
+        record: &ConsumerRecord,
+        decoder: &mut Decoder,
+    ) {
+        let key = match self.format {
+            // A copy of a topic must keep the stored bytes.
+            RecordFormat::Ndjson => return self.render(out, record),
+            RecordFormat::Text => None,
+            _ => decoder.decode(record.key.as_deref()),
+        };
+        let value = decoder.decode(record.value.as_deref());
+        if self.format == RecordFormat::Json {
+            push_position(out, record);
+            return push_record(out, record, &Decoded { key, value });
+        }
+        let mut record = record.clone();
+        record.key = key.map(Bytes::from).or(record.key);
+        record.value = value.map(Bytes::from).or(record.value);
+        self.render(out, &record);
     }
 
     fn pretty(&self, out: &mut Vec<u8>, record: &ConsumerRecord) {
@@ -134,15 +157,29 @@ impl Renderer {
     }
 }
 
+/// Appends the opening brace, the topic, the partition and the offset.
+fn push_position(out: &mut Vec<u8>, record: &ConsumerRecord) {
+    out.extend_from_slice(b"{\"topic\":");
+    push_string(out, &record.topic);
+    push(out, format_args!(",\"partition\":{}", record.partition));
+    push(out, format_args!(",\"offset\":{},", record.offset));
+}
+
 /// Appends the fields that `produce --format ndjson` can read back, followed by the closing brace.
-fn push_record(out: &mut Vec<u8>, record: &ConsumerRecord) {
+fn push_record(out: &mut Vec<u8>, record: &ConsumerRecord, decoded: &Decoded) {
     push(
         out,
         format_args!("\"timestamp_ms\":{},", record.timestamp_ms),
     );
-    push_text(out, "key", record.key.as_deref());
+    match &decoded.key {
+        Some(json) => push_raw(out, "key", json.as_bytes()),
+        None => push_text(out, "key", record.key.as_deref()),
+    }
     out.push(b',');
-    push_value(out, "value", record.value.as_deref());
+    match &decoded.value {
+        Some(json) => push_raw(out, "value", json.as_bytes()),
+        None => push_value(out, "value", record.value.as_deref()),
+    }
     push_headers(out, &record.headers);
     out.extend_from_slice(b"}\n");
 }
@@ -166,7 +203,6 @@ fn push(out: &mut Vec<u8>, text: std::fmt::Arguments<'_>) {
 
 #[cfg(test)]
 mod tests {
-    use bytes::Bytes;
     use headwater_client::Header;
 
     use super::*;

@@ -50,6 +50,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/tutorial.md#Use a Kafka client", "", "needs kcat; e2e/tests/kafka runs it"),
     ("docs/tutorial.md", "kill ", "names a process of one run; cluster.rs kills a broker"),
     ("docs/grpc.md", "grpcurl ", "needs grpcurl; e2e/tests/grpcurl.rs runs it"),
+    ("docs/guides/schemas.md", "", "needs a registry; e2e/tests/kafka_proofs/schemas.rs runs such commands"),
     ("docs/guides/spring-boot.md", "", "needs a JDK; e2e/tests/spring_boot runs the example"),
     ("docs/operations/cluster.md#On three machines", "", "needs three hosts; e2e/tests/cluster uses loopback"),
     ("docs/operations/security.md", "", "needs a closed cluster; security.rs runs such commands on one"),

@@ -31,6 +31,8 @@ mod report;
 mod restore;
 #[cfg(feature = "embedded")]
 mod round_trip;
+#[cfg(all(feature = "embedded", feature = "schemas"))]
+mod schemas;
 #[cfg(feature = "embedded")]
 mod security;
 #[cfg(feature = "embedded")]

@@ -18,6 +18,7 @@ pub(crate) fn program() -> Command {
     for name in "ENDPOINT CONTEXT NAMESPACE LOG CA_FILE USER PASSWORD_FILE TOKEN_FILE".split(' ') {
         command.env_remove(format!("HEADWATER_{name}"));
     }
+    command.env_remove("HEADWATER_SCHEMAS_URL");
     command.env("HEADWATER_CONTEXTS", "/nonexistent/headwater/config.yaml");
     command.env("KUBECONFIG", "/nonexistent/kubeconfig");
     command.env_remove("KUBERNETES_SERVICE_HOST");
