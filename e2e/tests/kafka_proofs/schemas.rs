@@ -61,9 +61,10 @@ fn start_registry(bootstrap: &str, port: u16) -> Job {
         ),
     };
     registry.wait_until("the registry is ready", |job| {
-        // Karapace accepts connections before it has read its topic.
-        let has_replayed = karapace.is_none() || job.read("stdout").contains("replay completed");
-        has_replayed && TcpStream::connect(("127.0.0.1", port)).is_ok()
+        // Karapace accepts connections before it has read its topic and may write to it.
+        let log = job.read("stdout");
+        let is_primary = log.contains("replay completed") && log.contains("myself as master");
+        (karapace.is_none() || is_primary) && TcpStream::connect(("127.0.0.1", port)).is_ok()
     });
     registry
 }
