@@ -25,8 +25,8 @@ pub use parse::Machine;
 pub use print::print;
 pub use raw::{Layers, RawConfig};
 pub use settings::{
-    DiskGuard, ExternalListen, KafkaBrokers, KafkaListen, Limits, Listen, LogFormat, Logging,
-    Security, Settings, Storage, Tier, TopicDefaults,
+    DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, OptionalListen,
+    Security, Settings, Storage, Tier, TopicDefaults, Web,
 };
 
 #[cfg(test)]

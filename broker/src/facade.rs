@@ -10,6 +10,7 @@ mod admin;
 mod calls;
 mod cluster;
 mod compaction;
+mod console_links;
 mod fetch;
 mod forwarded;
 mod full_disk;
@@ -29,6 +30,7 @@ mod replicas;
 mod route;
 mod security;
 mod tier;
+mod traffic;
 mod transaction;
 mod validate;
 mod verify;
@@ -53,6 +55,7 @@ pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
 pub(crate) use route::key_of;
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
+pub(crate) use traffic::{SAMPLE_INTERVAL_MS, SAMPLES_MAX};
 pub use transaction::TransactionOffsets;
 pub use verify::{VerifyEvent, VerifySummary};
 
@@ -159,6 +162,8 @@ struct SharedState {
     issuer_fetches: issuers::IssuerFetches,
     usage: UsageTable,
     anonymous_clients: AnonymousClients,
+    traffic: traffic::TrafficHistory,
+    console_links: console_links::ConsoleLinks,
     next_stream_id: AtomicU64,
     next_partition: AtomicU64,
 }
@@ -226,7 +231,7 @@ impl Broker {
     }
 }
 
-async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     tokio::task::spawn_blocking(work)
         .await
         .expect("the work does not panic and is not cancelled")

@@ -5,6 +5,7 @@ mod authorization_header;
 pub(crate) mod external;
 pub(crate) mod grpc;
 pub(crate) mod kafka;
+pub(crate) mod web;
 
 #[doc(hidden)]
 pub use self::grpc::members::{MemberChange, members_response};

@@ -336,6 +336,19 @@ impl Admin {
         self.unwrap_response(self.transport().cluster_service().get_health(request).await)
     }
 
+    /// Returns the health in one sentence, and each broker's disk and newest samples of traffic.
+    pub async fn overview(&self, samples_max: u16) -> Result<v1::GetOverviewResponse, Error> {
+        let request = self.transport().unary_request(v1::GetOverviewRequest {
+            samples_max: samples_max.into(),
+        });
+        self.unwrap_response(
+            self.transport()
+                .cluster_service()
+                .get_overview(request)
+                .await,
+        )
+    }
+
     /// Returns the state of tiered storage and the upload progress of the given topics, or of all
     /// topics if `topics` is empty.
     ///

@@ -197,6 +197,9 @@ pub mod types {
         UpgradePlan, VerifyTierProgress, VerifyTierSummary,
     };
     pub use headwater_proto::v1::{
+        BrokerActivity, CreateConsoleLinkResponse, GetOverviewResponse, TrafficSample,
+    };
+    pub use headwater_proto::v1::{
         GetGroupResponse, Group, GroupKind, GroupMember, GroupOffset, GroupPartition, GroupState,
         ResetOffset, TopicPartitions,
     };

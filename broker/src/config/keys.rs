@@ -152,6 +152,12 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
                requests. auto: one for port-forwarded loopback clients, else all.",
     },
     Key {
+        name: "listen.web",
+        default: "auto",
+        form: None,
+        help: "IP:port of the web console, or none. auto: 127.0.0.1:7690, if it is free and listen.client has port 7650.",
+    },
+    Key {
         name: "listen.external",
         default: "none",
         form: None,
@@ -400,6 +406,30 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         default: "1m",
         form: Some(Form::Time(SECOND, TIME_MS_MAX)),
         help: "Minimum interval between metadata snapshots. Topic changes are uploaded within a second.",
+    },
+    Key {
+        name: "web.hosts",
+        default: "none",
+        form: None,
+        help: "Host names of the console, comma-separated. It always accepts localhost and IP addresses.",
+    },
+    Key {
+        name: "web.anonymous",
+        default: "false",
+        form: Some(Form::Switch),
+        help: "Serve the console without a login beyond loopback too, unless the cluster requires logins.",
+    },
+    Key {
+        name: "web.read_only",
+        default: "false",
+        form: Some(Form::Switch),
+        help: "The console changes nothing, whatever a user's permissions are.",
+    },
+    Key {
+        name: "schemas.url",
+        default: "none",
+        form: None,
+        help: "URL of a schema registry, with which the console decodes Avro and Protobuf.",
     },
     Key {
         name: "groups.offsets_retention",

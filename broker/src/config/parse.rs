@@ -13,14 +13,14 @@ use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, format
 use super::error::ConfigError;
 use super::raw::{Layers, RawConfig};
 use super::settings::{
-    DiskGuard, ExternalListen, KafkaBrokers, KafkaListen, Limits, Listen, LogFormat, Logging,
-    Security, Settings, Storage, Tier, TopicDefaults,
+    DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, OptionalListen,
+    Security, Settings, Storage, Tier, TopicDefaults, Web,
 };
 use super::value;
 use crate::runtime::auth::AuditLog;
 use crate::runtime::limits::{
     CLIENT_PORT, JOURNAL_BLOCK_BYTES_MAX, KAFKA_PORT, TIER_BACKLOG_TOLERATED,
-    TIER_FAILING_TOLERATED, TLS_RELOAD_INTERVAL,
+    TIER_FAILING_TOLERATED, TLS_RELOAD_INTERVAL, WEB_PORT,
 };
 use crate::runtime::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
 use crate::runtime::tls::{InternalTls, TlsSettings};
@@ -111,12 +111,14 @@ impl Settings {
                     _ => Err("must be all, one or auto".to_owned()),
                 })?,
                 external: external(&reader)?,
+                web: listen_web(&reader)?,
             },
             internal_secret_file: reader.text("internal.secret_file", optional_path)?,
             internal_accepted_secrets_file: reader
                 .text("internal.accepted_secrets_file", optional_path)?,
             tls,
             security: security(&reader)?,
+            web: web(&reader)?,
             storage: storage(&reader, machine)?,
             disk_guard,
             topics,
@@ -160,16 +162,55 @@ impl Settings {
 /// Parses `listen.kafka`. With `auto`, the broker listens on Kafka's default port only if the gRPC
 /// client port is also the default. A user who changed the client port, perhaps to run a second
 /// broker on the host, must choose the Kafka port too.
-fn kafka(reader: &Reader<'_>) -> Result<KafkaListen, ConfigError> {
+fn kafka(reader: &Reader<'_>) -> Result<OptionalListen, ConfigError> {
     let client = reader.text("listen.client", value::socket_address)?;
     reader.text("listen.kafka", |text| match text {
-        "none" => Ok(KafkaListen::Off),
+        "none" => Ok(OptionalListen::Off),
         "auto" if client.port() == CLIENT_PORT => {
             let address = SocketAddr::new(client.ip(), KAFKA_PORT);
-            Ok(KafkaListen::IfFree(address))
+            Ok(OptionalListen::IfFree(address))
         }
-        "auto" => Ok(KafkaListen::Off),
-        _ => value::socket_address(text).map(KafkaListen::At),
+        "auto" => Ok(OptionalListen::Off),
+        _ => value::socket_address(text).map(OptionalListen::At),
+    })
+}
+
+/// Like [`kafka`], for `listen.web`.
+fn listen_web(reader: &Reader<'_>) -> Result<OptionalListen, ConfigError> {
+    let client = reader.text("listen.client", value::socket_address)?;
+    reader.text("listen.web", |text| match text {
+        "auto" if client.port() == CLIENT_PORT => {
+            Ok(OptionalListen::IfFree(([127, 0, 0, 1], WEB_PORT).into()))
+        }
+        "auto" | "none" => Ok(OptionalListen::Off),
+        _ => value::socket_address(text).map(OptionalListen::At),
+    })
+}
+
+fn web(reader: &Reader<'_>) -> Result<Web, ConfigError> {
+    let host = |name: &str| match url::Host::parse(name.trim()) {
+        Ok(url::Host::Domain(name)) if !name.contains('*') => Ok(name),
+        _ => Err("must be host names without a port, such as console.example.com".to_owned()),
+    };
+    let registry = |text: &str| match url::Url::parse(text) {
+        _ if !cfg!(feature = "schemas") => {
+            Err("needs a build with the feature `schemas`".to_owned())
+        }
+        Ok(url) if matches!(url.scheme(), "http" | "https") => Ok(url),
+        _ => Err("must be a URL such as http://registry:8081, or none".to_owned()),
+    };
+    Ok(Web {
+        hosts: reader.text("web.hosts", |text| {
+            text.split(',')
+                .filter(|_| text != "none")
+                .map(host)
+                .collect()
+        })?,
+        is_anonymous: reader.number::<i64>("web.anonymous")? == 1,
+        is_read_only: reader.number::<i64>("web.read_only")? == 1,
+        schemas_url: reader.text("schemas.url", |text| {
+            (text != "none").then(|| registry(text)).transpose()
+        })?,
     })
 }
 

@@ -8,6 +8,15 @@ use super::file::plain_text;
 use super::raw::RawConfig;
 use super::settings::Settings;
 
+fn without_password(text: &str) -> String {
+    match url::Url::parse(text) {
+        Ok(mut url) if url.password().is_some() => url
+            .set_password(Some("hidden"))
+            .map_or_else(|()| String::new(), |()| url.into()),
+        _ => text.to_owned(),
+    }
+}
+
 /// Formats the settings as an equivalent configuration file. A trailing comment gives each value's
 /// origin, and the memory split follows at the end.
 pub fn print(raw: &RawConfig, settings: &Settings) -> String {
@@ -28,7 +37,7 @@ pub fn print(raw: &RawConfig, settings: &Settings) -> String {
         let _ = writeln!(
             out,
             "{indent}{name}: {}  # {}{resolved}",
-            scalar(text),
+            scalar(&without_password(text)),
             origin
         );
     }

@@ -41,6 +41,7 @@ pub struct Settings {
     /// `None` if the broker has no certificate.
     pub tls: Option<TlsSettings>,
     pub security: Security,
+    pub web: Web,
     pub storage: Storage,
     pub disk_guard: DiskGuard,
     pub topics: TopicDefaults,
@@ -78,20 +79,22 @@ pub struct Listen {
     /// `host:port` advertised to clients, if it differs from the listen address.
     pub advertised: Option<String>,
     /// The Kafka protocol listener.
-    pub kafka: KafkaListen,
+    pub kafka: OptionalListen,
     /// `host:port` advertised to Kafka clients; `None` derives it from each client's connection.
     pub kafka_advertised: Option<String>,
     /// The brokers advertised to Kafka clients; `None` decides per connection.
     pub kafka_brokers: Option<KafkaBrokers>,
     pub external: Option<ExternalListen>,
+    /// The web console.
+    pub web: OptionalListen,
 }
 
 impl Listen {
     /// Whether clients on other machines can connect without TLS.
     pub fn is_exposed(&self) -> bool {
         let kafka = match self.kafka {
-            KafkaListen::Off => None,
-            KafkaListen::IfFree(address) | KafkaListen::At(address) => Some(address),
+            OptionalListen::Off => None,
+            OptionalListen::IfFree(address) | OptionalListen::At(address) => Some(address),
         };
         kafka
             .into_iter()
@@ -127,6 +130,17 @@ impl Settings {
     }
 }
 
+/// The web console.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Web {
+    /// Accepted `Host` names in lower case, besides `localhost` and IP addresses.
+    pub hosts: Vec<String>,
+    /// Whether callers beyond loopback may stay anonymous.
+    pub is_anonymous: bool,
+    pub is_read_only: bool,
+    pub schemas_url: Option<url::Url>,
+}
+
 /// The set of brokers advertised to Kafka clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KafkaBrokers {
@@ -136,9 +150,9 @@ pub enum KafkaBrokers {
     One,
 }
 
-/// The address of the Kafka listener.
+/// The address of a listener that a broker can do without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KafkaListen {
+pub enum OptionalListen {
     Off,
     /// Listen on this address, unless it is already in use.
     IfFree(SocketAddr),

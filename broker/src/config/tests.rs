@@ -4,7 +4,7 @@ use std::time::Duration;
 use headwater_core::metadata::{Durability, Retention};
 
 use super::{
-    ConfigError, KEYS, KafkaListen, Layers, LogFormat, Machine, RawConfig, Settings, print,
+    ConfigError, KEYS, Layers, LogFormat, Machine, OptionalListen, RawConfig, Settings, print,
 };
 use crate::runtime::limits::{GIB, MIB};
 use crate::runtime::memory::{LimitSource, MemoryLimit};
@@ -582,15 +582,15 @@ fn an_embedded_broker_reads_neither_file_nor_variables() {
 #[test]
 fn the_kafka_listener_is_on_by_default_only_with_the_default_client_port() {
     let listen = |settings: &[(&str, &str)]| Settings::embedded(settings).unwrap().listen.kafka;
-    let default_listener = KafkaListen::IfFree("127.0.0.1:9092".parse().unwrap());
+    let default_listener = OptionalListen::IfFree("127.0.0.1:9092".parse().unwrap());
     assert_eq!(
         listen(&[("listen.client", "127.0.0.1:7650")]),
         default_listener
     );
     let moved = ("listen.client", "127.0.0.1:7651");
-    assert_eq!(listen(&[moved]), KafkaListen::Off);
-    assert_eq!(listen(&[("listen.kafka", "none")]), KafkaListen::Off);
+    assert_eq!(listen(&[moved]), OptionalListen::Off);
+    assert_eq!(listen(&[("listen.kafka", "none")]), OptionalListen::Off);
     let address = "127.0.0.1:9093";
-    let expected = KafkaListen::At(address.parse().unwrap());
+    let expected = OptionalListen::At(address.parse().unwrap());
     assert_eq!(listen(&[moved, ("listen.kafka", address)]), expected);
 }

@@ -108,6 +108,10 @@ impl Broker {
             || self.settings.security.is_tls_terminated_elsewhere
     }
 
+    pub(crate) fn is_tls_terminated_elsewhere(&self) -> bool {
+        self.settings.security.is_tls_terminated_elsewhere
+    }
+
     async fn verify_credential(
         &self,
         client: &ClientInfo,

@@ -1,10 +1,12 @@
 //! Reports on the replicas that this broker holds, as leader or follower.
 
+use headwater_core::group::GroupKey;
 use headwater_log::{ActiveProducer, DiskSpace, PartitionKey};
 
 use super::Broker;
 use crate::peer::fan_out::RemoteBrokers;
-use crate::peer::replica_service::{LocalReplicas, LogDir};
+use crate::peer::replica_service::{LagSelection, LocalReplicas, LogDir, TopicLag};
+use crate::runtime::auth::{Principal, Resource};
 
 impl Broker {
     pub(crate) fn remote_brokers(&self) -> RemoteBrokers<'_> {
@@ -12,6 +14,27 @@ impl Broker {
             metadata: &self.metadata,
             forwarding: self.forwarding.as_deref(),
         }
+    }
+
+    /// Returns the selected lags of all brokers, as far as the principal may see group and topic.
+    pub(crate) async fn sampled_lags(
+        &self,
+        principal: &Principal,
+        selection: LagSelection,
+    ) -> Vec<TopicLag> {
+        let mut lags = self.lags(&selection);
+        lags.extend(self.remote_brokers().lags(selection).await);
+        // Two brokers report a group for a while after its coordinator has moved.
+        lags.sort_by(|a, b| (&a.group, &a.topic).cmp(&(&b.group, &b.topic)));
+        lags.dedup_by(|a, b| (&a.group, &a.topic) == (&b.group, &b.topic));
+        lags.retain(|lag| {
+            GroupKey::parse(&lag.group)
+                .is_ok_and(|it| self.may_describe(principal, Resource::Group(&it)))
+                && self
+                    .topic_name("topic", &lag.topic)
+                    .is_ok_and(|it| self.may_describe(principal, Resource::Topic(&it)))
+        });
+        lags
     }
 
     /// Measures the size and free space of the data directory's file system.
@@ -49,6 +72,20 @@ impl Broker {
 impl LocalReplicas for Broker {
     fn log_dir(&self) -> LogDir {
         Broker::log_dir(self)
+    }
+
+    fn lags(&self, selection: &LagSelection) -> Vec<TopicLag> {
+        self.metrics.groups.select(|name, lag| {
+            let group = format!("{}/{}", name.namespace, name.group);
+            (selection.topics.contains(&name.topic) || selection.groups.contains(&group)).then(
+                || TopicLag {
+                    group,
+                    topic: name.topic.clone(),
+                    records: lag.records,
+                    age_ms: lag.age_ms,
+                },
+            )
+        })
     }
 
     async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>> {

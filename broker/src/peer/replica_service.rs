@@ -1,6 +1,6 @@
 //! `ReplicaService` and its clients.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
@@ -13,7 +13,7 @@ use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
 use super::fan_out::RemoteBrokers;
-use crate::runtime::limits::{REPORT_BYTES_MAX, REPORT_TIMEOUT};
+use crate::runtime::limits::{LIST_REPORT_TIMEOUT, REPORT_BYTES_MAX, REPORT_TIMEOUT};
 
 /// A broker's data directory.
 pub struct LogDir {
@@ -27,9 +27,20 @@ pub struct LogDir {
     pub sizes: BTreeMap<PartitionKey, u64>,
 }
 
+/// A group's lag in one topic, as of its coordinator's last sample.
+pub(crate) type TopicLag = v1::TopicLag;
+
+/// Selects the lags that have one of these topics or groups, each as `namespace/name`.
+#[derive(Default)]
+pub(crate) struct LagSelection {
+    pub(crate) topics: BTreeSet<String>,
+    pub(crate) groups: BTreeSet<String>,
+}
+
 #[tonic::async_trait]
 pub(crate) trait LocalReplicas: Send + Sync {
     fn log_dir(&self) -> LogDir;
+    fn lags(&self, selection: &LagSelection) -> Vec<TopicLag>;
 
     /// `None` if this broker has no open replica of the partition.
     async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>>;
@@ -53,6 +64,20 @@ impl ReplicaService for ReplicaServer {
             total_bytes: dir.total_bytes,
             free_bytes: dir.free_bytes,
             replicas: dir.sizes.into_iter().map(size).collect(),
+        }))
+    }
+
+    async fn list_lags(
+        &self,
+        request: Request<v1::ListLagsRequest>,
+    ) -> Result<Response<v1::ListLagsResponse>, Status> {
+        let v1::ListLagsRequest { topics, groups } = request.into_inner();
+        let selection = LagSelection {
+            topics: topics.into_iter().collect(),
+            groups: groups.into_iter().collect(),
+        };
+        Ok(Response::new(v1::ListLagsResponse {
+            lags: self.0.lags(&selection),
         }))
     }
 
@@ -106,6 +131,27 @@ impl RemoteBrokers<'_> {
         dirs.extend(unresponsive.map(|broker| (BrokerId(broker.broker_id as u32), None)));
         dirs.sort_by_key(|(id, _)| *id);
         dirs
+    }
+
+    /// Returns the selected lags of the other brokers that respond.
+    pub(crate) async fn lags(self, selection: LagSelection) -> Vec<TopicLag> {
+        let call = |channel, request| async move {
+            let mut client =
+                ReplicaServiceClient::new(channel).max_decoding_message_size(REPORT_BYTES_MAX);
+            client.list_lags(request).await
+        };
+        let request = v1::ListLagsRequest {
+            topics: Vec::from_iter(selection.topics),
+            groups: Vec::from_iter(selection.groups),
+        };
+        let responses = self
+            .fan_out(self.other_brokers(), LIST_REPORT_TIMEOUT, request, call)
+            .await;
+        responses
+            .succeeded
+            .into_iter()
+            .flat_map(|(_, it)| it.lags)
+            .collect()
     }
 
     /// Returns the producers known to another broker's replica, or `None` if the request fails.

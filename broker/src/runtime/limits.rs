@@ -14,6 +14,8 @@ pub const SHARDS_MAX: usize = 64;
 pub const CLIENT_PORT: u16 = 7650;
 /// Default port for Kafka clients, the same as Kafka's.
 pub const KAFKA_PORT: u16 = 9092;
+/// Default port of the web console.
+pub const WEB_PORT: u16 = 7690;
 
 pub const KIB: u64 = 1 << 10;
 pub const MIB: u64 = 1 << 20;
@@ -292,6 +294,8 @@ pub const TIER_PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 pub const REPORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The report timeout for a fenced broker. It is probably down, and should not delay every report.
 pub const REPORT_FENCED_TIMEOUT: Duration = Duration::from_millis(500);
+/// Time for which a page of the console waits for other brokers.
+pub const LIST_REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum size of one broker's part of a report. The tier status of a partition takes less than 1
 /// KiB.
 pub const REPORT_BYTES_MAX: usize = 32 << 20;

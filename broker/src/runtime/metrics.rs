@@ -306,6 +306,20 @@ impl Metrics {
         }
     }
 
+    /// Returns the totals of produced records, produced bytes, fetched records and fetched bytes.
+    pub(crate) fn traffic_totals(&self) -> [u64; 4] {
+        let Metrics {
+            produced, fetched, ..
+        } = self;
+        [
+            &produced.records,
+            &produced.bytes,
+            &fetched.records,
+            &fetched.bytes,
+        ]
+        .map(Counter::get)
+    }
+
     /// Records batches sent to a client.
     pub fn observe_fetch(&self, records: u64, batches: u64, bytes: usize) {
         self.fetched.observe(records, batches, bytes);

@@ -54,6 +54,10 @@ pub(crate) enum Command {
     /// Show and abort transactions
     #[command(subcommand)]
     Transaction(commands::transaction::Command),
+    /// Open the web console
+    Console(commands::console::Args),
+    /// Show health, traffic and disks, and refresh them until Ctrl-C
+    Top(commands::top::Args),
     /// Inspect or rebalance a cluster, or start a local one
     #[command(subcommand)]
     Cluster(commands::cluster::Command),

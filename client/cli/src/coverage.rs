@@ -121,7 +121,7 @@ impl Coverage {
         }
         for Unanswered { broker_id, error } in &self.unanswered {
             gaps.push(format!(
-                "! broker {broker_id} did not respond broker {reporting_broker}: {error}"
+                "! broker {broker_id} did not respond to broker {reporting_broker}: {error}"
             ));
         }
         gaps

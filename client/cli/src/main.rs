@@ -118,6 +118,8 @@ async fn run(command: Command, session: &Session) -> Outcome {
             interruptible(commands::security::run(command, session)).await
         }
         Command::Tls(command) => commands::tls::run(command, session),
+        Command::Console(args) => commands::console::run(args, session).await,
+        Command::Top(args) => commands::top::run(args, session).await,
         Command::Doctor(args) => interruptible(commands::doctor::run(args, session)).await,
         Command::Perf(command) => commands::perf::run(command, session).await,
         Command::Context(command) => interruptible(commands::context::run(command, session)).await,

@@ -1,5 +1,6 @@
 //! The context of a command: global flags, stderr output, and the connection to the cluster.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use headwater_client::{Admin, Client, ClientConfig, Error};
@@ -29,6 +30,8 @@ pub(crate) struct Session {
     flags: Selection,
     /// The tunnel to the cluster, used if it is in Kubernetes.
     tunnel: Tunnel,
+    /// Minimum lifetime of the token with which a Cluster in Kubernetes is called.
+    token_lifetime: Duration,
 }
 
 impl Session {
@@ -45,7 +48,20 @@ impl Session {
                 login: global.login,
             },
             tunnel: Tunnel::default(),
+            token_lifetime: Duration::ZERO,
         }
+    }
+
+    pub(crate) fn with_token_lifetime(&self, token_lifetime: Duration) -> Session {
+        Session {
+            token_lifetime,
+            ..self.clone()
+        }
+    }
+
+    /// Forwards a local port to `port` of the pod that the open tunnel leads to, until the command exits.
+    pub(crate) async fn forward_to_same_pod(&self, port: u16) -> Outcome<SocketAddr> {
+        self.tunnel.forward(port, self).await
     }
 
     /// Resolves the cluster to connect to.
@@ -125,7 +141,7 @@ impl Session {
         config.ca_file.clone_from(&target.ca_file);
         target.login.apply(&mut config)?;
         if target.login.is_empty() {
-            config.credentials = self.tunnel.admin_credentials().await?;
+            config.credentials = self.tunnel.admin_credentials(self.token_lifetime).await?;
         }
         Ok(config)
     }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+pub(crate) use headwater_settings::{format_bytes, format_count};
+
 use headwater_settings::{parse_size, parse_time_ms};
 
 /// Parses a size in the syntax of the broker's configuration: `512`, `64KiB`, `10MB`.
@@ -21,34 +23,6 @@ pub(crate) fn parse_count(text: &str) -> Result<u64, String> {
     let is_count = !plain.contains(['b', 'B', 'i', 'I']);
     let count = parse_size(&plain).ok().filter(|_| is_count);
     count.ok_or_else(|| format!("{text:?} is not a count; write 500, 10k or 2M"))
-}
-
-/// Formats a size, such as `1.5 MiB`.
-pub(crate) fn format_bytes(bytes: u64) -> String {
-    const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
-    let mut value = bytes as f64;
-    let mut unit = 0;
-    while value >= 1024.0 && unit + 1 < UNITS.len() {
-        value /= 1024.0;
-        unit += 1;
-    }
-    match unit {
-        0 => format!("{bytes} B"),
-        _ => format!("{value:.1} {}", UNITS[unit]),
-    }
-}
-
-/// Formats a count with thousands separators, such as `336,776`.
-pub(crate) fn format_count(count: u64) -> String {
-    let digits = count.to_string();
-    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
-    for (i, digit) in digits.chars().enumerate() {
-        if i > 0 && (digits.len() - i).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
 }
 
 /// Formats a count with its noun: `1 record`, `336,776 records`. A negative count is shown as 0.

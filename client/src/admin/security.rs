@@ -24,6 +24,19 @@ impl Admin {
         )
     }
 
+    /// Returns a one-time link that logs a browser in to the connected broker's web console as this client.
+    pub async fn console_link(&self) -> Result<v1::CreateConsoleLinkResponse, Error> {
+        let request = self
+            .transport()
+            .unary_request(v1::CreateConsoleLinkRequest {});
+        self.unwrap_response(
+            self.transport()
+                .security_service()
+                .create_console_link(request)
+                .await,
+        )
+    }
+
     /// Tells whether `principal`, or else this client, may perform an action on a resource.
     pub async fn check_permission(
         &self,

@@ -30,15 +30,9 @@ async fn a_topic_with_added_partitions_still_gets_its_other_fields() {
     kube.apply(NAMESPACE, &manifest(3)).await.unwrap();
     kube.await_ready::<Topic>(NAMESPACE, "grown").await;
     let forward = kube.forward(SHARED_CLUSTER).await;
-    for change in [
-        &["add-partitions", "grown", "--to", "8", "--yes"][..],
-        &["edit", "grown", "--retention", "1h"],
-    ] {
-        let output = headwater_e2e::headwater(&forward.endpoint(), &[&["topic"], change].concat());
-        assert!(output.status.success(), "{output:?}");
-    }
-    kube.await_event::<Topic>(NAMESPACE, "grown", "DriftRepaired")
-        .await;
+    let grow = ["topic", "add-partitions", "grown", "--to", "8", "--yes"];
+    let output = headwater_e2e::headwater(&forward.endpoint(), &grow);
+    assert!(output.status.success(), "{output:?}");
     kube.apply(NAMESPACE, &manifest(30)).await.unwrap();
     let reason = Reason::PartitionsCannotShrink;
     kube.await_not_ready_with_message::<Topic>(
@@ -106,7 +100,7 @@ async fn the_status_follows_a_rollout_a_quota_a_lost_quorum_and_a_stopped_operat
         })
         .await;
     assert!(
-        !status.contains("✓ healthy") && !status.contains("broker replace"),
+        !status.contains("✓ healthy") && status.contains("the operator does itself"),
         "{status}"
     );
 
@@ -161,8 +155,7 @@ async fn a_topic_whose_kafka_name_is_taken_is_told_how_to_adopt_it() {
         )
         .await
         .unwrap();
-        kube.await_event::<Topic>(NAMESPACE, "adopting", "TopicAdopted")
-            .await;
+        kube.await_ready::<Topic>(NAMESPACE, "adopting").await;
         kube.delete::<Topic>(NAMESPACE, "adopting").await;
     })
     .await;

@@ -176,6 +176,29 @@ fn pods_of_an_older_operator_get_the_anti_affinity_with_their_next_image() {
 }
 
 #[test]
+fn assigned_user_ids_apply_only_to_a_cluster_without_pods() {
+    let resource = cluster(MINIMAL);
+    let assigning = Settings {
+        has_assigned_user_ids: true,
+        ..settings()
+    };
+    let is_assigned = |pod| {
+        let observed = ObservedState {
+            stateful_set: Some(build::stateful_set(&resource, &valid(&resource), "1Gi")),
+            slots: vec![Slot {
+                pod,
+                ..Slot::default()
+            }],
+            ..ObservedState::default()
+        };
+        validate(&resource, &observed, &assigning)
+            .unwrap()
+            .has_assigned_user_ids
+    };
+    assert!(is_assigned(None) && !is_assigned(Some(Default::default())));
+}
+
+#[test]
 fn a_configuration_change_alters_the_pod_template_and_other_changes_do_not() {
     let template = |resource: &Cluster| {
         let set = build::stateful_set(resource, &valid(resource), "1Gi");

@@ -173,9 +173,31 @@ pub(super) fn validate_spec(
         tier_secret,
         operator_namespace: settings.namespace.clone(),
         security: rollout::plan(cluster, observed),
-        has_assigned_user_ids: settings.has_assigned_user_ids,
+        has_assigned_user_ids: running_user_ids(observed).unwrap_or(settings.has_assigned_user_ids),
         listens_on_ipv6,
     })
+}
+
+/// Returns whether the existing pods have assigned user ids. They keep their kind, because a change would
+/// restart them under a user that may not read their volumes.
+fn running_user_ids(observed: &ObservedState) -> Option<bool> {
+    observed
+        .slots
+        .iter()
+        .find(|slot| slot.pod.is_some() || slot.last_status.joined)?;
+    let pod = observed
+        .stateful_set
+        .as_ref()?
+        .spec
+        .as_ref()?
+        .template
+        .spec
+        .as_ref()?;
+    match pod.security_context.as_ref()?.run_as_user {
+        None => Some(true),
+        Some(build::USER_ID) => Some(false),
+        Some(_) => None,
+    }
 }
 
 fn may_use_ipv6(service: &ServiceSpec) -> bool {

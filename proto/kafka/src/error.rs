@@ -74,9 +74,6 @@ pub enum CodecErrorKind {
     /// A non-nullable field is null.
     #[error("it is null")]
     UnexpectedNull,
-    /// A string is not valid UTF-8.
-    #[error("it is not UTF-8")]
-    NotUtf8,
     /// A varint is longer than 5 bytes.
     #[error("its length takes more than 5 bytes")]
     VarintTooLong,

@@ -19,7 +19,7 @@ pub(crate) struct Reader {
     end: usize,
     version: i16,
     is_flexible: bool,
-    /// Remaining memory budget for lists.
+    /// Remaining memory budget for lists and for copied strings.
     list_budget_bytes: usize,
 }
 
@@ -55,6 +55,26 @@ impl Reader {
         let start = self.position;
         self.position += needed;
         Ok(start..self.position)
+    }
+
+    fn reserve(&mut self, bytes: usize) -> Result<(), CodecError> {
+        let Some(left) = self.list_budget_bytes.checked_sub(bytes) else {
+            let max = list_bytes_max(&self.frame);
+            return Err(self.error(CodecErrorKind::MemoryLimitExceeded { max }));
+        };
+        self.list_budget_bytes = left;
+        Ok(())
+    }
+
+    /// Replaces invalid UTF-8 with U+FFFD, as Kafka does.
+    fn lossy_string(&mut self, range: Range<usize>) -> Result<Str, CodecError> {
+        let text = String::from_utf8_lossy(&self.frame[range]).into_owned();
+        let (bytes, max) = (text.len(), STRING_BYTES_MAX);
+        if bytes > max {
+            return Err(self.error(CodecErrorKind::TooLong { bytes, max }));
+        }
+        self.reserve(text.capacity())?;
+        Ok(text.into())
     }
 
     /// Reads an unsigned varint: 7 bits per byte, lowest first, with the top bit set if more
@@ -116,8 +136,8 @@ impl Wire for Reader {
             return Err(self.error(CodecErrorKind::TooLong { bytes, max }));
         }
         let range = self.take(bytes)?;
-        let text = Str::try_from(self.frame.slice(range));
-        *value = Some(text.map_err(|_| self.error(CodecErrorKind::NotUtf8))?);
+        let text = Str::try_from(self.frame.slice(range.clone()));
+        *value = Some(text.or_else(|_| self.lossy_string(range))?);
         Ok(())
     }
 
@@ -145,11 +165,7 @@ impl Wire for Reader {
         if remaining < count {
             return Err(self.error(CodecErrorKind::ListTooLong { count, remaining }));
         }
-        let Some(list_bytes) = self.list_budget_bytes.checked_sub(count * element_bytes) else {
-            let max = list_bytes_max(&self.frame);
-            return Err(self.error(CodecErrorKind::MemoryLimitExceeded { max }));
-        };
-        self.list_budget_bytes = list_bytes;
+        self.reserve(count * element_bytes)?;
         Ok(Some(count))
     }
 

@@ -15,4 +15,6 @@ pub use effect::{
 pub use form::Form;
 pub use home::expand_home;
 pub use topic::{BATCH_PREFIX_BYTES, MESSAGE_BYTES_MAX, Setting, TIME_MS_MAX, TOPIC_SETTINGS};
-pub use units::{format_size, format_time, parse_size, parse_time_ms, quantity};
+pub use units::{
+    format_bytes, format_count, format_size, format_time, parse_size, parse_time_ms, quantity,
+};

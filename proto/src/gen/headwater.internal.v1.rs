@@ -1704,6 +1704,39 @@ pub struct ActiveProducer {
     #[prost(int64, optional, tag = "5")]
     pub transaction_start: ::core::option::Option<i64>,
 }
+/// Selects the entries that have one of the topics or one of the groups.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListLagsRequest {
+    /// Each as `namespace/name`.
+    #[prost(string, repeated, tag = "1")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Each as `namespace/name`.
+    #[prost(string, repeated, tag = "2")]
+    pub groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// The selected lags.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListLagsResponse {
+    /// In no particular order.
+    #[prost(message, repeated, tag = "1")]
+    pub lags: ::prost::alloc::vec::Vec<TopicLag>,
+}
+/// A group's lag in one topic.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TopicLag {
+    /// `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub group: ::prost::alloc::string::String,
+    /// `namespace/name`.
+    #[prost(string, tag = "2")]
+    pub topic: ::prost::alloc::string::String,
+    /// Unread records.
+    #[prost(uint64, tag = "3")]
+    pub records: u64,
+    /// Age of the oldest of them.
+    #[prost(uint64, tag = "4")]
+    pub age_ms: u64,
+}
 /// Generated client implementations.
 pub mod replica_service_client {
     #![allow(
@@ -1857,6 +1890,33 @@ pub mod replica_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Returns the last sampled lag of the groups that this broker coordinates.
+        pub async fn list_lags(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListLagsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListLagsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.ReplicaService/ListLags",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.internal.v1.ReplicaService", "ListLags"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1886,6 +1946,14 @@ pub mod replica_service_server {
             request: tonic::Request<super::ListProducersRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListProducersResponse>,
+            tonic::Status,
+        >;
+        /// Returns the last sampled lag of the groups that this broker coordinates.
+        async fn list_lags(
+            &self,
+            request: tonic::Request<super::ListLagsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListLagsResponse>,
             tonic::Status,
         >;
     }
@@ -2043,6 +2111,51 @@ pub mod replica_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListProducersSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.ReplicaService/ListLags" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListLagsSvc<T: ReplicaService>(pub Arc<T>);
+                    impl<
+                        T: ReplicaService,
+                    > tonic::server::UnaryService<super::ListLagsRequest>
+                    for ListLagsSvc<T> {
+                        type Response = super::ListLagsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListLagsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ReplicaService>::list_lags(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListLagsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -881,6 +881,70 @@ pub struct OutdatedBroker {
     #[prost(int32, tag = "4")]
     pub feature_level_max: i32,
 }
+/// Request for `GetOverview`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetOverviewRequest {
+    /// Maximum number of samples per broker. A broker keeps those of the last hour.
+    #[prost(int32, tag = "1")]
+    pub samples_max: i32,
+}
+/// Response for `GetOverview`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetOverviewResponse {
+    /// The state of the cluster in one sentence.
+    #[prost(string, tag = "1")]
+    pub summary: ::prost::alloc::string::String,
+    /// The highest severity that the summary reports; unspecified if all is well.
+    #[prost(enumeration = "Severity", tag = "2")]
+    pub severity: i32,
+    /// The findings, and the brokers that did not respond.
+    #[prost(message, optional, tag = "3")]
+    pub health: ::core::option::Option<GetHealthResponse>,
+    /// The brokers that responded, sorted by id.
+    #[prost(message, repeated, tag = "4")]
+    pub brokers: ::prost::alloc::vec::Vec<BrokerActivity>,
+    /// Length of a sample.
+    #[prost(int32, tag = "5")]
+    pub sample_interval_ms: i32,
+}
+/// The load of one broker.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct BrokerActivity {
+    /// The broker.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// Size of the file system of its data directory.
+    #[prost(int64, tag = "2")]
+    pub disk_total_bytes: i64,
+    /// Free space on that file system.
+    #[prost(int64, tag = "3")]
+    pub disk_free_bytes: i64,
+    /// Open client connections.
+    #[prost(int64, tag = "4")]
+    pub connections: i64,
+    /// The newest complete samples, oldest first.
+    #[prost(message, repeated, tag = "5")]
+    pub samples: ::prost::alloc::vec::Vec<TrafficSample>,
+}
+/// A broker's client traffic in one interval.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TrafficSample {
+    /// End of the interval in Unix milliseconds, a multiple of its length.
+    #[prost(int64, tag = "1")]
+    pub end_time_ms: i64,
+    /// Records appended.
+    #[prost(int64, tag = "2")]
+    pub produced_records: i64,
+    /// Bytes appended.
+    #[prost(int64, tag = "3")]
+    pub produced_bytes: i64,
+    /// Records read.
+    #[prost(int64, tag = "4")]
+    pub fetched_records: i64,
+    /// Bytes read.
+    #[prost(int64, tag = "5")]
+    pub fetched_bytes: i64,
+}
 /// The liveness of a broker, as seen by the metadata quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -1213,6 +1277,32 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("headwater.v1.ClusterService", "GetHealth"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns the health in one sentence, and each broker's disk and recent traffic. With the
+        /// `headwater-direct` header, covers only this broker.
+        pub async fn get_overview(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetOverviewRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetOverviewResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.ClusterService/GetOverview",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("headwater.v1.ClusterService", "GetOverview"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Returns the state of the Raft quorum that stores the cluster metadata.
         pub async fn get_quorum(
             &mut self,
@@ -1509,6 +1599,15 @@ pub mod cluster_service_server {
             request: tonic::Request<super::GetHealthRequest>,
         ) -> std::result::Result<
             tonic::Response<super::GetHealthResponse>,
+            tonic::Status,
+        >;
+        /// Returns the health in one sentence, and each broker's disk and recent traffic. With the
+        /// `headwater-direct` header, covers only this broker.
+        async fn get_overview(
+            &self,
+            request: tonic::Request<super::GetOverviewRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetOverviewResponse>,
             tonic::Status,
         >;
         /// Returns the state of the Raft quorum that stores the cluster metadata.
@@ -1879,6 +1978,51 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GetHealthSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.ClusterService/GetOverview" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetOverviewSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::GetOverviewRequest>
+                    for GetOverviewSvc<T> {
+                        type Response = super::GetOverviewResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetOverviewRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::get_overview(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetOverviewSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -5545,6 +5689,22 @@ pub struct SetPassword {
     #[prost(int64, tag = "2")]
     pub keep_previous_ms: i64,
 }
+/// Request for `CreateConsoleLink`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateConsoleLinkRequest {}
+/// Response for `CreateConsoleLink`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateConsoleLinkResponse {
+    /// The `IP:port` on which the console listens.
+    #[prost(string, tag = "1")]
+    pub address: ::prost::alloc::string::String,
+    /// Path and query of the link. It is `/` for an anonymous caller.
+    #[prost(string, tag = "2")]
+    pub path: ::prost::alloc::string::String,
+    /// Whether the console offers TLS.
+    #[prost(bool, tag = "3")]
+    pub tls: bool,
+}
 /// An operation on a resource. The numbers are those of Kafka's ACL operations. Allowing read, write,
 /// delete or alter also allows describe, and allowing alter configs also allows describe configs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -5930,6 +6090,33 @@ pub mod security_service_client {
                 .insert(GrpcMethod::new("headwater.v1.SecurityService", "GetIdentity"));
             self.inner.unary(req, path, codec).await
         }
+        /// Returns a link that logs the caller in to this broker's web console, once and within a minute.
+        pub async fn create_console_link(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CreateConsoleLinkRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateConsoleLinkResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/CreateConsoleLink",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.SecurityService", "CreateConsoleLink"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// Tells whether a principal may perform an action, and which rule decides.
         pub async fn check_permission(
             &mut self,
@@ -6059,6 +6246,14 @@ pub mod security_service_server {
             request: tonic::Request<super::GetIdentityRequest>,
         ) -> std::result::Result<
             tonic::Response<super::GetIdentityResponse>,
+            tonic::Status,
+        >;
+        /// Returns a link that logs the caller in to this broker's web console, once and within a minute.
+        async fn create_console_link(
+            &self,
+            request: tonic::Request<super::CreateConsoleLinkRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateConsoleLinkResponse>,
             tonic::Status,
         >;
         /// Tells whether a principal may perform an action, and which rule decides.
@@ -6204,6 +6399,52 @@ pub mod security_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GetIdentitySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.SecurityService/CreateConsoleLink" => {
+                    #[allow(non_camel_case_types)]
+                    struct CreateConsoleLinkSvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::CreateConsoleLinkRequest>
+                    for CreateConsoleLinkSvc<T> {
+                        type Response = super::CreateConsoleLinkResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CreateConsoleLinkRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::create_console_link(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CreateConsoleLinkSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -78,6 +78,8 @@ pub(super) enum Proof {
     KafkaCost,
     /// Runs the Spring Boot order shop and the gRPC examples.
     Examples,
+    /// Walks through the web console in Chromium, and measures its lists and searches.
+    Console,
     /// Runs a short benchmark of Headwater, Kafka and NATS.
     Compare,
     /// Stops the operator after each of its calls to a fake API server, and runs its simulation.
@@ -131,8 +133,17 @@ impl Proof {
                 [BROKER_PROCESS_SOURCES, &["e2e/tests/kafka_protocol"]].concat()
             }
             Proof::Examples => vec!["broker", "proto", "examples", "e2e/tests/spring_boot"],
+            Proof::Console => vec![
+                "broker/src/protocol/web",
+                "broker/src/facade",
+                "e2e/tests/console",
+            ],
             Proof::Compare => vec!["e2e/compare", "e2e/src", "xtask/floor"],
-            Proof::OperatorCrashes => [OPERATOR_SOURCES, &["broker/core/src/metadata", "broker/core/src/placement"]].concat(),
+            Proof::OperatorCrashes => [
+                OPERATOR_SOURCES,
+                &["broker/core/src/metadata", "broker/core/src/placement"],
+            ]
+            .concat(),
             Proof::Operator | Proof::Kubernetes => {
                 let specific = ["charts", "examples/kubernetes", "e2e/tests/kubernetes"];
                 [

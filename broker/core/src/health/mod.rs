@@ -4,8 +4,10 @@ mod cluster;
 mod finding;
 mod reason;
 mod report;
+mod summary;
 
 pub use cluster::{ClusterView, cluster_findings};
 pub use finding::{Finding, Severity};
 pub use reason::FindingReason;
 pub use report::{HealthReport, ReportedFinding};
+pub use summary::summarize;

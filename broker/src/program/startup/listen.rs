@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use tokio::net::{TcpListener, TcpSocket};
 
 use super::running::Addresses;
-use crate::config::{KafkaListen, Settings};
+use crate::config::{OptionalListen, Settings};
 use crate::facade::CLIENT_LISTENER;
 use crate::runtime::limits::ACCEPT_BACKLOG;
 use crate::runtime::net::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};
@@ -30,17 +30,20 @@ pub(super) fn listen(name: &str, address: SocketAddr) -> anyhow::Result<(TcpList
     Ok((listener, address))
 }
 
-pub(super) fn listen_for_kafka(
-    kafka: KafkaListen,
+/// Binds the listener of the setting `key`, if there is one.
+pub(super) fn listen_optionally(
+    name: &str,
+    key: &str,
+    setting: OptionalListen,
 ) -> anyhow::Result<Option<(TcpListener, SocketAddr)>> {
-    match kafka {
-        KafkaListen::Off => Ok(None),
-        KafkaListen::At(address) => listen("Kafka", address).map(Some),
-        KafkaListen::IfFree(address) => Ok(listen("Kafka", address)
+    match setting {
+        OptionalListen::Off => Ok(None),
+        OptionalListen::At(address) => listen(name, address).map(Some),
+        OptionalListen::IfFree(address) => Ok(listen(name, address)
             .inspect_err(|error| {
                 tracing::warn!(
                     error = format!("{error:#}"),
-                    "Kafka clients are not served; set listen.kafka to another address, or to none"
+                    "{name} clients are not served; set {key} to another address, or to none"
                 );
             })
             .ok()),

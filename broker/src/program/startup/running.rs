@@ -32,6 +32,7 @@ pub(super) struct Addresses {
     pub(super) kafka: Option<SocketAddr>,
     pub(super) external: Option<SocketAddr>,
     pub(super) internal: Option<SocketAddr>,
+    pub(super) web: Option<SocketAddr>,
 }
 
 /// The broker's tasks, its published state and its shutdown signals.
@@ -134,6 +135,11 @@ impl RunningBroker {
     /// The bound address of the external listener, if it is enabled.
     pub fn external_address(&self) -> Option<SocketAddr> {
         self.process.addresses.external
+    }
+
+    /// Returns the address of the web console, if it is enabled.
+    pub fn web_address(&self) -> Option<SocketAddr> {
+        self.process.addresses.web
     }
 
     /// Returns the address for metrics and health.

@@ -21,7 +21,7 @@ use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
 use crate::peer::replication::Leaders;
 use crate::protocol::grpc::internal::ServingHandles;
-use crate::protocol::{external, grpc, kafka};
+use crate::protocol::{external, grpc, kafka, web};
 use crate::runtime::auth::Audit;
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
@@ -94,6 +94,7 @@ impl LogsOpen {
         self.start_tier();
         self.start_scrub()?;
         self.start_compaction()?;
+        self.start_console(&broker)?;
         Ok(self.start_listeners(broker))
     }
 
@@ -270,6 +271,26 @@ impl LogsOpen {
         Ok(())
     }
 
+    fn start_console(&mut self, broker: &Arc<Broker>) -> anyhow::Result<()> {
+        let base = &mut self.base;
+        base.process
+            .spawn_until_stop(broker.clone().sample_traffic());
+        if let Some((listener, address)) = base.web_listener.take().zip(base.process.addresses.web)
+        {
+            broker.set_console_address(address);
+            let console = web::Console::new(
+                broker.clone(),
+                base.settings.web.clone(),
+                address,
+                base.secret.clone(),
+            )?;
+            let tls = base.tls.as_ref().map(|it| it.offer(Listener::Http));
+            base.process
+                .spawn_until_stop(web::serve(console, listener, tls));
+        }
+        Ok(())
+    }
+
     /// Accepts clients, starts the periodic maintenance, and reports the broker as ready.
     fn start_listeners(self, broker: Arc<Broker>) -> RunningBroker {
         let LogsOpen { base, data, .. } = self;
@@ -359,11 +380,12 @@ impl LogsOpen {
             client,
             http,
             kafka,
+            web,
             ..
         } = process.addresses;
-        let kafka = kafka.map(tracing::field::display);
+        let [kafka, web] = [kafka, web].map(|it| it.map(tracing::field::display));
         let (broker_id, cluster_id) = (ids.broker_id, ids.cluster_id);
-        tracing::info!(%client, kafka, %http, %broker_id, %cluster_id, "serving");
+        tracing::info!(%client, kafka, %http, web, %broker_id, %cluster_id, "serving");
         RunningBroker {
             broker,
             settings,

@@ -20,7 +20,7 @@ use super::data;
 use super::directory::{self, LockedDirectory};
 use super::form::Network;
 use super::join;
-use super::listen::{listen, listen_for_kafka, listeners};
+use super::listen::{listen, listen_optionally, listeners};
 use super::managed_restore::Restorer;
 use super::recovery_service::RecoveryServer;
 use super::registration::{ClusterMembership, RetiredError};
@@ -50,6 +50,8 @@ pub(super) struct StartupContext {
     /// The Kafka listener, if enabled.
     pub(super) kafka_listener: Option<TcpListener>,
     pub(super) external_listener: Option<TcpListener>,
+    pub(super) web_listener: Option<TcpListener>,
+    pub(super) secret: Option<Arc<Secret>>,
     /// Lets `/metrics` check logins once the broker serves.
     pub(super) metrics_gate: Option<MetricsGate>,
     /// The advertised addresses.
@@ -79,7 +81,8 @@ impl ListenersBound {
     pub(super) fn bind(settings: Settings) -> anyhow::Result<ListenersBound> {
         let (listener, client) = listen("client", settings.listen.client)?;
         let (http_listener, http) = listen("HTTP", settings.listen.http)?;
-        let kafka = listen_for_kafka(settings.listen.kafka)?;
+        let kafka = listen_optionally("Kafka", "listen.kafka", settings.listen.kafka)?;
+        let web = listen_optionally("web", "listen.web", settings.listen.web)?;
         let external = settings.listen.external.as_ref();
         let external = external
             .map(|it| listen("external", it.address))
@@ -105,6 +108,7 @@ impl ListenersBound {
             http,
             kafka: kafka.as_ref().map(|(_, address)| *address),
             external: external.as_ref().map(|(_, address)| *address),
+            web: web.as_ref().map(|(_, address)| *address),
             internal: internal.as_ref().map(|((_, address), _)| *address),
         });
         let advertised_addresses = listeners(&settings, &process.addresses);
@@ -148,6 +152,8 @@ impl ListenersBound {
             client_listener: listener,
             kafka_listener: kafka.map(|(listener, _)| listener),
             external_listener: external.map(|(listener, _)| listener),
+            web_listener: web.map(|(listener, _)| listener),
+            secret: internal.as_ref().map(|(_, secret)| secret.clone()),
             metrics_gate,
             metrics,
             store_metrics,

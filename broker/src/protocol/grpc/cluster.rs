@@ -125,6 +125,17 @@ impl ClusterService for Service {
         Ok(Response::new(self.health(&principal, timeout).await?))
     }
 
+    async fn get_overview(
+        &self,
+        request: Request<v1::GetOverviewRequest>,
+    ) -> Result<Response<v1::GetOverviewResponse>, Status> {
+        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        Ok(Response::new(
+            self.overview(&principal, request.into_inner(), timeout)
+                .await?,
+        ))
+    }
+
     async fn drain_broker(
         &self,
         request: Request<v1::DrainBrokerRequest>,

@@ -62,14 +62,17 @@ fn response(report: HealthReport, unanswered: Vec<v1::UnansweredBroker>) -> v1::
     }
 }
 
-fn to_wire(finding: ReportedFinding) -> v1::Finding {
-    let severity = match finding.severity {
+pub(super) fn severity_to_wire(severity: Severity) -> v1::Severity {
+    match severity {
         Severity::Info => v1::Severity::Info,
         Severity::Warning => v1::Severity::Warning,
         Severity::Critical => v1::Severity::Critical,
-    };
+    }
+}
+
+fn to_wire(finding: ReportedFinding) -> v1::Finding {
     v1::Finding {
-        severity: severity.into(),
+        severity: severity_to_wire(finding.severity).into(),
         reason: finding.reason,
         subject: finding.subject,
         message: finding.message,
@@ -79,7 +82,7 @@ fn to_wire(finding: ReportedFinding) -> v1::Finding {
 }
 
 /// Converts a finding of a single broker's report, which lists no brokers.
-fn from_wire(finding: v1::Finding) -> ReportedFinding {
+pub(super) fn from_wire(finding: v1::Finding) -> ReportedFinding {
     let severity = match finding.severity() {
         v1::Severity::Info => Severity::Info,
         v1::Severity::Warning | v1::Severity::Unspecified => Severity::Warning,

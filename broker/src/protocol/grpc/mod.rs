@@ -14,6 +14,7 @@ mod login;
 pub(super) mod members;
 mod offsets;
 mod operate;
+mod overview;
 mod producer;
 mod quorum_status;
 mod security;
@@ -35,10 +36,10 @@ use crate::facade::Broker;
 use crate::peer::rpc::status;
 use crate::runtime::auth::Principal;
 
-/// State shared by all services.
+/// State shared by all services. The console shows their cluster-wide reports.
 #[derive(Clone)]
-struct Service {
-    broker: Arc<Broker>,
+pub(super) struct Service {
+    pub(super) broker: Arc<Broker>,
 }
 
 impl Service {

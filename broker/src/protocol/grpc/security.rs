@@ -35,6 +35,20 @@ impl SecurityService for Service {
         }))
     }
 
+    async fn create_console_link(
+        &self,
+        request: Request<v1::CreateConsoleLinkRequest>,
+    ) -> Result<Response<v1::CreateConsoleLinkResponse>, Status> {
+        let link = self.broker.create_console_link(&self.principal(&request))?;
+        Ok(Response::new(v1::CreateConsoleLinkResponse {
+            address: link.address.to_string(),
+            path: link
+                .code
+                .map_or_else(|| "/".to_owned(), |code| format!("/login?code={code}")),
+            tls: link.has_tls,
+        }))
+    }
+
     async fn check_permission(
         &self,
         request: Request<v1::CheckPermissionRequest>,
@@ -115,7 +129,7 @@ impl SecurityService for Service {
 }
 
 impl Service {
-    fn explain(
+    pub(in crate::protocol) fn explain(
         &self,
         principal: &Principal,
         request: &v1::CheckPermissionRequest,
@@ -166,7 +180,7 @@ impl Service {
 
     /// Returns the clients of all brokers, or of this one for a direct caller, and the
     /// brokers that did not respond.
-    async fn anonymous_clients(
+    pub(in crate::protocol) async fn anonymous_clients(
         &self,
         principal: &Principal,
         timeout: Duration,

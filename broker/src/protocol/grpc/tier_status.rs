@@ -15,7 +15,7 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REPORT_BYTES_MAX;
 
 impl Service {
-    pub(super) async fn tier_status(
+    pub(in crate::protocol) async fn tier_status(
         &self,
         principal: &Principal,
         topics: &[String],

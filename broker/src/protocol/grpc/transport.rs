@@ -21,7 +21,7 @@ use crate::runtime::metrics::Metrics;
 use crate::runtime::net::{CloseHandle, Connection, ConnectionStatus, UnadmittedCall};
 
 /// The unary methods, for which the time until the response starts is measured.
-const TIMED_METHODS: [&str; 29] = [
+const TIMED_METHODS: [&str; 31] = [
     "/Produce",
     "/InitProducer",
     "/Fetch",
@@ -37,6 +37,7 @@ const TIMED_METHODS: [&str; 29] = [
     "/ListBrokers",
     "/GetMetadata",
     "/GetHealth",
+    "/GetOverview",
     "/GetTierStatus",
     "/ListGroups",
     "/GetGroup",
@@ -46,6 +47,7 @@ const TIMED_METHODS: [&str; 29] = [
     "/DeleteOffsets",
     "/ResetOffsets",
     "/GetIdentity",
+    "/CreateConsoleLink",
     "/CheckPermission",
     "/GetSecurity",
     "/ListPrincipals",

@@ -56,6 +56,15 @@ impl GroupMetrics {
         }
     }
 
+    /// Maps the series of the last sample, and keeps the results that are `Some`.
+    pub(crate) fn select<T>(&self, select: impl Fn(&GroupTopic, &GroupLag) -> Option<T>) -> Vec<T> {
+        self.current_lags
+            .lock()
+            .iter()
+            .filter_map(|(name, lag)| select(name, lag))
+            .collect()
+    }
+
     /// Replaces all series with these.
     pub fn update(&self, group_count: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
         self.groups.set(group_count as i64);

@@ -62,7 +62,7 @@ type Forms = &'static [(Form, &'static [Need])];
 
 fn grpc_needs(method: &str) -> Forms {
     match method {
-        "GetCluster" | "ListBrokers" | "GetIdentity" => &[(Plain, &[])],
+        "GetCluster" | "ListBrokers" | "GetIdentity" | "CreateConsoleLink" => &[(Plain, &[])],
         "CheckPermission" => &[(Plain, &[]), (Named, &[(Describe, Cluster)])],
         "InitProducer" => &[(Plain, &[(Write, Topic)]), (Named, &[(Write, Producer)])],
         "Produce" => &[
@@ -100,7 +100,7 @@ fn grpc_needs(method: &str) -> Forms {
         "DeleteTopic" | "DeleteRecords" => &[(Plain, &[(Delete, Topic)])],
         "DeleteGroup" => &[(Plain, &[(Delete, Group)])],
         "DeleteOffsets" => &[(Plain, &[(Delete, Group), (Read, Topic)])],
-        "GetHealth" | "GetQuorum" | "GetSecurity" | "ListPrincipals" => {
+        "GetHealth" | "GetOverview" | "GetQuorum" | "GetSecurity" | "ListPrincipals" => {
             &[(Plain, &[(Describe, Cluster)])]
         }
         "DrainBroker"

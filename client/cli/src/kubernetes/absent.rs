@@ -2,6 +2,8 @@
 //! needs Kubernetes fails with an error that says how to install the full build.
 
 use std::ffi::OsString;
+use std::net::SocketAddr;
+use std::time::Duration;
 
 use headwater_client::Credentials;
 
@@ -31,8 +33,15 @@ impl Tunnel {
         Err(unsupported())
     }
 
-    pub(crate) async fn admin_credentials(&self) -> Outcome<Option<Credentials>> {
+    pub(crate) async fn admin_credentials(
+        &self,
+        _lifetime: Duration,
+    ) -> Outcome<Option<Credentials>> {
         Ok(None)
+    }
+
+    pub(crate) async fn forward(&self, _port: u16, _session: &Session) -> Outcome<SocketAddr> {
+        Err(unsupported())
     }
 }
 

@@ -37,7 +37,7 @@ pub(crate) async fn call_broker<T>(
     let listener = bind_free_port().await?;
     let mut config = session.client_config(&listener.local_addr()?.to_string());
     if is_secured {
-        config.credentials = Some(brokers.admin_credentials().await?);
+        config.credentials = Some(brokers.admin_credentials(std::time::Duration::ZERO).await?);
     }
     let relay = async move {
         let (local, _) = listener.accept().await.map_err(|error| error.to_string())?;

@@ -13,7 +13,7 @@ use super::brokers::Brokers;
 use crate::failure::{Failure, Outcome};
 
 /// The shortest lifetime that Kubernetes grants.
-const LIFETIME: Duration = Duration::from_secs(600);
+const LIFETIME_MIN: Duration = Duration::from_secs(600);
 const RENEW_AFTER: Duration = Duration::from_secs(120);
 
 /// Whether the pod belongs to a Cluster with `spec.security`.
@@ -23,8 +23,8 @@ pub(crate) fn is_secured(pod: &Pod) -> bool {
 
 impl Brokers {
     /// Returns credentials that are renewed for as long as they are in use.
-    pub(crate) async fn admin_credentials(&self) -> Outcome<Credentials> {
-        let (sender, token) = watch::channel(self.request_token().await?);
+    pub(crate) async fn admin_credentials(&self, lifetime: Duration) -> Outcome<Credentials> {
+        let (sender, token) = watch::channel(self.request_token(lifetime).await?);
         let brokers = self.clone();
         tokio::spawn(async move {
             while tokio::time::timeout(RENEW_AFTER, sender.closed())
@@ -32,7 +32,7 @@ impl Brokers {
                 .is_err()
             {
                 // After a failure, the previous token outlasts further attempts.
-                if let Ok(token) = brokers.request_token().await {
+                if let Ok(token) = brokers.request_token(lifetime).await {
                     sender.send_replace(token);
                 }
             }
@@ -40,11 +40,11 @@ impl Brokers {
         Ok(Credentials::token_source(move || token.borrow().clone()))
     }
 
-    async fn request_token(&self) -> Outcome<String> {
+    async fn request_token(&self, lifetime: Duration) -> Outcome<String> {
         let request = TokenRequest {
             spec: TokenRequestSpec {
                 audiences: vec![token_audience(&self.namespace, &self.cluster)],
-                expiration_seconds: Some(LIFETIME.as_secs() as i64),
+                expiration_seconds: Some(lifetime.max(LIFETIME_MIN).as_secs() as i64),
                 bound_object_ref: None,
             },
             ..TokenRequest::default()

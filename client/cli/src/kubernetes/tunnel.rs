@@ -1,13 +1,16 @@
 //! The tunnel through which a command reaches a Cluster in Kubernetes.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_client::Credentials;
+use tokio::net::TcpListener;
 use tokio::sync::OnceCell;
 
 use super::Kubernetes;
 use super::brokers::{Brokers, ReadyPod};
-use super::forward::{ForwardEvent, PortForward};
+use super::forward::{EventHandler, ForwardEvent, PortForward, bind_free_port};
 use crate::failure::{Failure, Outcome};
 use crate::location::KubernetesCluster;
 use crate::session::Session;
@@ -20,8 +23,10 @@ pub(crate) struct Tunnel(Arc<OnceCell<Opened>>);
 #[derive(Debug)]
 struct Opened {
     forward: PortForward,
-    /// Set if the Cluster has `spec.security`.
-    secured: Option<Brokers>,
+    brokers: Brokers,
+    pod: ReadyPod,
+    /// A further port of the same pod.
+    second: OnceCell<PortForward>,
 }
 
 impl Tunnel {
@@ -36,11 +41,36 @@ impl Tunnel {
     }
 
     /// Returns `None` unless the tunnel is open, and leads to a Cluster with `spec.security`.
-    pub(crate) async fn admin_credentials(&self) -> Outcome<Option<Credentials>> {
-        match self.0.get().and_then(|it| it.secured.as_ref()) {
-            Some(brokers) => brokers.admin_credentials().await.map(Some),
+    pub(crate) async fn admin_credentials(
+        &self,
+        lifetime: Duration,
+    ) -> Outcome<Option<Credentials>> {
+        match self.0.get().filter(|it| it.pod.is_secured) {
+            Some(opened) => opened.brokers.admin_credentials(lifetime).await.map(Some),
             None => Ok(None),
         }
+    }
+
+    /// Forwards a second port, from the same local port if that is free.
+    pub(crate) async fn forward(&self, port: u16, session: &Session) -> Outcome<SocketAddr> {
+        let opened = self
+            .0
+            .get()
+            .ok_or_else(|| Failure::new("the tunnel is not open"))?;
+        let start = async || {
+            let listener = match TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await {
+                Ok(listener) => listener,
+                Err(_) => bind_free_port().await?,
+            };
+            PortForward::start(
+                opened.brokers.clone(),
+                listener,
+                port,
+                opened.pod.clone(),
+                report(session),
+            )
+        };
+        Ok(opened.second.get_or_try_init(start).await?.address())
     }
 }
 
@@ -51,19 +81,24 @@ async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<Opened>
         cluster: cluster.cluster.clone(),
     };
     let pod = ready_pod(&brokers, session).await?;
-    let (ui, verbose) = (session.ui, session.verbose > 0);
-    let secured = pod.is_secured.then(|| brokers.clone());
-    let forward = PortForward::start_grpc(brokers, pod, move |event| {
-        match (&event, event.error_message()) {
-            (_, Some(message)) => ui.note(message),
-            (ForwardEvent::PodChanged { pod, .. }, None) if verbose => {
-                ui.note(format!("switched to pod {pod}"));
-            }
-            _ => {}
-        }
+    let forward = PortForward::start_grpc(brokers.clone(), pod.clone(), report(session)).await?;
+    Ok(Opened {
+        forward,
+        brokers,
+        pod,
+        second: OnceCell::new(),
     })
-    .await?;
-    Ok(Opened { forward, secured })
+}
+
+fn report(session: &Session) -> impl EventHandler {
+    let (ui, verbose) = (session.ui, session.verbose > 0);
+    move |event: ForwardEvent| match (&event, event.error_message()) {
+        (_, Some(message)) => ui.note(message),
+        (ForwardEvent::PodChanged { pod, .. }, None) if verbose => {
+            ui.note(format!("switched to pod {pod}"));
+        }
+        _ => {}
+    }
 }
 
 /// Returns a ready pod, waiting briefly in case one is restarting.

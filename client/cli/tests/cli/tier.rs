@@ -211,6 +211,7 @@ impl ClusterService for FakeState {
         list_brokers: ListBrokersRequest => ListBrokersResponse,
         get_metadata: GetMetadataRequest => GetMetadataResponse,
         get_health: GetHealthRequest => GetHealthResponse,
+        get_overview: GetOverviewRequest => GetOverviewResponse,
         get_quorum: GetQuorumRequest => GetQuorumResponse,
         drain_broker: DrainBrokerRequest => DrainBrokerResponse,
         undrain_broker: UndrainBrokerRequest => UndrainBrokerResponse,

@@ -209,6 +209,7 @@ impl ClusterService for Cluster {
 
     unimplemented_calls! {
         get_health: GetHealthRequest => GetHealthResponse,
+        get_overview: GetOverviewRequest => GetOverviewResponse,
         get_quorum: GetQuorumRequest => GetQuorumResponse,
         drain_broker: DrainBrokerRequest => DrainBrokerResponse,
         undrain_broker: UndrainBrokerRequest => UndrainBrokerResponse,

@@ -24,19 +24,31 @@ async fn two_killed_pods_rejoin_although_dns_never_learns_their_addresses() {
         let old_pods = fixture.pod_uids().await.split_off(1);
         fixture.kill(&[1, 2], false);
         let has_rejoined = async {
-            let is_new = |uids: Vec<String>| uids.len() == 3 && !uids.iter().any(|it| old_pods.contains(it));
-            kube.eventually("the pods are replaced", async || is_new(fixture.pod_uids().await).then_some(())).await;
-            kube.await_condition(NAMESPACE, "cached", "misses its pods", |it: &Cluster| !it.is_ready()).await;
+            let is_new =
+                |uids: Vec<String>| uids.len() == 3 && !uids.iter().any(|it| old_pods.contains(it));
+            kube.eventually("the pods are replaced", async || {
+                is_new(fixture.pod_uids().await).then_some(())
+            })
+            .await;
+            kube.await_condition(NAMESPACE, "cached", "misses its pods", |it: &Cluster| {
+                !it.is_ready()
+            })
+            .await;
             kube.await_ready::<Cluster>(NAMESPACE, "cached").await;
         };
         let mut has_rejoined = std::pin::pin!(has_rejoined.fuse());
         while !has_rejoined.is_terminated() {
             let (topic, sent) = (fixture.topic(), Instant::now());
             let mut round = std::pin::pin!(produce(&client, &topic, PARTITIONS, PARTITIONS).fuse());
-            history.merge(futures::select! { () = has_rejoined => round.await, acked = round => acked });
+            history.merge(
+                futures::select! { () = has_rejoined => round.await, acked = round => acked },
+            );
             longest = longest.max(sent.elapsed());
         }
-        eprintln!("{label}: Ready after {:.1?}, longest wait for an acknowledgement {longest:.1?}", start.elapsed());
+        eprintln!(
+            "{label}: Ready after {:.1?}, longest wait for an acknowledgement {longest:.1?}",
+            start.elapsed()
+        );
     };
     kill_two("current DNS").await;
 

@@ -9,13 +9,13 @@ use serde_json::json;
 
 use crate::multi_broker::MultiBroker;
 
-/// The sidecar comes first. It only needs to keep running, which a command that waits for its input does.
+/// The sidecar comes first. Any program would do that runs until it is stopped.
 const PLATFORM: &str = r#"[
     JSONPatch{op: "add", path: "/spec/securityContext/runAsUser", value: 1000680000},
     JSONPatch{op: "add", path: "/spec/securityContext/fsGroup", value: 1000680000},
     JSONPatch{op: "add", path: "/spec/containers/0", value: Object.spec.containers{
         name: "proxy", image: object.spec.containers[0].image, imagePullPolicy: "IfNotPresent",
-        command: ["headwater-broker", "--config", "/dev/stdin"], stdin: true,
+        command: ["headwater-broker", "--data-dir=/dev/shm/proxy", "--form", "--listen=127.0.0.1:0", "--http=127.0.0.1:0"],
         securityContext: Object.spec.containers.securityContext{
             allowPrivilegeEscalation: false,
             capabilities: Object.spec.containers.securityContext.capabilities{drop: ["ALL"]}

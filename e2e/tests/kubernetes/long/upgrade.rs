@@ -56,8 +56,12 @@ async fn a_cluster_of_the_released_chart_is_upgraded_under_load_with_its_manifes
         .patch_and_await_ready(json!({"version": VERSION}))
         .await;
     assert!(earlier.pod_uids().await.iter().all(|it| !pods.contains(it)));
-    let plan = client.admin().upgrade_cluster(None, true).await.unwrap();
-    assert_eq!(plan.current_level, plan.target_level);
+    let plan = async || client.admin().upgrade_cluster(None, true).await.unwrap();
+    let level = plan().await.target_level;
+    earlier
+        .patch_and_await_ready(json!({"featureLevel": level}))
+        .await;
+    assert_eq!(plan().await.current_level, level);
     earlier.finish_load(&client, load).await;
     earlier.discard().await;
 }

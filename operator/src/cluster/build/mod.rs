@@ -19,6 +19,7 @@ use serde_json::Value;
 
 pub(super) use self::network::external_name;
 pub(super) use self::pod::BROKER_CONTAINER;
+pub(super) use self::pod::USER_ID;
 pub(crate) use self::pod::digest;
 pub(super) use self::spread::predates_anti_affinity;
 pub(super) use self::stateful_set::{claim_metadata, stateful_set};

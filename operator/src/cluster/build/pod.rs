@@ -26,7 +26,7 @@ pub(super) const INTERNAL_VOLUME: &str = "internal";
 const TIER_CREDENTIALS_VOLUME: &str = "tier-credentials";
 pub(in crate::cluster) const BROKER_CONTAINER: &str = "broker";
 /// UID and GID of the image's user.
-const USER_ID: i64 = 65532;
+pub(in crate::cluster) const USER_ID: i64 = 65532;
 /// Annotation with the configuration's digest, so that a configuration change also changes the pod
 /// template.
 pub(super) const CONFIGURATION_ANNOTATION: &str = "headwater.dev/configuration";

@@ -238,6 +238,17 @@ pub(super) async fn call(
             let request = message!(InitProducerRequest { producer_name });
             errors(&send!(ProducerServiceClient.init_producer, request))
         }
+        "CreateConsoleLink" => errors(&send!(
+            SecurityServiceClient.create_console_link,
+            v1::CreateConsoleLinkRequest {}
+        )),
+        "GetOverview" => errors(
+            &send!(
+                ClusterServiceClient.get_overview,
+                v1::GetOverviewRequest::default()
+            )
+            .summary,
+        ),
         "GetIdentity" => errors(&send!(
             SecurityServiceClient.get_identity,
             v1::GetIdentityRequest {}

@@ -5,6 +5,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use headwater_broker::config::Settings;
+use headwater_broker::runtime::limits::WEB_PORT;
 use headwater_broker::{RunningBroker, start};
 
 use super::STOP_TIMEOUT;
@@ -19,7 +20,11 @@ pub(super) struct LocalBroker {
 
 impl LocalBroker {
     /// Opens or creates the data directory and starts listening.
-    pub(super) async fn start(args: &LocalArgs, ui: Ui) -> Outcome<LocalBroker> {
+    pub(super) async fn start(
+        args: &LocalArgs,
+        web: Option<SocketAddr>,
+        ui: Ui,
+    ) -> Outcome<LocalBroker> {
         let dir = &args.data_dir;
         let Some(dir_text) = dir.to_str() else {
             return Err(Failure::usage("the data directory is not named in Unicode")
@@ -36,7 +41,7 @@ impl LocalBroker {
         args.check_addresses()?;
         let listen = args.listen.unwrap_or(local::CLIENT_DEFAULT);
         let or_free_port = |preferred: SocketAddr, flag: &str| {
-            if is_available(preferred, &[Some(listen), args.kafka, args.http]) {
+            if is_available(preferred, &[Some(listen), args.kafka, args.http, web]) {
                 return preferred;
             }
             ui.note(format!(
@@ -50,12 +55,28 @@ impl LocalBroker {
         let http = args
             .http
             .unwrap_or_else(|| or_free_port(local::default_http(listen), "--http"));
+        let web_default = local::loopback(if listen == local::CLIENT_DEFAULT {
+            WEB_PORT
+        } else {
+            0
+        });
+        let web = web.unwrap_or_else(|| or_free_port(web_default, "--console"));
         let settings = Settings::embedded(&[
             ("data_dir", dir_text),
             ("form", "true"),
             ("listen.client", &listen.to_string()),
             ("listen.kafka", &kafka.to_string()),
             ("listen.http", &http.to_string()),
+            ("listen.web", &web.to_string()),
+            // An address from `--console` is as open as the other ports of the quickstart.
+            (
+                "web.anonymous",
+                if web.ip().is_loopback() {
+                    "false"
+                } else {
+                    "true"
+                },
+            ),
             // Programs written for Kafka usually expect topics to be created automatically.
             ("topics.auto_create", "true"),
             // Sealed segments go to a directory next to the logs, so that the quickstart
@@ -90,6 +111,10 @@ impl LocalBroker {
     /// The address for Kafka clients.
     pub(super) fn kafka_endpoint(&self) -> Option<String> {
         self.running.kafka_address().map(advertised)
+    }
+
+    pub(super) fn web_endpoint(&self) -> Option<String> {
+        self.running.web_address().map(advertised)
     }
 
     pub(super) fn http_endpoint(&self) -> String {

@@ -5,6 +5,7 @@ mod broker;
 mod flights;
 mod group;
 
+use std::net::SocketAddr;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
@@ -52,6 +53,9 @@ topic there and loads nothing twice. Remove the directory to start afresh.")]
 pub(crate) struct Args {
     #[command(flatten)]
     local: LocalArgs,
+    /// Address of the web console [default: 127.0.0.1:7690]
+    #[arg(long, value_name = "IP:PORT")]
+    console: Option<SocketAddr>,
     /// Exit after the tour
     #[arg(long)]
     once: bool,
@@ -61,7 +65,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let started = Instant::now();
     let stop = stop_signal();
     tokio::pin!(stop);
-    let broker = LocalBroker::start(&args.local, session.ui).await?;
+    let broker = LocalBroker::start(&args.local, args.console, session.ui).await?;
     let console = Console {
         session,
         endpoint: broker.endpoint(),
@@ -86,7 +90,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     if let Ok(false) = outcome
         && !args.once
     {
-        console.next_commands()?;
+        console.next_commands(broker.web_endpoint())?;
         let failed = tokio::select! {
             _ = &mut stop => None,
             failure = broker.wait_for_failure() => Some(failure),
@@ -135,7 +139,7 @@ impl Console<'_> {
         print_line(&format!("             {text}"))
     }
 
-    fn next_commands(&self) -> Outcome {
+    fn next_commands(&self, web_endpoint: Option<String>) -> Outcome {
         let paint = self.session.ui.out;
         let program = local::program_name();
         print_line(&format!(
@@ -154,6 +158,13 @@ impl Console<'_> {
             let command = format!("{program} {command}");
             print_line(&format!("  {}", paint.dim(format_args!("# {about}"))))?;
             print_line(&format!("  {}", paint.cyan(command)))?;
+        }
+        if let Some(web) = web_endpoint {
+            let link = paint.cyan(format_args!("http://{web}/records?topic={TOPIC}"));
+            print_line(&format!(
+                "\n{} in the web console: {link}",
+                paint.bold("See the flights")
+            ))?;
         }
         print_line(&format!(
             "\nServing on {} until Ctrl-C.",

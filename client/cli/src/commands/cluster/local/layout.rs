@@ -6,6 +6,7 @@ use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use headwater_broker::runtime::limits::CLIENT_PORT;
 use headwater_settings::yaml;
 use serde::Deserialize;
 use serde_json::json;
@@ -170,7 +171,7 @@ fn read_broker_config(dir: &Path, number: u16) -> Outcome<Option<LocalBroker>> {
 /// Writes a broker's configuration file. Its paths are relative, so that the directory can be
 /// moved.
 fn write_broker_config(dir: &Path, broker: &LocalBroker) -> io::Result<()> {
-    let config = json!({
+    let mut config = json!({
         "data_dir": broker.name(),
         "node_name": broker.name(),
         "listen": broker.listen,
@@ -182,6 +183,10 @@ fn write_broker_config(dir: &Path, broker: &LocalBroker) -> io::Result<()> {
         "topics": { "auto_create": true },
         "groups": { "first_rebalance_delay": "0s" },
     });
+    if broker.listen.client.port() != CLIENT_PORT {
+        // The default port is for one broker; `headwater console` finds the others.
+        config["listen"]["web"] = json!("127.0.0.1:0");
+    }
     let text = serde_yaml::to_string(&config).map_err(io::Error::other)?;
     write_atomically(
         dir,

@@ -281,6 +281,7 @@ impl Console<'_> {
             format!("{program} cluster brokers"),
             format!("{program} topic create orders --partitions 6"),
             format!("{program} topic describe orders"),
+            format!("{program} console"),
         ];
         print_line(&format!(
             "\n{} in another terminal:\n",

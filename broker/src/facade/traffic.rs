@@ -1,0 +1,59 @@
+//! This broker's client traffic of the last hour.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+use super::Broker;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+
+pub(crate) const SAMPLE_INTERVAL_MS: i64 = 5_000;
+pub(crate) const SAMPLES_MAX: usize = 720;
+
+/// The traffic of one interval.
+#[derive(Clone, Copy)]
+pub(crate) struct TrafficSample {
+    /// A multiple of the interval, so that the samples of different brokers can be added.
+    pub(crate) end_ms: i64,
+    /// In the order of `Metrics::traffic_totals`.
+    pub(crate) amounts: [u64; 4],
+}
+
+#[derive(Default)]
+pub(super) struct TrafficHistory(Mutex<VecDeque<TrafficSample>>);
+
+impl Broker {
+    /// Takes a sample at the end of each interval, forever.
+    pub(crate) async fn sample_traffic(self: Arc<Broker>) {
+        let mut before = self.metrics.traffic_totals();
+        loop {
+            let now_ms = self.wall_ms();
+            let end_ms = (now_ms.div_euclid(SAMPLE_INTERVAL_MS) + 1) * SAMPLE_INTERVAL_MS;
+            // The extra millisecond keeps rounding from waking this task within the interval.
+            tokio::time::sleep(Duration::from_millis(end_ms.abs_diff(now_ms) + 1)).await;
+            let totals = self.metrics.traffic_totals();
+            let amounts = std::array::from_fn(|index| totals[index] - before[index]);
+            before = totals;
+            let mut samples = self.shared.traffic.0.lock();
+            if samples.len() == SAMPLES_MAX {
+                samples.pop_front();
+            }
+            samples.push_back(TrafficSample { end_ms, amounts });
+        }
+    }
+
+    /// Returns the newest samples, oldest first, and the number of open client connections.
+    pub(crate) fn traffic(
+        &self,
+        principal: &Principal,
+        count: usize,
+    ) -> Result<(Vec<TrafficSample>, i64), BrokerError> {
+        self.authorize(principal, Action::Describe, Resource::Cluster)?;
+        let samples = self.shared.traffic.0.lock();
+        let newest = samples.range(samples.len().saturating_sub(count)..);
+        Ok((newest.copied().collect(), self.metrics.connections.get()))
+    }
+}

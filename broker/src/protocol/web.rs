@@ -1,0 +1,103 @@
+//! The web console. It renders HTML on the server, and calls the facade with each user's own principal.
+//!
+//! All of a page's state is in its query, because names of groups may contain any character.
+
+mod call;
+mod chart;
+mod format;
+mod guard;
+mod layout;
+mod pages;
+mod records;
+mod routes;
+mod session;
+mod text;
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use self::records::{Permits, Schemas};
+use self::session::CookieKey;
+use crate::config::Web;
+use crate::facade::Broker;
+use crate::runtime::auth::ClientInfo;
+use crate::runtime::net::{Admission, Connection, ConnectionLimit, Incoming, TlsOffer};
+use crate::runtime::secret::Secret;
+
+const CONNECTIONS_MAX: usize = 128;
+/// Limits the wait for a request's headers, and so the time for which a connection stays idle.
+const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
+const HEADER_BYTES_MAX: usize = 64 << 10;
+/// Closes the connections of clients that stop reading. A live tail reconnects by itself.
+const CONNECTION_LIFETIME: Duration = Duration::from_secs(3_600);
+
+/// The state that all requests share.
+pub(crate) struct Console {
+    broker: Arc<Broker>,
+    settings: Web,
+    is_on_loopback: bool,
+    cookie_key: CookieKey,
+    permits: Permits,
+    schemas: Schemas,
+}
+
+impl Console {
+    pub(crate) fn new(
+        broker: Arc<Broker>,
+        settings: Web,
+        address: SocketAddr,
+        secret: Option<Arc<Secret>>,
+    ) -> anyhow::Result<Arc<Console>> {
+        Ok(Arc::new(Console {
+            broker,
+            is_on_loopback: address.ip().is_loopback(),
+            cookie_key: CookieKey::new(secret),
+            permits: Permits::default(),
+            schemas: Schemas::new(settings.schemas_url.as_ref())?,
+            settings,
+        }))
+    }
+}
+
+/// Serves until it is dropped, which closes all connections.
+pub(crate) async fn serve(console: Arc<Console>, listener: TcpListener, tls: Option<TlsOffer>) {
+    let limit = ConnectionLimit::new(CONNECTIONS_MAX, Default::default(), Default::default());
+    let mut incoming = Incoming::new(listener, limit, tls, Admission::Immediate);
+    let mut connections = JoinSet::new();
+    loop {
+        tokio::select! {
+            Some(Ok(connection)) = incoming.next() => drop(connections.spawn(serve_connection(console.clone(), connection))),
+            Some(_) = connections.join_next() => {}
+        }
+    }
+}
+
+async fn serve_connection(console: Arc<Console>, connection: Connection) {
+    let client = ClientInfo {
+        address: Some(connection.peer_address),
+        protocol: "web",
+        status: connection.status.clone(),
+    };
+    let reader = connection.close_handle.clone();
+    let service = service_fn(move |request| {
+        let response = routes::respond(console.clone(), client.clone(), reader.clone(), request);
+        async { Ok::<_, Infallible>(guard::with_policy(response.await)) }
+    });
+    let served = http1::Builder::new()
+        .timer(TokioTimer::new())
+        .header_read_timeout(HEADER_TIMEOUT)
+        .max_buf_size(HEADER_BYTES_MAX)
+        .serve_connection(TokioIo::new(connection), service);
+    if let Ok(Err(error)) = tokio::time::timeout(CONNECTION_LIFETIME, served).await {
+        tracing::debug!(%error, "a connection of the console failed");
+    }
+}

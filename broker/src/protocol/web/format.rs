@@ -1,0 +1,149 @@
+//! Formats counts, sizes, times and shell commands, and parses positions.
+
+use std::fmt::Write as _;
+
+use headwater_core::ids::BrokerId;
+use headwater_settings::parse_time_ms;
+use prost_types::Timestamp;
+
+use super::text::is_hidden;
+use crate::runtime::error::BrokerError;
+
+/// Formats a count with thousands separators. A negative one is shown as 0.
+pub(super) fn count(value: impl TryInto<u64>) -> String {
+    headwater_settings::format_count(value.try_into().unwrap_or(0))
+}
+
+pub(super) fn counted(value: impl TryInto<u64>, noun: &str) -> String {
+    let value = value.try_into().unwrap_or(0);
+    format!(
+        "{} {noun}{}",
+        count(value),
+        if value == 1 { "" } else { "s" }
+    )
+}
+
+pub(super) fn size(bytes: impl TryInto<u64>) -> String {
+    headwater_settings::format_bytes(bytes.try_into().unwrap_or(0))
+}
+
+/// Formats a lag in seconds, and a long one in its largest unit too.
+pub(super) fn age(ms: u64) -> String {
+    let seconds = ms / 1_000;
+    match [(86_400, "d"), (3_600, "h"), (60, "min")]
+        .into_iter()
+        .find(|(unit, _)| seconds >= 2 * unit)
+    {
+        Some((unit, name)) => format!("{} s ({} {name})", count(seconds), count(seconds / unit)),
+        None => format!("{seconds} s"),
+    }
+}
+
+/// Formats a time in UTC, with milliseconds.
+pub(super) fn time(ms: i64) -> String {
+    let seconds = Timestamp {
+        seconds: ms.div_euclid(1_000),
+        nanos: 0,
+    }
+    .to_string();
+    format!(
+        "{}.{:03}",
+        seconds.trim_end_matches('Z').replace('T', " "),
+        ms.rem_euclid(1_000)
+    )
+}
+
+/// Parses a time as [`time`] or RFC 3339 writes it, or one such as `-1h`.
+pub(super) fn parse_time(field: &str, text: &str, now_ms: i64) -> Result<i64, BrokerError> {
+    let text = text.trim().replace(' ', "T");
+    let ago = text.strip_prefix('-').and_then(|it| parse_time_ms(it).ok());
+    let mut absolute = ["", "Z", ":00Z"]
+        .into_iter()
+        .filter_map(|it| format!("{text}{it}").parse::<Timestamp>().ok());
+    ago.map(|ms| now_ms.saturating_sub_unsigned(ms))
+        .or_else(|| {
+            absolute.next().map(|it| {
+                it.seconds
+                    .saturating_mul(1_000)
+                    .saturating_add(i64::from(it.nanos / 1_000_000))
+            })
+        })
+        .ok_or_else(|| {
+            BrokerError::invalid(
+                field,
+                "write a time in UTC such as 2013-01-01 12:00, or -1h for an hour ago",
+            )
+        })
+}
+
+/// Formats a time as the command line's `--from` and `--to` take it.
+pub(super) fn time_argument(ms: i64) -> String {
+    format!("@{}Z", time(ms).replace(' ', "T"))
+}
+
+pub(super) fn broker_ids(ids: &[BrokerId]) -> String {
+    ids.iter()
+        .map(ToString::to_string)
+        .collect::<Vec<_>>()
+        .join(",")
+}
+
+/// Quotes one word for a shell.
+pub(super) fn quote(word: &str) -> String {
+    if !word.is_empty()
+        && word
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || "/._-:@,".contains(it))
+    {
+        return word.to_owned();
+    }
+    if !word.chars().any(is_hidden) {
+        return format!("'{}'", word.replace('\'', r"'\''"));
+    }
+    let mut quoted = "$'".to_owned();
+    for byte in word.bytes() {
+        match byte {
+            b' '..=b'~' if !b"'\\!".contains(&byte) => quoted.push(byte.into()),
+            _ => _ = write!(quoted, "\\x{byte:02x}"),
+        }
+    }
+    quoted + "'"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shell_reads_a_quoted_word_back_unchanged() {
+        for word in [
+            "",
+            "shop/orders",
+            "it's $(id) `id` \\ \"x\" *",
+            "two\nlines\u{1b}[2J'\\\u{202e}é",
+        ] {
+            let script = format!("printf %s {}", quote(word));
+            let output = std::process::Command::new("bash")
+                .args(["-c", &script])
+                .output()
+                .unwrap();
+            assert_eq!(output.stdout, word.as_bytes(), "{script}");
+        }
+    }
+
+    #[test]
+    fn times_are_read_as_they_are_shown() {
+        let noon = 1_357_041_600_000;
+        assert_eq!(time(noon + 7), "2013-01-01 12:00:00.007");
+        for (text, ms) in [
+            (&*time(noon + 7), noon + 7),
+            ("2013-01-01 12:00", noon),
+            ("2013-01-01T07:00:00-05:00", noon),
+            ("-1h", 0),
+        ] {
+            assert_eq!(parse_time("at", text, 3_600_000).unwrap(), ms, "{text}");
+        }
+        assert!(parse_time("at", "noon", 0).is_err());
+        assert!(!time(i64::MIN).is_empty() && !time(i64::MAX).is_empty());
+    }
+}

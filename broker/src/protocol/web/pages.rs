@@ -1,0 +1,12 @@
+//! The pages about the cluster. Those about records are in `records`.
+
+pub(super) mod brokers;
+pub(super) mod group;
+pub(super) mod groups;
+pub(super) mod login;
+pub(super) mod overview;
+pub(super) mod plan;
+pub(super) mod reset;
+pub(super) mod topic;
+pub(super) mod topics;
+pub(super) mod users;

@@ -1,0 +1,188 @@
+//! One consumer group: its members, and its lag in each partition.
+
+use std::cmp::Reverse;
+
+use futures::StreamExt as _;
+use headwater_core::group::GroupKey;
+use maud::{Markup, html};
+use tokio::time::timeout;
+
+use super::groups::state;
+use crate::facade::{GroupView, PartitionView};
+use crate::protocol::web::call::{
+    Call, PAGE_ROWS, Reply, group_link, link, record_link, redirect, topic_link,
+};
+use crate::protocol::web::format::{age, count, quote};
+use crate::protocol::web::layout::{Page, empty, figure, qualified, table};
+use crate::protocol::web::records::Reader;
+use crate::protocol::web::text::exact;
+use crate::runtime::auth::{Action, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::LIST_REPORT_TIMEOUT;
+
+pub(super) fn key(call: &Call) -> Result<GroupKey, BrokerError> {
+    let name = call.get("group");
+    let (namespace, name) = name.split_once('/').unwrap_or(("", name));
+    call.broker().group_key(namespace, name)
+}
+
+/// Returns the unread records of a partition, and the age of the oldest if it is known.
+fn lag(partition: &PartitionView) -> Option<(u64, Option<u64>)> {
+    let lag = partition.lag.as_ref().ok()?;
+    Some((lag.records?, lag.age_ms))
+}
+
+pub(super) fn total_lag(view: &GroupView) -> Option<(u64, u64)> {
+    let lags = view
+        .partitions
+        .iter()
+        .filter_map(lag)
+        .map(|(records, age_ms)| (records, age_ms.unwrap_or(0)));
+    lags.reduce(|a, b| (a.0 + b.0, a.1.max(b.1)))
+}
+
+fn first_unread(partition: &PartitionView) -> Option<u64> {
+    let lag = partition
+        .lag
+        .as_ref()
+        .ok()
+        .filter(|it| it.records > Some(0))?;
+    Some(
+        partition
+            .committed
+            .as_ref()?
+            .offset
+            .max(lag.bounds.log_start)
+            .get(),
+    )
+}
+
+fn unread_link(partition: &PartitionView) -> Option<String> {
+    Some(record_link(
+        partition.topic.as_str(),
+        partition.partition,
+        first_unread(partition)?,
+    ))
+}
+
+/// Describes a group, with the partition that has waited longest first.
+pub(super) async fn view(call: &Call, key: &GroupKey) -> Result<GroupView, BrokerError> {
+    let mut view = call.broker().group_view(&call.principal, key).await?;
+    // The facade knows the age only in the partitions that this broker leads.
+    let unknown = view
+        .partitions
+        .iter_mut()
+        .filter(|it| lag(it).is_some_and(|(_, age_ms)| age_ms.is_none()));
+    let lookups = futures::stream::iter(unknown.collect::<Vec<_>>())
+        .for_each_concurrent(8, |it| look_up_age(call, it));
+    _ = timeout(LIST_REPORT_TIMEOUT, lookups).await;
+    view.partitions
+        .sort_by_key(|it| Reverse(lag(it).map(|(records, age_ms)| (records > 0, age_ms, records))));
+    Ok(view)
+}
+
+async fn look_up_age(call: &Call, partition: &mut PartitionView) {
+    let Some(offset) = first_unread(partition) else {
+        return;
+    };
+    let timestamp_ms =
+        Reader::timestamp_at(call, partition.topic.as_str(), partition.partition, offset).await;
+    if let Ok(lag) = &mut partition.lag {
+        lag.age_ms =
+            timestamp_ms.map(|it| call.broker().wall_ms().saturating_sub(it).max(0) as u64);
+    }
+}
+
+pub(in crate::protocol::web) async fn go_to_blocking_record(call: &Call) -> Reply {
+    let key = key(call)?;
+    let oldest = view(call, &key)
+        .await?
+        .partitions
+        .first()
+        .and_then(unread_link);
+    redirect(&oldest.unwrap_or_else(|| group_link(key.as_str())))
+}
+
+pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
+    let key = key(call)?;
+    let view = view(call, &key).await?;
+    let (name, lag) = (key.as_str(), total_lag(&view));
+    let body = html! {
+        div .heading {
+            h1 { (qualified(name)) " " (state(&view.group.summary)) }
+            div .buttons {
+                @if let Some(link) = view.partitions.first().and_then(unread_link) { a .button .primary href=(link) { "Oldest unread record" } }
+                @if call.may_change(Action::Read, Resource::Group(&key)) { a .button href=(link("/reset", &[("group", name)])) { "Reset offsets…" } }
+            }
+        }
+        @if call.get("done") == "reset" { p .notice .good role="status" { "The offsets were reset." } }
+        dl .figures {
+            (figure("Members", count(view.group.members.len())))
+            (figure("Partitions", count(view.partitions.len())))
+            (figure("Lag in records", lag.map_or("none".to_owned(), |it| count(it.0))))
+            (figure("Lag in time", lag.map_or("none".to_owned(), |it| age(it.1))))
+        }
+        h2 { "Partitions " small { "the longest wait first" } }
+        (partitions(&view))
+        h2 { "Members" }
+        (members(&view))
+        @if view.partitions.len().max(view.group.members.len()) > PAGE_ROWS { p .muted { "Each table shows " (PAGE_ROWS) " rows. The command lists all." } }
+    };
+    Page {
+        section: "/groups",
+        title: name,
+        command: format!("headwater group describe {}", quote(name)),
+        body,
+    }
+    .render(call)
+}
+
+fn partitions(view: &GroupView) -> Markup {
+    if view.partitions.is_empty() {
+        return empty("The group has no offsets.");
+    }
+    let rows = html! { @for it in view.partitions.iter().take(PAGE_ROWS) { tr {
+        td { a href=(topic_link(it.topic.as_str())) { (qualified(it.topic.as_str())) } }
+        td .number { (it.partition) }
+        td .number { @if let Some(committed) = &it.committed { (count(committed.offset.get())) } @else { span .note { "none" } } }
+        @match &it.lag {
+            Err(error) => td .prose colspan="3" { (exact(error.message())) },
+            Ok(lag) => {
+                td .number { (count(lag.bounds.high_watermark.get())) }
+                td .number { @if let Some(records) = lag.records { a href=[unread_link(it)] { (count(records)) } } }
+                td .number { @if let Some(ms) = lag.age_ms { (age(ms)) } }
+            }
+        }
+        td { @if let Some(owner) = view.group.members.iter().find(|member| Some(&member.id) == it.member.as_ref()) { (exact(&owner.client.id)) } }
+    } } };
+    table(
+        "Partitions",
+        &[
+            "Topic",
+            ">Partition",
+            ">Committed",
+            ">End",
+            ">Lag in records",
+            ">Lag in time",
+            "Client",
+        ],
+        rows,
+    )
+}
+
+fn members(view: &GroupView) -> Markup {
+    if view.group.members.is_empty() {
+        return empty("No consumer is running.");
+    }
+    let rows = html! { @for it in view.group.members.iter().take(PAGE_ROWS) { tr {
+        th scope="row" { (exact(&it.client.id)) }
+        td { (exact(&it.client.address)) }
+        td .number { (count(it.assigned.len())) }
+        td .muted { (exact(it.id.as_str())) }
+    } } };
+    table(
+        "Members",
+        &["Client", "Address", ">Partitions", "Member id"],
+        rows,
+    )
+}

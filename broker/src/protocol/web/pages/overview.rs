@@ -1,0 +1,111 @@
+//! The first page: the cluster's state, its findings and its traffic.
+
+use headwater_core::group::GroupKey;
+use headwater_proto::v1::{Finding, GetOverviewRequest, Severity};
+use maud::{Markup, html};
+
+use super::brokers;
+use crate::facade::SAMPLES_MAX;
+use crate::protocol::web::call::{Call, Reply, group_link, redirect, topic_link};
+use crate::protocol::web::chart::{Series, chart};
+use crate::protocol::web::format::{count, size};
+use crate::protocol::web::layout::{Page, badge, figure};
+use crate::protocol::web::text::exact;
+use crate::runtime::auth::{Action, Resource};
+use crate::runtime::limits::LIST_REPORT_TIMEOUT;
+
+const FINDINGS_MAX: usize = 50;
+
+pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
+    if !call.may(Action::Describe, Resource::Cluster) {
+        return redirect("/topics");
+    }
+    let request = GetOverviewRequest {
+        samples_max: SAMPLES_MAX as i32,
+    };
+    let overview = call
+        .reports()
+        .overview(&call.principal, request, LIST_REPORT_TIMEOUT)
+        .await?;
+    let (image, activity) = (call.broker().image(), &overview.brokers);
+    let findings = overview.health.as_ref().map_or(&[][..], |it| &it.findings);
+    let body = html! {
+        h1 class={ "summary " (tone(overview.severity())) } data-refresh="10" { (overview.summary) }
+        dl .figures {
+            (figure("Brokers", count(image.brokers().count())))
+            (figure("Topics", count(image.topic_count())))
+            (figure("Partitions", count(image.topics().map(|it| it.partitions.len()).sum::<usize>())))
+            (figure("Connections", count(activity.iter().map(|it| it.connections).sum::<i64>())))
+        }
+        @if !findings.is_empty() {
+            h2 { "Findings" }
+            ul .findings { @for it in findings.iter().take(FINDINGS_MAX) { (finding(call, it)) } }
+            @if findings.len() > FINDINGS_MAX { p .muted { code { "headwater cluster health" } " lists all " (count(findings.len())) "." } }
+        }
+        h2 { "Traffic" }
+        div .charts {
+            (chart("Records per second", &Series::of(activity, |it| it.produced_records), &Series::of(activity, |it| it.fetched_records), count))
+            (chart("Bytes per second", &Series::of(activity, |it| it.produced_bytes), &Series::of(activity, |it| it.fetched_bytes), size))
+        }
+        h2 { "Brokers" }
+        (brokers::list(call, activity, false))
+    };
+    Page {
+        section: "/",
+        title: "Overview",
+        command: "headwater top".to_owned(),
+        body,
+    }
+    .render(call)
+}
+
+fn tone(severity: Severity) -> &'static str {
+    match severity {
+        Severity::Unspecified => "good",
+        Severity::Info => "info",
+        Severity::Warning => "warning",
+        Severity::Critical => "critical",
+    }
+}
+
+fn finding(call: &Call, finding: &Finding) -> Markup {
+    let tone = tone(finding.severity());
+    html! { li .card {
+        h3 {
+            (badge(tone, tone)) " "
+            @if let Some(link) = subject_link(call, finding) { a href=(link) { (exact(&finding.subject)) } } @else { (exact(&finding.subject)) }
+            " " small { (finding.reason) }
+        }
+        p { (with_code(&finding.message)) }
+        @if !finding.remedy.is_empty() { p .remedy { b { "Remedy: " } (with_code(&finding.remedy)) } }
+    } }
+}
+
+fn with_code(text: &str) -> Markup {
+    html! { @for (index, part) in text.split('`').enumerate() {
+        @if index % 2 == 1 { code { (exact(part)) } } @else { (exact(part)) }
+    } }
+}
+
+fn subject_link(call: &Call, finding: &Finding) -> Option<String> {
+    let (subject, image) = (finding.subject.as_str(), call.broker().image());
+    if finding.reason.starts_with("GROUP_") {
+        return GroupKey::parse(subject).ok().map(|_| group_link(subject));
+    }
+    let without_partition = subject.rsplit_once('/').map(|(topic, _)| topic);
+    let exists = |name: &&str| {
+        name.contains('/')
+            && call
+                .broker()
+                .topic_name("topic", name)
+                .is_ok_and(|it| image.topic(&it).is_some())
+    };
+    let is_broker =
+        subject.starts_with("broker ") || image.brokers().any(|it| it.node_name == subject);
+    [subject]
+        .into_iter()
+        .chain(without_partition)
+        .find(exists)
+        .map(topic_link)
+        .or_else(|| is_broker.then(|| "/brokers".to_owned()))
+}

@@ -1,0 +1,177 @@
+//! Previews a reset of a group's offsets, and applies it.
+
+use std::collections::BTreeSet;
+
+use headwater_core::group::GroupKey;
+use maud::{Markup, html};
+
+use super::group::key;
+use crate::facade::{OffsetReset, ResetTo};
+use crate::protocol::web::call::{Call, PAGE_ROWS, Reply, group_link, link, redirect};
+use crate::protocol::web::format::{count, parse_time, quote, time, time_argument};
+use crate::protocol::web::layout::{Page, input, problem, qualified, select, table};
+use crate::protocol::web::text::exact;
+use crate::runtime::auth::{Action, Resource};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::Position;
+
+const FIELDS: [&str; 5] = ["group", "to", "at", "topic", "partition"];
+const TARGETS: [(&str, &str); 5] = [
+    ("begin", "The beginning"),
+    ("end", "The end"),
+    ("time", "A time"),
+    ("offset", "An offset"),
+    ("shift", "Shift by"),
+];
+
+/// Returns the target, and the command line's flag for it.
+fn target(call: &Call) -> Result<(ResetTo, String), BrokerError> {
+    let to = |position, text: String| Ok((ResetTo::Position(position), format!("--to {text}")));
+    match call.get("to") {
+        "" | "begin" => to(Position::Earliest, "begin".to_owned()),
+        "end" => to(Position::Latest, "end".to_owned()),
+        "time" => parse_time("at", call.get("at"), call.broker().wall_ms())
+            .and_then(|ms| to(Position::Timestamp(ms), time_argument(ms))),
+        "offset" => call
+            .required_number("at")
+            .and_then(|it| to(Position::Offset(it), it.to_string())),
+        "shift" => call
+            .required_number("at")
+            .map(|it| (ResetTo::Shift(it), format!("--shift={it}"))),
+        _ => Err(BrokerError::invalid(
+            "to",
+            "choose begin, end, time, offset or shift",
+        )),
+    }
+}
+
+async fn reset(
+    call: &Call,
+    group: &GroupKey,
+    is_preview: bool,
+) -> Result<Vec<OffsetReset>, BrokerError> {
+    let (broker, principal) = (call.broker(), &call.principal);
+    let partitions = match (call.get("topic"), call.number("partition")?) {
+        ("", None) => None,
+        ("", Some(_)) => return Err(BrokerError::invalid("partition", "choose a topic too")),
+        (topic, None) => Some(broker.partition_keys(principal, Action::Read, topic)?),
+        (topic, Some(index)) => Some(vec![broker.partition_key(
+            principal,
+            Action::Read,
+            topic,
+            index,
+        )?]),
+    };
+    broker
+        .reset_offsets(principal, group, partitions, target(call)?.0, is_preview)
+        .await
+}
+
+pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
+    let group = key(call)?;
+    let offsets = call
+        .broker()
+        .describe_group(&call.principal, &group)
+        .await?
+        .offsets;
+    let topics: BTreeSet<String> = offsets
+        .iter()
+        .filter_map(|(key, _)| call.broker().topic_of(*key))
+        .collect();
+    let (preview, target) = (reset(call, &group, true).await, target(call).ok());
+    // The confirmation must name the time of the preview, not one relative to a later moment.
+    let fixed_time = match target {
+        Some((ResetTo::Position(Position::Timestamp(ms)), _)) => time(ms),
+        _ => call.get("at").to_owned(),
+    };
+    let body = html! {
+        h1 { "Reset the offsets of " a href=(group_link(group.as_str())) { (qualified(group.as_str())) } }
+        form .card .fields action="/reset" {
+            input type="hidden" name="group" value=(group.as_str());
+            (select("to", "Move to", call.get("to"), TARGETS))
+            (input(call, "at", "Time, offset or shift", "-1h"))
+            (select("topic", "Topic", call.get("topic"), [("", "All")].into_iter().chain(topics.iter().map(|it| (it.as_str(), it.as_str())))))
+            (input(call, "partition", "Partition", "all"))
+            button { "Preview" }
+        }
+        @match &preview {
+            Err(error) => (problem(error)),
+            Ok(resets) => {
+                (describe(resets))
+                @if call.may_change(Action::Read, Resource::Group(&group)) {
+                    form .buttons method="post" action=(call.link("/reset", &FIELDS, &[("at", &fixed_time)])) {
+                        button .primary .danger { "Reset" }
+                        a .button href=(group_link(group.as_str())) { "Cancel" }
+                    }
+                }
+            }
+        }
+    };
+    let mut command = format!(
+        "headwater group reset {} {}",
+        quote(group.as_str()),
+        target.map_or("--to begin".to_owned(), |it| it.1)
+    );
+    for name in ["topic", "partition"]
+        .into_iter()
+        .filter(|it| !call.get(it).is_empty())
+    {
+        command += &format!(" --{name} {}", quote(call.get(name)));
+    }
+    Page {
+        section: "/groups",
+        title: "Reset offsets",
+        command,
+        body,
+    }
+    .render(call)
+}
+
+fn describe(resets: &[OffsetReset]) -> Markup {
+    let distances = || {
+        resets
+            .iter()
+            .filter_map(|it| Some(it.to.as_ref().ok()?.to_i64() - it.from?.to_i64()))
+    };
+    let sum = |sign: i64| {
+        count(
+            distances()
+                .filter(|it| it.signum() == sign)
+                .map(i64::unsigned_abs)
+                .sum::<u64>(),
+        )
+    };
+    let rows = html! { @for it in resets.iter().take(PAGE_ROWS) { tr {
+        td { (qualified(it.partition.topic())) }
+        td .number { (it.partition.key().index) }
+        td .number { @if let Some(from) = it.from { (count(from.get())) } @else { span .note { "none" } } }
+        @match &it.to {
+            Ok(to) => td .number { b { (count(to.get())) } },
+            Err(error) => td .prose { (exact(error.message())) },
+        }
+    } } };
+    html! {
+        p { "Offsets to read again: " b { (sum(-1)) } ". Offsets to skip: " b { (sum(1)) } "." }
+        (table("Preview", &["Topic", ">Partition", ">From", ">To"], rows))
+    }
+}
+
+pub(in crate::protocol::web) async fn apply(call: &Call) -> Reply {
+    let group = key(call)?;
+    let resets = reset(call, &group, false).await?;
+    if resets.iter().all(|it| it.to.is_ok()) {
+        return redirect(&link(
+            "/group",
+            &[("group", group.as_str()), ("done", "reset")],
+        ));
+    }
+    let body = html! { h1 { "Some offsets were not reset" } (describe(&resets)) };
+    let command = format!("headwater group describe {}", quote(group.as_str()));
+    Page {
+        section: "/groups",
+        title: "Reset offsets",
+        command,
+        body,
+    }
+    .render(call)
+}

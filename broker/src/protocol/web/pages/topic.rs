@@ -1,0 +1,194 @@
+//! One topic: its partitions by broker, its storage, its groups and its settings.
+
+use std::collections::BTreeSet;
+
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{Partition, Topic, TopicConfig};
+use headwater_proto::v1::PartitionTierStatus;
+use headwater_settings::TOPIC_SETTINGS;
+use maud::{Markup, html};
+
+use super::topics::{Totals, partition_status};
+use crate::peer::replica_service::LagSelection;
+use crate::protocol::web::call::{Call, PAGE_ROWS, Reply, group_link, link};
+use crate::protocol::web::format::{age, broker_ids, count, quote, size};
+use crate::protocol::web::layout::{
+    Page, badge, empty, figure, pager, qualified, table, topic_heading,
+};
+use crate::runtime::auth::{Action, Resource};
+
+/// With more brokers, the replicas share one column.
+const BROKER_COLUMNS_MAX: usize = 8;
+
+pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
+    let topic = call
+        .broker()
+        .get_topic(&call.principal, call.get("topic"))?;
+    let names = [topic.name.to_string()];
+    let selection = LagSelection {
+        topics: names.clone().into(),
+        ..LagSelection::default()
+    };
+    let (status, mut lags) = tokio::join!(
+        partition_status(call, &names),
+        call.broker().sampled_lags(&call.principal, selection)
+    );
+    let (status, mut totals) = (status?, Totals::default());
+    status.iter().for_each(|it| totals.add(it));
+    lags.sort_by_key(|it| std::cmp::Reverse(it.records));
+    let groups = html! { @for lag in lags.iter().take(PAGE_ROWS) { tr {
+        th scope="row" { a href=(group_link(&lag.group)) { (qualified(&lag.group)) } }
+        td .number { (count(lag.records)) }
+        td .number { (age(lag.age_ms)) }
+    } } };
+    let body = html! {
+        (topic_heading(call, &topic, "/topic"))
+        dl .figures {
+            (figure("Partitions", count(topic.partitions.len())))
+            (figure("Offsets", totals.bounded(count(totals.offsets))))
+            (figure("On the leaders' disks", totals.bounded(size(totals.local_bytes))))
+            (figure("In the tier", totals.bounded(size(totals.tiered_bytes))))
+        }
+        (partitions(call, &topic, &status, call.number::<u32>("after")?.map_or(0, |it| it as usize + 1)))
+        h2 { "Groups" }
+        @if lags.is_empty() { (empty("No group has offsets in this topic. New ones appear within 15 seconds.")) }
+        @else { (table("Groups", &["Group", ">Lag in records", ">Lag in time"], groups)) }
+    };
+    let command = format!(
+        "headwater topic describe {0} && headwater tier status {0}",
+        quote(&names[0])
+    );
+    Page {
+        section: "/topics",
+        title: &names[0],
+        command,
+        body,
+    }
+    .render(call)
+}
+
+fn partitions(call: &Call, topic: &Topic, status: &[PartitionTierStatus], first: usize) -> Markup {
+    let shown = topic
+        .partitions
+        .iter()
+        .zip(status)
+        .enumerate()
+        .skip(first)
+        .take(PAGE_ROWS);
+    let brokers: BTreeSet<BrokerId> = shown
+        .clone()
+        .flat_map(|(_, (it, _))| it.replicas.iter().copied())
+        .collect();
+    let has_columns = brokers.len() <= BROKER_COLUMNS_MAX;
+    let (name, may_move) = (
+        topic.name.as_str(),
+        call.may_change(Action::Alter, Resource::Cluster),
+    );
+    let rows = html! { @for (index, (partition, status)) in shown {
+        @let fields = [("topic", name), ("partition", &*index.to_string())].map(|(name, value)| (name, value.to_owned()));
+        @let fields = fields.each_ref().map(|(name, value)| (*name, value.as_str()));
+        tr {
+            th scope="row" { a href=(link("/records", &fields)) { (index) } }
+            @if has_columns { @for id in &brokers { td { (role(partition, *id)) } } }
+            @else { td { @for id in &partition.replicas { (id) " " (role(partition, *id)) " " } } }
+            @if status.unreported { td .muted colspan="5" { "no leader has responded" } } @else {
+                td .number { (count(status.log_start_offset)) }
+                td .number { (count(status.high_watermark)) }
+                td .number { (size(status.local_bytes)) }
+                td .number { @if status.tiered_size_unknown { "unknown" } @else { (size(status.tiered_bytes)) } }
+                td { (extent(status)) }
+            }
+            td .actions { @if may_move {
+                a href=(link("/plan", &[("operation", "move"), fields[0], fields[1], ("to", &broker_ids(partition.final_replicas()))])) { "Move…" }
+            } }
+        }
+    } };
+    let columns: Vec<String> = if has_columns {
+        brokers.iter().map(|id| format!("Broker {id}")).collect()
+    } else {
+        vec!["Replicas".to_owned()]
+    };
+    let figures = [
+        ">Start",
+        ">End",
+        ">On disk",
+        ">In the tier",
+        "Tier and disk",
+        ">Actions",
+    ];
+    let headings: Vec<&str> = ["Partition"]
+        .into_iter()
+        .chain(columns.iter().map(String::as_str))
+        .chain(figures)
+        .collect();
+    let last =
+        (first + PAGE_ROWS < topic.partitions.len()).then(|| (first + PAGE_ROWS - 1).to_string());
+    html! { (table("Partitions", &headings, rows)) (pager(call, &["topic"], last.as_deref())) }
+}
+
+fn role(partition: &Partition, broker: BrokerId) -> Markup {
+    match () {
+        () if partition.leader == Some(broker) => badge("info", "leader"),
+        () if !partition.replicas.contains(&broker) => html! {},
+        () if partition.offline.contains(&broker) || partition.leader.is_none() => {
+            badge("critical", "offline")
+        }
+        () if partition.isr.contains(&broker) => badge("", "in sync"),
+        () if partition.moving_to.contains(&broker) => badge("warning", "copying"),
+        () => badge("warning", "out of sync"),
+    }
+}
+
+/// Draws the offsets that are in the tier above those on the leader's disk.
+fn extent(status: &PartitionTierStatus) -> Markup {
+    let (start, end) = (status.log_start_offset, status.high_watermark);
+    let x = |offset: i64| {
+        100 * i128::from(offset.min(end).max(start) - start) / i128::from((end - start).max(1))
+    };
+    let (tier_end, local_start) = (
+        status.tier_end_offset.unwrap_or(start),
+        status.local_start_offset.max(start),
+    );
+    let label = format!(
+        "In the tier below offset {}, on disk from offset {}",
+        count(tier_end),
+        count(local_start)
+    );
+    html! { svg .extent viewBox="0 0 100 12" role="img" aria-label=(label) {
+        title { (label) }
+        @for y in [0, 7] { rect .track y=(y) width="100" height="5" rx="2" {} }
+        rect .tier width=(x(tier_end)) height="5" rx="2" {}
+        rect .disk x=(x(local_start)) y="7" width=(x(end) - x(local_start)) height="5" rx="2" {}
+    } }
+}
+
+pub(in crate::protocol::web) fn show_settings(call: &Call) -> Reply {
+    let image = call.broker().image();
+    let topic = call.broker().topic(
+        &image,
+        &call.principal,
+        Action::DescribeConfigs,
+        call.get("topic"),
+    )?;
+    let mut effective = TopicConfig::from(call.broker().effective_config(topic));
+    effective.min_in_sync_replicas = Some(topic.min_in_sync());
+    let rows = html! { @for setting in TOPIC_SETTINGS { tr {
+        th scope="row" { code { (setting.name) } }
+        td { b { @if let Some(value) = effective.get(setting) { (setting.form.format(value)) } } }
+        td { @if topic.config.get(setting).is_some() { (badge("info", "topic")) } @else { span .muted { "default" } } }
+        td .prose { (setting.help) }
+    } } };
+    let body = html! {
+        (topic_heading(call, topic, "/settings"))
+        (table("Settings", &["Setting", "Value", "Source", "Meaning"], rows))
+        p .muted { "Change them with " code { "headwater topic edit" } ", or in the Topic resource if Kubernetes has one." }
+    };
+    let command = format!("headwater topic describe {}", quote(topic.name.as_str()));
+    Page {
+        section: "/topics",
+        title: topic.name.as_str(),
+        command,
+        body,
+    }
+    .render(call)
+}

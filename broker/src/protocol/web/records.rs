@@ -1,0 +1,16 @@
+//! The pages that read and write records. Reading joins no group and commits nothing.
+
+pub(super) mod download;
+mod filter;
+pub(super) mod list;
+pub(super) mod produce;
+mod query;
+mod reader;
+pub(super) mod record;
+#[cfg_attr(not(feature = "schemas"), path = "records/no_schemas.rs")]
+mod schemas;
+mod search;
+pub(super) mod tail;
+
+pub(super) use self::reader::{Permits, Reader};
+pub(super) use self::schemas::Schemas;

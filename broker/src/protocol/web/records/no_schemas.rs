@@ -1,0 +1,25 @@
+//! Replaces `schemas.rs` in builds without the feature `schemas`, which reject `schemas.url`.
+
+use headwater_record::StoredRecord;
+
+use super::reader::Decoded;
+
+pub(in crate::protocol::web) struct Schemas;
+
+pub(super) struct Decoder;
+
+impl Schemas {
+    pub(in crate::protocol::web) fn new(_: Option<&url::Url>) -> anyhow::Result<Schemas> {
+        Ok(Schemas)
+    }
+
+    pub(super) async fn decoder(&self, _: &[StoredRecord]) -> Decoder {
+        Decoder
+    }
+}
+
+impl Decoder {
+    pub(super) fn decode(&self, _: Option<&[u8]>) -> Option<Result<Decoded, String>> {
+        None
+    }
+}

@@ -1,0 +1,320 @@
+//! Reads and filters one partition's records, at a pace that leaves the broker to its clients.
+
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_core::metadata::Topic;
+use headwater_core::security::QuotaKind;
+use headwater_record::StoredRecord;
+use serde::Serialize;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use super::filter::Filter;
+use crate::facade::{
+    FetchEntry, FetchRequest, FetchedPartition, Payload, ReadFormat, Route, blocking,
+};
+use crate::protocol::web::call::{Call, record_link};
+use crate::protocol::web::format::time;
+use crate::protocol::web::text::Preview;
+use crate::runtime::auth::Action;
+use crate::runtime::error::BrokerError;
+use crate::runtime::memory::ResponseMemory;
+use crate::storage::partition::read::Position;
+
+const SEARCHES_MAX: usize = 2;
+const TAILS_MAX: usize = 8;
+/// A search holds its permit for at most this long, so another waits as long.
+pub(super) const SEARCH_TIMEOUT: Duration = Duration::from_secs(10);
+/// Small reads keep the pauses short that a search causes on a busy core.
+const READ_BYTES: usize = 256 << 10;
+
+pub(in crate::protocol::web) struct Permits {
+    searches: Arc<Semaphore>,
+    tails: Arc<Semaphore>,
+    /// All filters share one thread.
+    filtering: Arc<Semaphore>,
+}
+
+impl Default for Permits {
+    fn default() -> Permits {
+        let [searches, tails, filtering] =
+            [SEARCHES_MAX, TAILS_MAX, 1].map(|it| Arc::new(Semaphore::new(it)));
+        Permits {
+            searches,
+            tails,
+            filtering,
+        }
+    }
+}
+
+impl Permits {
+    pub(super) async fn search(&self) -> Result<OwnedSemaphorePermit, BrokerError> {
+        let permit =
+            tokio::time::timeout(SEARCH_TIMEOUT, self.searches.clone().acquire_owned()).await;
+        permit
+            .ok()
+            .and_then(Result::ok)
+            .ok_or_else(|| busy("searches and downloads", SEARCHES_MAX))
+    }
+
+    pub(super) fn tail(&self) -> Result<OwnedSemaphorePermit, BrokerError> {
+        self.tails
+            .clone()
+            .try_acquire_owned()
+            .map_err(|_| busy("live tails", TAILS_MAX))
+    }
+}
+
+fn busy(what: &str, limit: usize) -> BrokerError {
+    let remedy = "try again when one has ended, or use the command line".into();
+    headwater_core::metadata::Rejected::LimitExceeded {
+        what: format!("{what} of this broker's console").into(),
+        limit: limit as u64,
+        remedy,
+    }
+    .into()
+}
+
+/// A key or a value that a schema has decoded.
+pub(super) struct Decoded {
+    pub(super) json: String,
+    pub(super) schema: String,
+}
+
+/// A record as the console shows and searches it.
+pub(super) struct Shown {
+    pub(super) partition: u32,
+    pub(super) stored: StoredRecord,
+    /// `None` if the bytes name no schema.
+    pub(super) decoded_key: Option<Result<Decoded, String>>,
+    pub(super) decoded_value: Option<Result<Decoded, String>>,
+}
+
+impl Shown {
+    pub(super) fn key(&self) -> Option<&[u8]> {
+        json_of(&self.decoded_key).or(self.stored.record.key.as_deref())
+    }
+
+    pub(super) fn value(&self) -> Option<&[u8]> {
+        json_of(&self.decoded_value).or(self.stored.record.value.as_deref())
+    }
+}
+
+fn json_of(decoded: &Option<Result<Decoded, String>>) -> Option<&[u8]> {
+    Some(decoded.as_ref()?.as_ref().ok()?.json.as_bytes())
+}
+
+/// A record in a list. It holds no fetched memory.
+#[derive(Serialize)]
+pub(super) struct Row {
+    pub(super) partition: u32,
+    #[serde(serialize_with = "as_text")]
+    pub(super) offset: u64,
+    #[serde(skip)]
+    pub(super) timestamp_ms: i64,
+    pub(super) time: String,
+    pub(super) link: String,
+    pub(super) key: Preview,
+    pub(super) value: Preview,
+}
+
+/// JavaScript would round a large number.
+fn as_text<S: serde::Serializer>(number: &u64, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(number)
+}
+
+impl Row {
+    pub(super) fn of(topic: &str, shown: &Shown) -> Row {
+        let (offset, timestamp_ms) = (shown.stored.offset.get(), shown.stored.record.timestamp_ms);
+        Row {
+            partition: shown.partition,
+            offset,
+            timestamp_ms,
+            time: time(timestamp_ms),
+            link: record_link(topic, shown.partition, offset),
+            key: Preview::of(shown.key()),
+            value: Preview::of(shown.value()),
+        }
+    }
+}
+
+/// The result of one read.
+pub(super) struct Chunk {
+    pub(super) matches: Vec<Shown>,
+    /// Equal to the requested offset if there is nothing to read.
+    pub(super) next_offset: u64,
+    pub(super) record_count: usize,
+    /// Size of the keys and values that were read.
+    pub(super) bytes: usize,
+    _memory: ResponseMemory,
+}
+
+pub(in crate::protocol::web) struct Reader<'a> {
+    pub(super) call: &'a Call,
+    pub(super) topic: &'a Topic,
+    pub(super) partition: u32,
+}
+
+impl Reader<'_> {
+    /// Looks the leader up again each time, and fails once the login or the permission has ended.
+    fn route(&self) -> Result<Route, BrokerError> {
+        let (broker, principal) = (self.call.broker(), &self.call.principal);
+        broker.check_session(principal)?;
+        let route = broker.authorized_route(
+            principal,
+            Action::Read,
+            self.topic.name.as_str(),
+            self.partition as i32,
+        )?;
+        route.check_topic(&self.topic.id.to_string())?;
+        Ok(route)
+    }
+
+    /// Returns the readable offsets.
+    pub(super) async fn bounds(&self) -> Result<Range<u64>, BrokerError> {
+        let bounds = self
+            .call
+            .broker()
+            .resolve_at(&self.route()?, Position::Latest)
+            .await?
+            .bounds;
+        Ok(bounds.log_start.get()..bounds.read_end().get())
+    }
+
+    /// Returns the offsets from a position to the end.
+    pub(super) async fn offsets_from(&self, position: Position) -> Result<Range<u64>, BrokerError> {
+        let bounds = self.bounds().await?;
+        let start = match position {
+            Position::Offset(offset) => offset.max(0) as u64,
+            _ => self
+                .call
+                .broker()
+                .resolve_at(&self.route()?, position)
+                .await?
+                .offset
+                .get(),
+        };
+        Ok(start.max(bounds.start).min(bounds.end)..bounds.end)
+    }
+
+    /// Reads the first records of `offsets`, and returns those that match.
+    pub(super) async fn read(
+        &self,
+        offsets: Range<u64>,
+        filter: &Arc<Filter>,
+    ) -> Result<Chunk, BrokerError> {
+        let (call, partition, filter) = (self.call, self.partition, filter.clone());
+        call.broker()
+            .throttle(&call.principal, QuotaKind::ConsumeBytes, 0)
+            .await;
+        let request = request(
+            call,
+            self.route()?,
+            offsets.start,
+            READ_BYTES,
+            ReadFormat::Records,
+        );
+        let (mut fetched, memory) = call.broker().fetch_for(&call.principal, request).await;
+        let FetchedPartition {
+            next_offset,
+            result,
+            ..
+        } = fetched.swap_remove(0);
+        let mut records = match result? {
+            Payload::Records(records) => records,
+            Payload::Batches(_) => Vec::new(),
+        };
+        records.retain(|it| it.offset.get() < offsets.end);
+        let length = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
+        let (record_count, bytes) = (
+            records.len(),
+            records
+                .iter()
+                .map(|it| length(&it.record.key) + length(&it.record.value))
+                .sum(),
+        );
+        let decoder = call.console.schemas.decoder(&records).await;
+        let permit = call.console.permits.filtering.clone().acquire_owned().await;
+        let matches = blocking(move || {
+            let _permit = permit;
+            let shown = records.into_iter().map(|stored| Shown {
+                partition,
+                decoded_key: decoder.decode(stored.record.key.as_deref()),
+                decoded_value: decoder.decode(stored.record.value.as_deref()),
+                stored,
+            });
+            shown.filter(|it| filter.matches(it)).collect()
+        });
+        let next_offset = next_offset.get().min(offsets.end).max(offsets.start);
+        Ok(Chunk {
+            matches: matches.await,
+            next_offset,
+            record_count,
+            bytes,
+            _memory: memory,
+        })
+    }
+
+    /// Returns the first record at or after an offset.
+    pub(super) async fn first_from(&self, offset: i64) -> Result<Option<Shown>, BrokerError> {
+        let (mut offsets, all) = (
+            self.offsets_from(Position::Offset(offset)).await?,
+            Arc::default(),
+        );
+        while !offsets.is_empty() {
+            let chunk = self.read(offsets.clone(), &all).await?;
+            if !chunk.matches.is_empty() || chunk.next_offset == offsets.start {
+                return Ok(chunk.matches.into_iter().next());
+            }
+            offsets.start = chunk.next_offset;
+        }
+        Ok(None)
+    }
+
+    /// Returns the timestamp of the batch at an offset. Like a group's lag, it needs no permission to read.
+    pub(in crate::protocol::web) async fn timestamp_at(
+        call: &Call,
+        topic: &str,
+        partition: u32,
+        offset: u64,
+    ) -> Option<i64> {
+        let route = call
+            .broker()
+            .authorized_route(&call.principal, Action::Describe, topic, partition as i32)
+            .ok()?;
+        let (mut fetched, _memory) = call
+            .broker()
+            .fetch(request(call, route, offset, 1, ReadFormat::Stored))
+            .await;
+        match fetched.pop()?.result.ok()? {
+            Payload::Batches(batches) => {
+                Some(headwater_record::headers(&batches).next()?.max_timestamp_ms)
+            }
+            Payload::Records(_) => None,
+        }
+    }
+}
+
+fn request(
+    call: &Call,
+    partition: Route,
+    offset: u64,
+    bytes_max: usize,
+    format: ReadFormat,
+) -> FetchRequest {
+    let entry = FetchEntry {
+        partition,
+        position: Position::Offset(offset as i64),
+        leader_epoch: None,
+        bytes_max,
+    };
+    FetchRequest {
+        entries: vec![Ok(entry)],
+        bytes_min: 0,
+        bytes_max,
+        wait: Duration::ZERO,
+        format,
+        reader: call.reader.clone(),
+    }
+}

@@ -1,0 +1,86 @@
+//! Prepares three brokers for `walk.mjs`, which walks through each screen in Chromium.
+
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt as _;
+use std::process::{Command, Stdio};
+
+use headwater_client::{ProducerConfig, ProducerRecord};
+use headwater_e2e::{ClosedCluster, Process, Tool, repository, require, sample_day};
+use headwater_wait::Wait;
+
+use crate::site::{settings, three_brokers, url};
+
+/// `walk.mjs` expects this text.
+const HOSTILE: &[u8] = b"<img src=x onerror=alert(1)>\"'&amp; 9007199254740993 \xff";
+
+fn walk(arguments: &[&str]) {
+    let script = repository().join("e2e/tests/console/walk.mjs");
+    let status = Command::new("node")
+        .arg(script)
+        .args(arguments)
+        .status()
+        .unwrap();
+    assert!(status.success(), "walk.mjs failed; see its output above");
+}
+
+/// The commands that create the topic and the group that both walks expect.
+fn preparation() -> [String; 3] {
+    [
+        "topic create flights --partitions 6 --replicas 2".to_owned(),
+        format!("produce flights --file {}", sample_day().display()),
+        "group reset delays --topic flights --to 7 --yes".to_owned(),
+    ]
+}
+
+#[tokio::test]
+#[ignore = "needs chromium, kcat and examples/check"]
+async fn every_screen_works_without_a_login() {
+    require(&[Tool::Node, Tool::Kcat]);
+    let (mut brokers, _secret) = three_brokers(&["groups.first_rebalance_delay=0s"]);
+    for line in preparation() {
+        brokers[0].run(&line);
+    }
+    brokers[0].run("topic create hostile --partitions 1");
+    let client = brokers[0].client().await;
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    for record in [
+        ProducerRecord::new("hostile", HOSTILE)
+            .key(HOSTILE)
+            .header(String::from_utf8_lossy(HOSTILE), HOSTILE),
+        ProducerRecord::new("hostile", r#"{"id":9007199254740993,"<b>":"</script>"}"#),
+    ] {
+        producer.send(record).await.unwrap().await.unwrap();
+    }
+    let mut kcat = Command::new("kcat");
+    kcat.args(["-b", brokers[0].setting("listen.kafka"), "-G"])
+        .arg(OsStr::from_bytes(HOSTILE));
+    kcat.arg("-X")
+        .arg(OsStr::from_bytes(&[b"client.id=", HOSTILE].concat()))
+        .arg("hostile");
+    let _member = Process::start(kcat.stdout(Stdio::null())).unwrap();
+    Wait::seconds(60).until_blocking("kcat joins", || {
+        brokers[0].run("group list").contains("stable")
+    });
+
+    walk(&["open", &url(&brokers[1])]);
+    brokers[2].kill();
+    walk(&["degraded", &url(&brokers[1])]);
+}
+
+#[test]
+#[ignore = "needs chromium and examples/check"]
+fn every_screen_works_with_a_login() {
+    require(&[Tool::Node]);
+    let cluster = ClosedCluster::start([(); 3].map(|()| settings(&[])));
+    for line in preparation() {
+        cluster.administer(&line);
+    }
+    cluster.administer("topic create salaries");
+    cluster.create_user("operator", "the-password-of-operator", "--role admin --all");
+    cluster.create_user(
+        "reader",
+        "the-password-of-reader",
+        "--action read --topic flights",
+    );
+    walk(&["closed", &url(&cluster.brokers[1])]);
+}

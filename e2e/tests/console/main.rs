@@ -1,0 +1,11 @@
+//! The web console of real brokers: its guards over HTTP, its screens in Chromium, and its cost.
+#![allow(
+    clippy::print_stderr,
+    reason = "the benchmarks print their measurements"
+)]
+
+mod browser;
+mod guards;
+mod long;
+mod records;
+mod site;

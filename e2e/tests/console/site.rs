@@ -1,0 +1,122 @@
+//! Brokers with a console, and an HTTP client that behaves like a browser on one of its pages.
+
+use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use reqwest::{Method, RequestBuilder, redirect};
+use tempfile::TempDir;
+
+pub(crate) fn settings(extra: &[&str]) -> Vec<String> {
+    let extra = extra.iter().map(|it| (*it).to_owned());
+    extra
+        .chain([format!("listen.web=127.0.0.1:{}", free_port())])
+        .collect()
+}
+
+pub(crate) fn options(extra: &[&str]) -> BrokerOptions {
+    BrokerOptions {
+        settings: settings(extra),
+        ..BrokerOptions::default()
+    }
+}
+
+pub(crate) fn three_brokers(extra: &[&str]) -> (Vec<Broker>, TempDir) {
+    start_cluster([(); 3].map(|()| {
+        let mut options = options(extra);
+        options
+            .settings
+            .push(format!("listen.kafka=127.0.0.1:{}", free_port()));
+        options
+    }))
+}
+
+pub(crate) fn url(broker: &Broker) -> String {
+    format!("http://{}", broker.setting("listen.web"))
+}
+
+#[derive(Clone)]
+pub(crate) struct Site {
+    client: reqwest::Client,
+    url: String,
+    pub(crate) cookie: String,
+}
+
+#[derive(Debug)]
+pub(crate) struct Page {
+    pub(crate) status: u16,
+    pub(crate) location: String,
+    pub(crate) cookie: String,
+    pub(crate) text: String,
+}
+
+impl Site {
+    pub(crate) fn of(broker: &Broker) -> Site {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let client = reqwest::Client::builder()
+            .no_proxy()
+            .redirect(redirect::Policy::none())
+            .tls_certs_only([]);
+        Site {
+            client: client.build().unwrap(),
+            url: url(broker),
+            cookie: String::new(),
+        }
+    }
+
+    pub(crate) fn request(&self, method: Method, path: &str) -> RequestBuilder {
+        self.client
+            .request(method, format!("{}{path}", self.url))
+            .header("cookie", &self.cookie)
+    }
+
+    pub(crate) async fn get(&self, path: &str) -> Page {
+        Page::fetch(self.request(Method::GET, path)).await
+    }
+
+    pub(crate) async fn post(&self, path: &str, form: &str) -> Page {
+        Page::fetch(
+            self.request(Method::POST, path)
+                .header("origin", &self.url)
+                .body(form.to_owned()),
+        )
+        .await
+    }
+
+    pub(crate) async fn log_in(mut self, user: &str, password: &str) -> Site {
+        let page = self
+            .post("/login", &format!("user={user}&password={password}"))
+            .await;
+        assert_eq!(page.status, 303, "{page:?}");
+        self.cookie = page.cookie;
+        self
+    }
+}
+
+impl Page {
+    pub(crate) async fn fetch(request: RequestBuilder) -> Page {
+        let response = request.send().await.unwrap();
+        let header = |name| {
+            response
+                .headers()
+                .get(name)
+                .map_or("", |it| it.to_str().unwrap())
+                .to_owned()
+        };
+        Page {
+            status: response.status().as_u16(),
+            location: header("location"),
+            cookie: header("set-cookie").split(';').next().unwrap().to_owned(),
+            text: response.text().await.unwrap(),
+        }
+    }
+
+    /// Returns each text between `start` and the next `end`.
+    pub(crate) fn between(&self, start: &str, end: &str) -> Vec<String> {
+        let parts = self.text.split(start).skip(1);
+        parts
+            .map(|it| it.split(end).next().unwrap().replace("&amp;", "&"))
+            .collect()
+    }
+
+    pub(crate) fn next_link(&self) -> Option<String> {
+        self.between("rel=\"next\" href=\"", "\"").pop()
+    }
+}
