@@ -1,4 +1,4 @@
-//! Benchmarks of the console. Their figures mean something only for a release build.
+//! Benchmarks of the console.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -33,7 +33,7 @@ async fn measure(site: &Site, path: &str, text: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "a benchmark"]
+#[ignore = "needs a release build"]
 async fn lists_of_ten_thousand_topics_and_groups() {
     let (brokers, _secret) = three_brokers(&["topics.replication_factor=1"]);
     let admin = brokers[0].client().await.admin();
@@ -98,7 +98,7 @@ async fn produce_latencies(producer: &Producer) -> Vec<Duration> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "a benchmark; needs HEADWATER_FLIGHTS"]
+#[ignore = "needs a release build and HEADWATER_FLIGHTS"]
 async fn searches_of_all_flights_beside_a_producer() {
     let broker = Broker::start_with(options(&[]));
     broker.run("topic create flights --partitions 6");

@@ -31,6 +31,15 @@ fn no_local_path_is_committed() {
     check("local paths", LOCAL_PATHS);
 }
 
+/// The console must escape all text, and its script must create only text nodes.
+#[test]
+fn the_console_writes_no_raw_markup() {
+    let patterns = ["PreEscaped", "innerHTML"];
+    let is_console = |path: &std::path::Path| path.starts_with("broker/src/protocol/web");
+    let raw = files().into_iter().filter(|(path, text)| is_console(path) && patterns.iter().any(|it| text.contains(it)));
+    expect_none("raw markup", &raw.map(|(path, _)| path.display().to_string()).collect::<Vec<_>>());
+}
+
 #[test]
 fn every_ignored_test_states_its_requirements() {
     check_rust(

@@ -14,6 +14,7 @@ listen:
   kafka: auto  # default
   kafka_advertised: auto  # default
   kafka_brokers: auto  # default
+  web: auto  # default
   external: none  # default
   external_advertised: none  # default
 internal:
@@ -65,12 +66,19 @@ topics:
 tier:
   url: none  # default
   credentials_dir: none  # default
+  recovery_point: forever  # default
   upload_concurrency: 2  # default
   cache_bytes: 16MiB  # default
   commit_interval: 1s  # default
   gc_grace: 1h  # default
   gc_interval: 6h  # default
   snapshot_interval: 1m  # default
+web:
+  hosts: none  # default
+  anonymous: false  # default
+  read_only: false  # default
+schemas:
+  url: none  # default
 groups:
   offsets_retention: 7d  # default
   first_rebalance_delay: 3s  # default

@@ -16,6 +16,7 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 /// Pages whose `headwater` commands run against a quickstart broker.
 const ONE_BROKER: &[&str] = &[
     "README.md",
+    "docs/console.md",
     "docs/groups.md",
     "docs/records.md",
     "docs/operations/compaction.md",
