@@ -33,7 +33,7 @@ imagePullSecrets: []
 brokerImage: ""
 
 # Namespaces in which the operator manages Clusters. They must exist. Empty: the release namespace.
-# "*": all, which lets the operator read Secrets everywhere. Other resources are watched in all namespaces.
+# *: all, which lets the operator read Secrets everywhere. Other resources are watched in all namespaces.
 clusterNamespaces: []
 
 # Further namespaces in which the operator may write the Secrets of Users. They must exist.

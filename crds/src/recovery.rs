@@ -47,7 +47,7 @@ pub struct RestoreStatus {
     pub lowered_offsets: i32,
     /// Number of missing or damaged objects. The log of the first pod lists them.
     pub damaged_objects: i64,
-    /// Number of partitions that keep records from after `time`, because they were compacted beyond it.
+    /// Number of partitions that may keep records from after `time`, because of compaction or old timestamps.
     pub partitions_after_time: i32,
     /// The clusters whose objects are held until `headwater tier release`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

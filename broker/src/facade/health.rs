@@ -50,6 +50,10 @@ fn stuck_compaction(partition: String, status: CompactionStatus) -> Option<Findi
 }
 
 impl Broker {
+    pub(crate) fn is_tier_on_data_disk(&self) -> bool {
+        self.tier.as_ref().is_some_and(|it| it.shares_disk)
+    }
+
     /// Returns all findings, most severe first.
     pub fn health(&self, principal: &Principal) -> Result<Vec<Finding>, BrokerError> {
         self.authorize(principal, Action::Describe, Resource::Cluster)?;

@@ -26,7 +26,7 @@ fn walk(arguments: &[&str]) {
 /// The commands that create the topic and the group that both walks expect.
 fn preparation() -> [String; 3] {
     [
-        "topic create flights --partitions 6 --replicas 2".to_owned(),
+        "topic create flights --partitions 6 --replication-factor 2".to_owned(),
         format!("produce flights --file {}", sample_day().display()),
         "group reset delays --topic flights --to 7 --yes".to_owned(),
     ]

@@ -5,6 +5,7 @@
 )]
 
 mod browser;
+mod commands;
 mod guards;
 mod long;
 mod records;

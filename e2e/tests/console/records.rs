@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_e2e::{Broker, sample_day};
+use headwater_wait::Wait;
 use serde_json::Value;
 
 use crate::site::{Site, options, three_brokers};
@@ -24,8 +25,8 @@ fn produce(broker: &Broker, topic: &str, ndjson: &str) {
     ));
 }
 
-fn consume(broker: &Broker, topic: &str) -> Vec<Value> {
-    let lines = broker.run(&format!("consume {topic} -o ndjson"));
+fn consume(broker: &Broker, topic: &str, format: &str) -> Vec<Value> {
+    let lines = broker.run(&format!("consume {topic} -o {format}"));
     lines
         .lines()
         .map(|it| serde_json::from_str(it).unwrap())
@@ -41,7 +42,10 @@ async fn following_the_pages_returns_each_match_once() {
         "flights",
         &std::fs::read_to_string(sample_day()).unwrap(),
     );
-    let (site, flights) = (Site::of(&brokers[0]), consume(&brokers[0], "flights"));
+    let (site, flights) = (
+        Site::of(&brokers[0]),
+        consume(&brokers[0], "flights", "json"),
+    );
     let cases: [(&str, Condition); 6] = [
         ("from=end", |_| true),
         ("from=begin", |_| true),
@@ -98,7 +102,7 @@ async fn a_download_and_send_again_keep_every_byte() {
         );
     }
     let contents = |topic| {
-        let mut records = consume(&broker, topic);
+        let mut records = consume(&broker, topic, "ndjson");
         records.iter_mut().for_each(|it| {
             it.as_object_mut()
                 .unwrap()
@@ -134,4 +138,32 @@ async fn bad_fields_are_named() {
             "{query}: {alerts:?}"
         );
     }
+}
+
+#[tokio::test]
+async fn a_partition_that_fails_on_one_page_is_read_on_a_later_one() {
+    let (mut brokers, _secret) = three_brokers(&[]);
+    brokers[0].run("topic create flights --partitions 6 --replication-factor 1");
+    produce(
+        &brokers[0],
+        "flights",
+        &std::fs::read_to_string(sample_day()).unwrap(),
+    );
+    let site = Site::of(&brokers[0]);
+    brokers[2].kill();
+    let mut page = site.get("/records?topic=flights&from=begin").await;
+    assert!(page.text.contains("is incomplete"));
+    brokers[2].restart();
+    let mut found = Vec::new();
+    Wait::seconds(60)
+        .until("the last page", async || {
+            found.extend(page.between("href=\"/record?", "\""));
+            let Some(link) = page.next_link() else {
+                return true;
+            };
+            page = site.get(&link).await;
+            false
+        })
+        .await;
+    assert_eq!((found.len(), BTreeSet::from_iter(&found).len()), (842, 842));
 }

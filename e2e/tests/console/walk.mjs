@@ -147,7 +147,7 @@ async function walkGroups() {
 /** @type {() => Promise<void>} */
 async function walkPlans() {
   await follow("Brokers");
-  await checkScreen("brokers", "headwater cluster status");
+  await checkScreen("brokers", "headwater cluster brokers");
   for (const [action, drainedCount] of /** @type {const} */ ([["Drain…", 1], ["Undrain…", 0]])) {
     await follow(action);
     await checkScreen("plan", "drain 1");

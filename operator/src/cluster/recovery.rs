@@ -135,7 +135,8 @@ fn offer(cluster: &Cluster, status: &RecoveryStatus) -> Readiness {
             "the volumes of {} are lost, and with them the quorum. Restore one if you can. Otherwise recover \
              from {survivor}, which had {complete_partitions} partitions in sync and may lack records of \
              {incomplete_partitions}, see status.recovery: `kubectl annotate clusters.headwater.dev {name} -n \
-             {namespace} --overwrite {RECOVER_QUORUM_ANNOTATION}={id}`",
+             {namespace} --overwrite {RECOVER_QUORUM_ANNOTATION}={id}`. Where records are lost, reset \
+             the groups that are beyond the log end before producers resume",
             status.lost_volumes.join(" and ")
         ),
     }

@@ -52,7 +52,7 @@ pub struct RestoreSummary {
     /// The number of missing or damaged objects.
     #[prost(int64, tag = "5")]
     pub damaged_objects: i64,
-    /// The number of compacted partitions that include records from after `until_ms`.
+    /// The number of partitions that may include records from after `until_ms`.
     #[prost(int32, tag = "6")]
     pub partitions_after_time: i32,
     /// The UUIDs of the clusters that delete no objects until their hold is released.

@@ -36,8 +36,14 @@ fn no_local_path_is_committed() {
 fn the_console_writes_no_raw_markup() {
     let patterns = ["PreEscaped", "innerHTML"];
     let is_console = |path: &std::path::Path| path.starts_with("broker/src/protocol/web");
-    let raw = files().into_iter().filter(|(path, text)| is_console(path) && patterns.iter().any(|it| text.contains(it)));
-    expect_none("raw markup", &raw.map(|(path, _)| path.display().to_string()).collect::<Vec<_>>());
+    let raw = files()
+        .into_iter()
+        .filter(|(path, text)| is_console(path) && patterns.iter().any(|it| text.contains(it)));
+    expect_none(
+        "raw markup",
+        &raw.map(|(path, _)| path.display().to_string())
+            .collect::<Vec<_>>(),
+    );
 }
 
 #[test]

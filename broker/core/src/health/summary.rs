@@ -1,6 +1,6 @@
 //! The state of a cluster in one sentence.
 
-use super::{ReportedFinding, Severity};
+use super::{FindingReason, ReportedFinding, Severity};
 use crate::metadata::Image;
 
 /// Returns the sentence, and the severity of its worst part if there is a problem.
@@ -24,6 +24,15 @@ pub fn summarize(
                 behind += 1;
             }
         }
+    }
+    let unreachable = findings
+        .iter()
+        .filter(|it| it.reason == FindingReason::BrokerUnreachable.name())
+        .count();
+    if unreachable > 0 {
+        let sentence = counted(unreachable, "broker does", "brokers do")
+            + " not respond, so the state of the cluster is not fully known.";
+        return (findings.iter().map(|it| it.severity).max(), sentence);
     }
     let (total, up) = (
         image.brokers().count(),
@@ -102,6 +111,19 @@ mod tests {
                 .apply(&Command::FenceBroker(peer(&image, broker)))
                 .unwrap();
         }
+        let unreachable = ReportedFinding {
+            reason: FindingReason::BrokerUnreachable.name().to_owned(),
+            severity: Severity::Warning,
+            subject: String::new(),
+            message: String::new(),
+            remedy: String::new(),
+            brokers: Vec::new(),
+        };
+        assert!(
+            summarize(&cluster(3), true, &[unreachable])
+                .1
+                .starts_with("1 broker does not respond")
+        );
         assert_eq!(
             summarize(&cluster(3), false, &[]).0,
             Some(Severity::Critical)

@@ -40,6 +40,19 @@ impl Broker {
         to: ResetTo,
         dry_run: bool,
     ) -> Result<Vec<OffsetReset>, BrokerError> {
+        self.reset_each_offset(principal, group, partitions, |_| to, dry_run)
+            .await
+    }
+
+    /// Like [`Broker::reset_offsets`], with a target for each partition.
+    pub(crate) async fn reset_each_offset(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+        partitions: Option<Vec<PartitionKey>>,
+        target: impl Fn(PartitionKey) -> ResetTo,
+        dry_run: bool,
+    ) -> Result<Vec<OffsetReset>, BrokerError> {
         self.authorize(principal, Action::Read, Resource::Group(group))?;
         match self.describe_group(principal, group).await {
             Ok(description) if !description.members.is_empty() => {
@@ -66,7 +79,7 @@ impl Broker {
                 key.index as i32,
             )?;
             let from = progress.committed().map(|committed| committed.offset);
-            let to = self.target_offset(&partition, from, to).await;
+            let to = self.target_offset(&partition, from, target(key)).await;
             resets.push(OffsetReset {
                 partition,
                 from,

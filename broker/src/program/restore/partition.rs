@@ -72,7 +72,7 @@ pub(super) struct PartitionScan {
     /// objects are known.
     pub(super) unreadable_object: Option<String>,
     pub(super) report: PartitionReport,
-    /// Whether it keeps records from after the requested point in time.
+    /// Whether it may keep records from after the requested point in time.
     pub(super) exceeds_time: bool,
 }
 
@@ -140,14 +140,15 @@ pub(super) async fn scan(
     let mut entries = read_entries(old, &manifest, &mut problems).await?;
     let mut exceeds_time = false;
     if let Some(until_ms) = until_ms {
-        let end = point_in_time::end_at(old, &manifest, &entries, until_ms).await?;
+        let cut = point_in_time::cut_at(old, &manifest, &entries, until_ms).await?;
+        let end = cut.end.unwrap_or(manifest.end);
         // Compaction has removed the values that later records replace, so those must stay.
         let mut truncated = manifest.clone();
         truncated.truncate(end.max(manifest.compacted_end), &entries);
         if truncated.check().is_ok() {
             manifest = truncated;
         }
-        exceeds_time = manifest.end > end.max(manifest.start);
+        exceeds_time = cut.is_uncertain || manifest.end > end.max(manifest.start);
         entries.retain(|entry| entry.start.max(manifest.start) < manifest.end);
         if let Some(last) = entries.last_mut() {
             last.end = last.end.min(manifest.end);

@@ -1,39 +1,68 @@
 //! Finds the end of a partition at a point in time.
 //!
 //! The log marks append times once a minute. Between the marks around that time, the timestamps of
-//! the records decide.
+//! the records decide. Producers choose those, so a batch stays unless it is clearly later.
 
 use headwater_record::{Offset, headers};
 use headwater_tier::{Entry, Manifest, Tier, TierError};
 
 /// Read size for the search by timestamp.
 const READ_BYTES: usize = 1 << 20;
+/// A timestamp that is older by more than this says nothing about when its batch was appended.
+const PLAUSIBLE_MS: i64 = 120_000;
 
-/// Returns the offset of the first batch after `until_ms`, or the manifest's end. An unreadable
-/// object that may hold such a batch ends the partition.
-pub(super) async fn end_at(
+/// The search for the first batch that is later, and that no earlier batch follows.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Cut {
+    /// `None` keeps everything.
+    pub(super) end: Option<Offset>,
+    /// Whether the last batches that stay may be later.
+    pub(super) is_uncertain: bool,
+}
+
+impl Cut {
+    fn observe(&mut self, offset: Offset, timestamp_ms: i64, until_ms: i64) {
+        let earlier = until_ms.saturating_sub(PLAUSIBLE_MS)..=until_ms;
+        if earlier.contains(&timestamp_ms) {
+            *self = Cut::default();
+        } else if timestamp_ms > until_ms {
+            self.end.get_or_insert(offset);
+        } else {
+            self.is_uncertain |= self.end.is_none();
+        }
+    }
+}
+
+/// An unreadable object that may hold a later batch ends the partition.
+pub(super) async fn cut_at(
     tier: &Tier,
     manifest: &Manifest,
     entries: &[Entry],
     until_ms: i64,
-) -> Result<Offset, TierError> {
+) -> Result<Cut, TierError> {
+    let mut cut = Cut::default();
     let may_be_later = |entry: &&Entry| entry.latest_append_ms.is_some_and(|ms| ms > until_ms);
     for entry in entries.iter().filter(may_be_later) {
-        match first_later(tier, manifest, entry, until_ms).await {
-            Ok(None) => {}
-            Ok(Some(offset)) => return Ok(offset),
+        let limit = match scan(tier, manifest, entry, until_ms, &mut cut).await {
+            Ok(marked) => marked,
             Err(error) if error.is_store_failure() => return Err(error),
-            Err(_) => return Ok(entry.start),
+            Err(_) => Some(entry.start),
+        };
+        if limit.is_some() {
+            cut.end = cut.end.or(limit);
+            break;
         }
     }
-    Ok(manifest.end)
+    Ok(cut)
 }
 
-async fn first_later(
+/// Reads the batches between the marks. Returns the later mark, if the object has it.
+async fn scan(
     tier: &Tier,
     manifest: &Manifest,
     entry: &Entry,
     until_ms: i64,
+    cut: &mut Cut,
 ) -> Result<Option<Offset>, TierError> {
     let footer = tier.footer(manifest.key, entry).await?;
     let markers = &footer.append_markers;
@@ -45,14 +74,42 @@ async fn first_later(
     let mut from = earlier
         .last()
         .map_or(start, |(offset, _)| start.max(*offset));
+    if from > start {
+        *cut = Cut::default();
+    }
     while from < end {
         let slice = tier
             .read(manifest.key, manifest.number, from, end, READ_BYTES)
             .await?;
-        if let Some(header) = headers(&slice.bytes).find(|it| it.max_timestamp_ms > until_ms) {
-            return Ok(Some(header.base_offset.max(start)));
+        for header in headers(&slice.bytes) {
+            cut.observe(
+                header.base_offset.max(start),
+                header.max_timestamp_ms,
+                until_ms,
+            );
         }
         from = slice.next_offset.max(from.plus(1));
     }
     Ok(marked)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_producers_clock_removes_no_earlier_batch() {
+        let cut = |seconds: &[i64]| {
+            let mut cut = Cut::default();
+            (0..)
+                .zip(seconds)
+                .for_each(|(offset, it)| cut.observe(Offset::new(offset), it * 1_000, 0));
+            (cut.end.map(Offset::get), cut.is_uncertain)
+        };
+        assert_eq!(cut(&[-2, 0, 1, 2]), (Some(2), false));
+        assert_eq!(cut(&[-9, 60, -8, -7, 1]), (Some(4), false));
+        assert_eq!(cut(&[-9, 1, -9_999]), (Some(1), false));
+        assert_eq!(cut(&[-9, -9_999, 1]), (Some(2), true));
+        assert_eq!(cut(&[-9_999, -9]), (None, false));
+    }
 }

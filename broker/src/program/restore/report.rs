@@ -41,7 +41,7 @@ pub struct RestoreReport {
     pub groups: usize,
     /// Committed offsets that were past the restored end and were lowered to it.
     pub lowered_offsets: Vec<LoweredOffset>,
-    /// Compacted partitions that include records from after the point in time, as `topic/partition`.
+    /// Partitions that may include records from after the point in time, as `topic/partition`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub partitions_after_time: Vec<String>,
     /// Number of missing or damaged objects across all partitions.

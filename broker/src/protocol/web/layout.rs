@@ -23,6 +23,9 @@ pub(super) struct Page<'a> {
 impl Page<'_> {
     pub(super) fn render(self, call: &Call) -> Reply {
         let content = html! {
+            @if self.section != "/" && !call.broker().in_quorum() {
+                p .notice .critical role="alert" { "This broker cannot reach the quorum, so this page may be outdated." }
+            }
             (self.body)
             aside .command aria-label="Equivalent command" {
                 span aria-hidden="true" { "$" }

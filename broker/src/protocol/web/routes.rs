@@ -59,6 +59,9 @@ pub(super) async fn respond(
         )
             .into_response();
     }
+    if request.method == Method::HEAD && COSTLY_PATHS.contains(&path) {
+        return (StatusCode::METHOD_NOT_ALLOWED, [("allow", "GET")]).into_response();
+    }
     if is_post && !guard::is_from_console(&request) {
         return (StatusCode::FORBIDDEN, "cross-site requests are rejected\n").into_response();
     }

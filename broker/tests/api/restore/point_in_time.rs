@@ -18,7 +18,8 @@ async fn a_restore_ends_inside_a_segment_and_the_new_cluster_continues_there() {
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;
     for number in 0..23 {
-        old.fill_at("t", number, now_ms()).await;
+        let clock_error_ms = if number == 1 { 60_000 } else { 0 };
+        old.fill_at("t", number, now_ms() + clock_error_ms).await;
     }
     let until_ms = now_ms();
     Wait::seconds(5)

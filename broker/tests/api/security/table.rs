@@ -368,6 +368,7 @@ async fn check_table(brokers: usize, dial: Dial) {
         ("tier.url", &*format!("fs://{}", bucket.path().display())),
         ("topics.auto_create", "true"),
         ("listen.kafka_brokers", kafka_brokers),
+        ("listen.web", "127.0.0.1:0"),
     ];
     let mut cluster = TestCluster::closed(brokers, &settings).await;
     let (rows, mut changes) = (rows(), Vec::new());

@@ -2396,7 +2396,7 @@ spec:
                     format: int32
                     type: integer
                   partitionsAfterTime:
-                    description: Number of partitions that keep records from after `time`, because they were compacted beyond it.
+                    description: Number of partitions that may keep records from after `time`, because of compaction or old timestamps.
                     format: int32
                     type: integer
                   topics:

@@ -31,7 +31,7 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
         h2 { "Moves in progress" }
         (moves(call).await)
     };
-    let command = "headwater cluster status && headwater cluster partitions --moving".to_owned();
+    let command = "headwater cluster brokers && headwater cluster partitions --moving".to_owned();
     Page {
         section: "/brokers",
         title: "Brokers",

@@ -1,21 +1,21 @@
 //! Previews a reset of a group's offsets, and applies it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::group::GroupKey;
+use headwater_log::PartitionKey;
 use maud::{Markup, html};
 
 use super::group::key;
 use crate::facade::{OffsetReset, ResetTo};
 use crate::protocol::web::call::{Call, PAGE_ROWS, Reply, group_link, link, redirect};
-use crate::protocol::web::format::{count, parse_time, quote, time, time_argument};
+use crate::protocol::web::format::{count, parse_time, quote, time_argument};
 use crate::protocol::web::layout::{Page, input, problem, qualified, select, table};
 use crate::protocol::web::text::exact;
 use crate::runtime::auth::{Action, Resource};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
 
-const FIELDS: [&str; 5] = ["group", "to", "at", "topic", "partition"];
 const TARGETS: [(&str, &str); 5] = [
     ("begin", "The beginning"),
     ("end", "The end"),
@@ -32,9 +32,12 @@ fn target(call: &Call) -> Result<(ResetTo, String), BrokerError> {
         "end" => to(Position::Latest, "end".to_owned()),
         "time" => parse_time("at", call.get("at"), call.broker().wall_ms())
             .and_then(|ms| to(Position::Timestamp(ms), time_argument(ms))),
-        "offset" => call
-            .required_number("at")
-            .and_then(|it| to(Position::Offset(it), it.to_string())),
+        "offset" => call.required_number::<u64>("at").and_then(|it| {
+            to(
+                Position::Offset(it.try_into().unwrap_or(i64::MAX)),
+                it.to_string(),
+            )
+        }),
         "shift" => call
             .required_number("at")
             .map(|it| (ResetTo::Shift(it), format!("--shift={it}"))),
@@ -45,11 +48,7 @@ fn target(call: &Call) -> Result<(ResetTo, String), BrokerError> {
     }
 }
 
-async fn reset(
-    call: &Call,
-    group: &GroupKey,
-    is_preview: bool,
-) -> Result<Vec<OffsetReset>, BrokerError> {
+async fn preview(call: &Call, group: &GroupKey) -> Result<Vec<OffsetReset>, BrokerError> {
     let (broker, principal) = (call.broker(), &call.principal);
     let partitions = match (call.get("topic"), call.number("partition")?) {
         ("", None) => None,
@@ -63,7 +62,7 @@ async fn reset(
         )?]),
     };
     broker
-        .reset_offsets(principal, group, partitions, target(call)?.0, is_preview)
+        .reset_offsets(principal, group, partitions, target(call)?.0, true)
         .await
 }
 
@@ -78,12 +77,7 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
         .iter()
         .filter_map(|(key, _)| call.broker().topic_of(*key))
         .collect();
-    let (preview, target) = (reset(call, &group, true).await, target(call).ok());
-    // The confirmation must name the time of the preview, not one relative to a later moment.
-    let fixed_time = match target {
-        Some((ResetTo::Position(Position::Timestamp(ms)), _)) => time(ms),
-        _ => call.get("at").to_owned(),
-    };
+    let preview = preview(call, &group).await;
     let body = html! {
         h1 { "Reset the offsets of " a href=(group_link(group.as_str())) { (qualified(group.as_str())) } }
         form .card .fields action="/reset" {
@@ -98,8 +92,9 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
             Err(error) => (problem(error)),
             Ok(resets) => {
                 (describe(resets))
-                @if call.may_change(Action::Read, Resource::Group(&group)) {
-                    form .buttons method="post" action=(call.link("/reset", &FIELDS, &[("at", &fixed_time)])) {
+                @if call.may_change(Action::Read, Resource::Group(&group)) && resets.iter().any(|it| it.to.is_ok()) {
+                    form .buttons method="post" action=(call.link("/reset", &["group"], &[])) {
+                        input type="hidden" name="offsets" value=(format_offsets(resets));
                         button .primary .danger { "Reset" }
                         a .button href=(group_link(group.as_str())) { "Cancel" }
                     }
@@ -107,17 +102,7 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
             }
         }
     };
-    let mut command = format!(
-        "headwater group reset {} {}",
-        quote(group.as_str()),
-        target.map_or("--to begin".to_owned(), |it| it.1)
-    );
-    for name in ["topic", "partition"]
-        .into_iter()
-        .filter(|it| !call.get(it).is_empty())
-    {
-        command += &format!(" --{name} {}", quote(call.get(name)));
-    }
+    let command = command(call, &group);
     Page {
         section: "/groups",
         title: "Reset offsets",
@@ -125,6 +110,53 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
         body,
     }
     .render(call)
+}
+
+fn command(call: &Call, group: &GroupKey) -> String {
+    let Ok((_, flag)) = target(call) else {
+        return format!("headwater group describe {}", quote(group.as_str()));
+    };
+    let given = ["topic", "partition"]
+        .into_iter()
+        .filter(|it| !call.get(it).is_empty());
+    let selection = given.map(|name| format!(" --{name} {}", quote(call.get(name))));
+    format!(
+        "headwater group reset {} {flag}{}",
+        quote(group.as_str()),
+        selection.collect::<Vec<_>>().concat()
+    )
+}
+
+/// A confirmation carries the previewed offsets, because the end and the group's offsets may move meanwhile.
+fn format_offsets(resets: &[OffsetReset]) -> String {
+    let entry = |it: &OffsetReset| {
+        Some(format!(
+            "{}:{}:{}",
+            it.partition.key().topic,
+            it.partition.key().index,
+            it.to.as_ref().ok()?
+        ))
+    };
+    resets
+        .iter()
+        .filter_map(entry)
+        .collect::<Vec<_>>()
+        .join(",")
+}
+
+fn parse_offsets(text: &str) -> Result<BTreeMap<PartitionKey, i64>, BrokerError> {
+    let entry = |text: &str| {
+        let mut parts = text.split(':');
+        let key = PartitionKey {
+            topic: parts.next()?.parse().ok()?,
+            index: parts.next()?.parse().ok()?,
+        };
+        Some((key, parts.next()?.parse().ok()?))
+    };
+    let offsets: Option<_> = text.split(',').map(entry).collect();
+    offsets.ok_or_else(|| {
+        BrokerError::invalid("offsets", "the form is damaged; preview the reset again")
+    })
 }
 
 fn describe(resets: &[OffsetReset]) -> Markup {
@@ -158,7 +190,16 @@ fn describe(resets: &[OffsetReset]) -> Markup {
 
 pub(in crate::protocol::web) async fn apply(call: &Call) -> Reply {
     let group = key(call)?;
-    let resets = reset(call, &group, false).await?;
+    call.broker()
+        .authorize(&call.principal, Action::Read, Resource::Group(&group))?;
+    let offsets = parse_offsets(call.get("offsets"))?;
+    let target =
+        |key| ResetTo::Position(Position::Offset(offsets.get(&key).copied().unwrap_or(-1)));
+    let partitions = Some(offsets.keys().copied().collect());
+    let resets = call
+        .broker()
+        .reset_each_offset(&call.principal, &group, partitions, target, false)
+        .await?;
     if resets.iter().all(|it| it.to.is_ok()) {
         return redirect(&link(
             "/group",

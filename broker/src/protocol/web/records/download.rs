@@ -1,4 +1,4 @@
-//! Streams all matches as NDJSON, which `headwater produce --format ndjson` reads back byte for byte.
+//! Streams all matches, including those in the tier, as NDJSON, which `headwater produce --format ndjson` reads back byte for byte.
 
 use std::time::Duration;
 
@@ -15,7 +15,6 @@ use tokio_stream::wrappers::ReceiverStream;
 use super::query::{PARTITIONS_MAX, Query};
 use super::reader::{Reader, Shown};
 use crate::protocol::web::call::{Call, Reply};
-use crate::protocol::web::pages::topics::partition_status;
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
 
@@ -60,12 +59,6 @@ async fn send_all(
     sender: &mpsc::Sender<String>,
 ) -> Result<(), BrokerError> {
     let name = query.topic.name.to_string();
-    let skips_tier = !query.filter.is_empty() && call.get("tier").is_empty();
-    let status = if skips_tier {
-        partition_status(call, std::slice::from_ref(&name)).await?
-    } else {
-        Vec::new()
-    };
     for &partition in &query.partitions {
         let reader = Reader {
             call,
@@ -75,11 +68,6 @@ async fn send_all(
         let mut offsets = reader
             .offsets_from(query.start.unwrap_or(Position::Earliest))
             .await?;
-        offsets.start = offsets.start.max(
-            status
-                .get(partition as usize)
-                .map_or(0, |it| it.local_start_offset.max(0) as u64),
-        );
         while !offsets.is_empty() {
             let chunk = reader.read(offsets.clone(), &query.filter).await?;
             let is_stuck =

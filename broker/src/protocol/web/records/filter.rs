@@ -92,7 +92,7 @@ impl Filter {
                     .map_or_else(|_| json!(step), |index| json!(index))
             });
             format!(
-                "(.value | getpath({})? | tostring == {})",
+                "(.value | (fromjson? // .) | getpath({})? | tostring == {})",
                 json!(steps.collect::<Vec<_>>()),
                 json!(it.value)
             )
@@ -100,7 +100,7 @@ impl Filter {
         let key = self.key.as_ref().map(|it| format!(".key == {}", json!(it)));
         let text = self.text.as_ref().map(|it| {
             format!(
-                "(.value | tostring | contains({}))",
+                "(.value | values | tostring | contains({}))",
                 json!(String::from_utf8_lossy(it.needle()))
             )
         });

@@ -56,9 +56,10 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
     }
     let body = html! {
         (topic_heading(call, &topic, "/records"))
+        @if call.get("done") == "sent" { p .notice .good role="status" { "The record was stored." } }
         @match &shown {
             Some(shown) => (describe(call, &topic, shown)),
-            None => (empty("There is no record at this offset or after it.")),
+            None => (empty("No record is readable at this offset or after it. An open transaction holds back the records that follow it.")),
         }
     };
     let offset = shown
@@ -98,7 +99,6 @@ fn describe(call: &Call, topic: &Topic, shown: &Shown) -> Markup {
     } } };
     html! {
         @if call.get("offset") != this { p .notice .info { "Offset " (exact(call.get("offset"))) " has no readable record. This is the next one." } }
-        @if call.get("done") == "sent" { p .notice .good role="status" { "The record was stored." } }
         dl .figures {
             (figure("Partition", shown.partition.to_string()))
             (figure("Offset", this.clone()))

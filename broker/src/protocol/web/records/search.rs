@@ -13,6 +13,8 @@ use crate::protocol::web::pages::topics::partition_status;
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::Position;
 
+/// The cursor position of a partition that has failed on every page so far.
+const NOT_STARTED: u64 = u64::MAX;
 const BYTES_MAX: usize = 256 << 20;
 /// Limits the matches that all partitions together keep for the merge.
 const CANDIDATES_MAX: usize = 2_000;
@@ -71,7 +73,9 @@ pub(super) async fn search(call: &Call, query: &Query) -> Result<Found, BrokerEr
             .map(|it| (it.partition as u32, it.local_start_offset.max(0) as u64))
             .collect();
     }
-    let skips_tier = !query.filter.is_empty() && call.get("tier").is_empty();
+    let skips_tier = !query.filter.is_empty()
+        && call.get("tier").is_empty()
+        && !call.broker().is_tier_on_data_disk();
     let is_unfinished = |it: &&u32| {
         query
             .cursor
@@ -84,7 +88,7 @@ pub(super) async fn search(call: &Call, query: &Query) -> Result<Found, BrokerEr
         .filter(is_unfinished)
         .copied()
         .collect();
-    let mut scans = Vec::new();
+    let (mut scans, mut failed) = (Vec::new(), Vec::new());
     for &partition in &partitions {
         let reader = Reader {
             call,
@@ -95,6 +99,11 @@ pub(super) async fn search(call: &Call, query: &Query) -> Result<Found, BrokerEr
             Ok(offsets) => offsets,
             Err(error) => {
                 found.errors.push((partition, error));
+                let position = query
+                    .cursor
+                    .as_ref()
+                    .and_then(|it| it.get(&partition).copied());
+                failed.push((partition, position.unwrap_or(NOT_STARTED)));
                 continue;
             }
         };
@@ -125,7 +134,8 @@ pub(super) async fn search(call: &Call, query: &Query) -> Result<Found, BrokerEr
     found.cursor = format_cursor(
         scans
             .iter()
-            .filter_map(|it| Some((it.reader.partition, it.position()?))),
+            .filter_map(|it| Some((it.reader.partition, it.position()?)))
+            .chain(failed),
     );
     found.read_count = budget.record_count;
     Ok(found)
@@ -135,7 +145,8 @@ async fn remaining_offsets(reader: &Reader<'_>, query: &Query) -> Result<Range<u
     let position = query
         .cursor
         .as_ref()
-        .and_then(|it| it.get(&reader.partition).copied());
+        .and_then(|it| it.get(&reader.partition).copied())
+        .filter(|it| *it != NOT_STARTED);
     match (query.start, position) {
         (Some(_), Some(start)) => reader.offsets_from(Position::Offset(start as i64)).await,
         (Some(start), None) => reader.offsets_from(start).await,

@@ -121,7 +121,8 @@ impl Tail {
         let bounds = reader.bounds().await?;
         let position = self.positions.entry(partition).or_insert(bounds.end);
         update.skipped += bounds.start.saturating_sub(*position);
-        *position = bounds.start.max(*position);
+        // A position is beyond the end if the topic was created again.
+        *position = bounds.start.max(bounds.end.min(*position));
         while *position < bounds.end && *bytes < POLL_BYTES_MAX {
             let chunk = reader
                 .read(*position..bounds.end, &self.query.filter)

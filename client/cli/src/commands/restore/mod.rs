@@ -97,7 +97,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     print(args.output.output, &view)?;
     for partition in &view.0.partitions_after_time {
         session.ui.note(format!(
-            "{partition} is compacted beyond --until, so it keeps later records"
+            "{partition} may keep records from after --until: it is compacted beyond that time, or its records have old timestamps"
         ));
     }
     check_problems(&view)

@@ -181,7 +181,7 @@ fn next_steps(report: &RestoreReport) -> String {
         format!("nothing was written; {totals} would be restored")
     } else {
         format!(
-            "✓ {totals} restored. Records after each END were never uploaded. Start the broker:\n  {}",
+            "✓ {totals} restored. Records after each END are not restored. Start the broker:\n  {}",
             report.start_command
         )
     }
@@ -262,7 +262,7 @@ mod tests {
              cluster {id} deletes nothing in the tier until\n\
              \x20 headwater tier release --from s3://logs/prod\n\
              \n\
-             ✓ 1 topic, 2 partitions, 10.0 GiB restored. Records after each END were never uploaded. Start \
+             ✓ 1 topic, 2 partitions, 10.0 GiB restored. Records after each END are not restored. Start \
              the broker:\n  headwater-broker --data-dir new --set tier.url=s3://logs/prod"
         );
         assert_eq!(ReportView(report()).table(), expected);
