@@ -72,9 +72,6 @@ async fn every_screen_works_without_a_login() {
 fn every_screen_works_with_a_login() {
     require(&[Tool::Node]);
     let cluster = ClosedCluster::start([(); 3].map(|()| settings(&[])));
-    for line in preparation() {
-        cluster.administer(&line);
-    }
     cluster.administer("topic create salaries");
     cluster.create_user("operator", "the-password-of-operator", "--role admin --all");
     cluster.create_user(
@@ -82,5 +79,14 @@ fn every_screen_works_with_a_login() {
         "the-password-of-reader",
         "--action read --topic flights",
     );
+    let (ca, password) = (
+        cluster.path("tls/ca.crt"),
+        cluster.path("operator.password"),
+    );
+    for line in preparation() {
+        cluster.brokers[0].run(&format!(
+            "{line} --ca-file {ca} --user operator --password-file {password}"
+        ));
+    }
     walk(&["closed", &url(&cluster.brokers[1])]);
 }

@@ -231,7 +231,7 @@ try {
   } else if (scenario === "degraded") {
     await page.goto("/");
     await seeEventually("BROKER_FENCED", ".findings li");
-    await see(/broker 3/i, "h1");
+    await see("2 of 3 brokers are up", "h1");
     await see("Remedy", ".findings li");
     await checkScreen("degraded", "headwater top");
   } else {

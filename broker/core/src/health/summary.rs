@@ -15,7 +15,7 @@ pub fn summarize(
         return (Some(Severity::Critical), sentence.to_owned());
     }
     let (mut unwritable, mut behind) = (0, 0);
-    for topic in image.topics() {
+    for topic in image.all_topics() {
         for partition in &topic.partitions {
             let in_sync = partition.isr.len();
             if partition.leader.is_none() || in_sync < topic.min_in_sync() as usize {
