@@ -38,3 +38,9 @@ fn a_stable_end_that_passes_an_uncommitted_marker_is_found() {
     let failure = outcome.failure.unwrap_or_default();
     assert!(failure.contains("has the stable end"), "{failure}");
 }
+
+/// A tiered object of this seed lists an aborted transaction whose later offsets are lost and reused.
+#[test]
+fn a_lost_abort_hides_no_later_transaction() {
+    assert_eq!(run(FIRST_TRANSACTION_SEED + 63, None, false).failure, None);
+}

@@ -1,6 +1,8 @@
 //! Finds the aborted transactions of a read in the footers of its objects.
 
-use headwater_log::{AbortedTransactions, PartitionKey, ReadSlice, transactional_range};
+use headwater_log::{
+    AbortedTransaction, AbortedTransactions, PartitionKey, ReadSlice, transactional_range,
+};
 use headwater_record::{BatchHeader, Offset, headers};
 
 use crate::StoreErrorKind;
@@ -43,7 +45,15 @@ impl Tier {
                         .to_owned(),
                 });
             };
-            let aborted = footer.aborted.as_slice().iter();
+            // After an accepted loss, the offsets beyond the object may belong to other transactions.
+            let aborted = footer
+                .aborted
+                .as_slice()
+                .iter()
+                .map(|it| AbortedTransaction {
+                    marker_offset: it.marker_offset.min(entry.end),
+                    ..*it
+                });
             found.extend(aborted.filter(|it| it.overlaps(&offsets)));
             searched_end = entry.end;
         }
