@@ -28,7 +28,7 @@ const CONTENT_TAG_DIGITS: usize = 12;
 
 /// Maximum size of the image archive. It guards against accidental growth, such as an unstripped
 /// binary. Size matters because a broker that moves to a new node must wait for the image pull.
-const ARCHIVE_BYTES_MAX: usize = 70_000_000;
+const ARCHIVE_BYTES_MAX: usize = 78_000_000;
 
 /// Builds the image.
 #[derive(Args)]

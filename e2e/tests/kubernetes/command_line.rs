@@ -1,11 +1,13 @@
 //! The CLI against a cluster in Kubernetes.
 
+use std::io::{BufRead as _, BufReader};
 use std::os::unix::fs::symlink;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use headwater_crds::Topic;
-use headwater_e2e::Program;
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED_CLUSTER, headwater, topic};
+use headwater_e2e::{Process, Program};
+use reqwest::redirect::Policy;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
@@ -92,4 +94,58 @@ async fn kubectl_finds_the_cli_as_a_plugin() {
     let screen = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{output:?}");
     assert!(screen.contains("Cluster headwater/shared"), "{screen}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn console_logs_a_browser_in_to_a_secured_cluster() {
+    let kube = Kubernetes::start_shared().await;
+    kube.start_cluster("viewed", "{storage: {size: 1Gi}, security: {}}")
+        .await;
+    let home = tempfile::tempdir().unwrap();
+    headwater(
+        home.path(),
+        &["context", "import", "viewed", "-n", NAMESPACE],
+    )
+    .expect_success();
+    let mut command = Command::new(Program::Cli.path());
+    command
+        .arg("console")
+        .env("XDG_CONFIG_HOME", home.path())
+        .env_remove("HEADWATER_CONTEXTS");
+    let mut console = Process::start(command.stdout(Stdio::piped())).unwrap();
+    let link = BufReader::new(console.take_stdout().unwrap())
+        .lines()
+        .next()
+        .unwrap()
+        .unwrap();
+
+    let browser = reqwest::Client::builder()
+        .no_proxy()
+        .redirect(Policy::none())
+        .tls_certs_only([])
+        .build()
+        .unwrap();
+    let login = browser.get(&link).send().await.unwrap();
+    let cookie = login.headers()["set-cookie"]
+        .to_str()
+        .unwrap()
+        .split(';')
+        .next()
+        .unwrap();
+    let overview = || browser.get(login.url().join("/").unwrap());
+    assert_eq!(overview().send().await.unwrap().status(), 303);
+    let page = overview()
+        .header("cookie", cookie)
+        .send()
+        .await
+        .unwrap()
+        .text()
+        .await
+        .unwrap();
+    assert!(
+        page.contains("The broker is up") && page.contains("viewed-admin"),
+        "{page}"
+    );
+    kube.discard_cluster("viewed").await;
 }

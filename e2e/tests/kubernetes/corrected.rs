@@ -32,14 +32,12 @@ async fn immutable_field_that_never_took_effect_can_be_corrected() {
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-corrected-0").await;
     let class = claim.spec.unwrap().storage_class_name.unwrap();
 
-    // `className` may later be set explicitly to the default class that the volume got, but not to
-    // any other class.
+    // A move to a nonexistent class waits, and ends when the class of the volume is named.
     let broker_uid = uid(&kube.broker("corrected").await);
     let of_class = |class: &str| format!("{{storage: {{size: 1Gi, className: {class}}}}}");
     apply(&of_class("e2e-other")).await;
-    let reason = Reason::InvalidSpec;
-    let remedy = format!("set spec.storage.className to {class}");
-    kube.await_not_ready_with_message::<Cluster>(NAMESPACE, "corrected", reason, &remedy)
+    let progress = "0 of 1 brokers have moved to class e2e-other";
+    kube.await_not_ready_with_message::<Cluster>(NAMESPACE, "corrected", reason, progress)
         .await;
     kube.start_cluster("corrected", &of_class(&class)).await;
 
