@@ -117,6 +117,13 @@ fn a_log_is_not_truncated_while_its_sync_mark_may_still_be_raised() {
     let (fixture, gate) = gated_fixture();
     fixture.lead(2);
     fixture.append().unwrap();
+    let mark = || fixture.marks.get(fixture.handle.key);
+    let first_mark = MarkState::Valid {
+        synced_end: Offset::new(1),
+    };
+    // A mark is written after the acknowledgement. If the gate blocked this one, the syncer would
+    // never reach the next append.
+    WAIT.until_blocking("the first mark is written", || mark() == first_mark);
     let gate_guard = gate.marks.write().unwrap();
     // This append is acknowledged even though the write of its sync mark is blocked.
     fixture.append().unwrap();
@@ -125,13 +132,7 @@ fn a_log_is_not_truncated_while_its_sync_mark_may_still_be_raised() {
     assert_eq!(fixture.view().end(), Offset::new(2));
     drop(gate_guard);
     fixture.wait_for_log_end(1);
-    let mark = fixture.marks.get(fixture.handle.key);
-    assert_eq!(
-        mark,
-        MarkState::Valid {
-            synced_end: Offset::new(1)
-        }
-    );
+    assert_eq!(mark(), first_mark);
 }
 
 #[test]
