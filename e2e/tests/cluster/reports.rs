@@ -1,6 +1,6 @@
 //! Reports cover all brokers, regardless of which one serves them.
 
-use headwater_e2e::{BrokerOptions, headwater, start_cluster};
+use headwater_e2e::{BrokerOptions, headwater, sample_day, start_cluster};
 use headwater_wait::{Wait, observe};
 
 /// Repeats a command until its output contains `expected`. Returns whether that run succeeded.
@@ -66,4 +66,22 @@ fn one_broker_reports_on_all_and_names_those_that_are_down() {
     prints("topic list", "without contact to the quorum");
     prints("quorum status", "without contact to the quorum");
     prints("quorum status", "    2              ?     ?");
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn every_broker_knows_the_age_of_a_groups_lag_in_every_partition() {
+    let (brokers, _secret) = start_cluster(vec![BrokerOptions::default(); 3]);
+    // Each broker leads one partition, follows another, and has no replica of the third.
+    brokers[0].run("topic create t --partitions 3 --replication-factor 2");
+    brokers[0].run(&format!("produce t --file {}", sample_day().display()));
+    brokers[0].run("group reset readers --topic t --to begin --yes");
+    for broker in &brokers {
+        Wait::seconds(40)
+            .every_ms(100)
+            .until_blocking("three ages", || {
+                let group = broker.run("group describe readers -o json");
+                observe(group, |it| it.matches("\"lag_ms\"").count() == 3)
+            });
+    }
 }

@@ -7,6 +7,8 @@ use headwater_e2e::kubernetes::{
 use headwater_e2e::{Process, Program};
 use serde_json::json;
 
+use crate::multi_broker::{MultiBroker, PARTITIONS};
+
 const NAME: &str = "billing";
 
 async fn await_lag(kube: &Kubernetes, records: i64, is_met: &str) -> ConsumerGroup {
@@ -95,4 +97,23 @@ async fn a_reset_waits_for_the_members_runs_once_and_shows_in_the_lag() {
         2
     );
     kube.delete::<Topic>(NAMESPACE, NAME).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn an_objective_in_time_covers_the_partitions_of_all_brokers() {
+    let kube = Kubernetes::start().await;
+    let fixture = MultiBroker::start(&kube, "lagging", "replicas: 3").await;
+    let forward = kube.forward("lagging").await;
+    produce(&forward.client().await, &fixture.topic(), PARTITIONS, 60).await;
+    let spec = json!({
+        "clusterRef": {"name": "lagging"},
+        "lagObjective": {"time": "1h"},
+        "reset": {"to": "earliest", "topics": ["lagging"], "deadline": "2999-01-01T00:00:00Z"},
+    });
+    let group = consumer_group(NAME, &spec.to_string());
+    kube.apply(NAMESPACE, &group).await.unwrap();
+    await_lag(&kube, 60, "True").await;
+    kube.delete::<ConsumerGroup>(NAMESPACE, NAME).await;
+    fixture.discard().await;
 }

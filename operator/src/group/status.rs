@@ -19,8 +19,10 @@ const CLIENT_ID_CHARS_MAX: usize = 128;
 struct Lag {
     records: i64,
     ms: i64,
-    /// Whether the lag of some partition is unknown, so that these are lower bounds.
-    is_partial: bool,
+    /// Whether the lag of some partition is unknown, so that `records` is a lower bound.
+    lacks_records: bool,
+    /// The same for `ms`.
+    lacks_age: bool,
 }
 
 impl Lag {
@@ -32,7 +34,8 @@ impl Lag {
                 .filter_map(|it| it.lag)
                 .fold(0, i64::saturating_add),
             ms: committed().filter_map(|it| it.lag_ms).max().unwrap_or(0),
-            is_partial: committed().any(|it| it.lag.is_none() || it.lag_ms.is_none()),
+            lacks_records: committed().any(|it| it.lag.is_none()),
+            lacks_age: committed().any(|it| it.lag_ms.is_none()),
         })
     }
 }
@@ -117,7 +120,9 @@ fn objective(
             "the oldest unread record is older than {}",
             format_time(max.unsigned_abs())
         )),
-        _ if lag.is_partial => unknown("the lag of some partitions cannot be read"),
+        (_, ms_max) if lag.lacks_records || ms_max.is_some() && lag.lacks_age => {
+            unknown("the lag of some partitions cannot be read")
+        }
         _ => (
             "True",
             "LagWithinObjective",

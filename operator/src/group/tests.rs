@@ -103,20 +103,41 @@ fn the_objective_holds_only_if_the_whole_lag_is_known_and_low() {
         (&[Some((0, 0)), None], "Unknown"),
         (&[], "Unknown"),
     ] {
-        let outcome = Outcome {
-            readiness: Readiness::Ready {
-                message: String::new(),
-            },
-            group: Some((String::new(), observed(lags))),
-            reset: None,
-        };
-        let status = status::status(
-            &Default::default(),
-            &group,
-            &outcome,
-            &Time(Timestamp::now()),
+        assert_eq!(
+            objective_status(&group, observed(lags)),
+            expected,
+            "{lags:?}"
         );
-        let met = condition(&status.conditions, LAG_OBJECTIVE_MET).unwrap();
-        assert_eq!(met.status, expected, "{lags:?}");
     }
+}
+
+#[test]
+fn only_an_objective_in_time_needs_the_age() {
+    for (objective, expected) in [
+        (json!({"records": 10}), "True"),
+        (json!({"time": "1m"}), "Unknown"),
+    ] {
+        let mut observed = observed(&[Some((4, 0))]);
+        observed.partitions[0].lag_ms = None;
+        let group = group("shop", json!({"lagObjective": objective}));
+        assert_eq!(objective_status(&group, observed), expected);
+    }
+}
+
+fn objective_status(group: &ConsumerGroup, observed: v1::GetGroupResponse) -> String {
+    let outcome = Outcome {
+        readiness: Readiness::Ready {
+            message: String::new(),
+        },
+        group: Some((String::new(), observed)),
+        reset: None,
+    };
+    let status = status::status(
+        &Default::default(),
+        group,
+        &outcome,
+        &Time(Timestamp::now()),
+    );
+    let met = condition(&status.conditions, LAG_OBJECTIVE_MET).unwrap();
+    met.status.clone()
 }

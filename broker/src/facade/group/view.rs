@@ -1,18 +1,27 @@
 //! Describes a group together with its lag.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
+use futures::{StreamExt as _, stream};
 use headwater_core::group::{CommittedOffset, GroupDescription, GroupKey, MemberId};
 use headwater_core::ids::TopicId;
 use headwater_core::names::TopicName;
 use headwater_log::PartitionKey;
+use headwater_record::Offset;
+use tokio::time::timeout;
 
 use super::super::blocking;
-use crate::facade::{Broker, Route};
+use crate::facade::{Broker, FetchEntry, FetchRequest, Payload, ReadFormat, Route};
 use crate::group::RecordEnds as _;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
+use crate::runtime::net::CloseHandle;
 use crate::storage::partition::read::{Bounds, Position};
+
+/// Time for the ages that need another broker or the tier. The rest stay unknown.
+const AGE_FETCH_TIMEOUT: Duration = Duration::from_secs(1);
+const AGE_FETCH_CONCURRENCY: usize = 8;
 
 /// A group, with each partition that it reads or has an offset in.
 pub struct GroupView {
@@ -30,6 +39,14 @@ pub struct PartitionView {
     pub member: Option<MemberId>,
     pub committed: Option<CommittedOffset>,
     pub lag: Result<Lag, BrokerError>,
+}
+
+impl PartitionView {
+    /// Returns the offset at which the group continues, if it has unread records.
+    pub fn first_unread(&self) -> Option<Offset> {
+        let lag = self.lag.as_ref().ok().filter(|it| it.records > Some(0))?;
+        Some(self.committed.as_ref()?.offset.max(lag.bounds.log_start))
+    }
 }
 
 /// A group's lag in one partition.
@@ -78,6 +95,9 @@ impl Broker {
                 lag,
             });
         }
+        let fetches = stream::iter(&mut partitions)
+            .for_each_concurrent(AGE_FETCH_CONCURRENCY, |it| self.complete_age(principal, it));
+        _ = timeout(AGE_FETCH_TIMEOUT, fetches).await;
         partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
         Ok(GroupView { group, partitions })
     }
@@ -106,22 +126,63 @@ impl Broker {
                 .min(end);
         }
         let records = end.get().saturating_sub(next_offset.get());
-        let now_ms = self.clock.now().wall_ms;
-        let ms = match (records, partition) {
-            (0, _) => Some(0),
-            (_, Route::Local(partition)) => {
-                let published = partition.published()?;
-                let appended_ms =
-                    blocking(move || published.view.batch_timestamp(next_offset)).await;
-                appended_ms.map(|appended_ms| now_ms.saturating_sub(appended_ms).max(0) as u64)
-            }
-            // Only the leader knows the append times.
-            (_, Route::Remote(_)) => None,
+        let age_ms = match records {
+            0 => Some(0),
+            _ => self.local_age_ms(partition.key(), next_offset).await,
         };
         Ok(Lag {
             bounds,
             records: Some(records),
-            age_ms: ms,
+            age_ms,
         })
+    }
+
+    /// Reads one batch header of this broker's replica, which may be a follower.
+    async fn local_age_ms(&self, key: PartitionKey, offset: Offset) -> Option<u64> {
+        let published = self.registry.get(key)?.published()?;
+        if offset >= published.high_watermark {
+            return None;
+        }
+        let timestamp_ms = blocking(move || published.view.batch_timestamp(offset)).await?;
+        Some(self.age_ms(timestamp_ms))
+    }
+
+    async fn complete_age(&self, principal: &Principal, view: &mut PartitionView) {
+        if view.lag.as_ref().is_ok_and(|it| it.age_ms.is_none()) {
+            let age_ms = self.fetch_age_ms(principal, view).await;
+            if let Ok(lag) = &mut view.lag {
+                lag.age_ms = age_ms;
+            }
+        }
+    }
+
+    /// Fetches the first unread batch. Only its time is revealed, so this needs no permission to read.
+    async fn fetch_age_ms(&self, principal: &Principal, view: &PartitionView) -> Option<u64> {
+        let (offset, image) = (view.first_unread()?, self.image());
+        let route = self.route_for(principal, image.topic(&view.topic)?, view.partition as i32);
+        let entry = route.map(|partition| FetchEntry {
+            partition,
+            position: Position::Offset(offset.to_i64()),
+            leader_epoch: None,
+            bytes_max: 1,
+        });
+        let request = FetchRequest {
+            entries: vec![entry],
+            bytes_min: 0,
+            bytes_max: 1,
+            wait: Duration::ZERO,
+            format: ReadFormat::Stored,
+            reader: CloseHandle::default(),
+        };
+        let (mut fetched, _memory) = self.fetch(request).await;
+        let Payload::Batches(batches) = fetched.pop()?.result.ok()? else {
+            return None;
+        };
+        let header = headwater_record::headers(&batches).find(|it| !it.is_filler())?;
+        Some(self.age_ms(header.max_timestamp_ms))
+    }
+
+    fn age_ms(&self, timestamp_ms: i64) -> u64 {
+        self.wall_ms().saturating_sub(timestamp_ms).max(0) as u64
     }
 }

@@ -12,5 +12,5 @@ mod schemas;
 mod search;
 pub(super) mod tail;
 
-pub(super) use self::reader::{Permits, Reader};
+pub(super) use self::reader::Permits;
 pub(super) use self::schemas::Schemas;

@@ -2,10 +2,8 @@
 
 use std::cmp::Reverse;
 
-use futures::StreamExt as _;
 use headwater_core::group::GroupKey;
 use maud::{Markup, html};
-use tokio::time::timeout;
 
 use super::groups::state;
 use crate::facade::{GroupView, PartitionView};
@@ -14,11 +12,9 @@ use crate::protocol::web::call::{
 };
 use crate::protocol::web::format::{age, count, quote};
 use crate::protocol::web::layout::{Page, empty, figure, qualified, table};
-use crate::protocol::web::records::Reader;
 use crate::protocol::web::text::exact;
 use crate::runtime::auth::{Action, Resource};
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::LIST_REPORT_TIMEOUT;
 
 pub(super) fn key(call: &Call) -> Result<GroupKey, BrokerError> {
     let name = call.get("group");
@@ -41,56 +37,20 @@ pub(super) fn total_lag(view: &GroupView) -> Option<(u64, u64)> {
     lags.reduce(|a, b| (a.0 + b.0, a.1.max(b.1)))
 }
 
-fn first_unread(partition: &PartitionView) -> Option<u64> {
-    let lag = partition
-        .lag
-        .as_ref()
-        .ok()
-        .filter(|it| it.records > Some(0))?;
-    Some(
-        partition
-            .committed
-            .as_ref()?
-            .offset
-            .max(lag.bounds.log_start)
-            .get(),
-    )
-}
-
 fn unread_link(partition: &PartitionView) -> Option<String> {
     Some(record_link(
         partition.topic.as_str(),
         partition.partition,
-        first_unread(partition)?,
+        partition.first_unread()?.get(),
     ))
 }
 
 /// Describes a group, with the partition that has waited longest first.
 pub(super) async fn view(call: &Call, key: &GroupKey) -> Result<GroupView, BrokerError> {
     let mut view = call.broker().group_view(&call.principal, key).await?;
-    // The facade knows the age only in the partitions that this broker leads.
-    let unknown = view
-        .partitions
-        .iter_mut()
-        .filter(|it| lag(it).is_some_and(|(_, age_ms)| age_ms.is_none()));
-    let lookups = futures::stream::iter(unknown.collect::<Vec<_>>())
-        .for_each_concurrent(8, |it| look_up_age(call, it));
-    _ = timeout(LIST_REPORT_TIMEOUT, lookups).await;
     view.partitions
         .sort_by_key(|it| Reverse(lag(it).map(|(records, age_ms)| (records > 0, age_ms, records))));
     Ok(view)
-}
-
-async fn look_up_age(call: &Call, partition: &mut PartitionView) {
-    let Some(offset) = first_unread(partition) else {
-        return;
-    };
-    let timestamp_ms =
-        Reader::timestamp_at(call, partition.topic.as_str(), partition.partition, offset).await;
-    if let Ok(lag) = &mut partition.lag {
-        lag.age_ms =
-            timestamp_ms.map(|it| call.broker().wall_ms().saturating_sub(it).max(0) as u64);
-    }
 }
 
 pub(in crate::protocol::web) async fn go_to_blocking_record(call: &Call) -> Reply {

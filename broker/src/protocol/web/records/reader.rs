@@ -150,7 +150,7 @@ pub(super) struct Chunk {
     _memory: ResponseMemory,
 }
 
-pub(in crate::protocol::web) struct Reader<'a> {
+pub(super) struct Reader<'a> {
     pub(super) call: &'a Call,
     pub(super) topic: &'a Topic,
     pub(super) partition: u32,
@@ -208,13 +208,7 @@ impl Reader<'_> {
         call.broker()
             .throttle(&call.principal, QuotaKind::ConsumeBytes, 0)
             .await;
-        let request = request(
-            call,
-            self.route()?,
-            offsets.start,
-            READ_BYTES,
-            ReadFormat::Records,
-        );
+        let request = request(call, self.route()?, offsets.start);
         let (mut fetched, memory) = call.broker().fetch_for(&call.principal, request).await;
         let FetchedPartition {
             next_offset,
@@ -271,50 +265,21 @@ impl Reader<'_> {
         }
         Ok(None)
     }
-
-    /// Returns the timestamp of the batch at an offset. Like a group's lag, it needs no permission to read.
-    pub(in crate::protocol::web) async fn timestamp_at(
-        call: &Call,
-        topic: &str,
-        partition: u32,
-        offset: u64,
-    ) -> Option<i64> {
-        let route = call
-            .broker()
-            .authorized_route(&call.principal, Action::Describe, topic, partition as i32)
-            .ok()?;
-        let (mut fetched, _memory) = call
-            .broker()
-            .fetch(request(call, route, offset, 1, ReadFormat::Stored))
-            .await;
-        match fetched.pop()?.result.ok()? {
-            Payload::Batches(batches) => {
-                Some(headwater_record::headers(&batches).next()?.max_timestamp_ms)
-            }
-            Payload::Records(_) => None,
-        }
-    }
 }
 
-fn request(
-    call: &Call,
-    partition: Route,
-    offset: u64,
-    bytes_max: usize,
-    format: ReadFormat,
-) -> FetchRequest {
+fn request(call: &Call, partition: Route, offset: u64) -> FetchRequest {
     let entry = FetchEntry {
         partition,
         position: Position::Offset(offset as i64),
         leader_epoch: None,
-        bytes_max,
+        bytes_max: READ_BYTES,
     };
     FetchRequest {
         entries: vec![Ok(entry)],
         bytes_min: 0,
-        bytes_max,
+        bytes_max: READ_BYTES,
         wait: Duration::ZERO,
-        format,
+        format: ReadFormat::Records,
         reader: call.reader.clone(),
     }
 }
