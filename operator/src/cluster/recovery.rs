@@ -8,6 +8,7 @@ use kube::ResourceExt as _;
 use super::build;
 use super::dereference::ObservedState;
 use super::slot::Slot;
+use crate::brokers::BrokerError;
 use crate::context::Context;
 use crate::events;
 
@@ -102,21 +103,19 @@ pub(super) async fn advance(
         return Some(offer(cluster, &status));
     }
     let endpoint = proposal.survivor.endpoint.as_ref()?;
-    if let Err(error) = context
-        .brokers
-        .recover_quorum(endpoint, proposal.request())
-        .await
-    {
-        return Some(Readiness::error(&error));
-    }
     let message = format!(
         "pod {} restarts as the only voter, and brokers {:?} are retired",
         status.survivor, status.retired_brokers
     );
+    // The event comes first, because the broker may stop before it responds.
     events::warning(context, cluster, "QuorumRecovering", message.clone()).await;
-    Some(Readiness::Reconciling {
-        reason: Reason::Recovering,
-        message,
+    let response = context.brokers.recover_quorum(endpoint, proposal.request());
+    Some(match response.await {
+        Ok(()) | Err(BrokerError::Unreachable(_)) => Readiness::Reconciling {
+            reason: Reason::Recovering,
+            message,
+        },
+        Err(error) => Readiness::error(&error),
     })
 }
 

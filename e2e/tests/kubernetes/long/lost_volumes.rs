@@ -43,18 +43,20 @@ async fn two_lost_volumes_are_recovered_from_the_third_with_every_record() {
     let offered = async || kube.get::<Cluster>(NAMESPACE, "two").await.status?.recovery;
     let start = Instant::now();
     kube.eventually("the confirmed recovery starts", async || {
-        let plan = offered().await?;
-        assert_eq!(
-            (plan.survivor.as_str(), plan.incomplete_partitions),
-            ("two-2", 0),
-            "{plan:#?}"
-        );
-        kube.patch::<Cluster>(
-            NAMESPACE,
-            "two",
-            json!({"metadata": {"annotations": {RECOVER_QUORUM_ANNOTATION: plan.id}}}),
-        )
-        .await;
+        // The plan leaves the status as soon as the recovery starts.
+        if let Some(plan) = offered().await {
+            assert_eq!(
+                (plan.survivor.as_str(), plan.incomplete_partitions),
+                ("two-2", 0),
+                "{plan:#?}"
+            );
+            kube.patch::<Cluster>(
+                NAMESPACE,
+                "two",
+                json!({"metadata": {"annotations": {RECOVER_QUORUM_ANNOTATION: plan.id}}}),
+            )
+            .await;
+        }
         kube.events::<Cluster>(NAMESPACE, "two", "QuorumRecovering")
             .await
             .pop()

@@ -71,6 +71,7 @@ async fn a_lost_majority_is_recovered_only_after_the_plan_is_confirmed() {
     assert_eq!(recovered.settle().await, "Ready");
     assert_eq!(recovered.cluster().status.unwrap().recovery, None);
     for end in crash_at_every_call(world, &recovered.members()).await {
+        assert!(end.warning_reasons.contains("QuorumRecovering"));
         assert_eq!(in_sync_counts(&end, "orders"), [3; 3]);
     }
 
