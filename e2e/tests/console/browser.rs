@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use headwater_client::{ProducerConfig, ProducerRecord};
 use headwater_e2e::{ClosedCluster, Process, Tool, repository, require, sample_day};
@@ -15,11 +16,8 @@ const HOSTILE: &[u8] = b"<img src=x onerror=alert(1)>\"'&amp; 9007199254740993 \
 
 fn walk(arguments: &[&str]) {
     let script = repository().join("e2e/tests/console/walk.mjs");
-    let status = Command::new("node")
-        .arg(script)
-        .args(arguments)
-        .status()
-        .unwrap();
+    let mut node = Process::start(Command::new("node").arg(script).args(arguments)).unwrap();
+    let status = node.wait(Duration::from_secs(600)).expect("walk.mjs ends");
     assert!(status.success(), "walk.mjs failed; see its output above");
 }
 

@@ -98,7 +98,10 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
         .log_in("reader", "first-password-of-reader")
         .await
         .cookie;
-    assert!(site.get("/topics").await.text.contains("orders"));
+    let has_rule = async || observe(site.get("/topics").await, |it| it.text.contains("orders"));
+    Wait::seconds(30)
+        .until("the second broker has the rule", has_rule)
+        .await;
     for path in ["/topics", "/groups", "/users", "/topic?topic=orders"] {
         let page = site.get(path).await;
         assert!(

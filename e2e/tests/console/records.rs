@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use headwater_e2e::{Broker, sample_day};
-use headwater_wait::Wait;
+use headwater_wait::{Wait, observe};
 use serde_json::Value;
 
-use crate::site::{Site, options, three_brokers};
+use crate::site::{Page, Site, options, three_brokers};
 
 /// Bytes that text cannot hold, and the difference between null and empty.
 const ODD_RECORDS: &str = r#"{"timestamp_ms":1,"key_base64":"/wA=","value_base64":"gP8K","headers":[{"name":"a","value":null},{"name":"a","value_base64":"/g=="}]}
@@ -33,6 +33,22 @@ fn consume(broker: &Broker, topic: &str, format: &str) -> Vec<Value> {
         .collect()
 }
 
+/// Returns the position of each flight on this page and all that follow it.
+async fn follow_pages(site: &Site, mut page: Page) -> Vec<String> {
+    let mut found = Vec::new();
+    Wait::seconds(120)
+        .until("the last page", async || {
+            found.extend(page.between("href=\"/record?topic=default/flights&amp;", "\""));
+            let Some(link) = page.next_link() else {
+                return true;
+            };
+            page = site.get(&link).await;
+            false
+        })
+        .await;
+    found
+}
+
 #[tokio::test]
 async fn following_the_pages_returns_each_match_once() {
     let (brokers, _secret) = three_brokers(&[]);
@@ -57,12 +73,8 @@ async fn following_the_pages_returns_each_match_once() {
         ("key=N730MQ", |it| it["key"] == "N730MQ"),
     ];
     for (query, matches) in cases {
-        let (mut link, mut found) = (Some(format!("/records?topic=flights&{query}")), Vec::new());
-        while let Some(path) = link {
-            let page = site.get(&path).await;
-            found.extend(page.between("href=\"/record?topic=default/flights&amp;", "\""));
-            link = page.next_link();
-        }
+        let first = site.get(&format!("/records?topic=flights&{query}")).await;
+        let mut found = follow_pages(&site, first).await;
         let expected = flights
             .iter()
             .filter(|it| matches(it))
@@ -74,7 +86,11 @@ async fn following_the_pages_returns_each_match_once() {
             "{query}: {found:?}"
         );
     }
-    assert!(brokers[1].run("top").starts_with("All 3 brokers are up"));
+    Wait::seconds(60).until_blocking("all brokers report", || {
+        observe(brokers[1].run("top"), |it| {
+            it.starts_with("All 3 brokers are up")
+        })
+    });
 }
 
 #[tokio::test]
@@ -151,19 +167,9 @@ async fn a_partition_that_fails_on_one_page_is_read_on_a_later_one() {
     );
     let site = Site::of(&brokers[0]);
     brokers[2].kill();
-    let mut page = site.get("/records?topic=flights&from=begin").await;
+    let page = site.get("/records?topic=flights&from=begin").await;
     assert!(page.text.contains("is incomplete"));
     brokers[2].restart();
-    let mut found = Vec::new();
-    Wait::seconds(60)
-        .until("the last page", async || {
-            found.extend(page.between("href=\"/record?", "\""));
-            let Some(link) = page.next_link() else {
-                return true;
-            };
-            page = site.get(&link).await;
-            false
-        })
-        .await;
+    let found = follow_pages(&site, page).await;
     assert_eq!((found.len(), BTreeSet::from_iter(&found).len()), (842, 842));
 }

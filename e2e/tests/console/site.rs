@@ -1,5 +1,7 @@
 //! Brokers with a console, and an HTTP client that behaves like a browser on one of its pages.
 
+use std::time::Duration;
+
 use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
 use reqwest::{Method, RequestBuilder, redirect};
 use tempfile::TempDir;
@@ -52,6 +54,7 @@ impl Site {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::Client::builder()
             .no_proxy()
+            .timeout(Duration::from_secs(120))
             .redirect(redirect::Policy::none())
             .tls_certs_only([]);
         Site {

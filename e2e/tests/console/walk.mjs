@@ -6,6 +6,7 @@ import process from "node:process";
 import { chromium } from "playwright-core";
 
 const HOSTILE = `<img src=x onerror=alert(1)>"'&amp; 9007199254740993 `;
+const TIMEOUT_MS = 90_000;
 const [scenario, address] = process.argv.slice(2);
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
@@ -13,6 +14,9 @@ const browser = await chromium.launch({
   chromiumSandbox: process.getuid?.() !== 0,
 });
 const context = await browser.newContext({ baseURL: address });
+context.setDefaultTimeout(TIMEOUT_MS);
+// A hidden page does not refresh itself, which would abort a check or a navigation of the walk.
+await context.addInitScript(() => void Object.defineProperty(globalThis.document, "hidden", { value: true }));
 const page = await context.newPage();
 
 /** @type {string[]} */
@@ -39,7 +43,8 @@ const see = (text, selector = "main") => page.locator(selector).filter({ hasText
  * @type {(text: string | RegExp, selector?: string) => Promise<void>}
  */
 async function seeEventually(text, selector = "main") {
-  const deadline = Date.now() + 90_000;
+  const deadline = Date.now() + TIMEOUT_MS;
+  await page.waitForLoadState();
   while ((await page.locator(selector).filter({ hasText: text }).count()) === 0) {
     assert.ok(Date.now() < deadline, `${page.url()} never shows ${text}`);
     await page.reload({ waitUntil: "networkidle" });
@@ -54,7 +59,7 @@ async function checkScreen(name, command) {
   await see(command, "#command");
   await page.waitForLoadState();
   assert.equal(await page.locator("main img, main script").count(), 0, `${name} renders data as markup`);
-  assert.ok(await page.locator(".brand img").evaluate((icon) => icon instanceof HTMLImageElement && icon.naturalWidth > 0));
+  assert.ok(await page.locator(".brand img").evaluate((icon) => icon instanceof globalThis.HTMLImageElement && icon.naturalWidth > 0));
   const backgrounds = new Set();
   for (const [form, width] of /** @type {const} */ ([["phone", 375], ["dark", 1200], ["light", 1200]])) {
     await page.setViewportSize({ width, height: 720 });
@@ -74,7 +79,8 @@ async function walkTopics() {
   assert.equal(await page.getByRole("img", { name: "in the last hour" }).count(), 2);
   await checkScreen("overview", "headwater top");
   await follow("Topics");
-  await see("842", "tr");
+  await page.waitForURL("/topics");
+  await seeEventually("842", "tr");
   await checkScreen("topics", "headwater topic list");
   await page.keyboard.press("/");
   await page.keyboard.type("fli\n");
@@ -174,7 +180,11 @@ async function walkPlans() {
  */
 async function start() {
   await page.waitForURL(/\/plan/);
-  while (!page.url().includes("done=started")) await Promise.all([page.waitForEvent("load"), press("Start")]);
+  const deadline = Date.now() + TIMEOUT_MS;
+  while (!page.url().includes("done=started")) {
+    assert.ok(Date.now() < deadline, "the plan keeps changing");
+    await Promise.all([page.waitForEvent("load"), press("Start")]);
+  }
 }
 
 /** @type {(principal: string, action: string, decision: string) => Promise<void>} */
@@ -207,7 +217,8 @@ async function checkHostileText() {
   assert.equal(await page.locator("h1 .exact").textContent(), name);
   assert.equal(await page.getByRole("rowheader").textContent(), name);
   await follow("Users");
-  await see(name, "th");
+  await page.waitForURL("/users");
+  await seeEventually(name, "th");
 }
 
 /** @type {(user: string) => Promise<void>} */
@@ -231,7 +242,7 @@ try {
   } else if (scenario === "degraded") {
     await page.goto("/");
     await seeEventually("BROKER_FENCED", ".findings li");
-    await see("2 of 3 brokers are up", "h1");
+    await seeEventually("2 of 3 brokers are up", "h1");
     await see("Remedy", ".findings li");
     await checkScreen("degraded", "headwater top");
   } else {

@@ -1,7 +1,7 @@
 //! Requests, caching and failures.
 
 use std::net::TcpListener;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::mock::{MockRegistry, schema_response};
 use crate::{assert_fails, client, fetch, parse, root, subject};
@@ -48,9 +48,9 @@ async fn a_registry_that_hangs_costs_one_timeout_for_all_ids() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let registry = client(&format!("http://{}", silent.local_addr().unwrap())).unwrap();
     assert_fails(registry.schema(1).await, "no response within 5s");
-    let start = Instant::now();
     assert_fails(registry.schema(2).await, "no response within 5s");
-    assert!(start.elapsed() < Duration::from_secs(5));
+    silent.set_nonblocking(true).unwrap();
+    assert_eq!(silent.incoming().map_while(Result::ok).count(), 1);
 }
 
 #[test]
