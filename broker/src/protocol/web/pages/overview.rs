@@ -1,6 +1,7 @@
 //! The first page: the cluster's state, its findings and its traffic.
 
 use headwater_core::group::GroupKey;
+use headwater_core::metadata::Image;
 use headwater_proto::v1::{Finding, GetOverviewRequest, Severity};
 use maud::{Markup, html};
 
@@ -34,7 +35,7 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
         dl .figures {
             (figure("Brokers", count(image.brokers().count())))
             (figure("Topics", count(image.topic_count())))
-            (figure("Partitions", count(image.topics().map(|it| it.partitions.len()).sum::<usize>())))
+            (figure("Partitions", partition_count(&image)))
             (figure("Connections", count(activity.iter().map(|it| it.connections).sum::<i64>())))
         }
         @if !findings.is_empty() {
@@ -57,6 +58,16 @@ pub(in crate::protocol::web) async fn show(call: &Call) -> Reply {
         body,
     }
     .render(call)
+}
+
+/// Shows the internal partitions too, because the summary counts them.
+fn partition_count(image: &Image) -> String {
+    let listed: usize = image.topics().map(|it| it.partitions.len()).sum();
+    let all: usize = image.all_topics().map(|it| it.partitions.len()).sum();
+    match all - listed {
+        0 => count(listed),
+        internal => format!("{} + {internal} internal", count(listed)),
+    }
 }
 
 fn tone(severity: Severity) -> &'static str {
