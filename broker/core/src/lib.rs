@@ -42,4 +42,5 @@ pub mod role;
 pub mod scrub;
 pub mod security;
 mod shared_map;
+mod shared_vec;
 pub mod transaction;

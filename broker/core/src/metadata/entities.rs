@@ -13,6 +13,7 @@ use crate::ids::{
     StorageId, TopicId,
 };
 use crate::names::TopicName;
+use crate::shared_vec::SharedVec;
 
 /// The identity of a formed cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -114,7 +115,7 @@ pub struct Topic {
     /// Whether the default minimum ISR is two rather than one, see [`Topic::min_in_sync`].
     pub default_min_in_sync_is_two: bool,
     /// Indexed by partition number.
-    pub partitions: Vec<Partition>,
+    pub partitions: SharedVec<Partition>,
     /// Unix time in milliseconds.
     pub create_time_ms: i64,
     /// Revision of the topic's last change, not counting leader changes.
@@ -172,7 +173,7 @@ impl Topic {
     /// members do not have, so those replicas are no longer eligible.
     pub(super) fn apply_min_in_sync(&mut self) {
         let min_in_sync = self.min_in_sync();
-        for partition in &mut self.partitions {
+        for partition in self.partitions.iter_mut() {
             partition.change(|partition| partition.set_isr(partition.isr.clone(), min_in_sync));
         }
     }
@@ -180,9 +181,13 @@ impl Topic {
     /// Raises the default minimum ISR to two once every partition of a topic with three or more
     /// replicas has two in sync.
     pub(super) fn update_default_min_in_sync(&mut self) {
+        // Every ISR change calls this, so the usual case must not visit the partitions.
+        if self.default_min_in_sync_is_two {
+            return;
+        }
         let has_two_in_sync = |partition: &Partition| partition.isr.len() > 1;
         let has_three_replicas = self.final_replica_count() > 2 && self.replication_factor > 2;
-        self.default_min_in_sync_is_two |=
+        self.default_min_in_sync_is_two =
             has_three_replicas && self.partitions.iter().all(has_two_in_sync);
     }
 }

@@ -20,6 +20,18 @@ impl Racks {
         others.iter().filter(same).count()
     }
 
+    /// Returns the first of the candidates whose racks contain the fewest of `others`.
+    pub(crate) fn first_in_emptiest_rack(
+        &self,
+        candidates: impl Iterator<Item = BrokerId> + Clone,
+        others: &[BrokerId],
+    ) -> Option<BrokerId> {
+        let count = |id: &BrokerId| self.replicas_in_rack(*id, others);
+        // An unused rack usually ends the search after a few brokers.
+        let in_unused_rack = candidates.clone().find(|id| count(id) == 0);
+        in_unused_rack.or_else(|| candidates.min_by_key(count))
+    }
+
     /// Returns the first broker of each rack, then the second of each, and so on, otherwise keeping
     /// the order.
     pub(crate) fn interleave(&self, brokers: &[BrokerId]) -> Vec<BrokerId> {

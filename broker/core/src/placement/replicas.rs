@@ -72,7 +72,8 @@ impl Layout {
                 };
                 let others = entry.replicas_except(position);
                 let replicas_in_rack = racks.replicas_in_rack(from, &others);
-                if let Some(to) = racks.best_host(&load, &others)
+                if replicas_in_rack > 0
+                    && let Some(to) = racks.best_host(&load, &others)
                     && racks.replicas_in_rack(to, &others) < replicas_in_rack
                     && hosts.contains(&from)
                 {

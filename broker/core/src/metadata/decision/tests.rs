@@ -106,7 +106,7 @@ fn an_outcome_does_not_apply_to_an_image_that_differs_elsewhere() {
     let bytes = Decision::new(&leader, &allocate_producer_ids(1)).outcome;
     let mut follower = leader.clone();
     let topic = Arc::make_mut(follower.topic_mut(topic_id(1)).unwrap());
-    topic.partitions.swap(0, 1);
+    topic.partitions = Vec::from_iter(topic.partitions.iter().rev().cloned()).into();
     assert!(!follower.is_intact());
     let follower = Image::decode(&follower.encode()).unwrap();
     let applied = Outcome::decode(&bytes.unwrap()).unwrap().apply(&follower);

@@ -259,7 +259,7 @@ impl Image {
                 continue;
             }
             let topic = Arc::make_mut(topic);
-            let led = (0..).zip(&mut topic.partitions);
+            let led = (0..).zip(topic.partitions.iter_mut());
             for (index, partition) in led.filter(|(_, p)| p.leader == Some(broker)) {
                 partition.leader_epoch = LeaderEpoch(partition.leader_epoch.0 + 1);
                 partition.epoch += 1;

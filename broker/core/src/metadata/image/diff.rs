@@ -6,6 +6,7 @@ use super::Image;
 use crate::ids::TopicId;
 use crate::metadata::entities::{DeletedTopic, Partition, Topic};
 use crate::metadata::wire::Digest;
+use crate::shared_vec::SharedVec;
 
 /// A topic that differs between two images. At least one side is set, and both have the same id.
 #[derive(Clone, Copy, Debug)]
@@ -25,11 +26,10 @@ impl<'a> TopicChange<'a> {
     pub fn partitions(
         self,
     ) -> impl Iterator<Item = (u32, Option<&'a Partition>, Option<&'a Partition>)> {
-        let partitions = |topic: Option<&'a Topic>| topic.map_or(&[][..], |it| &it.partitions);
-        let (before, after) = (partitions(self.before), partitions(self.after));
-        (0..before.len().max(after.len()))
-            .map(|index| (index as u32, before.get(index), after.get(index)))
-            .filter(|(_, before, after)| before != after)
+        static NONE: SharedVec<Partition> = SharedVec::new();
+        let partitions = |topic: Option<&'a Topic>| topic.map_or(&NONE, |it| &it.partitions);
+        let changes = partitions(self.after).changes_since(partitions(self.before));
+        changes.map(|(index, before, after)| (index as u32, before, after))
     }
 }
 
@@ -82,8 +82,15 @@ impl Image {
         let mut digest = self.entity_digest;
         digest.update(before, self);
         self.entity_digest = digest;
-        for (name, _, topic) in self.topics.changes_since(&before.topics) {
-            if topic.is_some_and(|it| it.partitions.iter().any(Partition::is_unsettled)) {
+        for (name, old, new) in self.topics.changes_since(&before.topics) {
+            let is_unsettled = |new: &Arc<Topic>| match old {
+                Some(old) if !before.unsettled.contains_key(name) => {
+                    let mut changes = new.partitions.changes_since(&old.partitions);
+                    changes.any(|(_, _, it)| it.is_some_and(Partition::is_unsettled))
+                }
+                _ => new.partitions.iter().any(Partition::is_unsettled),
+            };
+            if new.is_some_and(is_unsettled) {
                 self.unsettled.insert(name.clone(), ());
             } else {
                 self.unsettled.remove(name);

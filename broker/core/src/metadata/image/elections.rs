@@ -130,11 +130,7 @@ impl Image {
             }
             let topic = Arc::make_mut(topic);
             let settings = ElectionSettings::of(topic, durability);
-            for partition in topic
-                .partitions
-                .iter_mut()
-                .filter(|partition| has_replica(partition))
-            {
+            for partition in topic.partitions.filter_mut(has_replica) {
                 change(partition, settings);
             }
         }

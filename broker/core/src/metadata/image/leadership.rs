@@ -57,8 +57,7 @@ impl Image {
             if !topic.partitions.iter().any(should_return) {
                 continue;
             }
-            let partitions = Arc::make_mut(topic).partitions.iter_mut();
-            for partition in partitions.filter(|partition| should_return(partition)) {
+            for partition in Arc::make_mut(topic).partitions.filter_mut(should_return) {
                 partition.change(|partition| partition.elect_preferred(&live));
             }
             applied = Applied::LeadershipReclaimed;

@@ -126,8 +126,14 @@ impl Image {
         moving.dedup_by_key(|topic| topic.id);
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let mut catching_up: BTreeMap<BrokerId, usize> = BTreeMap::new();
-        let partitions = moving.iter().flat_map(|topic| &topic.partitions);
-        for id in partitions.flat_map(Partition::catching_up_replicas) {
+        let mut moves = Vec::new();
+        for topic in moving {
+            let partitions = topic
+                .keyed_partitions()
+                .filter(|(_, it)| !it.moving_to.is_empty());
+            moves.extend(partitions.map(|(key, partition)| (topic, key, partition)));
+        }
+        for id in moves.iter().flat_map(|it| it.2.catching_up_replicas()) {
             *catching_up.entry(id).or_default() += 1;
         }
         let raises_epoch = planted::substitute(
@@ -138,37 +144,31 @@ impl Image {
         let (mut added, mut removed) = (Vec::new(), Vec::new());
         let can_advance =
             |partition: &Partition| partition.has_new_replicas() || partition.is_move_caught_up();
-        moving.retain(|topic| topic.partitions.iter().any(can_advance));
-        let advancing: Vec<TopicId> = moving.iter().map(|topic| topic.id).collect();
-        for id in advancing {
-            let topic = Arc::make_mut(self.topic_mut(id).expect("the topic exists"));
-            let settings = ElectionSettings::of(topic, durability);
-            for partition in topic
-                .partitions
-                .iter_mut()
-                .filter(|partition| can_advance(partition))
-            {
-                let new_replicas: Vec<BrokerId> = partition.new_replicas().collect();
-                let has_capacity = |id| {
-                    catching_up
-                        .get(id)
-                        .is_none_or(|n| *n < REPLICAS_CATCHING_UP_MAX)
-                };
-                if !new_replicas.iter().all(has_capacity) {
-                    continue;
+        let mut advancing = Vec::new();
+        for (topic, key, partition) in moves.into_iter().filter(|it| can_advance(it.2)) {
+            let has_capacity = |id| {
+                catching_up
+                    .get(&id)
+                    .is_none_or(|n| *n < REPLICAS_CATCHING_UP_MAX)
+            };
+            if partition.new_replicas().all(has_capacity) {
+                for id in partition.new_replicas() {
+                    *catching_up.entry(id).or_default() += 1;
                 }
-                for id in &new_replicas {
-                    *catching_up.entry(*id).or_default() += 1;
-                }
-                partition.change(|partition| {
-                    partition.replicas.extend(&new_replicas);
-                    // Bump the leader epoch when replicas are added. This makes the leader discard
-                    // any progress it recorded for an earlier replica on the same broker.
-                    partition.leader_epoch.0 += u32::from(raises_epoch && !new_replicas.is_empty());
-                    removed.extend(partition.complete_move(&live, settings));
-                });
-                added.extend(new_replicas);
+                advancing.push((key, ElectionSettings::of(topic, durability)));
             }
+        }
+        for (key, settings) in advancing {
+            let partition = self.partition_mut(key).expect("the partition exists");
+            let new_replicas: Vec<BrokerId> = partition.new_replicas().collect();
+            partition.change(|partition| {
+                partition.replicas.extend(&new_replicas);
+                // Bump the leader epoch when replicas are added. This makes the leader discard any
+                // progress it recorded for an earlier replica on the same broker.
+                partition.leader_epoch.0 += u32::from(raises_epoch && !new_replicas.is_empty());
+                removed.extend(partition.complete_move(&live, settings));
+            });
+            added.extend(new_replicas);
         }
         self.adjust_replica_counts(added, usize::saturating_add);
         self.adjust_replica_counts(removed, usize::saturating_sub);

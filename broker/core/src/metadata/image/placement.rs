@@ -14,6 +14,7 @@ use crate::limits::{BROKER_PARTITIONS_MAX, REPLICATION_FACTOR_DEFAULT, REPLICATI
 use crate::metadata::command::{REPLICAS_LEVEL, SAFETY_LEVEL};
 use crate::metadata::entities::Partition;
 use crate::metadata::rejected::Rejected;
+use crate::shared_vec::SharedVec;
 
 impl Image {
     /// Returns the replication factor of a new topic that specifies none.
@@ -95,7 +96,7 @@ impl Image {
             let mut replicas: Vec<BrokerId> = Vec::new();
             for _ in 0..replication_factor {
                 let candidates = order.clone().copied().filter(|id| !replicas.contains(id));
-                replicas.extend(candidates.min_by_key(|id| racks.replicas_in_rack(*id, &replicas)));
+                replicas.extend(racks.first_in_emptiest_rack(candidates, &replicas));
             }
             self.new_partition(replicas, &live)
         };
@@ -163,7 +164,7 @@ impl Image {
     /// lowered, out-of-sync replicas are removed first, and the leader is never removed.
     pub(super) fn plan_replicas(
         &self,
-        partitions: &[Partition],
+        partitions: &SharedVec<Partition>,
         replication_factor: u32,
     ) -> Result<Vec<Vec<BrokerId>>, Rejected> {
         let target_count = replication_factor as usize;
@@ -242,9 +243,11 @@ impl Partition {
 }
 
 /// Returns the broker of every replica of these partitions.
-pub(super) fn replica_brokers(partitions: &[Partition]) -> impl Iterator<Item = BrokerId> {
+pub(super) fn replica_brokers<'a>(
+    partitions: impl IntoIterator<Item = &'a Partition>,
+) -> impl Iterator<Item = BrokerId> {
     partitions
-        .iter()
+        .into_iter()
         .flat_map(|partition| partition.replicas.iter().copied())
 }
 

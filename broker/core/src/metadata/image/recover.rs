@@ -21,7 +21,7 @@ impl Image {
         for topic in self.all_topics_mut().map(Arc::make_mut) {
             topic.default_min_in_sync_is_two = false;
             replica_count += topic.partitions.len();
-            for partition in &mut topic.partitions {
+            for partition in topic.partitions.iter_mut() {
                 partition.replicas = vec![survivor];
                 partition.moving_to.clear();
                 partition.moving_from.clear();

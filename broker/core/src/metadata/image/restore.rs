@@ -93,7 +93,7 @@ impl Image {
             self.remove_topic(same_name);
         }
         let mut topic = topic.clone();
-        for partition in &mut topic.partitions {
+        for partition in topic.partitions.iter_mut() {
             partition.replicas.clear();
             partition.moving_to.clear();
             partition.moving_from.clear();
@@ -160,7 +160,7 @@ impl Image {
 
 fn clear_replicas(topic: &mut Topic) {
     topic.default_min_in_sync_is_two = false;
-    for partition in &mut topic.partitions {
+    for partition in topic.partitions.iter_mut() {
         let Partition {
             replicas,
             moving_to,

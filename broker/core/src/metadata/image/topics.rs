@@ -128,7 +128,7 @@ impl Image {
             name: create.name.clone(),
             config: create.config.clone(),
             replication_factor,
-            partitions,
+            partitions: partitions.into(),
             default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),
             fsync_revision: Revision::default(),
             create_time_ms: create.create_time_ms,

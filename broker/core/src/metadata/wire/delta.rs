@@ -121,7 +121,7 @@ fn apply_patch(image: &mut Image, id: TopicId, patch: pb::TopicPatch) -> Result<
     if let Some(header) = patch.header {
         *topic = Topic {
             id,
-            partitions: std::mem::take(&mut topic.partitions),
+            partitions: topic.partitions.clone(),
             ..header.read(topic.name.clone())?
         };
     }

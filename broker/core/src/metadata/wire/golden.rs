@@ -319,7 +319,7 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
         replication_factor: 3,
         default_min_in_sync_is_two: true,
         fsync_revision: Revision(0),
-        partitions: vec![partition],
+        partitions: vec![partition].into(),
         create_time_ms: TIME_MS,
         revision: Revision(40),
     })

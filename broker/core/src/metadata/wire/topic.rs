@@ -131,7 +131,7 @@ impl pb::Topic {
             config: pb::TopicConfig::read(self.config)?,
             replication_factor: self.replication_factor,
             default_min_in_sync_is_two: self.default_min_isr_is_two,
-            partitions,
+            partitions: partitions.into(),
             create_time_ms: self.create_time_ms,
             revision: Revision(self.revision),
             fsync_revision: Revision(self.fsync_revision),

@@ -54,7 +54,7 @@ fn the_groups_topic_is_found_only_by_id() {
     let topic = image.topic_by_id(topic_id(ID)).unwrap().clone();
     assert_eq!(topic.name.as_str(), "headwater/__headwater_groups");
     let last = topic_id(ID).partition(PartitionIdx(15));
-    assert_eq!(image.partition(last), topic.partitions.last());
+    assert_eq!(image.partition(last), topic.partitions.iter().next_back());
 
     let names = |topics: Vec<&Topic>| -> Vec<String> {
         topics.iter().map(|topic| topic.name.to_string()).collect()

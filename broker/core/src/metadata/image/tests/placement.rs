@@ -20,19 +20,19 @@ fn set_replication_factor(image: &mut Image, replication_factor: u32) {
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&*image));
 }
 
-fn partitions(image: &Image) -> &[Partition] {
-    &image.topic(&name("orders")).unwrap().partitions
+fn partitions(image: &Image) -> Vec<&Partition> {
+    Vec::from_iter(&image.topic(&name("orders")).unwrap().partitions)
 }
 
 /// The replicas of each partition of `orders`.
 fn replicas(image: &Image) -> Vec<Vec<u32>> {
     let numbers = |p: &Partition| p.replicas.iter().map(|id| id.0).collect();
-    partitions(image).iter().map(numbers).collect()
+    partitions(image).into_iter().map(numbers).collect()
 }
 
 /// Makes the leader, broker 1, set a partition's ISR to itself and `members`.
 fn set_isr(image: &mut Image, index: u32, members: &[u32]) {
-    let partition = &partitions(image)[index as usize];
+    let partition = partitions(image)[index as usize];
     let change = IsrChange {
         resign_in_favor_of: None,
         partition: topic_id(1).partition(crate::ids::PartitionIdx(index)),
