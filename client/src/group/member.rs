@@ -9,6 +9,7 @@ use headwater_proto::v1::consume_request::Message as RequestMessage;
 use headwater_proto::v1::consume_response::Message as ResponseMessage;
 use tokio::time::Instant;
 
+use super::heartbeat::next_heartbeat;
 use super::partition::{AssignedPartition, RemoteFetch};
 use super::reader::ReaderCommand;
 use super::{GroupEvent, GroupPartition};
@@ -451,7 +452,7 @@ impl Member {
                 self.open_message.member_id = opened.member_id;
                 let interval_ms = u64::try_from(opened.heartbeat_interval_ms).unwrap_or_default();
                 self.heartbeat_interval = Duration::from_millis(interval_ms.max(1));
-                self.heartbeat_at = now + self.heartbeat_interval;
+                self.heartbeat_at = next_heartbeat(now, self.heartbeat_interval);
                 if matches!(self.state, MemberState::New | MemberState::Joining) {
                     self.state = MemberState::Member;
                 }
@@ -644,7 +645,7 @@ impl Member {
         } else if self.is_leaving() && self.commit_in_flight.is_none() {
             self.leave_sent = true;
         } else if now >= self.heartbeat_at {
-            self.heartbeat_at = now + self.heartbeat_interval;
+            self.heartbeat_at = next_heartbeat(now, self.heartbeat_interval);
             let epoch = self.acked_epoch;
             messages.push(RequestMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
         }

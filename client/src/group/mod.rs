@@ -1,6 +1,7 @@
 //! The consumer for consumer groups.
 
 mod config;
+mod heartbeat;
 mod member;
 mod partition;
 mod reader;

@@ -20,6 +20,7 @@ use super::super::cursors::{Cursor, CursorReader, Cursors};
 use super::super::fetched::{self, PartitionName};
 use super::super::{convert, status};
 use super::event::MemberEvent;
+use super::heartbeat::next_heartbeat;
 use crate::facade::{Broker, FetchedPartition, ReadFormat, RemoteRead, Route, StartPositions};
 use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::error::BrokerError;
@@ -88,7 +89,7 @@ impl Responses {
 
     /// Returns the next message, or `None` at the end of the stream.
     async fn next(&mut self) -> Result<Option<Message>, BrokerError> {
-        let heartbeat_at = Instant::now() + HEARTBEAT_DEFAULT;
+        let heartbeat_at = next_heartbeat(Instant::now(), HEARTBEAT_DEFAULT);
         loop {
             // Ask the client to reconnect if this broker is shutting down, or is isolated from the
             // quorum, in which case the group already has another coordinator.
