@@ -9,6 +9,7 @@ mod bucket;
 pub mod cluster;
 mod quiet_store;
 pub mod rng;
+pub mod scale;
 pub mod seeds;
 pub mod trace;
 

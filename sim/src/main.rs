@@ -3,14 +3,16 @@
 
 use std::ops::{ControlFlow, Range};
 use std::process::ExitCode;
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use clap::Parser;
+use clap::{Parser, Subcommand, value_parser};
+use headwater_core::limits::TOPIC_PARTITIONS_MAX;
 use headwater_log::planted::Bug;
 use headwater_sim::cluster::bugs::{BUGS, COMPACTION_BUGS, TRANSACTION_BUGS};
 use headwater_sim::cluster::{Counts, FIRST_COMPACTION_SEED, FIRST_TRANSACTION_SEED, run};
-use headwater_sim::seeds;
+use headwater_sim::{scale, seeds};
 
 /// From this many seeds on, every fault and every command must occur.
 const SEEDS_WITH_FULL_COVERAGE: u64 = 500;
@@ -19,8 +21,10 @@ const FAILURES_MAX: usize = 40;
 
 /// Simulates whole clusters under seeded fault injection.
 #[derive(Parser)]
-#[command(name = "headwater-sim")]
+#[command(name = "headwater-sim", args_conflicts_with_subcommands = true)]
 struct Args {
+    #[command(subcommand)]
+    mode: Option<Mode>,
     /// Number of seeds to run.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
@@ -47,6 +51,20 @@ struct Args {
     threads: Option<usize>,
 }
 
+#[derive(Subcommand)]
+enum Mode {
+    /// Measure the metadata work of one large cluster. Needs a release build and an idle core.
+    Scale {
+        #[arg(long, default_value_t = 100, value_parser = value_parser!(u32).range(3..))]
+        brokers: u32,
+        #[arg(long, default_value_t = 1_000)]
+        topics: u32,
+        /// Partitions per topic.
+        #[arg(long, default_value_t = 100, value_parser = value_parser!(u32).range(1..=i64::from(TOPIC_PARTITIONS_MAX)))]
+        partitions: u32,
+    },
+}
+
 impl Args {
     fn range(&self, default_first: u64) -> Range<u64> {
         let first = self.first.unwrap_or(default_first);
@@ -68,6 +86,19 @@ fn bugs() -> impl Iterator<Item = (&'static str, Bug, u64)> {
 
 fn main() -> anyhow::Result<ExitCode> {
     let args = Args::parse();
+    if let Some(Mode::Scale {
+        brokers,
+        topics,
+        partitions,
+    }) = args.mode
+    {
+        run_scale(scale::Size {
+            brokers,
+            topics,
+            partitions_per_topic: partitions,
+        });
+        return Ok(ExitCode::SUCCESS);
+    }
     if args.list_bugs {
         bugs().for_each(|(name, ..)| println!("{name}"));
         return Ok(ExitCode::SUCCESS);
@@ -89,6 +120,17 @@ fn main() -> anyhow::Result<ExitCode> {
             == 0
     };
     Ok(ExitCode::from(u8::from(!has_passed)))
+}
+
+fn run_scale(size: scale::Size) {
+    // The simulation never waits, so on an idle core the elapsed time is its CPU time.
+    static STARTED: LazyLock<Instant> = LazyLock::new(Instant::now);
+    println!("{size:?}\n{:26}{}", "", scale::Cost::HEADER);
+    scale::run(
+        size,
+        || STARTED.elapsed(),
+        |phase, cost| println!("{phase:26}{cost}"),
+    );
 }
 
 /// Prints the failures and the coverage. Returns whether all seeds have passed.

@@ -69,6 +69,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             simulator(FIRST_RACK_SEED, seeds.div_ceil(10)),
             simulator(FIRST_TRANSACTION_SEED, seeds.div_ceil(6)),
         ],
+        Proof::Scale => vec![scale(1_000, 100), scale(10, 10_000)],
         Proof::Model => vec![
             cargo("test -p headwater-model --features search"),
             cargo("run -p headwater-model --features search"),
@@ -183,6 +184,17 @@ fn simulator(first: u64, seeds: u64) -> Command {
         "--",
         &format!("--first={first}"),
         &format!("--seeds={seeds}"),
+    ]);
+    command
+}
+
+fn scale(topics: u32, partitions: u32) -> Command {
+    let mut command = cargo("run -p headwater-sim");
+    command.args([
+        "--",
+        "scale",
+        &format!("--topics={topics}"),
+        &format!("--partitions={partitions}"),
     ]);
     command
 }

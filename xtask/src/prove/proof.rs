@@ -27,6 +27,8 @@ const PACKAGING_SOURCES: &[&str] = &["xtask/src", "LICENSE"];
 pub(super) enum Proof {
     /// Simulates whole clusters, half of them with a tier.
     ClusterSimulation,
+    /// Simulates the metadata of 100 brokers with 100,000 partitions, and prints its cost. Needs several GiB of memory.
+    Scale,
     /// Visits every state of the quorum and of replication within fixed bounds.
     Model,
     /// Recovers from every crash image instead of a sample.
@@ -96,6 +98,7 @@ impl Proof {
     pub(super) fn inputs(self) -> Vec<&'static str> {
         match self {
             Proof::ClusterSimulation => [DETERMINISTIC_SOURCES, &["sim"]].concat(),
+            Proof::Scale => vec!["broker/core", "sim/src/scale"],
             Proof::Model => vec!["broker/core", "broker/log", "sim/model"],
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],
             Proof::Instructions => vec!["broker/log", "proto/record"],
