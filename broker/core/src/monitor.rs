@@ -19,7 +19,7 @@ use crate::limits::{
     PROBE_FAILURES_MIN, PROBE_LAG_MS, PROBE_PEERS_MAX, PROBES_PASSED_MS, RECLAIM_DELAY_MS,
     RECOVERING_MS_MAX, RECOVERING_MS_MIN, STALL_MS,
 };
-use crate::metadata::{Command, Image, Impairment, SAFETY_LEVEL};
+use crate::metadata::{Command, Digest, Image, Impairment, SAFETY_LEVEL};
 
 /// A follower's lag as seen by its leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -98,6 +98,8 @@ pub struct Monitor {
     /// Minimum time in the recovering state. It doubles each time a fault occurs soon after the
     /// previous recovery.
     recovery_backoff_ms: u64,
+    /// The last image without leadership to reclaim. Checking an image visits every partition.
+    nothing_to_reclaim_in: Option<Digest>,
 }
 
 impl Monitor {
@@ -113,6 +115,7 @@ impl Monitor {
             sessionless_since_ms: None,
             last_impairment: (None, 0),
             recovery_backoff_ms: 0,
+            nothing_to_reclaim_in: None,
         }
     }
 
@@ -130,6 +133,14 @@ impl Monitor {
             .map(|it| it.id)
             .take(PROBE_PEERS_MAX)
             .collect()
+    }
+
+    fn can_reclaim(&mut self, image: &Image) -> bool {
+        let digest = Some(image.digest());
+        let can_reclaim = self.nothing_to_reclaim_in != digest
+            && image.can_reclaim_leadership(self.registration.broker);
+        self.nothing_to_reclaim_in = digest.filter(|_| !can_reclaim);
+        can_reclaim
     }
 
     /// Returns the command to propose, if any. Later steps return the same command until its effect
@@ -182,7 +193,7 @@ impl Monitor {
         let may_reclaim = self.reclaims_leadership
             && !observation.is_dns_stale
             && connected_ms >= RECLAIM_DELAY_MS - PROBES_PASSED_MS
-            && image.can_reclaim_leadership(local.id);
+            && self.can_reclaim(image);
         self.wants_probes = local.impairment.is_some() || is_lagging || may_reclaim;
 
         let backoff_elapsed =

@@ -15,6 +15,10 @@ impl Broker {
             self.settings.transaction_timeout_max / STALL_DIVISOR,
         );
         let mut handles = self.registry.handles();
+        handles.retain(|it| {
+            it.published()
+                .is_some_and(|it| it.unstable_since_ms.is_some())
+        });
         handles.sort_by_key(|handle| handle.key);
         let stalled = handles.into_iter().filter_map(|handle| {
             let state = handle.published().filter(|it| it.serving_epoch.is_some())?;

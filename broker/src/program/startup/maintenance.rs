@@ -23,27 +23,61 @@ pub(super) struct Maintenance {
     pub(super) identity: Arc<Mutex<Identity>>,
 }
 
+/// Spaces out the samples that visit every partition while the metadata does not change.
+#[derive(Default)]
+struct SampleSchedule {
+    revision: u64,
+    ticks_to_skip: usize,
+}
+
+impl SampleSchedule {
+    const REPLICAS_PER_SKIPPED_TICK: usize = 2_000;
+    /// Keeps the gauges as fresh as a common scrape interval of 15 s.
+    const SKIPPED_TICKS_MAX: usize = 14;
+
+    /// Returns whether a sample is due. `replica_count` covers the cluster, as the findings do.
+    fn tick(&mut self, revision: u64, replica_count: usize) -> bool {
+        let is_due = self.ticks_to_skip == 0 || self.revision != revision;
+        self.revision = revision;
+        self.ticks_to_skip = if is_due {
+            (replica_count / Self::REPLICAS_PER_SKIPPED_TICK).min(Self::SKIPPED_TICKS_MAX)
+        } else {
+            self.ticks_to_skip - 1
+        };
+        is_due
+    }
+}
+
 impl Maintenance {
     pub(super) async fn run(self, mut stop: watch::Receiver<bool>) {
         let maintenance = Arc::new(self);
         let mut disk = tokio::time::interval(DISK_CHECK_INTERVAL);
         let mut confirm = tokio::time::interval(INCARNATION_CONFIRM_INTERVAL);
         confirm.reset();
+        let mut samples = SampleSchedule::default();
         loop {
             tokio::select! {
                 () = async { drop(stop.wait_for(|stop| *stop).await) } => return,
-                _ = disk.tick() => maintenance.clone().check_disk().await,
+                _ = disk.tick() => {
+                    let image = maintenance.metadata.image();
+                    let replica_count = image.brokers().map(|it| it.replica_count).sum();
+                    let samples_partitions = samples.tick(image.revision().0, replica_count);
+                    maintenance.clone().check_disk(samples_partitions).await;
+                }
                 _ = confirm.tick() => maintenance.clone().confirm_incarnation().await,
             }
         }
     }
 
-    async fn check_disk(self: Arc<Self>) {
+    async fn check_disk(self: Arc<Self>, samples_partitions: bool) {
         let check = move || {
             if let Err(error) = self.storage.check_space() {
                 tracing::error!(%error, "cannot measure the free disk space");
             }
             self.broker.refresh_metrics();
+            if samples_partitions {
+                self.broker.refresh_partition_metrics();
+            }
         };
         drop(tokio::task::spawn_blocking(check).await);
     }
@@ -126,6 +160,19 @@ mod tests {
                 is_fatal,
                 "a failed sync is not retried"
             );
+        }
+    }
+
+    #[test]
+    fn a_large_cluster_is_sampled_less_often_unless_its_metadata_changes() {
+        for (replica_count, tick) in [(1_999, 1), (2_000, 2), (300_000, 15)] {
+            let mut schedule = SampleSchedule::default();
+            assert!(schedule.tick(1, replica_count));
+            assert_eq!(
+                (1..20).find(|_| schedule.tick(1, replica_count)),
+                Some(tick)
+            );
+            assert!(schedule.tick(2, replica_count));
         }
     }
 }

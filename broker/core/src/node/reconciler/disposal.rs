@@ -5,6 +5,7 @@ use headwater_log::PartitionKey;
 
 use super::Reconciler;
 use super::host::{Conflict, ReconcileEvent, ReplicaHost};
+use super::scan::ScannedReplicas;
 use crate::metadata::{RepairAction, ReplicaHealth};
 use crate::replica::{Disposal, LogMatch};
 
@@ -32,9 +33,9 @@ impl Reconciler {
 
     /// Deletes removed replicas and resets logs that cannot follow their leader, where that is
     /// safe. Reports logs that hold committed records that the leader lacks.
-    pub(super) fn dispose(&mut self, host: &mut impl ReplicaHost) {
+    pub(super) fn dispose(&mut self, host: &mut impl ReplicaHost, replicas: ScannedReplicas) {
         let mut conflicts = Vec::new();
-        for (key, published) in host.published() {
+        for (key, published) in replicas {
             let Some(partition) = self.image.partition(key) else {
                 continue;
             };
@@ -67,17 +68,18 @@ impl Reconciler {
         host.report(&self.image, ReconcileEvent::Conflicts(conflicts));
     }
 
-    /// Takes the next step for every faulty or offline replica.
-    pub(super) fn repair(&mut self, host: &mut impl ReplicaHost) {
+    /// Takes the next step for every faulty or offline replica. Removes from `replicas` those that
+    /// it discards.
+    pub(super) fn repair(&mut self, host: &mut impl ReplicaHost, replicas: &mut ScannedReplicas) {
         self.due.conditions.clear();
         if self.image.brokers().nth(1).is_none() {
             return;
         }
-        let open = host.published().into_iter().map(|(key, published)| {
+        let open = replicas.iter().map(|(key, published)| {
             if published.view.is_damaged() {
-                (key, ReplicaHealth::Damaged)
+                (*key, ReplicaHealth::Damaged)
             } else {
-                (key, ReplicaHealth::Healthy)
+                (*key, ReplicaHealth::Healthy)
             }
         });
         let unopened = self.unopened_replicas.iter();
@@ -91,6 +93,7 @@ impl Reconciler {
             }
         }
         for key in discarded {
+            replicas.remove(&key);
             if self.reopen_empty(host, key) {
                 host.report(&self.image, ReconcileEvent::Rebuilt(key));
             }

@@ -5,6 +5,7 @@ mod commands;
 mod config;
 mod disposal;
 mod host;
+mod scan;
 #[cfg(test)]
 mod tests;
 
@@ -51,6 +52,7 @@ pub struct Reconciler {
     /// their records.
     removed_replicas: BTreeSet<PartitionKey>,
     due: commands::DueCommands,
+    scans: scan::ScanSchedule,
 }
 
 impl Reconciler {
@@ -68,6 +70,7 @@ impl Reconciler {
             unopened_replicas: BTreeSet::new(),
             removed_replicas: BTreeSet::new(),
             due: commands::DueCommands::default(),
+            scans: scan::ScanSchedule::default(),
         }
     }
 
@@ -169,6 +172,9 @@ impl Reconciler {
         let transient_topics = changes.transient_topics.iter();
         self.trash
             .await_confirmation(transient_topics.map(|it| it.0));
+        if changes.has_topology_changed {
+            self.scans = scan::ScanSchedule::default();
+        }
         self.has_trash |= changes.needs_cleanup();
         self.track_elections(host, &changes.awaited_log_ends);
         changes
@@ -177,9 +183,10 @@ impl Reconciler {
     /// Repairs faulty replicas and deletes removed ones, where that is safe. Retries failed
     /// deletions.
     pub fn maintain(&mut self, host: &mut impl ReplicaHost) {
-        if !self.is_paused {
-            self.repair(host);
-            self.dispose(host);
+        if !self.is_paused && self.scans.start_round() {
+            let mut replicas = self.scan(host);
+            self.repair(host, &mut replicas);
+            self.dispose(host, replicas);
         }
         for topic in std::mem::take(&mut self.undeleted_topics) {
             self.move_to_trash(topic);
