@@ -45,7 +45,7 @@ enum Task {
     },
     /// Benchmarks Headwater against other systems and the baselines, and writes docs/benchmarks.md.
     Compare {
-        /// Arguments for headwater-compare: --only S1,S7, --runs 3, --quick, --help.
+        /// Arguments for headwater-compare: --only S1,S7, --all, --runs 5, --quick, --help.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
@@ -123,7 +123,15 @@ fn compare(arguments: &[String]) -> Result<()> {
     let release_dir = target
         .context("cargo puts programs two directories deep")?
         .join("release");
-    let status = Command::new(release_dir.join("headwater-compare"))
+    let mut compare = Command::new(release_dir.join("headwater-compare"));
+    let skips_release_build = |argument: &String| {
+        let flags = ["--released", "--no-released", "--help"];
+        flags.iter().any(|flag| argument.starts_with(flag))
+    };
+    if !arguments.iter().any(skips_release_build) {
+        compare.arg("--released").arg(prove::released::programs()?);
+    }
+    let status = compare
         .arg("--floors")
         .arg(release_dir.join("headwater-floor"))
         .args(arguments)

@@ -3,7 +3,7 @@
 mod changed;
 mod commands;
 mod proof;
-mod released;
+pub(crate) mod released;
 
 use std::time::{Duration, Instant};
 

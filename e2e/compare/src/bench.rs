@@ -25,7 +25,7 @@ fn load_divisor(kind: SystemKind, class: DurabilityClass, work: Work) -> u64 {
     match (kind, class, work) {
         (_, _, Work::Paced(_)) => 1,
         (SystemKind::Nats, DurabilityClass::Fsynced, _) => 20,
-        (SystemKind::Nats, DurabilityClass::Unsynced, Work::Bulk(_) | Work::Drain(_)) => 4,
+        (SystemKind::Nats, DurabilityClass::Unsynced, Work::Bulk(_) | Work::Drain(_)) => 8,
         _ => 1,
     }
 }
@@ -37,12 +37,13 @@ const SETTLE_TIME: Duration = Duration::from_secs(3);
 /// reported.
 const FLOOR_ATTEMPTS: usize = 3;
 
-/// The warm-up load: 2 GB.
-const WARM_UP: BulkLoad = BulkLoad {
+/// Warms the code that a JVM runs per request, which large batches call too rarely.
+const SMALL_BATCHES: BulkLoad = BulkLoad {
     records: Records {
-        count: 2_000_000,
-        bytes: 1 << 10,
+        count: 500_000,
+        ..BULK.records
     },
+    batch_bytes: 16 << 10,
     ..BULK
 };
 
@@ -51,7 +52,7 @@ const WARM_UP: BulkLoad = BulkLoad {
 pub(crate) struct Effort {
     /// Number of runs per subject.
     pub(crate) runs: usize,
-    /// Number of 2 GB warm-up runs for the JVM.
+    /// Number of warm-up runs for the JVM.
     pub(crate) jvm_warm_up_runs: usize,
     /// All counts and durations are divided by this.
     pub(crate) divisor: u64,
@@ -96,7 +97,10 @@ impl Server {
             Some(system) => system,
             None => {
                 self.is_warm = false;
-                self.kind.start(tools, self.classes[0])?
+                let system = self.kind.start(tools, self.classes[0])?;
+                std::thread::sleep(SETTLE_TIME);
+                self.idle_mib = Some(usage(&system.pids())?.resident_mib);
+                system
             }
         };
         Ok(&mut **self.system.insert(system))
@@ -104,11 +108,15 @@ impl Server {
 }
 
 impl Bench {
-    pub(crate) fn new(effort: Effort, floors: Option<PathBuf>) -> Result<Bench> {
-        Ok(Bench {
+    pub(crate) fn new(effort: Effort, floors: Option<PathBuf>, tools: Tools) -> Bench {
+        Bench {
             effort,
             floor_program: floors,
             servers: vec![
+                Server::new(
+                    SystemKind::Previous,
+                    &[DurabilityClass::Unsynced, DurabilityClass::Fsynced],
+                ),
                 Server::new(
                     SystemKind::Headwater,
                     &[DurabilityClass::Unsynced, DurabilityClass::Fsynced],
@@ -123,31 +131,25 @@ impl Bench {
                 Server::new(SystemKind::Kafka, &[DurabilityClass::Replicated]),
             ],
             topic_count: 0,
-            tools: Tools::fetch()?,
-        })
+            tools,
+        }
     }
 
-    /// Starts the single-node servers. One that fails to start is retried when it is measured.
-    pub(crate) fn start_servers(&mut self) -> Result<()> {
-        // Clusters start on demand, so that they do not disturb other measurements.
-        let is_single_node = |server: &&mut Server| server.classes != [DurabilityClass::Replicated];
-        for server in self.servers.iter_mut().filter(is_single_node) {
-            if let Err(error) = catch_panic(|| server.ensure_started(&self.tools).map(drop)) {
-                log_progress(format_args!("{:?} failed to start: {error:#}", server.kind));
-            }
-        }
-        std::thread::sleep(SETTLE_TIME);
+    /// Returns false for the previous release if it is skipped.
+    pub(crate) fn has(&self, kind: SystemKind) -> bool {
+        kind != SystemKind::Previous || self.tools.previous_broker.is_some()
+    }
+
+    /// Stops all servers. Each starts again when it is needed.
+    pub(crate) fn stop_servers(&mut self) {
         for server in &mut self.servers {
-            if let Some(system) = &server.system {
-                server.idle_mib = Some(usage(&system.pids())?.resident_mib);
-            }
+            server.system = None;
         }
-        Ok(())
     }
 
     /// Returns a running, warmed-up system. A JVM needs gigabytes of traffic to JIT-compile its hot
     /// paths, the others need one run, and a server that syncs each message needs none.
-    fn ensure_warmed_up(
+    pub(crate) fn ensure_warmed_up(
         &mut self,
         kind: SystemKind,
         class: DurabilityClass,
@@ -159,8 +161,9 @@ impl Bench {
         };
         self.ensure_started(kind, class)?;
         if !std::mem::replace(&mut self.server(kind, class).is_warm, true) {
-            let work = self.scaled(Work::Drain(WARM_UP));
             for run in 1..=runs {
+                let load = if run % 2 == 0 { SMALL_BATCHES } else { BULK };
+                let work = self.scaled_for(kind, class, Work::Drain(load));
                 log_progress(format_args!("warming {kind:?}, run {run} of {runs}"));
                 let topic = self.next_topic();
                 let warm_up = match class {
@@ -202,9 +205,15 @@ impl Bench {
         let subjects: Vec<(SystemKind, DurabilityClass)> = classes
             .iter()
             .flat_map(|class| class.systems().iter().map(|kind| (*kind, *class)))
+            .filter(|(kind, _)| self.has(*kind))
             .collect();
         for (kind, class) in &subjects {
-            if let Err(error) = catch_panic(|| self.ensure_warmed_up(*kind, *class).map(drop)) {
+            let warm_up = || match kind {
+                // The broker's and the client's JVM also compile the paths of this load.
+                SystemKind::Kafka => self.measure(*kind, *class, work).map(drop),
+                _ => self.ensure_warmed_up(*kind, *class).map(drop),
+            };
+            if let Err(error) = catch_panic(warm_up) {
                 log_progress(format_args!("{kind:?} failed to warm up: {error:#}"));
                 self.server(*kind, *class).system = None;
             }
@@ -216,7 +225,6 @@ impl Bench {
         while rounds.start_next_run() {
             for (kind, class) in &subjects {
                 let (kind, class) = (*kind, *class);
-                let work = scale_down(self.scaled(work), load_divisor(kind, class, work));
                 self.measure_or_reset(rounds, kind, class, |bench| {
                     bench.measure(kind, class, work)
                 });
@@ -241,7 +249,7 @@ impl Bench {
         class: DurabilityClass,
         work: impl FnOnce(&mut Bench) -> Outcome,
     ) {
-        if !rounds.measure(kind.subject(class), || work(self)) {
+        if self.has(kind) && !rounds.measure(kind.subject(class), || work(self)) {
             self.server(kind, class).system = None;
         }
     }
@@ -254,6 +262,7 @@ impl Bench {
         work: Work,
     ) -> Outcome {
         let topic = self.next_topic();
+        let work = self.scaled_for(kind, class, work);
         measure(self.ensure_warmed_up(kind, class)?, &topic, class, work)
     }
 
@@ -305,6 +314,10 @@ impl Bench {
 
     pub(crate) fn scaled(&self, work: Work) -> Work {
         scale_down(work, self.effort.divisor)
+    }
+
+    fn scaled_for(&self, kind: SystemKind, class: DurabilityClass, work: Work) -> Work {
+        scale_down(self.scaled(work), load_divisor(kind, class, work))
     }
 
     /// Scales a count by the effort's divisor.

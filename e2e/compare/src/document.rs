@@ -1,4 +1,6 @@
-//! Results as JSON, and the generated part of `benchmarks.md`.
+//! Results as JSON, and their evaluation against the targets.
+
+mod pages;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,15 +10,12 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
+use self::pages::{BEGIN, END, PAGES};
 use crate::metrics::{Metric, Row, Spread};
 use crate::plot;
 use crate::scenario::{Scenario, Target};
 use crate::scenarios;
 use crate::tools::{KAFKA_VERSION, NATS_SERVER_VERSION};
-
-/// Markers around the generated part of the document.
-const BEGIN: &str = "<!-- measured -->";
-const END: &str = "<!-- end of measured -->";
 
 const LINE_COLUMNS: usize = 116;
 
@@ -109,39 +108,31 @@ impl Results {
         fs::create_dir_all(&data_dir)?;
         let json = serde_json::to_string_pretty(&self.with_evaluated_targets())?;
         fs::write(data_dir.join("results.json"), json + "\n")?;
-        for scenario in scenarios::ALL {
+        self.write_pages(directory)
+    }
+
+    fn write_pages(&self, directory: &Path) -> Result<()> {
+        for scenario in scenarios::all() {
             if let Some(measured) = self.scenarios.get(scenario.id) {
                 fs::write(
-                    data_dir.join(format!("{}.svg", scenario.id)),
+                    directory.join(format!("benchmarks/{}.svg", scenario.id)),
                     plot::draw(scenario, &measured.rows)?,
                 )?;
             }
         }
-        let path = directory.join("benchmarks.md");
-        let document = fs::read_to_string(&path)
-            .unwrap_or_else(|_| format!("# Benchmarks\n\n{BEGIN}\n{END}\n"));
-        fs::write(path, self.render_into(&document)?)?;
+        for page in PAGES {
+            let path = directory.join(page.path);
+            let document = fs::read_to_string(&path)
+                .unwrap_or_else(|_| format!("# Benchmarks\n\n{BEGIN}\n{END}\n"));
+            fs::write(path, page.render_into(&document, self)?)?;
+        }
         Ok(())
-    }
-
-    /// Returns the document with its generated part replaced.
-    fn render_into(&self, document: &str) -> Result<String> {
-        let (head, rest) = document
-            .split_once(BEGIN)
-            .context("the document has no start marker for the results")?;
-        let (_, tail) = rest
-            .split_once(END)
-            .context("the document has no end marker for the results")?;
-        Ok(format!(
-            "{head}{BEGIN}\n{}{END}{tail}",
-            self.results_table()
-        ))
     }
 
     /// Returns a copy with the targets evaluated.
     fn with_evaluated_targets(&self) -> Results {
         let mut scenarios = self.scenarios.clone();
-        for scenario in scenarios::ALL {
+        for scenario in scenarios::all() {
             if let Some(measured) = scenarios.get_mut(scenario.id) {
                 measured.aims = self.evaluate_targets(scenario);
             }
@@ -149,57 +140,20 @@ impl Results {
         Results { scenarios }
     }
 
-    /// Renders the primary metric of every scenario, and the hardware.
-    fn results_table(&self) -> String {
-        let mut text =
-            "## Results\n\n| Scenario | Runs | Metric | Median |\n|---|---|---|---|\n".to_owned();
-        let mut machines = BTreeMap::<&str, Vec<&str>>::new();
-        for scenario in scenarios::ALL {
-            let Some(measured) = self.scenarios.get(scenario.id) else {
-                continue;
-            };
-            let (id, title, metric) = (scenario.id, scenario.title, scenario.columns[0]);
-            let mut cells = Vec::new();
-            for row in &measured.rows {
-                let subject = &row.subject;
-                if let Some(spread) = row.values(metric) {
-                    cells.push(format!("{subject}: **{}**", metric.format(spread.median)));
-                }
-                let failures = row.failures.iter();
-                cells.extend(failures.map(|why| format!("{subject}: **failed** in {why}")));
-            }
-            text += &format!(
-                "| [{id}: {title}](benchmarks/{id}.svg) | {} | {} | {} |\n",
-                measured.runs,
-                metric.title(),
-                cells.join(" <br>")
-            );
-            machines.entry(&measured.conditions).or_default().push(id);
-        }
-        for (conditions, ids) in &machines {
-            let ids = match machines.len() {
-                1 => "All scenarios".to_owned(),
-                _ => ids.join(", "),
-            };
-            text += &format!("\n{}\n", wrap(&format!("{ids} ran on {conditions}")));
-        }
-        text
-    }
-
-    /// The targets of `scenarios` and whether each was met, as a table for the terminal.
+    /// The targets of `scenarios` and whether each was met, as a table.
     pub(crate) fn targets_table(&self, scenarios: &[&Scenario]) -> String {
-        let mut text = "## Targets\n\nEach ratio compares two systems in the same run.\n\n\
-                        | Comparison | Measured | Target |\n|---|---|---|\n"
+        let mut text = "## Targets\n\nA ratio is the median of the ratios within each run. The range is in parentheses.\n\n\
+                        | Scenario | Comparison | Measured | Target | Result |\n|---|---|---|---|---|\n"
             .to_owned();
         for scenario in scenarios {
             for target in self.evaluate_targets(scenario) {
                 let met = match target.met {
-                    Some(true) => ": met",
-                    Some(false) => ": **missed**",
+                    Some(true) => "met",
+                    Some(false) => "**missed**",
                     None => "",
                 };
                 text += &format!(
-                    "| {}, {} | {} | {}{met} |\n",
+                    "| {} | {} | {} | {} | {met} |\n",
                     scenario.id, target.what, target.measured, target.aim
                 );
             }
@@ -273,6 +227,11 @@ fn evaluate(target: &Target, rows: &[Row]) -> TargetResult {
             numerator: of,
             denominator: to,
             ..
+        }
+        | Target::RatioAtMost {
+            numerator: of,
+            denominator: to,
+            ..
         } => {
             let values = runs(rows, of).zip(runs(rows, to));
             let ratios = values.filter_map(|(of, to)| Some(of? / to?)).collect();
@@ -286,6 +245,9 @@ fn evaluate(target: &Target, rows: &[Row]) -> TargetResult {
             format!("at least {at_least} ×"),
             median.map(|ratio| at_least <= ratio),
         ),
+        Target::RatioAtMost { max, .. } => {
+            (format!("at most {max} ×"), median.map(|ratio| ratio <= max))
+        }
         Target::AtMost { max: most, .. } => (
             format!("at most {}", target.format(most)),
             median.map(|value| value <= most),
@@ -449,19 +411,18 @@ mod tests {
     #[test]
     fn the_documentation_shows_the_committed_results() {
         let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
-        let path = directory.join("benchmarks.md");
-        let document = fs::read_to_string(&path).unwrap();
-        let expected = Results::read(&directory)
-            .unwrap()
-            .render_into(&document)
-            .unwrap();
+        let results = Results::read(&directory).unwrap();
         if std::env::var_os("HEADWATER_BLESS").is_some() {
-            return fs::write(path, expected).unwrap();
+            return results.write_pages(&directory).unwrap();
         }
-        assert!(
-            document == expected,
-            "docs/benchmarks.md is stale; run `cargo xtask docs`"
-        );
+        for page in PAGES {
+            let document = fs::read_to_string(directory.join(page.path)).unwrap();
+            assert!(
+                document == page.render_into(&document, &results).unwrap(),
+                "docs/{} is stale; run `cargo xtask docs`",
+                page.path
+            );
+        }
     }
 
     #[test]
@@ -474,7 +435,7 @@ mod tests {
         )
         .unwrap();
         let mut results = Results::default();
-        let scenario = &scenarios::ALL[0];
+        let scenario = scenarios::all().find(|it| it.id == "S1").unwrap();
         let rows = vec![
             row("Kafka", &[3.0, 4.0]),
             row("Headwater, replicated", &[1.0, 1.0]),
@@ -494,7 +455,7 @@ mod tests {
             "{text}"
         );
         assert!(
-            text.contains("Kafka: **3.50**") && !text.contains("## Targets"),
+            text.contains("| Kafka | 3.50 |") && text.contains("| at least 3 × | met |"),
             "{text}"
         );
         let targets = again.targets_table(&[scenario]);

@@ -7,7 +7,10 @@
 )]
 
 mod bench;
+mod certificate;
+mod clusters;
 mod document;
+mod java_client;
 mod metrics;
 mod plot;
 mod process;
@@ -27,20 +30,25 @@ use anyhow::{Result, ensure};
 use clap::Parser;
 
 use bench::{Bench, Effort};
+use clusters::Clusters;
 use document::Results;
 use progress::{format_duration, log_progress};
-use scenario::{Scenario, Workload};
+use scenario::Scenario;
+use tools::Tools;
 
 /// Benchmarks Headwater, Apache Kafka and NATS JetStream in interleaved runs.
 #[derive(Parser)]
 struct Arguments {
-    /// Scenarios to measure: S1,S7; S6 is S6-1 and S6-1000 [default: all]
+    /// Scenarios to measure: S1,S7; S6 is S6-1 and S6-1000 [default: the deciding ones]
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
+    /// Measure all scenarios
+    #[arg(long, conflicts_with = "only")]
+    all: bool,
     /// Number of interleaved runs per subject
-    #[arg(long, default_value_t = 5)]
+    #[arg(long, default_value_t = 3)]
     runs: usize,
-    /// Number of 2 GB warm-up runs for Kafka
+    /// Number of warm-up runs for Kafka
     #[arg(long, default_value_t = 4)]
     warm_up_runs: usize,
     /// Do one short run of each scenario as a smoke test; the results are meaningless
@@ -56,18 +64,30 @@ struct Arguments {
     /// Skip the floors
     #[arg(long)]
     no_floors: bool,
+    /// Directory with the programs of the previous release
+    #[arg(long, required_unless_present = "no_released", value_parser = |path: &str| headwater_settings::expand_home(path))]
+    released: Option<PathBuf>,
+    /// Skip the previous release
+    #[arg(long)]
+    no_released: bool,
 }
 
 fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let selected: Vec<&Scenario> = scenarios::ALL
-        .iter()
-        .filter(|scenario| {
-            let named = |name: &String| scenario.is_named(name);
-            arguments.only.is_empty() || arguments.only.iter().any(named)
-        })
-        .collect();
-    ensure!(!selected.is_empty(), "no scenario matches --only");
+    for name in &arguments.only {
+        ensure!(
+            scenarios::all().any(|it| it.is_named(name)),
+            "there is no scenario {name}"
+        );
+    }
+    let is_named = |it: &&Scenario| arguments.only.iter().any(|name| it.is_named(name));
+    let selected: Vec<&Scenario> = if arguments.all {
+        scenarios::all().collect()
+    } else if arguments.only.is_empty() {
+        scenarios::DECIDING.iter().collect()
+    } else {
+        scenarios::all().filter(is_named).collect()
+    };
     ensure!(0 < arguments.runs, "--runs must be at least 1");
     let effort = if arguments.quick {
         Effort {
@@ -94,15 +114,17 @@ fn main() -> Result<()> {
     let mut results = Results::read(&output)?;
     announce(&selected, effort, &results);
     let floors = arguments.floors.filter(|_| !arguments.no_floors);
-    let mut bench = Bench::new(effort, floors)?;
-    let is_dedicated = |it: &&Scenario| matches!(it.work, Workload::Dedicated(_));
-    if !selected.iter().all(is_dedicated) {
-        bench.start_servers()?;
+    let released = arguments.released.filter(|_| !arguments.no_released);
+    let previous_broker = released.map(|directory| directory.join("headwater-broker"));
+    for program in floors.iter().chain(&previous_broker) {
+        ensure!(program.is_file(), "{} does not exist", program.display());
     }
+    let mut bench = Bench::new(effort, floors, Tools::fetch(previous_broker)?);
+    let mut clusters = Clusters::new(&bench);
     let mut failures = Vec::new();
     for &scenario in &selected {
         let started = Instant::now();
-        let rows = scenario.run(&mut bench);
+        let rows = scenario.run(&mut bench, &mut clusters);
         // Write after each scenario, so that an interrupted benchmark keeps its results.
         results.add(
             scenario,

@@ -33,6 +33,21 @@ pub(crate) enum Metric {
     WritesPerGib,
     PassSeconds,
     TransactionsPerSecond,
+    BulkCpuUs,
+    PacedCpuUs,
+    ConsumeCpuUs,
+    BulkPerSecond,
+    ConsumePerSecond,
+    PacedMeanMs,
+    PacedP99Ms,
+    FollowerGapSeconds,
+    LeaderGapSeconds,
+    RejoinSeconds,
+    IdleCpuPercent,
+    WithoutGroupsCpuPercent,
+    AllIdleCpuPercent,
+    OneActiveCpuPercent,
+    OneAssignedCpuPercent,
     /// CPU steal time during the measurement, as a share of all CPU time.
     StolenPercent,
 }
@@ -62,6 +77,21 @@ impl Metric {
             Metric::WritesPerGib => "store writes/GiB",
             Metric::PassSeconds => "pass, s",
             Metric::TransactionsPerSecond => "transactions/s",
+            Metric::BulkCpuUs => "bulk: CPU, µs/record",
+            Metric::PacedCpuUs => "5,000/s: CPU, µs/record",
+            Metric::ConsumeCpuUs => "consume: CPU, µs/record",
+            Metric::BulkPerSecond => "bulk: records/s",
+            Metric::ConsumePerSecond => "consume: records/s",
+            Metric::PacedMeanMs => "5,000/s: mean latency, ms",
+            Metric::PacedP99Ms => "5,000/s: p99, ms",
+            Metric::FollowerGapSeconds => "write gap, quorum follower killed, s",
+            Metric::LeaderGapSeconds => "write gap, quorum leader killed, s",
+            Metric::RejoinSeconds => "restart until in sync, s",
+            Metric::IdleCpuPercent => "idle CPU, % of a core",
+            Metric::WithoutGroupsCpuPercent => "idle CPU without the groups, %",
+            Metric::AllIdleCpuPercent => "all idle: CPU, %",
+            Metric::OneActiveCpuPercent => "one active: CPU, %",
+            Metric::OneAssignedCpuPercent => "that partition alone: CPU, %",
             Metric::StolenPercent => "stolen by the host, %",
         }
     }
@@ -70,6 +100,8 @@ impl Metric {
     pub(crate) fn better_direction(self) -> &'static str {
         match self {
             Metric::RecordsPerSecond
+            | Metric::BulkPerSecond
+            | Metric::ConsumePerSecond
             | Metric::MibPerSecond
             | Metric::TransactionsPerSecond
             | Metric::UploadMibPerSecond
@@ -81,7 +113,9 @@ impl Metric {
     /// Formats a value with about three significant digits.
     pub(crate) fn format(self, value: f64) -> String {
         let digits = match value.abs() {
-            10_000.0.. => return with_thousands_separators(value),
+            1_000.0.. => return with_thousands_separators(value),
+            // ProducerPerformance reports whole milliseconds.
+            _ if self == Metric::PacedP99Ms => 0,
             100.0.. => 0,
             10.0.. => 1,
             _ => 2,
@@ -185,6 +219,6 @@ mod tests {
     #[test]
     fn numbers_are_formatted_with_significant_digits() {
         let formatted = [0.123, 12.34, 123.4, 1234.5, 1_234_567.8].map(|x| Metric::P50Us.format(x));
-        assert_eq!(formatted, ["0.12", "12.3", "123", "1234", "1,234,568"]);
+        assert_eq!(formatted, ["0.12", "12.3", "123", "1,234", "1,234,568"]);
     }
 }

@@ -8,7 +8,7 @@ use crate::metrics::{Metric, Row, Spread};
 use crate::scenario::Scenario;
 
 const WIDTH: u32 = 860;
-const LEFT_MARGIN: i32 = 270;
+const LEFT_MARGIN: i32 = 290;
 const RIGHT_MARGIN: i32 = 90;
 const BAR_HEIGHT: i32 = 16;
 const ROW_HEIGHT: i32 = 28;
@@ -17,6 +17,7 @@ const TITLE_HEIGHT: i32 = 36;
 
 /// A colour-blind-safe palette (Okabe and Ito) that works on white and on black.
 const HEADWATER: RGBColor = RGBColor(0x00, 0x72, 0xb2);
+const PREVIOUS: RGBColor = RGBColor(0x00, 0x9e, 0x73);
 const PEER: RGBColor = RGBColor(0xe6, 0x9f, 0x00);
 const FLOOR: RGBColor = RGBColor(0x8c, 0x95, 0x9f);
 const TEXT: RGBColor = RGBColor(0x1f, 0x23, 0x28);
@@ -146,6 +147,8 @@ fn whiskers(min: i32, max: i32, middle: i32) -> Vec<[(i32, i32); 2]> {
 fn colour(subject: &str) -> RGBColor {
     if subject.starts_with("Headwater") {
         HEADWATER
+    } else if subject.starts_with("Previous") {
+        PREVIOUS
     } else if subject.starts_with("floor") {
         FLOOR
     } else {
@@ -157,11 +160,11 @@ fn colour(subject: &str) -> RGBColor {
 mod tests {
     use super::*;
     use crate::metrics::Sample;
-    use crate::scenarios::ALL;
+    use crate::scenarios::DECIDING;
 
     #[test]
     fn a_chart_has_bars_whiskers_and_a_dark_mode() {
-        let scenario = &ALL[0];
+        let scenario = &DECIDING[0];
         let sample = |value: &f64| Sample::from([(scenario.columns[0], *value)]);
         let row = |subject: &str, values: &[f64]| Row {
             subject: subject.to_owned(),

@@ -20,8 +20,8 @@ use crate::progress::log_progress;
 /// Maximum time for a server to become ready or to stop.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Maximum time for a load or for reading it back. The slowest one takes about a third of this.
-pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(600);
+/// Maximum time for a load or for reading it back.
+pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Servers run on one core, and load generators on the other.
 pub(crate) const SERVER_CPU: &str = "0";
@@ -61,8 +61,8 @@ pub(crate) fn touch_memory(bytes: u64) {
 /// Error for a program that timed out and was killed.
 #[derive(Debug)]
 pub(crate) struct ProcessTimeout {
-    program: String,
-    after: Duration,
+    pub(crate) program: String,
+    pub(crate) after: Duration,
 }
 
 impl fmt::Display for ProcessTimeout {

@@ -1,6 +1,7 @@
 //! The types that describe a scenario.
 
 use crate::bench::Bench;
+use crate::clusters::Clusters;
 use crate::metrics::{Metric, Row};
 use crate::rounds::Rounds;
 use crate::special::ScenarioFn;
@@ -27,10 +28,17 @@ pub(crate) struct Scenario {
 
 impl Scenario {
     /// Runs the scenario. Failures are recorded in their rows.
-    pub(crate) fn run(&self, bench: &mut Bench) -> Vec<Row> {
+    pub(crate) fn run(&self, bench: &mut Bench, clusters: &mut Clusters) -> Vec<Row> {
+        if !matches!(self.work, Workload::Clusters(_)) {
+            // Stop the clusters, whose idle brokers would disturb this scenario.
+            *clusters = Clusters::new(bench);
+        }
         let touched_bytes = match self.work {
             Workload::Load(work) => bench.scaled(work).stored().total_bytes(),
-            Workload::Special(_) | Workload::Dedicated(_) => BULK.records.total_bytes(),
+            Workload::Special(_) | Workload::Dedicated(_) => {
+                bench.scaled_count(BULK.records.total_bytes())
+            }
+            Workload::Clusters(_) => bench.scaled_count(BULK.records.total_bytes() / 2),
         };
         let mut rounds = Rounds::new(self.id, self.runs(bench.effort.runs), 2 * touched_bytes);
         match self.work {
@@ -41,6 +49,7 @@ impl Scenario {
                 }
             }
             Workload::Dedicated(all_runs) => all_runs(bench, &mut rounds),
+            Workload::Clusters(all_runs) => all_runs(bench, clusters, &mut rounds),
         }
         rounds.into_rows()
     }
@@ -64,6 +73,8 @@ pub(crate) enum Workload {
     Special(ScenarioFn),
     /// Does all runs itself, on servers that it starts once.
     Dedicated(fn(&mut Bench, &mut Rounds)),
+    /// Does all runs itself, on the shared clusters.
+    Clusters(fn(&mut Bench, &mut Clusters, &mut Rounds)),
 }
 
 /// A performance target on the medians.
@@ -76,6 +87,13 @@ pub(crate) enum Target {
         denominator: (&'static str, Metric),
         at_least: f64,
     },
+    /// Like `Ratio`, with an upper bound.
+    RatioAtMost {
+        label: &'static str,
+        numerator: (&'static str, Metric),
+        denominator: (&'static str, Metric),
+        max: f64,
+    },
     /// A metric has an upper bound.
     AtMost {
         label: &'static str,
@@ -87,14 +105,16 @@ pub(crate) enum Target {
 impl Target {
     pub(crate) fn label(&self) -> &'static str {
         match self {
-            Target::Ratio { label, .. } | Target::AtMost { label, .. } => label,
+            Target::Ratio { label, .. }
+            | Target::RatioAtMost { label, .. }
+            | Target::AtMost { label, .. } => label,
         }
     }
 
     /// Formats a value for this target, without a unit.
     pub(crate) fn format(&self, value: f64) -> String {
         match self {
-            Target::Ratio { .. } => format!("{value:.2}"),
+            Target::Ratio { .. } | Target::RatioAtMost { .. } => format!("{value:.2}"),
             Target::AtMost { of, .. } => of.1.format(value),
         }
     }

@@ -22,6 +22,8 @@ const TIMEOUT: Duration = Duration::from_secs(1_800);
 pub(crate) struct Tools {
     /// Class path with Kafka's jars and the custom load generator.
     pub(crate) kafka_class_path: String,
+    /// `headwater-broker` of the previous release, unless it is skipped.
+    pub(crate) previous_broker: Option<PathBuf>,
 }
 
 pub(crate) struct NatsTools {
@@ -33,7 +35,7 @@ pub(crate) struct NatsTools {
 
 impl Tools {
     /// Fetches Kafka if it is missing, and compiles its load generator.
-    pub(crate) fn fetch() -> Result<Tools> {
+    pub(crate) fn fetch(previous_broker: Option<PathBuf>) -> Result<Tools> {
         let cache = cache()?;
         let jars = cache.join(format!("kafka-{KAFKA_VERSION}"));
         populate_once(&jars, |jars| {
@@ -50,9 +52,11 @@ impl Tools {
         javac
             .args(["-cp", &format!("{}/*", jars.display()), "-d"])
             .arg(&classes)
-            .arg(peers().join("kafka/Load.java"));
+            .arg(peers().join("kafka/Load.java"))
+            .arg(peers().join("kafka/ClusterLoad.java"));
         output_within(TIMEOUT, &mut javac)?;
         Ok(Tools {
+            previous_broker,
             kafka_class_path: format!("{}/*:{}", jars.display(), classes.display()),
         })
     }

@@ -25,7 +25,8 @@ fn a_short_bulk_produce_on_all_systems_has_every_metric_and_is_verified() {
     require(&[Tool::Java, Tool::Maven, Tool::Go, Tool::Taskset]);
     let directory = tempfile::tempdir().expect("a temporary directory");
     let output = Command::new(env!("CARGO_BIN_EXE_headwater-compare"))
-        .args(["--quick", "--only", "S1", "--no-floors", "--output"])
+        .args(["--quick", "--only", "S1", "--no-floors", "--no-released"])
+        .arg("--output")
         .arg(directory.path())
         .output()
         .expect("it starts");
@@ -56,7 +57,7 @@ fn a_short_bulk_produce_on_all_systems_has_every_metric_and_is_verified() {
         }
     }
     let document = read(&directory.path().join("benchmarks.md"));
-    assert!(document.contains("[S1: Bulk produce]"), "{document}");
+    assert!(document.contains("### S1: Bulk produce"), "{document}");
     let plot = read(&directory.path().join("benchmarks/S1.svg"));
     assert!(plot.contains("Headwater, replicated"), "{plot}");
 }

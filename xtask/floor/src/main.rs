@@ -13,6 +13,7 @@
 mod echo;
 mod journal;
 mod process;
+mod replicate;
 mod socket_write;
 mod store;
 
@@ -41,6 +42,8 @@ struct Arguments {
 enum Floor {
     /// Baseline for bulk produce: batches over a loopback socket, CRC-32C, file write, ack.
     SocketWrite(socket_write::SocketWriteOptions),
+    /// Baseline for three replicas: Kafka's default batches, checked and written by a leader and two followers.
+    Replicate(replicate::ReplicateOptions),
     /// Baseline for a single record: one message round trip at a time through stock tonic.
     Echo(echo::EchoOptions),
     /// Baseline for the tier: objects written and read through opendal.
@@ -50,6 +53,9 @@ enum Floor {
     /// The server side of `socket-write`.
     #[command(hide = true)]
     ServeSocketWrite(socket_write::ServerOptions),
+    /// One replica of `replicate`.
+    #[command(hide = true)]
+    ServeReplica(replicate::ReplicaOptions),
     /// The server side of `echo`.
     #[command(hide = true)]
     ServeEcho,
@@ -63,17 +69,19 @@ fn main() -> Result<()> {
     let arguments = Arguments::parse();
     if matches!(
         arguments.floor,
-        Floor::ServeSocketWrite(_) | Floor::ServeEcho | Floor::ServeReader
+        Floor::ServeSocketWrite(_) | Floor::ServeReplica(_) | Floor::ServeEcho | Floor::ServeReader
     ) {
         exit_with_parent();
     }
     let cpus = arguments.server_cpus.as_deref();
     let report = match arguments.floor {
         Floor::SocketWrite(options) => socket_write::measure(&options, cpus)?,
+        Floor::Replicate(options) => replicate::measure(&options, cpus)?,
         Floor::Echo(options) => echo::measure(&options, cpus)?,
         Floor::Store(options) => store::measure(&options)?,
         Floor::Journal(options) => journal::measure(&options)?,
         Floor::ServeSocketWrite(serve) => return socket_write::serve(&serve),
+        Floor::ServeReplica(options) => return replicate::serve(&options),
         Floor::ServeEcho => return echo::serve(),
         Floor::ServeReader => return store::serve_reader(),
     };

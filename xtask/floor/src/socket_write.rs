@@ -118,7 +118,7 @@ pub(crate) fn measure(options: &SocketWriteOptions, server_cpus: Option<&str>) -
 }
 
 /// Returns one frame with an incompressible batch.
-fn frame(batch_bytes: usize) -> Vec<u8> {
+pub(crate) fn frame(batch_bytes: usize) -> Vec<u8> {
     let mut state = 0x9e37_79b9_7f4a_7c15_u64;
     let batch: Vec<u8> = std::iter::repeat_with(|| {
         state = state

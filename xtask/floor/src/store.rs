@@ -80,7 +80,7 @@ pub(crate) fn measure(options: &StoreOptions) -> Result<Value> {
             drop(rustls::crypto::ring::default_provider().install_default());
             HttpTransporter::install_default(ReqwestTransport::default());
             let server = services::S3::default().endpoint(endpoint).bucket(bucket);
-            Operator::new(server.region(S3_REGION))?
+            Operator::new(server.region(S3_REGION).disable_ec2_metadata())?
         }
         _ => {
             let root = scratch.path().join("objects");

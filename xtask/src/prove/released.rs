@@ -1,4 +1,4 @@
-//! The last release, built from its commit for the upgrade proofs.
+//! The last release, built from its commit for the upgrade proofs and the benchmarks.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -14,7 +14,7 @@ pub(super) const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
 pub(super) const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
 
 /// Returns the directory with the release's programs.
-pub(super) fn programs() -> Result<PathBuf> {
+pub(crate) fn programs() -> Result<PathBuf> {
     match std::env::var_os(PROGRAMS_VARIABLE) {
         Some(directory) => Ok(std::path::absolute(directory)?),
         None => Ok(checkout()?

@@ -33,13 +33,17 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.tools.ConsumerPerformance;
+import org.apache.kafka.tools.ProducerPerformance;
 
 /**
  * Workloads that Apache Kafka's tools lack: an open-loop load with several tailing consumers, synchronous sends with
  * latency percentiles, and a read-back that checks for missing records. Prints one line of JSON.
  *
- * <p>Arguments: a command, then pairs of name and value. Without arguments, it runs each line of its standard input
- * as tab-separated arguments, and then prints "done", or "failed: " and the cause.
+ * <p>It also runs Kafka's performance tools, so that their JVM stays warm.
+ *
+ * <p>Each line of the standard input has a command, then pairs of name and value, all separated by tabs. The output of
+ * a command ends with "done", or with "failed: " and the cause.
  */
 public final class Load {
   /** Sequence number and scheduled send time. */
@@ -59,10 +63,6 @@ public final class Load {
   }
 
   public static void main(String[] args) throws Exception {
-    if (0 < args.length) {
-      run(args);
-      return;
-    }
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       try {
@@ -81,15 +81,22 @@ public final class Load {
     }
     Load load = new Load(arguments);
     switch (args[0]) {
+      case "await-in-sync" -> new ClusterLoad(load).awaitInSync();
       case "bulk" -> load.bulk();
       case "compact" -> load.compact();
+      case "consumer-performance" -> load.consumerPerformance();
       case "count" -> load.count();
       case "create" -> load.create();
       case "delete" -> load.delete();
+      case "failover" -> new ClusterLoad(load).failover();
       case "keyed" -> load.keyed();
       case "one-at-a-time" -> load.oneAtATime();
       case "paced" -> load.paced();
+      case "prime" -> new ClusterLoad(load).prime();
       case "probe" -> load.probe();
+      case "producer-performance" -> load.producerPerformance();
+      case "quorum-leader" -> new ClusterLoad(load).quorumLeader();
+      case "tail" -> new ClusterLoad(load).tail();
       case "transact" -> load.transact();
       case "verify" -> load.verify();
       case "verify-keyed" -> load.verifyKeyed();
@@ -97,18 +104,23 @@ public final class Load {
     }
   }
 
-  private String topic() {
+  String topic() {
     return arguments.get("topic");
   }
 
-  private int number(String name) {
+  int number(String name) {
     return Integer.parseInt(arguments.get(name));
   }
 
   private Properties common() {
+    Properties properties = connection();
+    properties.put("reconnect.backoff.max.ms", "50");
+    return properties;
+  }
+
+  Properties connection() {
     Properties properties = new Properties();
     properties.put("bootstrap.servers", arguments.get("server"));
-    properties.put("reconnect.backoff.max.ms", "50");
     if (arguments.containsKey("ca-file")) {
       properties.put("security.protocol", "SSL");
       properties.put("ssl.truststore.type", "PEM");
@@ -137,7 +149,10 @@ public final class Load {
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     List<TopicPartition> partitions = new ArrayList<>();
-    consumer.partitionsFor(topic()).forEach(p -> partitions.add(new TopicPartition(topic(), p.partition())));
+    // A broker may not know a new topic yet.
+    while (partitions.isEmpty()) {
+      consumer.partitionsFor(topic()).forEach(p -> partitions.add(new TopicPartition(topic(), p.partition())));
+    }
     consumer.assign(partitions);
     if (fromStart) {
       consumer.seekToBeginning(partitions);
@@ -146,6 +161,27 @@ public final class Load {
       partitions.forEach(consumer::position);
     }
     return consumer;
+  }
+
+  /** Arguments with a dot in their name are settings of the producer. */
+  private void producerPerformance() throws Exception {
+    List<String> words = toolArguments();
+    words.addAll(List.of("--record-size", arguments.get("record-bytes")));
+    words.addAll(List.of("--throughput", arguments.getOrDefault("rate", "-1")));
+    words.addAll(List.of("--warmup-records", arguments.getOrDefault("warm-up", "0")));
+    words.addAll(List.of("--command-property", "acks=all"));
+    connection().forEach((name, value) -> words.add(name + "=" + value));
+    arguments.keySet().stream().filter(name -> name.contains(".")).forEach(name -> words.add(name + "=" + arguments.get(name)));
+    ProducerPerformance.main(words.toArray(String[]::new));
+  }
+
+  private void consumerPerformance() {
+    ConsumerPerformance.main(toolArguments().toArray(String[]::new));
+  }
+
+  private List<String> toolArguments() {
+    return new ArrayList<>(
+        List.of("--bootstrap-server", arguments.get("server"), "--topic", topic(), "--num-records", arguments.get("records")));
   }
 
   private void create() throws Exception {
@@ -441,6 +477,8 @@ public final class Load {
     long expected = Long.parseLong(arguments.get("records"));
     int recordBytes = number("record-bytes");
     long count = 0;
+    long start = System.nanoTime();
+    double seconds;
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(true)) {
       Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
       long stored = ends.values().stream().mapToLong(Long::longValue).sum();
@@ -465,15 +503,16 @@ public final class Load {
           throw new IllegalStateException(count + " of " + expected + " records were read");
         }
       }
+      seconds = (System.nanoTime() - start) / 1e9;
     }
     if (arguments.containsKey("delete")) {
       delete();
     }
-    System.out.println("{\"records\":" + count + "}");
+    System.out.println("{\"records\":" + count + ",\"seconds\":" + seconds + "}");
   }
 
   /** Returns a record value: the stamp, incompressible bytes, and a CRC-32C of both. */
-  private static byte[] value(long index, long due, int size) {
+  static byte[] value(long index, long due, int size) {
     byte[] bytes = new byte[Math.max(size, STAMP_BYTES + CRC_BYTES)];
     ByteBuffer value = ByteBuffer.wrap(bytes).putLong(index).putLong(due);
     long state = index * 0x9E3779B97F4A7C15L | 1;

@@ -8,9 +8,9 @@ use anyhow::{Context as _, Result, anyhow};
 use headwater_e2e::{BrokerOptions, free_port, segment_files};
 use headwater_wait::Wait;
 
-use super::java_client::JavaClient;
 use super::tier::produce;
 use crate::bench::Bench;
+use crate::java_client::JavaClient;
 use crate::metrics::{Metric, Sample};
 use crate::process::{LOAD_TIMEOUT, usage};
 use crate::progress::log_progress;
@@ -82,7 +82,7 @@ const VERIFIED: &str = "last value and one record per key";
 
 enum Server {
     Headwater(Box<Headwater>),
-    Kafka(Kafka),
+    Kafka(Box<Kafka>),
 }
 
 /// A server with the port of its Kafka listener.
@@ -104,7 +104,7 @@ struct Table<'a> {
 
 fn compare(bench: &mut Bench, rounds: &mut Rounds) {
     let mut setup = catch_panic(|| {
-        let mut client = JavaClient::start(bench)?;
+        let mut client = JavaClient::on_load_cpu(bench.tools());
         let kafka = Subject::kafka(bench)?;
         for run in 1..=bench.effort.jvm_warm_up_runs {
             log_progress(format_args!("warming Kafka, run {run}"));
@@ -163,7 +163,10 @@ fn measure_pass(
 fn beside(bench: &mut Bench, rounds: &mut Rounds) {
     rounds.disable_memory_touching();
     let mut setup = catch_panic(|| {
-        let (mut client, subject) = (JavaClient::start(bench)?, Subject::headwater(&[]));
+        let (mut client, subject) = (
+            JavaClient::on_load_cpu(bench.tools()),
+            Subject::headwater(&[]),
+        );
         let (pass, _) = measure_pass(bench, &mut client, &subject, LARGE)?;
         // `perf produce` warms up for the first second.
         let duration_ms = (pass[&Metric::PassSeconds] - 1.0).max(1.0) * 1e3;
@@ -216,7 +219,7 @@ impl Subject {
     fn kafka(bench: &Bench) -> Result<Subject> {
         let kafka = Kafka::start_with_eager_cleaner(bench.tools())?;
         let port = kafka.port();
-        let server = Server::Kafka(kafka);
+        let server = Server::Kafka(Box::new(kafka));
         Ok(Subject { server, port })
     }
 

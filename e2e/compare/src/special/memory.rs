@@ -12,8 +12,7 @@ pub(crate) fn memory(bench: &mut Bench, rounds: &mut Rounds) {
     let class = DurabilityClass::Unsynced;
     for kind in ALL_SYSTEMS {
         bench.measure_or_reset(rounds, kind, class, |bench| {
-            let work = bench.scaled(Work::Drain(BULK));
-            bench.measure(kind, class, work)?;
+            bench.measure(kind, class, Work::Drain(BULK))?;
             let loaded = usage(&bench.ensure_started(kind, class)?.pids())?;
             let sample = Sample::from([
                 (Metric::IdleMib, bench.idle_mib(kind)?),

@@ -2,25 +2,32 @@
 
 mod compaction;
 mod connections;
-mod java_client;
+mod failover;
 mod memory;
 mod partitions;
+mod replicas;
 mod restart;
+mod scale;
 mod tier;
 mod tls;
 mod transactions;
+mod wide_consumer;
 
 use crate::bench::Bench;
 use crate::rounds::Rounds;
 
 pub(crate) use compaction::{COMPACTION, COMPACTION_BESIDE};
 pub(crate) use connections::connections;
+pub(crate) use failover::FAILOVER;
 pub(crate) use memory::memory;
 pub(crate) use partitions::partitions;
+pub(crate) use replicas::{REPLICAS, REPLICAS_TLS};
 pub(crate) use restart::restart;
+pub(crate) use scale::{IDLE_GROUPS, SCALE};
 pub(crate) use tier::{isolation, requests, tier, tier_s3};
 pub(crate) use tls::TLS;
 pub(crate) use transactions::TRANSACTIONS;
+pub(crate) use wide_consumer::WIDE_CONSUMER;
 
 /// A function that measures all subjects of a scenario once.
 pub(crate) type ScenarioFn = fn(&mut Bench, &mut Rounds);

@@ -11,7 +11,7 @@ use crate::work::{BULK, Work};
 pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
     for class in [DurabilityClass::Unsynced, DurabilityClass::Fsynced] {
         for kind in ALL_SYSTEMS {
-            if (kind, class) != (SystemKind::Nats, DurabilityClass::Fsynced) {
+            if bench.has(kind) && (kind, class) != (SystemKind::Nats, DurabilityClass::Fsynced) {
                 rounds.measure(kind.subject(class), || {
                     measure_restart(bench, &mut *kind.start(bench.tools(), class)?, class)
                 });

@@ -20,6 +20,8 @@ use crate::tools::Tools;
 use crate::work::BULK;
 
 const BYTES: u64 = 1 << 30;
+/// The volume of the comparisons with opendal, which have many subjects.
+const COMPARED_BYTES: u64 = 512 << 20;
 const SEGMENT_BYTES: u64 = 16 << 20;
 const RECORD_BYTES: u64 = 1 << 10;
 
@@ -62,11 +64,22 @@ fn compare_with_floor(
     store: impl Fn() -> Result<Option<Versitygw>>,
 ) {
     // Use at least a few segments.
-    let bytes = (BYTES / bench.divisor()).max(8 * SEGMENT_BYTES);
+    let bytes = (COMPARED_BYTES / bench.divisor()).max(8 * SEGMENT_BYTES);
     for partitions in [1, 4] {
         rounds.measure(&subject(partitions), || {
-            measure_tier(partitions, bytes, SEGMENT_BYTES, store()?.as_ref())
+            measure_tier(None, partitions, bytes, SEGMENT_BYTES, store()?.as_ref())
         });
+        if let (4, Some(previous)) = (partitions, &bench.tools().previous_broker) {
+            rounds.measure("Previous release, 4 partitions", || {
+                measure_tier(
+                    Some(previous),
+                    partitions,
+                    bytes,
+                    SEGMENT_BYTES,
+                    store()?.as_ref(),
+                )
+            });
+        }
         let Some(floors) = bench.floor_program() else {
             continue;
         };
@@ -97,7 +110,7 @@ pub(crate) fn requests(bench: &mut Bench, rounds: &mut Rounds) {
         let partitions = (partitions / bench.divisor()).max(1);
         let bytes = (BYTES / bench.divisor()).max(partitions * segment_bytes * 3 / 2);
         rounds.measure(&subject(partitions), || {
-            measure_tier(partitions, bytes, segment_bytes, None)
+            measure_tier(None, partitions, bytes, segment_bytes, None)
         });
     }
 }
@@ -110,7 +123,7 @@ pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
     rounds.disable_memory_touching();
     let cold_and_hot = catch_panic(|| {
         let scratch = tempfile::tempdir()?;
-        let headwater = start_with_backlog(scratch.path(), 4, bytes, SEGMENT_BYTES, None)?;
+        let headwater = start_with_backlog(None, scratch.path(), 4, bytes, SEGMENT_BYTES, None)?;
         wait_until_tiered(&headwater)?;
         let hot = ["topic", "create", HOT, "--partitions", "4"];
         headwater.command(&[&hot[..], &["--tiering=false"]].concat())?;
@@ -170,13 +183,21 @@ pub(super) fn produce(headwater: &Headwater, duration: &str) -> Result<Sample> {
 /// Fills a topic on a broker without a tier, restarts it with one, and measures the upload and the
 /// cold read.
 fn measure_tier(
+    program: Option<&Path>,
     partitions: u64,
     bytes: u64,
     segment_bytes: u64,
     server: Option<&Versitygw>,
 ) -> Outcome {
     let scratch = tempfile::tempdir()?;
-    let headwater = start_with_backlog(scratch.path(), partitions, bytes, segment_bytes, server)?;
+    let headwater = start_with_backlog(
+        program,
+        scratch.path(),
+        partitions,
+        bytes,
+        segment_bytes,
+        server,
+    )?;
     // Measure from the start of the process, because uploads begin before the broker is ready.
     let opened = Instant::now() - headwater.broker.startup_time();
     let uploaded = wait_until_tiered(&headwater)?;
@@ -204,7 +225,9 @@ fn subject(partitions: u64) -> String {
 }
 
 /// Fills a data directory using a broker without a tier, then starts a broker with a tier on it.
+/// `program` replaces the current build of the broker.
 fn start_with_backlog(
+    program: Option<&Path>,
     scratch: &Path,
     partitions: u64,
     bytes: u64,
@@ -213,6 +236,7 @@ fn start_with_backlog(
 ) -> Result<Headwater> {
     let data_dir = Some(scratch.join("data"));
     let mut untiered = Headwater::start(BrokerOptions {
+        program: program.map(Path::to_owned),
         data_dir: data_dir.clone(),
         ..BrokerOptions::default()
     });
@@ -254,6 +278,7 @@ fn start_with_backlog(
         }
     }
     Ok(Headwater::start(BrokerOptions {
+        program: program.map(Path::to_owned),
         data_dir,
         settings,
         ..BrokerOptions::default()

@@ -1,21 +1,19 @@
 //! The server CPU that TLS costs Headwater and Kafka, under the same Java client.
 
-use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::{Result, anyhow};
-use headwater_e2e::{BrokerOptions, Program, free_port};
-use tempfile::TempDir;
+use headwater_e2e::BrokerOptions;
 
-use super::java_client::JavaClient;
 use crate::bench::Bench;
+use crate::certificate::Certificate;
+use crate::java_client::JavaClient;
 use crate::metrics::{Metric, Sample};
-use crate::process::{output, usage};
+use crate::process::usage;
 use crate::progress::log_progress;
 use crate::rounds::{Rounds, catch_panic};
 use crate::scenario::{Scenario, Target, Workload};
-use crate::systems::{Headwater, Kafka, Records, System};
+use crate::systems::{Cluster, Headwater, Kafka, Records, System, with_kafka_listener};
 use crate::work::BULK;
 
 pub(crate) const TLS: Scenario = Scenario {
@@ -59,7 +57,7 @@ struct Setup {
     subjects: [Subject; 4],
     client: JavaClient,
     records: Records,
-    _servers: (Headwater, Kafka, TempDir),
+    _servers: (Headwater, Kafka, Certificate),
 }
 
 fn run(bench: &mut Bench, rounds: &mut Rounds) {
@@ -83,29 +81,18 @@ fn run(bench: &mut Bench, rounds: &mut Rounds) {
 }
 
 fn start(bench: &mut Bench) -> Result<Setup> {
-    let directory = tempfile::tempdir()?;
-    let path = |name: &str| directory.path().join(name);
-    let mut generate = Command::new(Program::Cli.path());
-    generate.args(["tls", "generate", "127.0.0.1", "--dir"]);
-    output(generate.arg(directory.path()))?;
-    let key_and_certificate = [fs::read(path("tls.key"))?, fs::read(path("tls.crt"))?];
-    fs::write(path("tls.pem"), key_and_certificate.concat())?;
-
-    let (port, kafka_tls_port) = (free_port(), free_port());
-    let headwater = Headwater::start(BrokerOptions {
-        settings: vec![
-            format!("listen.kafka=127.0.0.1:{port}"),
-            format!("tls.cert_file={}", path("tls.crt").display()),
-            format!("tls.key_file={}", path("tls.key").display()),
-        ],
+    let certificate = Certificate::generate()?;
+    let headwater = Headwater::start(with_kafka_listener(BrokerOptions {
+        settings: certificate.broker_settings(),
         ..BrokerOptions::default()
-    });
-    let kafka = Kafka::start_with_tls(bench.tools(), kafka_tls_port, &path("tls.pem"))?;
+    }));
+    let kafka = Kafka::start_with_tls(bench.tools(), 1, true, &certificate)?;
+    let (port, kafka_tls_port) = (headwater.kafka_port(0, true)?, kafka.kafka_port(0, true)?);
     let subject = |name, server: &dyn System, port, uses_tls: bool, warm_up_runs| Subject {
         name,
         pids: server.pids(),
         port,
-        ca_file: uses_tls.then(|| path("ca.crt")),
+        ca_file: uses_tls.then(|| certificate.ca_file()),
         warm_up_runs,
     };
     // The servers alternate, so that deleting a topic is not counted for the next subject.
@@ -116,7 +103,7 @@ fn start(bench: &mut Bench) -> Result<Setup> {
         subject("Headwater, TLS", &headwater, port, true, 1),
         subject("Kafka, TLS", &kafka, kafka_tls_port, true, jvm_runs),
     ];
-    let mut client = JavaClient::start(bench)?;
+    let mut client = JavaClient::on_load_cpu(bench.tools());
     let records = Records {
         count: bench.scaled_count(BULK.records.count),
         ..BULK.records
@@ -134,7 +121,7 @@ fn start(bench: &mut Bench) -> Result<Setup> {
         subjects,
         client,
         records,
-        _servers: (headwater, kafka, directory),
+        _servers: (headwater, kafka, certificate),
     })
 }
 

@@ -3,8 +3,8 @@
 use anyhow::{Context as _, Result, anyhow};
 use headwater_e2e::{BrokerOptions, free_port};
 
-use super::java_client::JavaClient;
 use crate::bench::Bench;
+use crate::java_client::JavaClient;
 use crate::metrics::{Metric, Sample};
 use crate::progress::log_progress;
 use crate::rounds::{Rounds, catch_panic};
@@ -96,7 +96,7 @@ fn start(bench: &mut Bench) -> Result<Setup> {
         ..BrokerOptions::default()
     });
     let kafka = Kafka::start(bench.tools(), 1)?;
-    let mut client = JavaClient::start(bench)?;
+    let mut client = JavaClient::on_load_cpu(bench.tools());
     let [.., (producers, _)] = LOADS;
     let kafka_runs = std::iter::repeat_n(kafka.port(), bench.effort.jvm_warm_up_runs);
     for (run, port) in (1..).zip(kafka_runs.chain([port])) {

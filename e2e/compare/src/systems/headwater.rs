@@ -7,11 +7,12 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use headwater_client::Position;
 use headwater_client::types::{Durability, TopicConfig};
-use headwater_e2e::{Broker, BrokerOptions, Program};
+use headwater_e2e::{Broker, BrokerOptions, Program, free_port};
+use headwater_wait::Wait;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{BulkLoad, DurabilityClass, LoadReport, PacedLoad, Records, System};
+use super::{BROKERS, BulkLoad, Cluster, DurabilityClass, LoadReport, PacedLoad, Records, System};
 use crate::process::{LOAD_TIMEOUT, SERVER_CPU, on_load_cpu, output};
 
 /// A running broker, optionally with the rest of its cluster.
@@ -31,13 +32,10 @@ impl Headwater {
         }
     }
 
-    /// Starts a cluster on the server core.
-    pub(crate) fn start_cluster(brokers: usize) -> Headwater {
-        let options = BrokerOptions {
-            cpus: Some(SERVER_CPU.to_owned()),
-            ..BrokerOptions::default()
-        };
-        let (mut brokers, secret) = headwater_e2e::start_cluster(vec![options; brokers]);
+    /// Starts three brokers that also serve Kafka's protocol.
+    pub(crate) fn start_cluster(options: &BrokerOptions) -> Headwater {
+        let options = (0..BROKERS).map(|_| with_kafka_listener(options.clone()));
+        let (mut brokers, secret) = headwater_e2e::start_cluster(options);
         Headwater {
             broker: brokers.remove(0),
             others: Some((brokers, secret)),
@@ -45,9 +43,11 @@ impl Headwater {
     }
 
     pub(crate) fn port(&self) -> Result<u16> {
-        let endpoint = self.broker.endpoint();
-        let (_, port) = endpoint.rsplit_once(':').context("host:port")?;
-        Ok(port.parse()?)
+        port_of(&self.broker.endpoint())
+    }
+
+    fn brokers(&self) -> impl Iterator<Item = &Broker> {
+        once(&self.broker).chain(self.others.iter().flat_map(|(brokers, _)| brokers))
     }
 
     /// Runs `headwater` on the load core.
@@ -100,8 +100,11 @@ impl Headwater {
 
 impl System for Headwater {
     fn pids(&self) -> Vec<u32> {
-        let others = self.others.iter().flat_map(|(brokers, _)| brokers);
-        once(&self.broker).chain(others).map(Broker::pid).collect()
+        self.brokers().map(Broker::pid).collect()
+    }
+
+    fn as_cluster(&self) -> Option<&dyn Cluster> {
+        Some(self)
     }
 
     fn create(&mut self, topic: &str, partitions: u32, class: DurabilityClass) -> Result<()> {
@@ -178,8 +181,49 @@ impl System for Headwater {
     }
 }
 
+impl Cluster for Headwater {
+    fn kafka_port(&self, broker: usize, _: bool) -> Result<u16> {
+        let broker = self.brokers().nth(broker).context("no such broker")?;
+        port_of(broker.setting("listen.kafka"))
+    }
+
+    fn quorum_leader(&mut self) -> Result<usize> {
+        let leads = |broker: &Broker| 0.0 < broker.metric("headwater_quorum_leader");
+        let leader = || self.brokers().position(leads);
+        Ok(Wait::seconds(60).try_until_blocking("the quorum has a leader", leader)?)
+    }
+
+    fn restart_killed(&mut self, broker: usize) -> Result<()> {
+        let others = self.others.iter_mut().flat_map(|(brokers, _)| brokers);
+        let mut brokers = once(&mut self.broker).chain(others);
+        let broker = brokers.nth(broker).context("no such broker")?;
+        broker.wait_for_exit();
+        broker.restart();
+        Ok(())
+    }
+
+    fn delete(&mut self, topic: &str) -> Result<()> {
+        block_on_with_timeout(async {
+            let admin = self.broker.client().await.admin();
+            admin.delete_topic(topic, None).await?;
+            Ok(())
+        })
+    }
+}
+
+pub(crate) fn with_kafka_listener(mut options: BrokerOptions) -> BrokerOptions {
+    let listener = format!("listen.kafka=127.0.0.1:{}", free_port());
+    options.settings.push(listener);
+    options
+}
+
+fn port_of(address: &str) -> Result<u16> {
+    let (_, port) = address.rsplit_once(':').context("host:port")?;
+    Ok(port.parse()?)
+}
+
 /// Runs an SDK call with the same timeout as external programs.
-fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
+pub(crate) fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build()?.block_on(async {
         tokio::time::timeout(LOAD_TIMEOUT, work)
@@ -214,6 +258,7 @@ fn parse_perf_report(report: &Value) -> Result<LoadReport> {
         seconds: report["elapsed_s"]
             .as_f64()
             .context("the report has no elapsed time")?,
+        mean_us: latency("mean"),
         p50_us: latency("p50"),
         p99_us: latency("p99"),
         p999_us: latency("p999"),

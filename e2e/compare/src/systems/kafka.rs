@@ -2,7 +2,7 @@
 //! `Load` program where those do not suffice.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -11,9 +11,13 @@ use headwater_e2e::{Process, free_port};
 use headwater_wait::Wait;
 use tempfile::TempDir;
 
-use super::{BulkLoad, DurabilityClass, LoadReport, PacedLoad, Records, System, parse_report};
+use super::{
+    BulkLoad, Cluster, DurabilityClass, LoadReport, PacedLoad, Records, System, parse_report,
+};
+use crate::certificate::Certificate;
+use crate::java_client::JavaClient;
 use crate::process::{
-    LOAD_TIMEOUT, ProcessTimeout, on_load_cpu, on_server_cpu, output, start, terminate,
+    LOAD_TIMEOUT, ProcessTimeout, on_server_cpu, output, serve, start, terminate,
     wait_until_serving,
 };
 use crate::tools::Tools;
@@ -42,6 +46,9 @@ struct Node {
     id: usize,
     port: u16,
     controller_port: u16,
+    tls_port: Option<u16>,
+    /// Whether the node is confined to the server core.
+    is_pinned: bool,
     /// Further properties, which override the others.
     overrides: String,
     directory: TempDir,
@@ -52,6 +59,7 @@ pub(crate) struct Kafka {
     nodes: Vec<Node>,
     processes: Vec<Process>,
     class_path: String,
+    client: JavaClient,
 }
 
 impl Node {
@@ -60,9 +68,34 @@ impl Node {
             id,
             port: free_port(),
             controller_port: free_port(),
+            tls_port: None,
+            is_pinned: true,
             overrides: String::new(),
             directory: tempfile::tempdir()?,
         })
+    }
+
+    fn with_tls(id: usize, is_pinned: bool, certificate: &Certificate) -> Result<Node> {
+        let tls_port = free_port();
+        let mut node = Node {
+            tls_port: Some(tls_port),
+            is_pinned,
+            ..Node::new(id)?
+        };
+        let listeners = format!(
+            "PLAINTEXT://127.0.0.1:{},SSL://127.0.0.1:{tls_port}",
+            node.port
+        );
+        node.overrides = format!(
+            "listeners={listeners},CONTROLLER://127.0.0.1:{}\n\
+             advertised.listeners={listeners}\n\
+             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT\n\
+             ssl.keystore.type=PEM\n\
+             ssl.keystore.location={}\n",
+            node.controller_port,
+            certificate.key_store().display()
+        );
+        Ok(node)
     }
 
     fn properties(&self) -> PathBuf {
@@ -115,6 +148,7 @@ impl Node {
         )?;
         let mut format = Command::new("java");
         format
+            .arg("-XX:TieredStopAtLevel=1")
             .args(["-cp", class_path, "kafka.tools.StorageTool"])
             .args(["format", "-t", CLUSTER_ID, "-c"])
             .arg(self.properties());
@@ -122,7 +156,11 @@ impl Node {
     }
 
     fn server(&self, class_path: &str) -> Command {
-        let mut java = on_server_cpu("java");
+        let mut java = if self.is_pinned {
+            on_server_cpu("java")
+        } else {
+            Command::new("java")
+        };
         java.args(JVM)
             .args(["-cp", class_path, "kafka.Kafka"])
             .arg(self.properties());
@@ -135,23 +173,15 @@ impl Kafka {
         Kafka::start_nodes(tools, (1..=nodes).map(Node::new).collect::<Result<_>>()?)
     }
 
-    /// Starts one node that also listens for TLS. `key_store` holds its key and certificate as PEM.
-    pub(crate) fn start_with_tls(tools: &Tools, tls_port: u16, key_store: &Path) -> Result<Kafka> {
-        let mut node = Node::new(1)?;
-        let listeners = format!(
-            "PLAINTEXT://127.0.0.1:{},SSL://127.0.0.1:{tls_port}",
-            node.port
-        );
-        node.overrides = format!(
-            "listeners={listeners},CONTROLLER://127.0.0.1:{}\n\
-             advertised.listeners={listeners}\n\
-             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT\n\
-             ssl.keystore.type=PEM\n\
-             ssl.keystore.location={}\n",
-            node.controller_port,
-            key_store.display()
-        );
-        Kafka::start_nodes(tools, vec![node])
+    /// Starts nodes that also listen for TLS, on the server core if `is_pinned`.
+    pub(crate) fn start_with_tls(
+        tools: &Tools,
+        nodes: usize,
+        is_pinned: bool,
+        certificate: &Certificate,
+    ) -> Result<Kafka> {
+        let node = |id| Node::with_tls(id, is_pinned, certificate);
+        Kafka::start_nodes(tools, (1..=nodes).map(node).collect::<Result<_>>()?)
     }
 
     /// Starts one node whose cleaner looks for work ten times a second.
@@ -172,6 +202,7 @@ impl Kafka {
             nodes,
             processes: Vec::new(),
             class_path,
+            client: JavaClient::on_load_cpu(tools),
         };
         kafka.serve()?;
         Ok(kafka)
@@ -194,21 +225,6 @@ impl Kafka {
 
     pub(crate) fn data_dir(&self) -> PathBuf {
         self.nodes[0].data()
-    }
-
-    fn server(&self) -> String {
-        format!("127.0.0.1:{}", self.port())
-    }
-
-    /// Runs a Kafka tool on the load core.
-    fn tool(&self, class: &str, arguments: &[String]) -> Result<String> {
-        self.java(on_load_cpu("java"), class, arguments)
-    }
-
-    fn java(&self, mut java: Command, class: &str, arguments: &[String]) -> Result<String> {
-        java.args(["-Xmx1G", "-cp", &self.class_path, class])
-            .args(arguments);
-        output(&mut java)
     }
 
     /// Waits for background deletion to finish, so that its cost is not attributed to the next
@@ -235,8 +251,8 @@ impl Kafka {
 
     /// If the load generator hung, adds the number of records that the server has stored to the
     /// error. That number includes all acknowledged records.
-    fn with_progress(&self, error: Error, topic: &str, records: Records) -> Error {
-        let count = || parse_report(&self.load_unpinned("count", topic, &[])?);
+    fn with_progress(&mut self, error: Error, topic: &str, records: Records) -> Error {
+        let count = || parse_report(&self.load("count", topic, &[])?);
         match error.is::<ProcessTimeout>().then(count) {
             Some(Ok(LoadReport {
                 records: stored, ..
@@ -249,42 +265,58 @@ impl Kafka {
     }
 
     /// Runs the custom `Load` program.
-    fn load(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
-        self.tool("Load", &self.load_arguments(command, topic, arguments))
-    }
-
-    /// Like `load`, for steps that are not measured. Unpinned, because a JVM starts in half the
-    /// time on both cores.
-    fn load_unpinned(
-        &self,
-        command: &str,
-        topic: &str,
-        arguments: &[(&str, u64)],
-    ) -> Result<String> {
-        let words = self.load_arguments(command, topic, arguments);
-        self.java(Command::new("java"), "Load", &words)
-    }
-
-    fn load_arguments(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Vec<String> {
-        let server = self.server();
-        let mut words: Vec<String> = [command, "server", &server, "topic", topic]
-            .map(str::to_owned)
-            .to_vec();
-        for (name, value) in arguments {
-            words.extend([(*name).to_owned(), value.to_string()]);
-        }
-        words
+    fn load(&mut self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
+        let mut line = format!("topic {topic}");
+        line.extend(
+            arguments
+                .iter()
+                .map(|(name, value)| format!(" {name} {value}")),
+        );
+        self.client.run(command, self.port(), None, &line)
     }
 }
 
-/// The producer's `delivery.timeout.ms`. It equals the load timeout, which is five times the
+impl Cluster for Kafka {
+    fn kafka_port(&self, broker: usize, uses_tls: bool) -> Result<u16> {
+        let node = &self.nodes[broker];
+        if uses_tls {
+            node.tls_port.context("the node has no TLS listener")
+        } else {
+            Ok(node.port)
+        }
+    }
+
+    fn quorum_leader(&mut self) -> Result<usize> {
+        let printed = self.client.run("quorum-leader", self.port(), None, "")?;
+        let id: usize = printed.trim().parse()?;
+        let leader = self.nodes.iter().position(|node| node.id == id);
+        leader.context("the quorum's leader is unknown")
+    }
+
+    fn restart_killed(&mut self, broker: usize) -> Result<()> {
+        let node = &self.nodes[broker];
+        self.processes[broker] = serve(&mut node.server(&self.class_path), &node.log(), node.port)?;
+        Ok(())
+    }
+
+    fn delete(&mut self, topic: &str) -> Result<()> {
+        self.load("delete", topic, &[])?;
+        self.wait_until_deleted(topic)
+    }
+}
+
+/// The producer's `delivery.timeout.ms`. It equals the load timeout, which is above the
 /// client's default. With the default, batches expire in scenarios where Kafka syncs each
 /// partition's file separately.
-const DELIVERY_TIMEOUT_MS: u128 = LOAD_TIMEOUT.as_millis();
+const DELIVERY_TIMEOUT_MS: u64 = LOAD_TIMEOUT.as_secs() * 1000;
 
 impl System for Kafka {
     fn pids(&self) -> Vec<u32> {
         self.processes.iter().map(Process::pid).collect()
+    }
+
+    fn as_cluster(&self) -> Option<&dyn Cluster> {
+        Some(self)
     }
 
     fn create(&mut self, topic: &str, partitions: u32, class: DurabilityClass) -> Result<()> {
@@ -292,41 +324,27 @@ impl System for Kafka {
         if class == DurabilityClass::Fsynced {
             arguments.push(("flush-messages", 1));
         }
-        self.load_unpinned("create", topic, &arguments).map(drop)
+        self.load("create", topic, &arguments).map(drop)
     }
 
     fn bulk(&mut self, topic: &str, bulk: &BulkLoad) -> Result<LoadReport> {
-        let BulkLoad {
-            records,
-            batch_bytes,
-            linger_ms,
-            ..
-        } = bulk;
-        let arguments = format!(
-            "--bootstrap-server {} --topic {topic} --num-records {} --record-size {} --throughput -1 \
-             --command-property acks=all linger.ms={linger_ms} batch.size={batch_bytes} buffer.memory=67108864 \
-             delivery.timeout.ms={DELIVERY_TIMEOUT_MS}",
-            self.server(),
-            records.count,
-            records.bytes,
-        );
-        let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
-        let printed = self.tool("org.apache.kafka.tools.ProducerPerformance", &arguments);
+        let arguments = [
+            ("records", bulk.records.count),
+            ("record-bytes", bulk.records.bytes),
+            ("linger.ms", bulk.linger_ms),
+            ("batch.size", bulk.batch_bytes),
+            ("buffer.memory", 64 << 20),
+            ("delivery.timeout.ms", DELIVERY_TIMEOUT_MS),
+        ];
+        let printed = self.load("producer-performance", topic, &arguments);
         parse_producer_performance(
-            &printed.map_err(|error| self.with_progress(error, topic, *records))?,
+            &printed.map_err(|error| self.with_progress(error, topic, bulk.records))?,
         )
     }
 
     fn drain(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
-        let arguments = format!(
-            "--bootstrap-server {} --topic {topic} --num-records {}",
-            self.server(),
-            records.count
-        );
-        let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
-        parse_consumer_performance(
-            &self.tool("org.apache.kafka.tools.ConsumerPerformance", &arguments)?,
-        )
+        let arguments = [("records", records.count)];
+        parse_consumer_performance(&self.load("consumer-performance", topic, &arguments)?)
     }
 
     fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
@@ -345,7 +363,7 @@ impl System for Kafka {
     }
 
     fn verify_and_delete(&mut self, topic: &str, records: Records) -> Result<&'static str> {
-        self.load_unpinned("verify", topic, &records.verify_arguments())?;
+        self.load("verify", topic, &records.verify_arguments())?;
         self.wait_until_deleted(topic)?;
         Ok("count, offsets, CRC of each batch")
     }
@@ -365,7 +383,9 @@ impl System for Kafka {
 /// Parses the last line of ProducerPerformance: `300000 records sent, 26922.731760 records/sec
 /// (26.29 MB/sec), 823.94 ms avg latency, 2234.00 ms max latency, 854 ms 50th, 1054 ms 95th, 1067
 /// ms 99th, 1080 ms 99.9th.`
-fn parse_producer_performance(printed: &str) -> Result<LoadReport> {
+pub(crate) fn parse_producer_performance(printed: &str) -> Result<LoadReport> {
+    // With `--warmup-records`, a second summary covers the records after the warm-up.
+    let printed = printed.replace(" steady state", "");
     let line = printed
         .lines()
         .rfind(|line| line.contains(" 99.9th"))
@@ -381,6 +401,7 @@ fn parse_producer_performance(printed: &str) -> Result<LoadReport> {
     Ok(LoadReport {
         records: records as u64,
         seconds: records / before(" records/sec")?,
+        mean_us: us(" ms avg latency")?,
         p50_us: us(" ms 50th")?,
         p99_us: us(" ms 99th")?,
         p999_us: us(" ms 99.9th")?,

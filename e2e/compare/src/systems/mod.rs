@@ -10,10 +10,11 @@ use anyhow::Result;
 use headwater_e2e::BrokerOptions;
 use serde::Deserialize;
 
+use crate::process::SERVER_CPU;
 use crate::tools::Tools;
 
-pub(crate) use headwater::Headwater;
-pub(crate) use kafka::Kafka;
+pub(crate) use headwater::{Headwater, block_on_with_timeout, with_kafka_listener};
+pub(crate) use kafka::{Kafka, parse_producer_performance};
 pub(crate) use nats::Nats;
 
 /// The durability that an acknowledgement guarantees. Never compare results across classes.
@@ -28,18 +29,24 @@ pub(crate) enum DurabilityClass {
 }
 
 /// Number of brokers in a cluster.
-const BROKERS: usize = 3;
+pub(crate) const BROKERS: usize = 3;
 
 /// One of the benchmarked systems.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum SystemKind {
     Headwater,
+    /// The previous release of Headwater's broker, under the current client.
+    Previous,
     Kafka,
     Nats,
 }
 
-pub(crate) const ALL_SYSTEMS: [SystemKind; 3] =
-    [SystemKind::Headwater, SystemKind::Kafka, SystemKind::Nats];
+pub(crate) const ALL_SYSTEMS: [SystemKind; 4] = [
+    SystemKind::Headwater,
+    SystemKind::Previous,
+    SystemKind::Kafka,
+    SystemKind::Nats,
+];
 
 impl DurabilityClass {
     /// Returns the systems that are measured in this class.
@@ -57,6 +64,9 @@ impl SystemKind {
         match (self, class) {
             (SystemKind::Headwater, DurabilityClass::Unsynced) => "Headwater, replicated",
             (SystemKind::Headwater, DurabilityClass::Fsynced) => "Headwater, fsync",
+            (SystemKind::Previous, DurabilityClass::Unsynced) => "Previous release, replicated",
+            (SystemKind::Previous, DurabilityClass::Fsynced) => "Previous release, fsync",
+            (SystemKind::Previous, DurabilityClass::Replicated) => "Previous release, 3 brokers",
             (SystemKind::Kafka, DurabilityClass::Unsynced) => "Kafka",
             (SystemKind::Kafka, DurabilityClass::Fsynced) => "Kafka, flush.messages=1",
             (SystemKind::Headwater, DurabilityClass::Replicated) => "Headwater, 3 brokers",
@@ -67,12 +77,24 @@ impl SystemKind {
         }
     }
 
+    /// Returns the options that select this build of Headwater.
+    pub(crate) fn broker_options(self, tools: &Tools) -> BrokerOptions {
+        let previous = tools.previous_broker.clone();
+        BrokerOptions {
+            program: previous.filter(|_| self == SystemKind::Previous),
+            ..BrokerOptions::default()
+        }
+    }
+
     /// Starts a new, empty server of this system.
     pub(crate) fn start(self, tools: &Tools, class: DurabilityClass) -> Result<Box<dyn System>> {
         Ok(match self {
-            SystemKind::Headwater => Box::new(match class {
-                DurabilityClass::Replicated => Headwater::start_cluster(BROKERS),
-                _ => Headwater::start(BrokerOptions::default()),
+            SystemKind::Headwater | SystemKind::Previous => Box::new(match class {
+                DurabilityClass::Replicated => Headwater::start_cluster(&BrokerOptions {
+                    cpus: Some(SERVER_CPU.to_owned()),
+                    ..self.broker_options(tools)
+                }),
+                _ => Headwater::start(with_kafka_listener(self.broker_options(tools))),
             }),
             SystemKind::Kafka => Box::new(match class {
                 DurabilityClass::Replicated => Kafka::start(tools, BROKERS)?,
@@ -145,6 +167,7 @@ impl PacedLoad {
 pub(crate) struct LoadReport {
     pub(crate) records: u64,
     pub(crate) seconds: f64,
+    pub(crate) mean_us: Option<f64>,
     pub(crate) p50_us: Option<f64>,
     pub(crate) p99_us: Option<f64>,
     pub(crate) p999_us: Option<f64>,
@@ -174,6 +197,21 @@ pub(crate) trait System {
 
     /// Restarts on the same data after a stop or a kill. Returns the time until it served `topic`.
     fn restart(&mut self, topic: &str, kill: bool) -> Result<Duration>;
+
+    fn as_cluster(&self) -> Option<&dyn Cluster> {
+        None
+    }
+}
+
+/// Brokers that serve Kafka's protocol. A `broker` is an index into [`System::pids`].
+pub(crate) trait Cluster: System {
+    fn kafka_port(&self, broker: usize, uses_tls: bool) -> Result<u16>;
+
+    fn quorum_leader(&mut self) -> Result<usize>;
+
+    fn restart_killed(&mut self, broker: usize) -> Result<()>;
+
+    fn delete(&mut self, topic: &str) -> Result<()>;
 }
 
 /// Parses the report in the last line of a load generator's output.
