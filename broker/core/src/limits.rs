@@ -198,6 +198,14 @@ pub const QUORUM_ELECTION_TIMEOUT_MS_MAX: u64 = 2_000;
 /// its partitions. Longer than any election timeout, so that after a leader change all live brokers
 /// can reach the new leader before they are fenced.
 pub const QUORUM_SESSION_MS: u64 = 3_000;
+/// A silent broker whose address has refused connections for this long is presumed to have stopped.
+/// That takes three attempts, which end more than a heartbeat after the connection has closed.
+pub const QUORUM_REFUSED_MS: u64 = 150;
+/// Refusals that are further apart are unrelated: the broker may have listened in between.
+pub const QUORUM_REFUSAL_GAP_MS_MAX: u64 = 500;
+/// Time between the campaigns of two voters after their leader has stopped. It covers a round trip
+/// and the sync of a vote.
+pub const QUORUM_CAMPAIGN_STAGGER_MS: u64 = 100;
 /// A voter that has not responded for this long is replaced by a learner, if one has caught up.
 /// Longer than a normal restart.
 pub const QUORUM_VOTER_REPLACE_MS: u64 = 30_000;

@@ -200,6 +200,7 @@ impl DriverTask {
                 within_lease_grace_period: parts.session.is_within_grace(now.monotonic_ms),
             },
             led_epoch,
+            has_fenced_replica: group::has_fenced_replica(&image, self.partition),
             replica: status,
             is_restoring: self.groups.is_restoring.load(Ordering::Acquire),
         };

@@ -97,6 +97,7 @@ impl MetadataThread {
                 let storage = self.failure.storage.get().map(Arc::as_ref);
                 self.driver.receive(from, message, storage);
             }
+            BackendMessage::Refused { by } => self.driver.on_refused(by),
             BackendMessage::Forwarded { ticket, outcome } => {
                 self.driver.on_forwarded(ticket, outcome);
             }

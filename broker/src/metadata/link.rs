@@ -39,8 +39,16 @@ pub(crate) struct QuorumLink {
 impl QuorumLink {
     /// Reports the outcome of a command that was sent to the quorum's leader.
     pub(crate) fn complete(&self, ticket: Ticket, outcome: ForwardOutcome) {
+        self.send(BackendMessage::Forwarded { ticket, outcome });
+    }
+
+    pub(crate) fn report_refused(&self, by: BrokerId) {
+        self.send(BackendMessage::Refused { by });
+    }
+
+    fn send(&self, message: BackendMessage) {
         if let Some(proposals) = self.proposals.upgrade() {
-            drop(proposals.send(BackendMessage::Forwarded { ticket, outcome }));
+            drop(proposals.send(message));
         }
     }
 }

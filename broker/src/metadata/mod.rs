@@ -87,6 +87,10 @@ enum BackendMessage {
         from: BrokerId,
         message: Message,
     },
+    /// A broker's address has refused a connection.
+    Refused {
+        by: BrokerId,
+    },
     /// Another broker's command to append to the log.
     Append {
         command: EncodedCommand,

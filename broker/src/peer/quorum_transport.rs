@@ -1,6 +1,7 @@
 //! Sends quorum messages to other brokers, and forwards commands to the quorum's leader.
 
 use std::collections::HashMap;
+use std::error::Error as _;
 use std::io;
 use std::sync::Arc;
 
@@ -19,7 +20,8 @@ use tonic::{Code, Status};
 use crate::metadata::{Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
 use crate::runtime::limits::{
-    QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_RECONNECT_BACKOFF,
+    QUORUM_IDLE_RECONNECTS_MAX, QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT,
+    QUORUM_RECONNECT_BACKOFF,
 };
 use crate::runtime::log_limit::LogLimit;
 
@@ -73,16 +75,27 @@ impl Transport {
         Some(QuorumServiceClient::new(channel))
     }
 
-    /// Streams messages to one broker, reopening the stream whenever it ends.
+    /// Streams messages to one broker, reopening the stream whenever it ends. A follower only
+    /// responds, so it must reconnect without a message to find out that its leader has stopped.
     async fn deliver(self: Arc<Self>, to: BrokerId, mut messages: mpsc::Receiver<Message>) {
         let warnings = LogLimit::default();
-        while let Some(first) = messages.recv().await {
+        let mut idle_reconnects = 0;
+        while !(messages.is_closed() && messages.is_empty()) {
+            let mut first = if idle_reconnects < QUORUM_IDLE_RECONNECTS_MAX {
+                idle_reconnects += 1;
+                messages.try_recv().ok()
+            } else {
+                messages.recv().await
+            };
             if let Some(mut client) = self.client(to) {
                 let (sender, requests) = mpsc::channel(1);
                 let delivery = client.deliver(ReceiverStream::new(requests));
                 let send_messages = async {
-                    let mut next = Some(first);
-                    while let Some(message) = next {
+                    while let Some(message) = match first.take() {
+                        None => messages.recv().await,
+                        first => first,
+                    } {
+                        idle_reconnects = 0;
                         let request = v1::DeliverRequest {
                             broker_id: self.link.own_id.0 as i32,
                             address: self.address.clone(),
@@ -90,14 +103,16 @@ impl Transport {
                             recipient_id: to.0 as i32,
                         };
                         if sender.send(request).await.is_err() {
-                            return;
+                            // Give the call time to return its error, which may be a refusal.
+                            return tokio::time::sleep(QUORUM_RECONNECT_BACKOFF).await;
                         }
-                        next = messages.recv().await;
                     }
                 };
                 tokio::select! {
                     ended = delivery => if let Err(error) = ended {
-                        if error.code() == Code::Unauthenticated && warnings.is_due() {
+                        if io_error_kind(&error) == Some(io::ErrorKind::ConnectionRefused) {
+                            self.link.report_refused(to);
+                        } else if error.code() == Code::Unauthenticated && warnings.is_due() {
                             let response = error.message();
                             tracing::warn!(%to, response, "a broker rejects this one's calls");
                         }
@@ -141,17 +156,14 @@ impl Transport {
 
 /// Whether the call failed to connect, so that the peer cannot have received it.
 fn was_never_sent(status: &Status) -> bool {
-    let mut cause = std::error::Error::source(status);
-    while let Some(error) = cause {
-        if let Some(error) = error.downcast_ref::<io::Error>() {
-            return matches!(
-                error.kind(),
-                io::ErrorKind::ConnectionRefused
-                    | io::ErrorKind::HostUnreachable
-                    | io::ErrorKind::NetworkUnreachable
-            );
-        }
-        cause = error.source();
-    }
-    false
+    use io::ErrorKind::{ConnectionRefused, HostUnreachable, NetworkUnreachable};
+    matches!(
+        io_error_kind(status),
+        Some(ConnectionRefused | HostUnreachable | NetworkUnreachable)
+    )
+}
+
+fn io_error_kind(status: &Status) -> Option<io::ErrorKind> {
+    std::iter::successors(status.source(), |error| (*error).source())
+        .find_map(|error| error.downcast_ref().map(io::Error::kind))
 }

@@ -445,6 +445,9 @@ pub const REPEATED_LOG_INTERVAL: Duration = Duration::from_secs(30);
 /// Backoff before reconnecting to an unreachable broker.
 pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
 
+/// Attempts to reconnect to a broker without a message for it. They last an election timeout.
+pub const QUORUM_IDLE_RECONNECTS_MAX: u32 = 10;
+
 /// Maximum number of quorum messages queued for one broker. Further ones are dropped; Raft resends
 /// them.
 pub const QUORUM_MESSAGES_WAITING_MAX: usize = 64;

@@ -9,6 +9,7 @@ mod admin;
 mod checker;
 mod closing;
 mod compaction;
+mod failover;
 mod fault;
 mod findings;
 mod fixture;

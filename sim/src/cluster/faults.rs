@@ -46,6 +46,8 @@ pub(super) enum Fault {
     /// Two brokers cannot reach each other.
     LinkCut,
     ConnectionReset,
+    /// A connection to a running broker was refused, because of a cut or a stale address.
+    FalseRefusal,
     /// A broker restarts at another address, which may have been another broker's.
     AddressChange,
     /// A broker's large messages are lost, but its small ones arrive.
@@ -74,6 +76,7 @@ impl Fault {
                 | Fault::MessageDuplicated
                 | Fault::MessageDelayed
                 | Fault::ClockDrift
+                | Fault::FalseRefusal
         )
     }
 }
@@ -150,7 +153,8 @@ impl Simulation {
             Fault::MessageLost
             | Fault::MessageDuplicated
             | Fault::MessageDelayed
-            | Fault::ClockDrift => {
+            | Fault::ClockDrift
+            | Fault::FalseRefusal => {
                 return false;
             }
             Fault::Kill | Fault::Pause if process.is_none() => return false,

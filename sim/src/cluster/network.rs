@@ -69,6 +69,11 @@ impl Simulation {
         until_ms.is_some_and(|until_ms| self.now_ms < *until_ms)
     }
 
+    /// Whether a cut rejects packets instead of dropping them. Its random end decides that.
+    pub(super) fn is_rejected(&self, client: MachineId, server: MachineId) -> bool {
+        self.is_cut(client, server) && self.network.cuts[&(client, server)].is_multiple_of(2)
+    }
+
     pub(super) fn loses_large_messages(&self, from: MachineId) -> bool {
         self.now_ms < self.machine(from).faults.mtu_until_ms
     }

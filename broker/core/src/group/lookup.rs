@@ -81,6 +81,13 @@ pub fn led_epoch(image: &Image, broker: BrokerId, partition: PartitionIdx) -> Op
     (partition.leader == Some(broker)).then_some(partition.leader_epoch)
 }
 
+/// Whether a fenced broker may have been the previous coordinator of a partition.
+pub fn has_fenced_replica(image: &Image, partition: PartitionIdx) -> bool {
+    let is_fenced = |id: &BrokerId| image.broker(*id).is_some_and(|it| it.fenced);
+    let partition = partition_key(image, partition).and_then(|key| image.partition(key));
+    partition.is_some_and(|it| it.replicas.iter().any(is_fenced))
+}
+
 fn response_without_topic(
     image: &Image,
     group: &GroupKey,

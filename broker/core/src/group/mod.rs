@@ -75,7 +75,8 @@ pub use description::{
 pub use driver::{Driver, DriverContext, DriverInput, DriverOutput, ReplicaStatus};
 pub use key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
 pub use lookup::{
-    Lookup, Route, coordinator_of, led_epoch, look_up, look_up_transaction, partition_key,
+    Lookup, Route, coordinator_of, has_fenced_replica, led_epoch, look_up, look_up_transaction,
+    partition_key,
 };
 pub use memory::MemoryContext;
 pub use messages::{

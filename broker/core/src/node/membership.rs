@@ -33,7 +33,7 @@ impl Standing {
 }
 
 /// Returns the command with which a stopping broker transfers the leadership of its partitions.
-/// Without it, they get new leaders only when the broker's session expires.
+/// Without it, they get new leaders only when the quorum notices that the broker has stopped.
 pub fn shutdown_command(image: &Image, own_id: BrokerId) -> Option<Command> {
     let broker = image.broker(own_id)?;
     let has_peers = image.brokers().nth(1).is_some();

@@ -10,7 +10,8 @@ use crate::quorum::Status;
 ///
 /// If a broker does not reach the quorum for a session timeout, the quorum moves the leadership of
 /// its partitions to other brokers. The broker's lease expires some time before that, so that it
-/// stops acting as leader first.
+/// stops acting as leader first. A planned move or an early failover (ADR 37) does not wait for the
+/// lease, which then only limits the time for which the broker can miss that.
 #[derive(Clone, Debug)]
 pub struct Session {
     /// Monotonic time at which the broker sent the last message that the quorum is known to have

@@ -43,6 +43,9 @@ impl Quorum {
         let silent_ms = context.now_ms.saturating_sub(self.election_timer_start_ms);
         if self.may_campaign() && (is_sole_voter || silent_ms >= self.election_timeout_ms) {
             self.campaign(context, Campaign::PreVote);
+        } else if self.may_campaign() && self.should_campaign_early(context) {
+            self.sessions_start_ms_min = context.now_ms + QUORUM_ELECTION_TIMEOUT_MS_MIN;
+            self.campaign(context, Campaign::PreVote);
         } else if silent_ms >= QUORUM_SESSION_MS {
             // Forget the leader after a whole session without messages. Otherwise a learner that
             // can send but not receive would keep proposing to be unfenced.
@@ -137,7 +140,9 @@ impl Quorum {
 
     pub(super) fn has_live_leader(&self, context: &Context) -> bool {
         let silent_ms = context.now_ms.saturating_sub(self.election_timer_start_ms);
-        let has_recent_leader = self.leader.is_some() && silent_ms < QUORUM_ELECTION_TIMEOUT_MS_MIN;
+        let has_recent_leader = self.leader.is_some()
+            && silent_ms < QUORUM_ELECTION_TIMEOUT_MS_MIN
+            && self.stopped_leader(context).is_none();
         has_recent_leader || matches!(self.role, Role::Leader(_))
     }
 

@@ -25,6 +25,8 @@ pub(super) struct LeaderState {
     pub(super) followers: BTreeMap<BrokerId, Follower>,
     /// Time of the last proposal to fence or retire each broker.
     pub(super) removal_proposed_ms: BTreeMap<BrokerId, u64>,
+    /// Index of the last entry that fenced each broker before its session had expired.
+    pub(super) early_fence_indexes: BTreeMap<BrokerId, u64>,
     /// The image after the last command that this leader appended.
     pub(super) speculation: Option<Speculation>,
     pub(super) transfer: Option<Transfer>,
@@ -90,6 +92,7 @@ impl Quorum {
             term_start_index: noop.index,
             followers: BTreeMap::new(),
             removal_proposed_ms: BTreeMap::new(),
+            early_fence_indexes: BTreeMap::new(),
             speculation: None,
             transfer: None,
             failed_transfer: None,

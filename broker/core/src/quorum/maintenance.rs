@@ -39,7 +39,7 @@ impl Quorum {
     /// Returns the time at which the session was last renewed. This is [`Quorum::confirmed_ms`], or
     /// a value confirmed under the previous leader if it is less than the maximum election timeout
     /// old, so that a change of leader does not end the session. That is safe because a new leader
-    /// waits longer than this timeout before it fences a broker.
+    /// waits longer than this timeout before it fences a silent broker.
     pub(super) fn session_renewed_at_ms(&self, context: &Context) -> Option<u64> {
         let is_recent =
             |ms: &u64| context.now_ms.saturating_sub(*ms) < QUORUM_ELECTION_TIMEOUT_MS_MAX;
@@ -159,13 +159,16 @@ impl Quorum {
         Ok(())
     }
 
-    /// Proposes to fence brokers whose session has expired, and to retire decommissioned brokers
-    /// that no longer hold replicas or vote.
+    /// Proposes to fence brokers that have stopped or whose session has expired, and to retire
+    /// decommissioned brokers that no longer hold replicas or vote.
     fn fence_and_retire_brokers(&mut self, context: &Context) -> Result<(), MetadataError> {
         let voters = self.log.voters();
         let command_for = |broker: &Broker| {
             let may_lead = broker.id != self.id && !broker.fenced;
-            if may_lead && self.is_session_expired(context, broker) {
+            if may_lead
+                && (self.is_session_expired(context, broker)
+                    || self.should_fence_early(context, broker.id))
+            {
                 return Some((broker.id, Command::FenceBroker(broker.peer())));
             }
             // The leader leaves its own retirement to its successor, because brokers ignore the
@@ -180,12 +183,22 @@ impl Quorum {
         let commands: Vec<(BrokerId, Command)> =
             self.image.brokers().filter_map(command_for).collect();
         for (broker, command) in commands {
+            let is_early = matches!(command, Command::FenceBroker(_))
+                && self.should_fence_early(context, broker);
             let Role::Leader(leader_state) = &mut self.role else {
                 break;
             };
+            // A broker can return and stop again within a session.
+            let previous_index = leader_state.early_fence_indexes.get(&broker);
+            let is_new = is_early && previous_index.is_none_or(|it| *it <= self.applied_index);
             let proposed_ms = leader_state.removal_proposed_ms.entry(broker).or_insert(0);
-            if context.now_ms.saturating_sub(*proposed_ms) >= QUORUM_SESSION_MS {
+            if is_new || context.now_ms.saturating_sub(*proposed_ms) >= QUORUM_SESSION_MS {
                 *proposed_ms = context.now_ms;
+                if is_early {
+                    tracing::warn!(%broker, "fencing a broker that refuses connections");
+                    let index = self.log.last().index + 1;
+                    leader_state.early_fence_indexes.insert(broker, index);
+                }
                 self.append_own_command(&command)?;
             }
         }
@@ -200,12 +213,11 @@ impl Quorum {
         // and starts a full session for each. The previous term's leader had already been silent for
         // an election timeout, unless it transferred its leadership, so its session starts earlier.
         let previous_term = self.hard_state.term() - 1;
+        let start_ms = leader_state.elected_at_ms.max(self.sessions_start_ms_min);
         let since_ms = if self.last_known_leader == Some((broker.id, previous_term)) {
-            leader_state
-                .elected_at_ms
-                .saturating_sub(QUORUM_ELECTION_TIMEOUT_MS_MIN)
+            start_ms.saturating_sub(QUORUM_ELECTION_TIMEOUT_MS_MIN)
         } else {
-            leader_state.elected_at_ms
+            start_ms
         };
         let responded_ms = self.responded_ms(broker.id).unwrap_or(0).max(since_ms);
         context.now_ms.saturating_sub(responded_ms) >= QUORUM_SESSION_MS

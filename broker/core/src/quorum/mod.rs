@@ -42,6 +42,7 @@ mod message;
 pub mod model;
 mod peer_timestamps;
 mod propose;
+mod refusals;
 mod rejoin;
 mod survivor;
 #[cfg(test)]
@@ -65,6 +66,7 @@ use self::log::Log;
 use self::message::Body;
 pub use self::message::Message;
 use self::peer_timestamps::PeerTimestamps;
+use self::refusals::Refusals;
 use self::rejoin::Rejoin;
 pub use self::survivor::Survivor;
 pub use self::voters::Voters;
@@ -79,6 +81,8 @@ use crate::replica::Ticket;
 pub enum Input {
     /// A message from another broker.
     Message { from: BrokerId, message: Message },
+    /// A broker's address has refused a connection.
+    Refused { by: BrokerId },
     /// Proposes a command.
     Propose {
         /// Identifies the proposal in the outputs.
@@ -161,6 +165,10 @@ pub struct Quorum {
     /// The current randomized election timeout.
     election_timeout_ms: u64,
     peer_timestamps: BTreeMap<BrokerId, PeerTimestamps>,
+    refusals: BTreeMap<BrokerId, Refusals>,
+    /// An election timeout after this broker's last early campaign. As the leader, it starts no
+    /// session before then, because its predecessor may still be renewing leases.
+    sessions_start_ms_min: u64,
     /// Added to the send times in messages. The clock restarts with the process, so an echo of an
     /// earlier process could otherwise pass for a recent one.
     send_time_offset_ms: u64,
@@ -239,6 +247,8 @@ impl Quorum {
             election_timer_start_ms: 0,
             election_timeout_ms: 0,
             peer_timestamps: BTreeMap::new(),
+            refusals: BTreeMap::new(),
+            sessions_start_ms_min: 0,
             send_time_offset_ms: 0,
             commit_known_ms: None,
             caught_up_ms: None,
@@ -318,6 +328,7 @@ impl Quorum {
         for input in inputs {
             match input {
                 Input::Message { from, message } => self.receive(context, from, message)?,
+                Input::Refused { by } => self.record_refusal(context, by),
                 Input::Propose { ticket, command } => self.propose(ticket, command)?,
             }
         }
@@ -351,6 +362,7 @@ impl Quorum {
         if self.image.is_retired(from) && !self.log.voters().contains(from) && !is_acknowledgement {
             return Ok(());
         }
+        self.refusals.remove(&from);
         message.echo_ms = message.echo_ms.saturating_sub(self.send_time_offset_ms);
         self.peer_timestamps
             .entry(from)
@@ -413,14 +425,12 @@ impl Quorum {
     }
 
     fn send(&mut self, context: &Context, to: BrokerId, term: u64, body: Body) {
+        let has_echo = self.rejoin.is_none() && !self.may_have_missed_fence(to);
         let contact = self.peer_timestamps.entry(to).or_default();
         let message = Message {
             term,
             sent_ms: context.now_ms.saturating_add(self.send_time_offset_ms),
-            echo_ms: match self.rejoin {
-                Some(_) => 0,
-                None => contact.echo_for(&body),
-            },
+            echo_ms: if has_echo { contact.echo_for(&body) } else { 0 },
             body,
         };
         self.outputs.push(Output::Send { to, message });

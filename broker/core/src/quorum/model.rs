@@ -77,7 +77,10 @@ impl Quorum {
             election_timer_start_ms: _,
             election_timeout_ms: _,
             peer_timestamps: _,
+            // Only makes timers expire sooner.
+            refusals: _,
             // Used only for sessions and leases.
+            sessions_start_ms_min: _,
             send_time_offset_ms: _,
             last_known_leader: _,
             commit_known_ms: _,

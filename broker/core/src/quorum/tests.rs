@@ -11,6 +11,7 @@ mod membership;
 mod outcomes;
 mod reconfiguration;
 mod recovery;
+mod refusals;
 mod replication;
 mod scenarios;
 mod script;

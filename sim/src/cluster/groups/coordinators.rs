@@ -262,6 +262,7 @@ impl Simulation {
                 within_lease_grace_period: process.session.is_within_grace(now.monotonic_ms),
             },
             led_epoch: group::led_epoch(image, serving.registration.broker, partition),
+            has_fenced_replica: group::has_fenced_replica(image, partition),
             replica,
             is_restoring: false,
         };

@@ -9,6 +9,7 @@ use headwater_core::peer::{Discovery, INTERNAL_LISTENER, is_recipient};
 
 use super::startup::CLUSTER;
 use super::{ProcessId, Timer};
+use crate::cluster::faults::Fault;
 use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::Simulation;
@@ -53,6 +54,29 @@ impl Simulation {
         let image = &process.metadata.as_ref()?.image;
         let target = self.machine_at(process.addresses.address(image, broker)?)?;
         is_recipient(self.machine(target).broker?, Some(broker)).then_some(target)
+    }
+
+    /// Reports every broker whose address refuses connections from this machine.
+    pub(super) fn report_refusals(&mut self, id: MachineId) -> Option<()> {
+        let process = self.machine(id).process.as_ref();
+        let process = process.filter(|_| self.scenario.has_refusals)?;
+        let image = &process.metadata.as_ref()?.image;
+        let refuses = |address: &str| match self.machine_at(address) {
+            Some(target) if self.is_cut(id, target) => self.is_rejected(id, target),
+            Some(target) => self.machine(target).process.is_none(),
+            None => true,
+        };
+        let brokers = image.brokers().map(|it| it.id);
+        let refusing =
+            brokers.filter(|it| process.addresses.address(image, *it).is_some_and(refuses));
+        for broker in refusing.collect::<Vec<_>>() {
+            self.metadata(id)?.driver.on_refused(broker);
+            match self.machine_of(broker).and_then(|it| self.process(it)) {
+                Some(_) => self.check.counts.count_fault(Fault::FalseRefusal),
+                None => self.check.counts.count("refusals by stopped brokers"),
+            }
+        }
+        Some(())
     }
 
     pub(in crate::cluster) fn record_address(

@@ -8,14 +8,16 @@ use super::messages::{DriverContext, DriverOutput};
 use crate::group::account::{GroupAccount, GroupMemory};
 use crate::group::limits::MEMORY_WARNING_INTERVAL_MS;
 use crate::group::{
-    Coordinator, GroupConfig, Input, MemoryContext, Output, Rejection, Replay, Response, Topology,
-    classic,
+    Coordinator, GroupConfig, Input, MemoryContext, Output, Rejection, Replay, Request, Response,
+    Topology, classic,
 };
+use crate::limits::QUORUM_SESSION_MS;
 use crate::replica::{Acks, Append, DuplicateMatch, PipelinePosition, StepContext, Ticket};
 use crate::transaction::TransactionError;
 
 pub(super) struct ActiveCoordinator {
     pub(super) epoch: LeaderEpoch,
+    loaded_at_ms: u64,
     coordinator: Coordinator,
     memory: GroupAccount,
     next_memory_warning_ms: u64,
@@ -32,6 +34,7 @@ impl ActiveCoordinator {
         let coordinator = Coordinator::new(config, replay, topology, context);
         ActiveCoordinator {
             epoch,
+            loaded_at_ms: context.now.monotonic_ms,
             memory: memory.new_account(coordinator.memory_bytes()),
             coordinator,
             next_memory_warning_ms: 0,
@@ -47,6 +50,22 @@ impl ActiveCoordinator {
             other_bytes: self.memory.other_bytes(),
             stored_bytes: self.memory.stored_bytes(),
             is_restoring: context.is_restoring,
+        });
+        // A fenced predecessor serves its old offsets until its lease ends. A job outside the group
+        // could resume there and repeat a transaction, so its offsets must not advance until then.
+        let may_have_rival = context.has_fenced_replica
+            && context.step.now.monotonic_ms < self.loaded_at_ms + QUORUM_SESSION_MS;
+        let mut rejections = Vec::new();
+        let inputs = inputs.into_iter().filter(|input| match input {
+            Input::Request {
+                ticket,
+                request: Request::CommitInTransaction(commit),
+                ..
+            } if may_have_rival && commit.member.is_none() => {
+                rejections.push(super::reject(*ticket));
+                false
+            }
+            _ => true,
         });
         let outputs = self.coordinator.step(&context.step, inputs);
         self.memory.set(self.coordinator.memory_bytes());
@@ -67,7 +86,11 @@ impl ActiveCoordinator {
             Output::Call(call) => DriverOutput::Call(call),
             Output::AdvanceLogStart(start) => DriverOutput::AdvanceLogStart(start),
         };
-        outputs.into_iter().map(translate).collect()
+        outputs
+            .into_iter()
+            .map(translate)
+            .chain(rejections)
+            .collect()
     }
 
     /// Rejects all pending requests.

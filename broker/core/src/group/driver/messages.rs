@@ -14,6 +14,8 @@ pub struct DriverContext {
     pub step: StepContext,
     /// From [`led_epoch`](crate::group::led_epoch). The image may be ahead of the replica.
     pub led_epoch: Option<LeaderEpoch>,
+    /// From [`has_fenced_replica`](crate::group::has_fenced_replica).
+    pub has_fenced_replica: bool,
     pub replica: ReplicaStatus,
     /// See [`MemoryContext::is_restoring`](crate::group::MemoryContext::is_restoring).
     pub is_restoring: bool,

@@ -8,7 +8,9 @@ use crate::group::limits::{BACKOFF_MS, COORDINATOR_WAIT_MS, QUEUED_REQUESTS_MAX}
 use crate::group::testing::{Harness, key, offset, partition, topology};
 use crate::group::*;
 use crate::ids::PartitionIdx;
+use crate::limits::QUORUM_SESSION_MS;
 use crate::replica::{self, Ticket};
+use crate::transaction::{Serial, TransactionalId};
 
 struct Fixture {
     driver: Driver,
@@ -23,6 +25,7 @@ impl Fixture {
             context: DriverContext {
                 step: Harness::new(&[]).context,
                 led_epoch: None,
+                has_fenced_replica: false,
                 replica: ReplicaStatus::NotServing,
                 is_restoring: false,
             },
@@ -136,6 +139,37 @@ fn a_committed_response_is_withheld_without_a_lease() {
     fixture.lead(1, 100);
     fixture.context.step.lease_expired = true;
     assert_eq!(fixture.step([DriverInput::Appended(Ok(()))]), ["reject 1"]);
+}
+
+#[test]
+fn transactional_offsets_without_a_member_wait_for_the_lease_of_a_fenced_predecessor() {
+    for (has_fenced_replica, elapsed_ms, expected) in [
+        (true, QUORUM_SESSION_MS - 1, "reject 1"),
+        (true, QUORUM_SESSION_MS, "append at 0"),
+        (false, 0, "append at 0"),
+    ] {
+        let mut fixture = Fixture::follower();
+        fixture.context.has_fenced_replica = has_fenced_replica;
+        fixture.lead(1, 0);
+        fixture.step([]);
+        fixture.step([loaded()]);
+        fixture.advance(elapsed_ms);
+        let commit = CommitInTransaction {
+            transaction: Enrolled {
+                id: TransactionalId::new("default", "copy").unwrap(),
+                producer_id: 7,
+                serial: Serial(1),
+            },
+            member: None,
+            offsets: vec![(partition(1, 0), offset(1))],
+        };
+        let input = DriverInput::Coordinator(Input::Request {
+            ticket: Ticket(1),
+            group: key("billing"),
+            request: Request::CommitInTransaction(Box::new(commit)),
+        });
+        assert_eq!(fixture.step([input]), [expected]);
+    }
 }
 
 #[test]

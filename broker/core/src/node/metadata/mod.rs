@@ -170,6 +170,14 @@ impl MetadataDriver {
         }
     }
 
+    /// Reports that a broker's address has refused a connection. A timeout or a reset must not be
+    /// reported, because load causes those too.
+    pub fn on_refused(&mut self, by: BrokerId) {
+        if self.has_quorum() {
+            self.inputs.push(Input::Refused { by });
+        }
+    }
+
     pub fn on_forwarded(&mut self, ticket: Ticket, outcome: ForwardOutcome) {
         self.pending.on_forwarded(ticket, outcome);
     }

@@ -151,6 +151,13 @@ impl Script {
         self.step(id, Vec::new());
     }
 
+    /// Advances a broker's clock, and reports that these brokers have refused its connections.
+    pub(super) fn refuse(&mut self, id: u32, ms: u64, by: &[u32]) {
+        self.brokers.get_mut(&id).unwrap().1 += ms;
+        let refused = |by: &u32| Input::Refused { by: BrokerId(*by) };
+        self.step(id, by.iter().map(refused).collect());
+    }
+
     /// Makes a leader step down, and any other broker campaign if it may.
     pub(super) fn time_out(&mut self, id: u32) {
         self.advance(id, QUORUM_ELECTION_TIMEOUT_MS_MAX + 1);
