@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::ops::ControlFlow;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use headwater_client::types::PartitionOffset;
 use headwater_client::{Client, Consumer, ConsumerRecord, Error, Position};
@@ -16,6 +16,8 @@ const LAST_RECORDS_MAX: u64 = 100_000;
 
 /// Maximum bytes buffered for that selection, so that it fits in a laptop's memory.
 const LAST_BYTES_MAX: usize = 256 << 20;
+
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Debug)]
 pub(crate) struct ReadPlan {
@@ -388,16 +390,30 @@ impl OffsetResolver<'_> {
             .collect())
     }
 
+    /// Waits up to the request timeout for partitions without a leader, as during an election.
     async fn offsets(&self, position: Position) -> Outcome<Vec<u64>> {
+        let deadline = Instant::now() + self.client.config().request_timeout;
+        let lacks_leader =
+            |error: &Error| matches!(error.reason(), "PARTITION_OFFLINE" | "NOT_LEADER");
+        loop {
+            match self.try_offsets(position).await {
+                Err(error) if lacks_leader(&error) && Instant::now() < deadline => {
+                    tokio::time::sleep(LEADER_POLL_INTERVAL).await;
+                }
+                result => return result.map_err(|error| self.failed(&error)),
+            }
+        }
+    }
+
+    async fn try_offsets(&self, position: Position) -> Result<Vec<u64>, Error> {
         let queries: Vec<_> = self.partitions.iter().map(|p| (*p, position)).collect();
         let responses = self
             .client
             .admin()
             .list_offsets(self.topic, &queries)
-            .await
-            .map_err(|error| self.failed(&error))?;
+            .await?;
         let offset = |response: PartitionOffset| match response.error {
-            Some(error) => Err(self.failed(&Error::from(error))),
+            Some(error) => Err(Error::from(error)),
             None => Ok(u64::try_from(response.offset).unwrap_or(0)),
         };
         responses.into_iter().map(offset).collect()
