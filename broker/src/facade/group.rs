@@ -14,7 +14,7 @@ use headwater_core::group::{
 };
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
-use headwater_core::metadata::{Command, CreateGroupsTopic};
+use headwater_core::metadata::{Command, CreateGroupsTopic, GROUPS_LEVEL};
 use headwater_core::peer::Destination;
 pub use reset::{OffsetReset, ResetTo};
 pub use start::{RemoteRead, StartPositions};
@@ -82,6 +82,16 @@ impl Broker {
         let query = CoordinatorRequest::Group(group.clone(), request);
         self.query_coordinator(principal, route.partition, query)
             .await
+    }
+
+    /// Creates the groups topic if it is missing and another broker could become a coordinator.
+    pub async fn place_coordinators(&self) -> Result<(), BrokerError> {
+        let image = self.image();
+        if image.groups_topic().is_some() || image.brokers().nth(1).is_none() {
+            return Ok(());
+        }
+        self.metadata.raise_feature_level(GROUPS_LEVEL).await?;
+        self.create_groups_topic().await
     }
 
     /// Raises the feature level and creates the groups topic, as far as the route needs it.

@@ -1,6 +1,10 @@
 //! Reports cover all brokers, regardless of which one serves them.
 
-use headwater_e2e::{BrokerOptions, headwater, sample_day, start_cluster};
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+use std::time::Duration;
+
+use headwater_e2e::{Broker, BrokerOptions, free_port, headwater, sample_day, start_cluster};
 use headwater_wait::{Wait, observe};
 
 /// Repeats a command until its output contains `expected`. Returns whether that run succeeded.
@@ -84,4 +88,46 @@ fn every_broker_knows_the_age_of_a_groups_lag_in_every_partition() {
                 observe(group, |it| it.matches("\"lag_ms\"").count() == 3)
             });
     }
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn a_read_that_starts_during_an_election_covers_all_partitions() {
+    let (mut brokers, _secret) = start_cluster(vec![BrokerOptions::default(); 3]);
+    brokers[0].run("topic create t --partitions 3");
+    brokers[0].run(&format!("produce t --file {}", sample_day().display()));
+    brokers[2].kill();
+    assert_eq!(brokers[0].run("consume t").lines().count(), 842);
+}
+
+/// Sends Kafka's FindCoordinator, version 0, for the group `g`. Returns `None` after an error code.
+fn find_coordinator(broker: &Broker) -> Option<i32> {
+    let mut stream = TcpStream::connect(broker.setting("listen.kafka")).unwrap();
+    stream
+        .set_read_timeout(Some(Duration::from_secs(60)))
+        .unwrap();
+    stream
+        .write_all(b"\0\0\0\x0d\0\x0a\0\0\0\0\0\x01\0\0\0\x01g")
+        .unwrap();
+    // The length, the correlation id, the error code and the node id.
+    let mut response = [0; 14];
+    stream.read_exact(&mut response).unwrap();
+    (response[8..10] == [0, 0]).then(|| i32::from_be_bytes(*response.last_chunk().unwrap()))
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn all_brokers_name_the_same_coordinator_for_the_first_group() {
+    let (brokers, _secret) = start_cluster([(); 3].map(|()| BrokerOptions {
+        settings: vec![format!("listen.kafka=127.0.0.1:{}", free_port())],
+        ..BrokerOptions::default()
+    }));
+    Wait::seconds(30)
+        .every_ms(100)
+        .until_blocking("the brokers agree", || {
+            let ids: Vec<_> = brokers.iter().map(find_coordinator).collect();
+            observe(ids, |ids| {
+                ids.iter().all(|it| it.is_some() && *it == ids[0])
+            })
+        });
 }

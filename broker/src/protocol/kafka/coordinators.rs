@@ -63,10 +63,11 @@ fn partition(caller: &Caller, key_type: i8, key: &str) -> Result<Option<Partitio
     }
 }
 
-/// Until the groups topic exists, this broker returns itself. The first request then creates the
-/// topic, which determines the real coordinator.
-fn coordinator(caller: &Caller, key_type: i8, key: &str) -> Result<(i32, Address), Failure> {
-    let partition = partition(caller, key_type, key)?;
+/// Without a groups topic, this broker returns itself. The first request then creates the topic.
+fn coordinator(
+    caller: &Caller,
+    partition: Option<PartitionIdx>,
+) -> Result<(i32, Address), Failure> {
     if caller.is_proxied() {
         return Ok((caller.node_id(), caller.advertised_address.clone()));
     }
@@ -84,12 +85,31 @@ fn coordinator(caller: &Caller, key_type: i8, key: &str) -> Result<(i32, Address
         })
 }
 
-pub(super) fn find(
+pub(super) async fn find(
     caller: &Caller,
     version: i16,
     request: FindCoordinatorRequest,
 ) -> FindCoordinatorResponse {
-    let find = |key: Str| match coordinator(caller, request.key_type, &key) {
+    let keys = if version >= MULTI_KEY_SINCE {
+        request.coordinator_keys
+    } else {
+        vec![request.key]
+    };
+    let partitions: Vec<_> = keys
+        .iter()
+        .map(|key| partition(caller, request.key_type, key))
+        .collect();
+    let has_group =
+        request.key_type == KEY_TYPE_GROUP && partitions.iter().any(|it| matches!(it, Ok(Some(_))));
+    // librdkafka passes NOT_COORDINATOR from its first OffsetFetch on to the application.
+    if has_group
+        && !caller.is_proxied()
+        && let Err(error) = caller.broker.place_coordinators().await
+    {
+        tracing::debug!(%error, "cannot create the groups topic");
+    }
+    let results = partitions.into_iter().map(|it| coordinator(caller, it?));
+    let entry = |(key, result): (Str, Result<(i32, Address), Failure>)| match result {
         Ok((node_id, address)) => Coordinator {
             key,
             node_id,
@@ -106,13 +126,14 @@ pub(super) fn find(
             ..Default::default()
         },
     };
+    let mut coordinators: Vec<_> = keys.into_iter().zip(results).map(entry).collect();
     if version >= MULTI_KEY_SINCE {
         return FindCoordinatorResponse {
-            coordinators: request.coordinator_keys.into_iter().map(find).collect(),
+            coordinators,
             ..Default::default()
         };
     }
-    let found = find(request.key);
+    let found = coordinators.swap_remove(0);
     FindCoordinatorResponse {
         error_code: found.error_code,
         error_message: found.error_message,

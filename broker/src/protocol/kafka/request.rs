@@ -85,7 +85,7 @@ pub(super) async fn dispatch(
             Response::AlterConfigs(alter_configs::replace(caller, request).await)
         }
         Request::FindCoordinator(request) => {
-            Response::FindCoordinator(coordinators::find(caller, header.version, request))
+            Response::FindCoordinator(coordinators::find(caller, header.version, request).await)
         }
         Request::ListGroups(request) => Response::ListGroups(groups::list(caller, request).await),
         Request::DescribeGroups(request) => {
