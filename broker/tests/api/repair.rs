@@ -49,7 +49,7 @@ pub(super) fn topic(harness: &Harness) -> Topic {
 }
 
 pub(super) fn partition(harness: &Harness) -> Partition {
-    topic(harness).partitions.remove(0)
+    topic(harness).partitions[0].clone()
 }
 
 pub(super) fn segment(harness: &Harness) -> PathBuf {
