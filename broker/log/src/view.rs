@@ -57,8 +57,7 @@ pub struct ReadSlice {
     pub next_offset: Offset,
 }
 
-/// Extra bytes to read when the index has no next entry to bound the position of the requested
-/// batch.
+/// Maximum extra bytes to read between an index entry and the requested batch.
 const READ_AHEAD_BYTES: u64 = 64 * 1024;
 
 /// Bounds the reads for one timestamp. A few live producers leave a run of 16 fillers each.
@@ -446,10 +445,13 @@ impl<'a> SegmentView<'a> {
         // Open the file first, so that a missing segment does not trigger an index rebuild.
         let file = self.file()?;
         let start = segment.locate(&view.env, &view.epochs, from)?;
-        let next = start
-            .next_position
-            .unwrap_or(start.position + READ_AHEAD_BYTES);
-        let read_ahead_bytes = next.saturating_sub(start.position) as usize;
+        let next = match start.next_position {
+            _ if start.offset == from => start.position,
+            next => next.unwrap_or(u64::MAX),
+        };
+        // A batch starts within one index interval of its entry. The rest of the distance to the
+        // next entry is the batch itself.
+        let read_ahead_bytes = next.saturating_sub(start.position).min(READ_AHEAD_BYTES) as usize;
         let chunk_bytes = read_ahead_bytes
             .saturating_add(bytes_max)
             .min(READ_BYTES_MAX);
@@ -467,7 +469,8 @@ impl<'a> SegmentView<'a> {
 
     fn read_nowait(&self, from: Offset, limit: Offset, bytes_max: usize) -> Option<ReadSlice> {
         let start = self.segment.locate_in_memory(from)?;
-        if self.size_bytes.saturating_sub(start.position) > READ_NOWAIT_BYTES_MAX as u64 {
+        let chunk_bytes = self.size_bytes.saturating_sub(start.position);
+        if chunk_bytes > READ_NOWAIT_BYTES_MAX as u64 {
             return None;
         }
         let file = self.view.env.files.get_cached(&self.segment.log_path())?;
@@ -476,8 +479,10 @@ impl<'a> SegmentView<'a> {
         let mut slice = self
             .read_batches(&mut reader, first, limit, bytes_max)
             .ok()??;
-        // Copy, so that the slice does not keep the whole chunk in memory.
-        slice.bytes = Bytes::copy_from_slice(&slice.bytes);
+        // Copy a part, so that it does not keep the whole chunk in memory.
+        if (slice.bytes.len() as u64) < chunk_bytes {
+            slice.bytes = Bytes::copy_from_slice(&slice.bytes);
+        }
         Some(slice)
     }
 
