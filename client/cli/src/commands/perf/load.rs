@@ -37,6 +37,15 @@ pub(super) enum Limit {
     Time(Duration),
 }
 
+impl Limit {
+    fn is_reached(self, records: u64, elapsed: Duration) -> bool {
+        match self {
+            Limit::Count(count) => records >= count,
+            Limit::Time(time) => elapsed >= time,
+        }
+    }
+}
+
 /// Rate and concurrency limits of the load.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pace {
@@ -123,6 +132,10 @@ pub(super) async fn send(
     limit: Limit,
     value: impl FnMut(u64, Instant) -> Bytes + Send + 'static,
 ) -> Outcome<Measurement> {
+    if pace.records_per_second.is_none() && pace.in_flight_max == Some(1) {
+        let sending = send_one_at_a_time(producer.clone(), topic.into(), limit, value);
+        return tokio::spawn(sending).await.map_err(load_stopped)?;
+    }
     let (sender, mut in_flight) = mpsc::unbounded_channel();
     let start = Instant::now();
     let thread = LoadThread {
@@ -154,10 +167,36 @@ pub(super) async fn send(
             }
         }
     }
-    let records = sending
-        .await
-        .map_err(|error| Failure::new("the load has stopped").why(error.to_string()))??;
+    let records = sending.await.map_err(load_stopped)??;
     producer.flush().await.map_err(measurement_failure)?;
+    Ok(Measurement {
+        records,
+        elapsed: start.elapsed(),
+        latency,
+    })
+}
+
+fn load_stopped(error: tokio::task::JoinError) -> Failure {
+    Failure::new("the load has stopped").why(error.to_string())
+}
+
+/// Awaits each record in one task, as an application would. A [`LoadThread`] would add its own
+/// thread switches to every latency.
+async fn send_one_at_a_time(
+    producer: Producer,
+    topic: Arc<str>,
+    limit: Limit,
+    mut value: impl FnMut(u64, Instant) -> Bytes,
+) -> Outcome<Measurement> {
+    let (start, mut records, mut latency) = (Instant::now(), 0, histogram());
+    while !limit.is_reached(records, start.elapsed()) {
+        let due = Instant::now();
+        let record = ProducerRecord::new(topic.clone(), value(records, due));
+        let delivery = producer.send(record).await.map_err(measurement_failure)?;
+        delivery.await.map_err(measurement_failure)?;
+        record_latency(&mut latency, due.elapsed());
+        records += 1;
+    }
     Ok(Measurement {
         records,
         elapsed: start.elapsed(),
@@ -203,11 +242,7 @@ impl LoadThread {
             if measured {
                 due = self.due_time(index);
             }
-            let done = match self.limit {
-                Limit::Count(count) => index >= count,
-                Limit::Time(time) => due >= self.start + time,
-            };
-            if done {
+            if self.limit.is_reached(index, due - self.start) {
                 return Ok(index);
             }
             if self.pace.records_per_second.is_some() {
