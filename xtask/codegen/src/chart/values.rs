@@ -225,7 +225,7 @@ struct Variable {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct Crds {
-    /// Install and upgrade the CRDs of Cluster and Topic.
+    /// Install and upgrade the CRDs.
     install: bool,
     /// Keep the CRDs on uninstall. Deleting them deletes every Cluster and Topic: brokers stop,
     /// volumes stay.
