@@ -7,17 +7,28 @@ use std::collections::BTreeSet;
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{AdminState, Broker};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use k8s_openapi::jiff::Timestamp;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::world::{World, claim_path, pod_path};
+use super::world::{CLUSTER, World, claim_path, pod_path};
 
 const RECONCILIATIONS: usize = 150;
 const CLASSES: [&str; 2] = ["standard", "fast"];
 
+/// The operator renews this field by the wall clock. That extra call would shift all later faults of
+/// a seed, so the field is renewed exactly once, at the start.
+fn checked_at(world: &mut World) -> &mut Value {
+    &mut world.objects.get_mut(CLUSTER).unwrap()["status"]["checkedAt"]
+}
+
 fn nemesis(world: &mut World, random: &mut StdRng) {
+    if checked_at(world).is_string() {
+        *checked_at(world) = json!(Time(Timestamp::now()));
+    }
     let pod = format!("demo-{}", random.random_range(0..6));
     match random.random_range(0..250) {
         0..4 => world.crash(&pod),
@@ -89,6 +100,7 @@ fn is_only_fault(world: &World, pod: &str) -> bool {
 
 async fn run_seed(start: &World, seed: u64) {
     let (mut world, mut random) = (start.clone(), StdRng::seed_from_u64(!seed));
+    *checked_at(&mut world) = Value::Null;
     world.run_with_faults(seed, RECONCILIATIONS, nemesis).await;
     let (replicas, class) = (
         random.random_range(3..=5),

@@ -34,7 +34,14 @@ impl World {
                     .filter(|_| quorum.is_registered(&process) && quorum.leader.is_some())
                     .map(|it| it.id)
             };
-            let holder = self.quorum.image.disruption_token().map(|it| it.broker);
+            let holder = |it: &Quorum| it.image.disruption_token().map(|it| it.broker);
+            // Fencing any broker revokes the token, even while the eviction is in flight. Only the
+            // disruption budget can stop it then.
+            let states: Vec<&Quorum> = visible.iter().chain([&self.quorum]).collect();
+            let revoked_holder = states.windows(2).rev().find_map(|pair| {
+                holder(pair[0]).filter(|_| pair[1].image.brokers().any(|it| it.fenced))
+            });
+            let holder = holder(&self.quorum).or(revoked_holder);
             let needs_token = always(&|it| is_live(it).is_some() && it.image.brokers().count() > 1);
             assert!(
                 !needs_token || holder == is_live(&self.quorum),
