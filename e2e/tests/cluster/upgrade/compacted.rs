@@ -53,7 +53,9 @@ fn an_old_topic_keeps_every_record_until_the_cluster_is_upgraded() {
     }
     let wait = Wait::seconds(30).every_ms(100);
     wait.until_blocking("retention deletes a segment", || {
-        observe(record_count(&broker, "timer"), |it| *it < 3)
+        // The read fails if retention overtakes it.
+        let read = headwater(&broker.endpoint(), &["consume", "timer"]);
+        read.status.success() && String::from_utf8_lossy(&read.stdout).lines().count() < 3
     });
     assert_eq!(record_count(&broker, "kept"), OLD_RECORDS + NEW_RECORDS);
     let table = broker.run("consume kept --latest-per-key -o json");
