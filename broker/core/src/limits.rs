@@ -201,8 +201,8 @@ pub const QUORUM_SESSION_MS: u64 = 3_000;
 /// A silent broker whose address has refused connections for this long is presumed to have stopped.
 /// That takes three attempts, which end more than a heartbeat after the connection has closed.
 pub const QUORUM_REFUSED_MS: u64 = 150;
-/// Refusals that are further apart are unrelated: the broker may have listened in between.
-pub const QUORUM_REFUSAL_GAP_MS_MAX: u64 = 500;
+/// Refused connections that are further apart are unrelated: the broker may have listened in between.
+pub const QUORUM_REFUSED_GAP_MS_MAX: u64 = 500;
 /// Time between the campaigns of two voters after their leader has stopped. It covers a round trip
 /// and the sync of a vote.
 pub const QUORUM_CAMPAIGN_STAGGER_MS: u64 = 100;
@@ -290,6 +290,10 @@ pub const REDIRECT_INTERVAL_MS: u64 = 3 * REPLICA_LAG_MS_MAX;
 pub const REDIRECTS_MAX: usize = 1_000;
 /// Delay before a follower refetches a response that it could not append because its disk was full.
 pub const REPLICATION_REFETCH_DELAY_MS: u64 = 1_000;
+
+/// Maximum size of the records after which a follower syncs before it fetches again. A leader that
+/// sends more probably has further records waiting.
+pub const DELAYED_FETCH_BYTES_MAX: usize = 128 << 10;
 /// Delay after which pending sync marks are synced on their own, if no later sync round has
 /// included them.
 pub const SYNC_MARKS_IDLE_MS: u64 = 50;

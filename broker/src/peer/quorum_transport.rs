@@ -103,7 +103,7 @@ impl Transport {
                             recipient_id: to.0 as i32,
                         };
                         if sender.send(request).await.is_err() {
-                            // Give the call time to return its error, which may be a refusal.
+                            // Give the call time to return its error, which may be a refused connection.
                             return tokio::time::sleep(QUORUM_RECONNECT_BACKOFF).await;
                         }
                     }

@@ -47,7 +47,7 @@ pub(super) enum Fault {
     LinkCut,
     ConnectionReset,
     /// A connection to a running broker was refused, because of a cut or a stale address.
-    FalseRefusal,
+    RefusedWhileRunning,
     /// A broker restarts at another address, which may have been another broker's.
     AddressChange,
     /// A broker's large messages are lost, but its small ones arrive.
@@ -76,7 +76,7 @@ impl Fault {
                 | Fault::MessageDuplicated
                 | Fault::MessageDelayed
                 | Fault::ClockDrift
-                | Fault::FalseRefusal
+                | Fault::RefusedWhileRunning
         )
     }
 }
@@ -154,7 +154,7 @@ impl Simulation {
             | Fault::MessageDuplicated
             | Fault::MessageDelayed
             | Fault::ClockDrift
-            | Fault::FalseRefusal => {
+            | Fault::RefusedWhileRunning => {
                 return false;
             }
             Fault::Kill | Fault::Pause if process.is_none() => return false,

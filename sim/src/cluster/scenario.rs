@@ -70,7 +70,7 @@ pub(super) struct Scenario {
     pub(super) transactions: Option<TransactionScenario>,
     /// Whether machines without a process, and half of the cuts, refuse connections. Otherwise they
     /// are silent, and every failover waits for a timeout.
-    pub(super) has_refusals: bool,
+    pub(super) has_refused_connections: bool,
     /// Whether only clients have faults.
     pub(super) is_healthy: bool,
 }
@@ -98,7 +98,7 @@ impl Scenario {
                 scenario = scenario.with_compaction(&mut extra);
             }
         }
-        scenario.has_refusals = seed % 3 != 1;
+        scenario.has_refused_connections = seed % 3 != 1;
         scenario.has_racks = seed >= FIRST_RACK_SEED;
         if has_transactions {
             scenario = scenario.with_transactions(seed, &mut extra);
@@ -192,7 +192,7 @@ impl Scenario {
             compaction: None,
             has_racks: false,
             transactions: None,
-            has_refusals: false,
+            has_refused_connections: false,
             is_healthy: false,
         }
     }

@@ -28,6 +28,7 @@
 //! `docs/design/quorum.md` lists the rules, and `docs/format/metadata.md` describes the files.
 
 mod apply;
+mod early_failover;
 mod election;
 mod entry;
 mod follower;
@@ -42,7 +43,6 @@ mod message;
 pub mod model;
 mod peer_timestamps;
 mod propose;
-mod refusals;
 mod rejoin;
 mod survivor;
 #[cfg(test)]
@@ -56,6 +56,7 @@ use std::sync::Arc;
 use headwater_log::Disk;
 
 pub use self::apply::Divergence;
+use self::early_failover::RefusedConnections;
 use self::election::Candidate;
 pub use self::entry::Position;
 use self::entry::decode_error;
@@ -66,7 +67,6 @@ use self::log::Log;
 use self::message::Body;
 pub use self::message::Message;
 use self::peer_timestamps::PeerTimestamps;
-use self::refusals::Refusals;
 use self::rejoin::Rejoin;
 pub use self::survivor::Survivor;
 pub use self::voters::Voters;
@@ -165,7 +165,7 @@ pub struct Quorum {
     /// The current randomized election timeout.
     election_timeout_ms: u64,
     peer_timestamps: BTreeMap<BrokerId, PeerTimestamps>,
-    refusals: BTreeMap<BrokerId, Refusals>,
+    refused_connections: BTreeMap<BrokerId, RefusedConnections>,
     /// An election timeout after this broker's last early campaign. As the leader, it starts no
     /// session before then, because its predecessor may still be renewing leases.
     sessions_start_ms_min: u64,
@@ -247,7 +247,7 @@ impl Quorum {
             election_timer_start_ms: 0,
             election_timeout_ms: 0,
             peer_timestamps: BTreeMap::new(),
-            refusals: BTreeMap::new(),
+            refused_connections: BTreeMap::new(),
             sessions_start_ms_min: 0,
             send_time_offset_ms: 0,
             commit_known_ms: None,
@@ -328,7 +328,7 @@ impl Quorum {
         for input in inputs {
             match input {
                 Input::Message { from, message } => self.receive(context, from, message)?,
-                Input::Refused { by } => self.record_refusal(context, by),
+                Input::Refused { by } => self.record_refused_connection(context, by),
                 Input::Propose { ticket, command } => self.propose(ticket, command)?,
             }
         }
@@ -362,7 +362,7 @@ impl Quorum {
         if self.image.is_retired(from) && !self.log.voters().contains(from) && !is_acknowledgement {
             return Ok(());
         }
-        self.refusals.remove(&from);
+        self.refused_connections.remove(&from);
         message.echo_ms = message.echo_ms.saturating_sub(self.send_time_offset_ms);
         self.peer_timestamps
             .entry(from)

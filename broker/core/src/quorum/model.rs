@@ -78,7 +78,7 @@ impl Quorum {
             election_timeout_ms: _,
             peer_timestamps: _,
             // Only makes timers expire sooner.
-            refusals: _,
+            refused_connections: _,
             // Used only for sessions and leases.
             sessions_start_ms_min: _,
             send_time_offset_ms: _,

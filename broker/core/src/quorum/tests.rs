@@ -6,12 +6,12 @@
 //! - the leader has all committed entries.
 
 mod cluster;
+mod early_failover;
 mod elections;
 mod membership;
 mod outcomes;
 mod reconfiguration;
 mod recovery;
-mod refusals;
 mod replication;
 mod scenarios;
 mod script;

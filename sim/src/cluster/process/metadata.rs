@@ -152,7 +152,7 @@ impl Simulation {
 
     pub(super) fn tick_quorum(&mut self, id: MachineId) {
         if self.metadata(id).is_some_and(|it| it.has_quorum()) {
-            self.report_refusals(id);
+            self.report_refused_connections(id);
             self.wake_metadata(id);
         }
         self.set_timer(id, QUORUM_TICK_MS, Timer::QuorumTick);

@@ -57,9 +57,9 @@ impl Simulation {
     }
 
     /// Reports every broker whose address refuses connections from this machine.
-    pub(super) fn report_refusals(&mut self, id: MachineId) -> Option<()> {
+    pub(super) fn report_refused_connections(&mut self, id: MachineId) -> Option<()> {
         let process = self.machine(id).process.as_ref();
-        let process = process.filter(|_| self.scenario.has_refusals)?;
+        let process = process.filter(|_| self.scenario.has_refused_connections)?;
         let image = &process.metadata.as_ref()?.image;
         let refuses = |address: &str| match self.machine_at(address) {
             Some(target) if self.is_cut(id, target) => self.is_rejected(id, target),
@@ -72,8 +72,11 @@ impl Simulation {
         for broker in refusing.collect::<Vec<_>>() {
             self.metadata(id)?.driver.on_refused(broker);
             match self.machine_of(broker).and_then(|it| self.process(it)) {
-                Some(_) => self.check.counts.count_fault(Fault::FalseRefusal),
-                None => self.check.counts.count("refusals by stopped brokers"),
+                Some(_) => self.check.counts.count_fault(Fault::RefusedWhileRunning),
+                None => self
+                    .check
+                    .counts
+                    .count("connections refused by stopped brokers"),
             }
         }
         Some(())

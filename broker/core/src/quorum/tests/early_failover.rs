@@ -3,7 +3,7 @@
 use super::script::Script;
 use super::*;
 use crate::limits::{
-    QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS, QUORUM_REFUSAL_GAP_MS_MAX,
+    QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS, QUORUM_REFUSED_GAP_MS_MAX,
     QUORUM_SESSION_MS,
 };
 use crate::metadata::testing::peer;
@@ -26,7 +26,7 @@ fn fenced(script: &Script, observer: u32) -> Vec<u32> {
 }
 
 #[test]
-fn a_follower_is_fenced_at_its_third_refusal_each_time_that_it_stops() {
+fn a_follower_is_fenced_at_its_third_refused_connection_each_time_that_it_stops() {
     let mut script = Script::stable(3);
     for _ in 0..2 {
         reconnect(&mut script, &[1, 2], &[3], 2);
@@ -40,7 +40,7 @@ fn a_follower_is_fenced_at_its_third_refusal_each_time_that_it_stops() {
 }
 
 #[test]
-fn a_stopped_leader_is_replaced_in_one_term_and_fenced_by_its_fourth_refusal() {
+fn a_stopped_leader_is_replaced_in_one_term_and_fenced_by_its_fourth_refused_connection() {
     for survivors in [&[2, 3][..], &[2, 3, 4, 5]] {
         let mut script = Script::stable(survivors.len() as u32 + 1);
         reconnect(&mut script, survivors, &[1], 4);
@@ -73,17 +73,17 @@ fn an_early_pre_vote_fails_until_a_majority_is_refused() {
 }
 
 #[test]
-fn a_message_refutes_earlier_refusals() {
+fn a_message_refutes_earlier_refused_connections() {
     let mut script = Script::stable(3);
     reconnect(&mut script, &[1, 2, 3], &[1, 3], 20);
     assert!(script.is_leader(1) && fenced(&script, 1).is_empty());
 }
 
 #[test]
-fn refusals_that_are_far_apart_fence_no_broker() {
+fn refused_connections_that_are_far_apart_fence_no_broker() {
     let mut script = Script::stable(3);
     for _ in 0..4 {
-        script.refuse(1, QUORUM_REFUSAL_GAP_MS_MAX + 1, &[3]);
+        script.refuse(1, QUORUM_REFUSED_GAP_MS_MAX + 1, &[3]);
         script.deliver(&[1, 2]);
     }
     assert!(fenced(&script, 1).is_empty());
@@ -98,7 +98,7 @@ fn a_leader_that_all_brokers_refuse_fences_none_even_if_one_returns_first() {
 }
 
 #[test]
-fn a_new_leader_ignores_refusals_of_a_broker_that_was_not_in_contact() {
+fn a_new_leader_ignores_refused_connections_of_a_broker_that_was_not_in_contact() {
     let mut script = Script::stable(4);
     reconnect(&mut script, &[2, 3], &[1, 4], 10);
     assert_eq!(fenced(&script, 2), [1]);

@@ -1,5 +1,5 @@
 //! Early failover from a broker whose address refuses connections, as it does once its process has
-//! ended. A slow or paused process still has its listener, so load causes no refusal.
+//! ended. A slow or paused process still has its listener, so load causes no refused connection.
 //!
 //! A firewall or a proxy can also refuse, while the broker runs and holds its lease. ADR 37 explains
 //! why that is safe.
@@ -7,52 +7,57 @@
 use super::{Context, Quorum, Role};
 use crate::ids::BrokerId;
 use crate::limits::{
-    QUORUM_CAMPAIGN_STAGGER_MS, QUORUM_HEARTBEAT_MS, QUORUM_REFUSAL_GAP_MS_MAX, QUORUM_REFUSED_MS,
+    QUORUM_CAMPAIGN_STAGGER_MS, QUORUM_HEARTBEAT_MS, QUORUM_REFUSED_GAP_MS_MAX, QUORUM_REFUSED_MS,
     QUORUM_SESSION_MS,
 };
 
 /// A series of refused connections to one broker, with no message from it in between.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Refusals {
+pub(super) struct RefusedConnections {
     first_ms: u64,
     last_ms: u64,
 }
 
-impl Refusals {
-    /// Measured between refusals, so that a stall of this broker cannot prolong a single one.
+impl RefusedConnections {
+    /// Measured between refused connections, so that a stall of this broker cannot prolong a single one.
     fn duration_ms(self) -> u64 {
         self.last_ms.saturating_sub(self.first_ms)
     }
 
     fn is_ongoing(self, context: &Context) -> bool {
-        context.now_ms.saturating_sub(self.last_ms) <= QUORUM_REFUSAL_GAP_MS_MAX
+        context.now_ms.saturating_sub(self.last_ms) <= QUORUM_REFUSED_GAP_MS_MAX
     }
 }
 
 impl Quorum {
     /// Ignores a broker that has not been in contact: it may be starting, or have another address.
-    pub(super) fn record_refusal(&mut self, context: &Context, broker: BrokerId) {
+    pub(super) fn record_refused_connection(&mut self, context: &Context, broker: BrokerId) {
         let last_ms = context.now_ms;
         let timestamps = self.peer_timestamps.get(&broker);
         let received_ms = timestamps.and_then(|it| it.received_ms());
         if received_ms.is_some_and(|ms| last_ms.saturating_sub(ms) < QUORUM_SESSION_MS) {
-            let ongoing = self.ongoing_refusals(context, broker);
+            let ongoing = self.ongoing_refused_connections(context, broker);
             let first_ms = ongoing.map_or(last_ms, |it| it.first_ms);
-            self.refusals.insert(broker, Refusals { first_ms, last_ms });
+            self.refused_connections
+                .insert(broker, RefusedConnections { first_ms, last_ms });
         }
     }
 
-    fn ongoing_refusals(&self, context: &Context, broker: BrokerId) -> Option<Refusals> {
-        let refusals = self.refusals.get(&broker).copied();
-        refusals.filter(|it| it.is_ongoing(context))
+    fn ongoing_refused_connections(
+        &self,
+        context: &Context,
+        broker: BrokerId,
+    ) -> Option<RefusedConnections> {
+        let refused_connections = self.refused_connections.get(&broker).copied();
+        refused_connections.filter(|it| it.is_ongoing(context))
     }
 
     /// Whether the leader fences a broker before its session has expired.
     ///
-    /// A majority must have confirmed the leader between the first refusal and one in this step. A
+    /// A majority must have confirmed the leader between the first refused connection and one in this step. A
     /// leader whose own firewall rejects all connections would otherwise fence every broker.
     pub(super) fn should_fence_early(&self, context: &Context, broker: BrokerId) -> bool {
-        self.refusals.get(&broker).is_some_and(|it| {
+        self.refused_connections.get(&broker).is_some_and(|it| {
             it.duration_ms() >= QUORUM_REFUSED_MS
                 && it.last_ms == context.now_ms
                 && self.confirmed_ms(context) >= Some(it.first_ms)
@@ -64,7 +69,9 @@ impl Quorum {
     pub(super) fn stopped_leader(&self, context: &Context) -> Option<(BrokerId, u64)> {
         let is_current = |(_, term): &(BrokerId, u64)| *term == self.hard_state.term();
         let (leader, _) = self.last_known_leader.filter(is_current)?;
-        let refused_ms = self.ongoing_refusals(context, leader)?.duration_ms();
+        let refused_ms = self
+            .ongoing_refused_connections(context, leader)?
+            .duration_ms();
         Some((leader, refused_ms.checked_sub(QUORUM_REFUSED_MS)?))
     }
 
