@@ -35,6 +35,11 @@ pub struct Fetch {
 }
 
 impl Fetch {
+    /// Whether the follower will fetch again when its pending sync completes.
+    pub fn awaits_sync(&self) -> bool {
+        !self.is_leaving && self.stored_end < self.fetch_offset
+    }
+
     /// Compares the fetch with the leader's log. Returns a divergence if the follower has different
     /// records below the fetch offset, or needs records that are no longer on the leader's disk.
     /// `None` means that the follower's log is a prefix of the leader's.
@@ -117,6 +122,12 @@ pub struct FetchedRecords {
     pub log_start: Offset,
     /// Tombstones below this offset may be removed, and may be missing from `batches`.
     pub erase_end: Offset,
+}
+
+impl FetchedRecords {
+    pub fn batch_bytes(&self) -> usize {
+        self.batches.iter().map(|batch| batch.bytes().len()).sum()
+    }
 }
 
 /// The response to a follower whose log diverges from the leader's.

@@ -3,9 +3,20 @@
 use headwater_log::PartitionKey;
 
 use super::{Shard, ShardHost};
-use crate::limits::{EARLY_FETCH_MS_MAX, SHARD_TICK_FOLLOWERS_MS, SHARD_TICK_FULL_MS};
+use crate::limits::{
+    DELAYED_FETCH_BYTES_MAX, EARLY_FETCH_MS_MAX, SHARD_TICK_FOLLOWERS_MS, SHARD_TICK_FULL_MS,
+};
 use crate::monitor::FollowerLags;
 use crate::replica::{Fetch, Input, Peer};
+
+/// Whether a follower that has handled these inputs may omit its next fetch until it has synced.
+/// One fetch then both reports the records as stored and requests more. A follower that catches up
+/// fetches at once, so that the transfer overlaps the sync.
+pub(super) fn may_delay_fetch(inputs: &[Input]) -> bool {
+    inputs.iter().all(|input| {
+        matches!(input, Input::Replicate(records) if records.batch_bytes() <= DELAYED_FETCH_BYTES_MAX)
+    }) && !inputs.is_empty()
+}
 
 impl<H: ShardHost> Shard<H> {
     /// Handles a follower's fetch. The fetch is also saved and replayed at the next role change,

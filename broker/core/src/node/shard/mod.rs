@@ -190,6 +190,7 @@ impl<H: ShardHost> Shard<H> {
                 continue;
             };
             let inbox = std::mem::take(&mut slot.inbox);
+            let may_delay_fetch = followers::may_delay_fetch(&inbox);
             let outputs = if inbox.iter().any(|input| matches!(input, Input::Append(_))) {
                 self.host
                     .observe_appends(|| slot.replica.step(&context, inbox))
@@ -197,7 +198,10 @@ impl<H: ShardHost> Shard<H> {
                 slot.replica.step(&context, inbox)
             };
             for output in outputs {
-                self.execute(key, output);
+                match output {
+                    Output::Fetch(fetch) if may_delay_fetch && fetch.awaits_sync() => {}
+                    output => self.execute(key, output),
+                }
             }
         }
     }
