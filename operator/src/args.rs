@@ -36,7 +36,7 @@ pub struct Args {
     /// Set no user or group id on broker pods, because the platform assigns them, as OpenShift does
     #[arg(long, env = "HEADWATER_ASSIGNED_USER_IDS")]
     pub assigned_user_ids: bool,
-    /// Listen address for metrics and health checks; 0.0.0.0 means [::] where Kubernetes uses IPv6
+    /// Listen address for metrics and health checks; 0.0.0.0 means `[::]` where Kubernetes uses IPv6
     #[arg(long, env = "HEADWATER_HTTP_LISTEN", default_value = "0.0.0.0:7680")]
     pub http_listen: SocketAddr,
     /// Name of the Lease for leader election
