@@ -3,6 +3,7 @@
 pub(super) mod download;
 mod filter;
 pub(super) mod list;
+mod pace;
 pub(super) mod produce;
 mod query;
 mod reader;

@@ -11,6 +11,7 @@ use serde::Serialize;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::filter::Filter;
+use super::pace::Pace;
 use crate::facade::{
     FetchEntry, FetchRequest, FetchedPartition, Payload, ReadFormat, Route, blocking,
 };
@@ -34,6 +35,7 @@ pub(in crate::protocol::web) struct Permits {
     tails: Arc<Semaphore>,
     /// All filters share one thread.
     filtering: Arc<Semaphore>,
+    pace: Pace,
 }
 
 impl Default for Permits {
@@ -44,6 +46,7 @@ impl Default for Permits {
             searches,
             tails,
             filtering,
+            pace: Pace::default(),
         }
     }
 }
@@ -228,6 +231,7 @@ impl Reader<'_> {
                 .map(|it| length(&it.record.key) + length(&it.record.value))
                 .sum(),
         );
+        call.console.permits.pace.wait(bytes).await;
         let decoder = call.console.schemas.decoder(&records).await;
         let permit = call.console.permits.filtering.clone().acquire_owned().await;
         let matches = blocking(move || {
