@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use headwater_proto::heartbeat::next_heartbeat;
 use headwater_proto::v1;
 use headwater_proto::v1::consume_request::Message as RequestMessage;
 use headwater_proto::v1::consume_response::Message as ResponseMessage;
 use tokio::time::Instant;
 
-use super::heartbeat::next_heartbeat;
 use super::partition::{AssignedPartition, RemoteFetch};
 use super::reader::ReaderCommand;
 use super::{GroupEvent, GroupPartition};

@@ -1,7 +1,6 @@
 //! The consumer for consumer groups.
 
 mod config;
-mod heartbeat;
 mod member;
 mod partition;
 mod reader;

@@ -5,7 +5,6 @@
 //! ([`responses`]), so that heartbeats and commits are processed even if the client reads slowly.
 
 mod event;
-mod heartbeat;
 mod member;
 mod open;
 mod responses;

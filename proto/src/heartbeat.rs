@@ -1,9 +1,7 @@
-//! Aligns the heartbeats of a process's members, so that they share wake-ups and socket writes.
+//! Aligns the heartbeats of a process's streams, so that they share wake-ups and socket writes.
 
 use std::sync::LazyLock;
-use std::time::Duration;
-
-use tokio::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Several slots keep the bursts small, and the first heartbeat close to its interval.
 const SLOTS_PER_INTERVAL: u32 = 8;
@@ -11,10 +9,10 @@ const SLOTS_PER_INTERVAL: u32 = 8;
 static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 /// Returns the start of the last slot within `interval`, which must be at least a millisecond.
-pub(super) fn next_heartbeat(now: Instant, interval: Duration) -> Instant {
-    let (latest, slot) = (now + interval, interval / SLOTS_PER_INTERVAL);
+pub fn next_heartbeat<T: From<Instant> + Into<Instant>>(now: T, interval: Duration) -> T {
+    let (latest, slot) = (now.into() + interval, interval / SLOTS_PER_INTERVAL);
     let excess_ns = latest.duration_since(*ORIGIN).as_nanos() % slot.as_nanos();
-    latest - Duration::from_nanos(excess_ns as u64)
+    T::from(latest - Duration::from_nanos(excess_ns as u64))
 }
 
 #[cfg(test)]
