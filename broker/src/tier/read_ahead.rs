@@ -17,12 +17,12 @@ const BYTES_MAX: u64 = 4 << 20;
 /// A partition with no read for this long has no active reader.
 const READER_IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Divides a fixed read-ahead budget among the partitions that are being read. Without this limit,
+/// Divides the cache among the partitions that are being read. Without this limit,
 /// prefetched chunks would be evicted from the cache before their readers reach them, and every
 /// chunk would be fetched several times.
 pub struct ReadAhead {
-    /// The total budget: half of the cache. The other half holds the chunks being read.
-    budget_bytes: u64,
+    /// The number of whole chunks that the cache holds.
+    cache_chunks: u64,
     permits: Semaphore,
     last_reads: Mutex<HashMap<PartitionKey, Instant>>,
 }
@@ -31,7 +31,8 @@ impl ReadAhead {
     /// Creates the budget for a cache of `cache_bytes`.
     pub(super) fn new(cache_bytes: u64) -> ReadAhead {
         ReadAhead {
-            budget_bytes: cache_bytes / 2,
+            // Each entry is slightly larger than its chunk.
+            cache_chunks: cache_bytes.saturating_sub(1) / CHUNK_BYTES,
             permits: Semaphore::new(TIER_READ_AHEADS_MAX),
             last_reads: Mutex::default(),
         }
@@ -53,7 +54,9 @@ impl ReadAhead {
             .unwrap_or_else(PoisonError::into_inner);
         recent.retain(|_, read| now.duration_since(*read) < READER_IDLE_TIMEOUT);
         recent.insert(key, now);
-        (self.budget_bytes / recent.len() as u64).min(BYTES_MAX)
+        // A range that starts inside a chunk touches one chunk more than its length fills.
+        let chunks = (self.cache_chunks / recent.len() as u64).saturating_sub(1);
+        (chunks * CHUNK_BYTES).min(BYTES_MAX)
     }
 }
 
@@ -71,13 +74,13 @@ mod tests {
     }
 
     #[test]
-    fn readers_share_half_of_the_cache() {
+    fn the_chunks_of_all_readers_fit_in_the_cache() {
         let read_ahead = ReadAhead::new(12 * MIB);
         let now = Instant::now();
-        let shares: Vec<u64> = (0..4)
+        let shares: Vec<u64> = (0..6)
             .map(|index| read_ahead.share(key(index), now))
             .collect();
-        assert_eq!(shares, [4 * MIB, 3 * MIB, 2 * MIB, 3 * MIB / 2]);
+        assert_eq!(shares, [4 * MIB, 4 * MIB, 2 * MIB, MIB, MIB, 0]);
     }
 
     #[test]
@@ -85,13 +88,13 @@ mod tests {
         let read_ahead = ReadAhead::new(6 * MIB);
         let now = Instant::now();
         read_ahead.share(key(0), now);
-        assert_eq!(read_ahead.share(key(1), now), 3 * MIB / 2);
-        assert_eq!(read_ahead.share(key(1), now + READER_IDLE_TIMEOUT), 3 * MIB);
+        assert_eq!(read_ahead.share(key(1), now), MIB);
+        assert_eq!(read_ahead.share(key(1), now + READER_IDLE_TIMEOUT), 4 * MIB);
     }
 
     #[test]
     fn no_read_ahead_if_the_share_is_less_than_a_chunk() {
-        let read_ahead = ReadAhead::new(4 * MIB);
+        let read_ahead = ReadAhead::new(5 * MIB);
         let now = Instant::now();
         assert!(read_ahead.permit(key(0), now).is_some());
         assert!(read_ahead.permit(key(1), now).is_some());

@@ -286,10 +286,23 @@ impl ObjectReader<'_> {
             let range = first_offset.max(self.entry.start)..header.end_offset().min(self.entry.end);
             return Err(self.data_loss(range, "fails verification"));
         }
+        self.finish_chunks(index_entry, offset);
         Ok(ReadSlice {
             bytes: window.slice(..valid_bytes),
             next_offset: offset,
         })
+    }
+
+    /// Releases the chunks from `start` on that a read at `next_offset` does not need.
+    fn finish_chunks(&self, start: IndexEntry, next_offset: Offset) {
+        let end = if next_offset < self.entry.end {
+            u64::from(self.locate(next_offset).0.position) / CHUNK_BYTES
+        } else {
+            self.entry.segment_bytes.div_ceil(CHUNK_BYTES)
+        };
+        for number in u64::from(start.position) / CHUNK_BYTES..end {
+            self.tier.finish_chunk(&self.entry, number as u32);
+        }
     }
 
     /// Returns the header at the start of `bytes`, if it is valid for the batch at `offset`.

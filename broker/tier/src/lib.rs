@@ -8,6 +8,7 @@
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
 pub mod bucket;
+mod chunk_cache;
 mod commit;
 mod compact;
 pub mod driver;

@@ -11,6 +11,7 @@ use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};
 use uuid::Uuid;
 
+use crate::chunk_cache::ChunkCache;
 use crate::error::TierError;
 use crate::keys;
 use crate::limits::{CHUNK_BYTES, FOOTER_BYTES_MAX, FRAME_BYTES_MAX, PAGE_ENTRIES};
@@ -18,7 +19,7 @@ use crate::manifest::{Entry, Manifest, PageRef, decode_page};
 use crate::object::Footer;
 use crate::store::{Store, StoreError};
 
-/// Fraction of a cache reserved for entries that have been hit more than once. It is small because
+/// Fraction of the cache reserved for entries that have been hit more than once. It is small because
 /// consumers read sequentially, so most entries are used only once.
 const HOT_SHARE: f64 = 0.25;
 
@@ -39,7 +40,7 @@ pub struct Tier {
     store: Arc<dyn Store>,
     cluster: Uuid,
     page_entries: usize,
-    chunks: Cache<(Uuid, u32), Bytes, ChunkWeight, Hasher>,
+    chunks: ChunkCache,
     meta: Cache<MetaKey, Meta, MetaWeight, Hasher>,
     decode_lock: Mutex<()>,
 }
@@ -56,15 +57,6 @@ enum Meta {
     Manifest(Arc<Manifest>),
     Page(Arc<Vec<Entry>>),
     Footer(Arc<Footer>),
-}
-
-#[derive(Clone)]
-struct ChunkWeight;
-
-impl Weighter<(Uuid, u32), Bytes> for ChunkWeight {
-    fn weight(&self, _: &(Uuid, u32), chunk: &Bytes) -> u64 {
-        chunk.len() as u64 + 64
-    }
 }
 
 #[derive(Clone)]
@@ -90,26 +82,21 @@ impl Weighter<MetaKey, Meta> for MetaWeight {
     }
 }
 
-fn cache<K, V, W>(capacity_bytes: u64, item_bytes: u64, weighter: W) -> Cache<K, V, W, Hasher>
-where
-    K: Eq + std::hash::Hash,
-    V: Clone,
-    W: Weighter<K, V> + Clone,
-{
+fn meta_cache(capacity_bytes: u64) -> Cache<MetaKey, Meta, MetaWeight, Hasher> {
     // Use a single cache shard, so that the capacity is not split between shards and a large item
     // always fits.
     let options = OptionsBuilder::new()
         .shards(1)
-        // Prefetched chunks must stay cached until they are read. The library's default leaves only
+        // Prefetched footers must stay cached until they are read. The library's default leaves only
         // 3% of the capacity for such entries, which have not been hit yet.
         .hot_allocation(HOT_SHARE)
-        .estimated_items_capacity((capacity_bytes / item_bytes).max(1) as usize)
+        .estimated_items_capacity((capacity_bytes / 1_024).max(1) as usize)
         .weight_capacity(capacity_bytes)
         .build()
         .expect("both capacities are given");
     Cache::with_options(
         options,
-        weighter,
+        MetaWeight,
         Hasher::default(),
         DefaultLifecycle::default(),
     )
@@ -122,8 +109,8 @@ impl Tier {
             store,
             cluster,
             page_entries: PAGE_ENTRIES,
-            chunks: cache(limits.chunk_bytes, CHUNK_BYTES, ChunkWeight),
-            meta: cache(limits.meta_bytes, 1_024, MetaWeight),
+            chunks: ChunkCache::new(limits.chunk_bytes),
+            meta: meta_cache(limits.meta_bytes),
             decode_lock: Mutex::default(),
         }
     }
@@ -157,7 +144,7 @@ impl Tier {
 
     /// Returns the cached bytes of segment data, and of manifests, pages and footers.
     pub fn cached_bytes(&self) -> (u64, u64) {
-        (self.chunks.weight(), self.meta.weight())
+        (self.chunks.bytes(), self.meta.weight())
     }
 
     /// Returns the validated manifest with this number.
@@ -274,18 +261,21 @@ impl Tier {
         entry: &Entry,
         number: u32,
     ) -> Result<Bytes, StoreError> {
-        let load = async {
-            let start = u64::from(number) * CHUNK_BYTES;
-            let end = (start + CHUNK_BYTES).min(entry.segment_bytes);
-            self.store.read(&entry.object_key(key), start..end).await
-        };
-        let at = (entry.upload_id, number);
-        self.chunks.get_or_insert_async(&at, load).await
+        let start = u64::from(number) * CHUNK_BYTES;
+        let end = (start + CHUNK_BYTES).min(entry.segment_bytes);
+        let load = async { self.store.read(&entry.object_key(key), start..end).await };
+        let (at, bytes) = ((entry.upload_id, number), end.saturating_sub(start));
+        self.chunks.get_or_load(at, bytes, load).await
+    }
+
+    /// Records that a reader has passed a chunk.
+    pub(crate) fn finish_chunk(&self, entry: &Entry, number: u32) {
+        self.chunks.finish((entry.upload_id, number));
     }
 
     /// Evicts a chunk that failed verification.
     pub(crate) fn evict_chunk(&self, entry: &Entry, number: u32) {
-        self.chunks.remove(&(entry.upload_id, number));
+        self.chunks.remove((entry.upload_id, number));
     }
 
     async fn meta(

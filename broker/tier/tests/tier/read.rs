@@ -166,6 +166,22 @@ fn prefetched_data_is_served_from_the_cache() {
 }
 
 #[test]
+fn another_reader_does_not_evict_prefetched_data() {
+    let mut fixture = Fixture::new();
+    let uploaded = vec![upload_large_segment(&mut fixture), fixture.upload(60)];
+    fixture.commit(uploaded, 0);
+    fixture.tier = Arc::new(tier(&fixture.store, 5 * CHUNK_BYTES / 2));
+    let (object, number) = (fixture.object_key_at(60), fixture.head.unwrap().number);
+    block_on(fixture.tier.read_ahead(KEY, number, at(60), CHUNK_BYTES));
+    let before = fixture.store.reads(&object);
+    for from in (0..LARGE_SEGMENT_END).step_by(5) {
+        fixture.read(from, LARGE_SEGMENT_END, 1).unwrap();
+    }
+    fixture.read(60, 70, 1).unwrap();
+    assert_eq!(fixture.store.reads(&object), before);
+}
+
+#[test]
 fn small_read_does_not_retain_the_whole_chunk() {
     let mut fixture = Fixture::new();
     let uploaded = vec![upload_large_segment(&mut fixture)];
