@@ -24,7 +24,7 @@ use super::{Broker, Route, blocking};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::runtime::limits::FETCH_GAP_READS_MAX;
-use crate::runtime::memory::ResponseMemory;
+use crate::runtime::memory::{ResponseMemory, SessionMemory};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadFormat};
 use crate::storage::partition::read::{PartitionRef, ResolvedPosition};
@@ -171,6 +171,11 @@ impl Broker {
         }
     }
 
+    /// Reserves `bytes` for a fetch session, and returns whether they were free.
+    pub(crate) fn resize_session(&self, held: &mut SessionMemory, bytes: usize) -> bool {
+        self.memory.responses.resize_session(held, bytes)
+    }
+
     /// Fetches from partitions that this broker leads, or serves as a follower.
     async fn fetch_local(
         &self,
@@ -180,7 +185,7 @@ impl Broker {
         let FetchRequest {
             entries,
             bytes_min,
-            bytes_max,
+            bytes_max: requested_bytes_max,
             wait,
             format,
             reader,
@@ -192,7 +197,8 @@ impl Broker {
         // Partitions that have no waiter registered, so their next update would not wake this
         // fetch.
         let mut unwatched: Vec<usize> = (0..reads.len()).collect();
-        let mut gap_reads = 0;
+        let (mut bytes_max, mut gap_reads) = (requested_bytes_max, 0);
+        let has_reservation = memory.bytes() > 0;
         loop {
             let mut traffic = match hot::read_now(&mut reads, bytes_max, &self.shared.tail_cache) {
                 Some(traffic) => traffic,
@@ -232,9 +238,17 @@ impl Broker {
             }
             memory.release_cold();
             if unwatched.is_empty() {
+                // A few idle consumers would otherwise hold the whole budget.
+                let releases_memory = has_reservation && traffic.bytes == 0;
+                if releases_memory {
+                    memory.shrink_to(0);
+                }
                 tokio::select! {
                     updated = timeout_at(deadline, waiter.updated()) => unwatched = updated.unwrap_or_default(),
                     _ = draining.changed() => {}
+                }
+                if releases_memory {
+                    (bytes_max, memory) = self.memory.responses.take(requested_bytes_max);
                 }
             } else {
                 // An update that arrived between the read and this registration does not wake the

@@ -119,6 +119,10 @@ pub const INTERNAL_REQUEST_BYTES_MAX: usize = 1 << 20;
 /// one call; a client with more uses several calls.
 pub const REQUEST_PARTITIONS_MAX: usize = 10_000;
 
+/// Maximum partitions of one request whose records are deleted concurrently. Each waits up to half a
+/// second for idle followers.
+pub const CONCURRENT_DELETIONS_MAX: usize = 256;
+
 /// Maximum number of partitions that one produce stream writes to. Each keeps its ordering state
 /// until the stream ends.
 pub const STREAM_PARTITIONS_MAX: usize = 20_000;
@@ -287,6 +291,16 @@ pub const TIER_READ_TIMEOUT: Duration = Duration::from_secs(15);
 /// for other reads while they wait for the store.
 pub const COLD_BUDGET_DIVISOR: u64 = 4;
 
+/// Kafka's fetch sessions may hold at most the response budget divided by this.
+pub const FETCH_SESSION_BUDGET_DIVISOR: u64 = 4;
+
+/// A fetch of fewer partitions gets no session, because it would save little.
+pub const FETCH_SESSION_PARTITIONS_MIN: usize = 16;
+
+/// Interval at which a fetch session checks its idle partitions for changes that they do not
+/// publish, such as a revoked permission.
+pub const FETCH_SESSION_RECHECK_INTERVAL: Duration = Duration::from_secs(1);
+
 /// Timeout at startup for checking that the object store is usable as a tier.
 pub const TIER_PROBE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -388,7 +402,7 @@ pub const HTTP2_STREAM_WINDOW_BYTES: u32 = 8 << 20;
 /// 0.4.16.
 pub const HTTP2_CONNECTION_WINDOW_BYTES: u32 = 64 << 20;
 
-/// Maximum HTTP/2 frame size for clients, so that a batch of ordinary size fits in one frame.
+/// Maximum HTTP/2 frame size for clients and peers, so that a batch of ordinary size fits in one frame.
 pub const HTTP2_FRAME_BYTES: u32 = 1 << 20;
 
 /// Maximum size of a quorum message. The largest is a snapshot of the metadata image, sent to a
@@ -421,6 +435,9 @@ pub const RETIREMENT_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 /// which it uses the local metadata. Catching up normally takes one round trip of a few
 /// milliseconds.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Minimum time between the metadata entries with which a broker confirms its leaderships for readers.
+pub const SHARED_BARRIER_INTERVAL: Duration = Duration::from_millis(100);
 /// Timeout for retrying a change that keeps conflicting with other changes of the same topic. Below
 /// the 30 s that Kafka clients wait.
 pub const CONFLICT_RETRY_TIMEOUT: Duration = Duration::from_secs(20);

@@ -19,7 +19,7 @@ pub use followers::FollowerMemory;
 use headwater_core::group::GroupMemory;
 pub use held::HeldMemory;
 pub use requests::{IngestBudget, PeerBudget};
-pub use responses::{ResponseBudget, ResponseMemory};
+pub use responses::{ResponseBudget, ResponseMemory, SessionMemory};
 pub use split::{
     BASELINE_BYTES, CONNECTION_BYTES, IN_FLIGHT_BYTES_MIN, LimitSource, MemoryLimit,
     MemoryLimitTooSmall, MemoryNeeds, MemorySplit, PARTITION_BYTES, UPLOAD_BYTES,

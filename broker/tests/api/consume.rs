@@ -427,6 +427,39 @@ async fn a_response_holds_its_memory_until_the_client_has_received_it() {
 }
 
 #[tokio::test]
+async fn a_fetch_holds_no_memory_while_it_waits_for_its_first_record() {
+    use headwater_broker::facade::{FetchEntry, FetchRequest, ReadFormat};
+    use headwater_broker::runtime::auth::{Action, Principal};
+    use headwater_broker::storage::partition::read::Position;
+
+    let mut harness = Harness::start().await;
+    harness.create("t", 1).await;
+    harness.produce("t", 0, &["a"]).await;
+    let broker = harness.broker.facade().clone();
+    let entry = FetchEntry {
+        partition: broker
+            .authorized_route(&Principal::local(), Action::Read, "t", 0)
+            .unwrap(),
+        position: Position::Latest,
+        leader_epoch: None,
+        bytes_max: MIB,
+    };
+    let mut fetch = Box::pin(broker.fetch(FetchRequest {
+        entries: vec![Ok(entry)],
+        bytes_min: 1,
+        bytes_max: MIB,
+        wait: Duration::from_secs(30),
+        format: ReadFormat::Stored,
+        reader: Default::default(),
+    }));
+    assert!(futures::FutureExt::now_or_never(&mut fetch).is_none());
+    broker.refresh_metrics();
+    assert_eq!(harness.broker.metrics().fetch_in_flight_bytes.get(), 0);
+    harness.produce("t", 0, &[&"b".repeat(50_000)]).await;
+    assert!(fetch.await.1.bytes() > 50_000);
+}
+
+#[tokio::test]
 async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget() {
     const BATCH_BYTES: usize = 12 * MIB;
     let dir = tempfile::tempdir().unwrap();

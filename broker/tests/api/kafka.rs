@@ -10,6 +10,7 @@ mod commits;
 mod concurrent_admin;
 mod configs;
 mod epochs;
+mod fetch_sessions;
 mod frames;
 mod full_fetch;
 mod keys;

@@ -5,7 +5,7 @@
   matches:
     - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures*"}
 
-- reason: Headwater declines fetch sessions, as Kafka does when its session cache is full.
+- reason: Headwater declines fetch sessions for few partitions, as Kafka does when its session cache is full.
   matches:
     - {api: Fetch, case: "*SessionEpoch zero", field: SessionId}
 

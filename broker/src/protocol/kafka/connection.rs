@@ -128,6 +128,7 @@ async fn serve_client(
         pipelines: Arc::default(),
         redirects: Default::default(),
         last_enrolment: Default::default(),
+        fetch_session: Default::default(),
         records_fetched: Notify::new(),
         broker,
         settings,

@@ -1,43 +1,23 @@
-//! `Fetch`. Fetch sessions are never created: each response covers all requested partitions.
+//! `Fetch`: opens, continues and closes the connection's fetch session.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+mod full;
+mod incremental;
+mod session;
 
-use bytes::Bytes;
-use headwater_core::ids::{BrokerId, TopicId};
-use headwater_kafka::messages::fetch::{
-    FetchPartition, FetchTopic, FetchableTopicResponse, LeaderIdAndEpoch, PartitionData,
-};
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ErrorCode, Response};
-use headwater_record::LeaderEpoch;
-use tokio::time::Instant;
 
-use super::leader_hints::LeaderHints;
-use super::redirect::take_redirects;
+pub(super) use self::full::{isolation, parse_epoch};
+pub(super) use self::incremental::FetchSession;
+use super::Caller;
 use super::reply::HeldResponse;
-use super::topic_ref::TopicRef;
-use super::{Caller, fillers};
-use crate::facade::{self, FetchEntry, FetchedPartition, Payload, ReadFormat, Route};
-use crate::runtime::auth::Action;
-use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REQUEST_PARTITIONS_MAX;
 use crate::runtime::memory::ResponseMemory;
-use crate::storage::partition::read::{Isolation, Position};
 
-/// The session epochs that mark a full (not incremental) fetch: 0 requests a new session, and -1
-/// requests none.
-const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
-const READ_COMMITTED: i8 = 1;
-const TOPIC_IDS_SINCE: i16 = 13;
-const LEADER_HINTS_SINCE: i16 = 16;
-
-/// The results of a request's partitions, in request order.
-struct Results {
-    fetched: Vec<FetchedPartition>,
-    /// The preferred read replicas, by index in `fetched`.
-    followers: BTreeMap<usize, BrokerId>,
-}
+/// The session epoch of a full fetch that requests a session.
+const INITIAL_EPOCH: i32 = 0;
+/// The session epoch of a full fetch that requests none.
+const FINAL_EPOCH: i32 = -1;
 
 /// Fetches batches, waiting for more if there are too few.
 pub(super) async fn fetch(
@@ -45,249 +25,56 @@ pub(super) async fn fetch(
     version: i16,
     mut request: FetchRequest,
 ) -> HeldResponse {
-    if !FULL_REQUEST_EPOCHS.contains(&request.session_epoch) {
-        let response = FetchResponse {
-            error_code: ErrorCode::FetchSessionIdNotFound.into(),
-            ..Default::default()
-        };
-        return Response::Fetch(response).into();
+    full::keep_last_of_each_partition(&mut request.topics);
+    if full::partition_count(&request) > REQUEST_PARTITIONS_MAX {
+        return Response::Fetch(full::error_response(request, ErrorCode::InvalidRequest)).into();
     }
-    keep_last_of_each_partition(&mut request.topics);
-    let partitions = request.topics.iter().map(|topic| topic.partitions.len());
-    if partitions.sum::<usize>() > REQUEST_PARTITIONS_MAX {
-        return Response::Fetch(error_response(request, ErrorCode::InvalidRequest)).into();
-    }
-    let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or_default());
-    let start = Instant::now();
-    let (results, memory) = loop {
-        let remaining = wait.saturating_sub(start.elapsed());
-        let (mut results, memory) = read(caller, version, &request, remaining).await;
-        if version >= fillers::FETCH_VERSION_MIN
-            || fillers::hide(&mut request, &mut results.fetched)
-        {
-            break (results, memory);
+    let mut slot = caller.fetch_session.lock().await;
+    let (response, memory) = match request.session_epoch {
+        FINAL_EPOCH => {
+            slot.take_if(|session| session.id == request.session_id);
+            full::fetch(caller, version, request).await
         }
+        INITIAL_EPOCH => {
+            // The new session may need the old one's memory.
+            *slot = None;
+            match FetchSession::open(caller, version, &request) {
+                Some(session) => slot.insert(session).fetch(caller, version, request).await,
+                None => full::fetch(caller, version, request).await,
+            }
+        }
+        _ => match fetch_incremental(caller, &mut slot, version, request).await {
+            Ok(fetched) => fetched,
+            Err(code) => {
+                let response = FetchResponse {
+                    error_code: code.into(),
+                    ..Default::default()
+                };
+                (response, ResponseMemory::default())
+            }
+        },
     };
-    let response = Response::Fetch(response(caller, version, request, results));
+    let response = Response::Fetch(response);
     HeldResponse { response, memory }
 }
 
-fn topic_ref(version: i16, topic: &FetchTopic) -> TopicRef {
-    TopicRef::new(version >= TOPIC_IDS_SINCE, &topic.topic, topic.topic_id)
-}
-
-fn response(
+/// After an error, clients start again with a full fetch.
+async fn fetch_incremental(
     caller: &Caller,
+    slot: &mut Option<FetchSession>,
     version: i16,
     request: FetchRequest,
-    Results { fetched, followers }: Results,
-) -> FetchResponse {
-    let (image, mut leaders) = (caller.broker.image(), LeaderHints::default());
-    let mut fetched = fetched.into_iter().enumerate();
-    let mut responses = Vec::with_capacity(request.topics.len());
-    for topic in request.topics {
-        let requested = topic_ref(version, &topic);
-        let hinted = image.topic_by_id(TopicId(topic.topic_id));
-        let hinted = hinted.filter(|_| version >= LEADER_HINTS_SINCE);
-        let partitions = topic.partitions.iter().zip(&mut fetched);
-        let partitions = partitions.map(|(partition, (position, fetched))| {
-            let index = partition.partition;
-            let mut data = partition_data(
-                caller,
-                (&requested, index),
-                request.isolation_level,
-                fetched,
-            );
-            if let Some(follower) = followers.get(&position) {
-                data.preferred_read_replica = follower.0 as i32;
-            }
-            if let Some(topic) = hinted
-                && let Some((leader_id, leader_epoch)) =
-                    leaders.add(caller, &image, (topic, index), data.error_code)
-            {
-                data.current_leader = LeaderIdAndEpoch {
-                    leader_id,
-                    leader_epoch,
-                };
-            }
-            data
-        });
-        responses.push(FetchableTopicResponse {
-            partitions: partitions.collect(),
-            topic: topic.topic,
-            topic_id: topic.topic_id,
-        });
+) -> Result<(FetchResponse, ResponseMemory), ErrorCode> {
+    let session = slot.as_mut().filter(|it| it.id == request.session_id);
+    let session = session.ok_or(ErrorCode::FetchSessionIdNotFound)?;
+    session.check(version, &request)?;
+    if !session.update(caller, &request) {
+        *slot = None;
+        return Err(ErrorCode::FetchSessionIdNotFound);
     }
-    FetchResponse {
-        responses,
-        node_endpoints: leaders.into_fetch_endpoints(),
-        ..Default::default()
+    if session.is_empty() {
+        *slot = None;
+        return Ok(Default::default());
     }
-}
-
-async fn read(
-    caller: &Caller,
-    version: i16,
-    request: &FetchRequest,
-    wait: Duration,
-) -> (Results, ResponseMemory) {
-    let image = caller.broker.image();
-    let mut entries = Vec::new();
-    for topic in &request.topics {
-        let find = || topic_ref(version, topic).find(caller, &image, Action::Read);
-        // Look the topic up once for all its partitions. A failed lookup is repeated for each
-        // partition, because each needs its own error value.
-        let cached = find().ok();
-        entries.extend(topic.partitions.iter().map(|requested| {
-            let topic = cached.map_or_else(find, Ok)?;
-            let (broker, principal) = (&caller.broker, &caller.principal);
-            let (index, rack) = (requested.partition, &request.rack_id);
-            let partition = broker.read_route_for(principal, topic, index, rack)?;
-            Ok(fetch_entry(
-                caller,
-                partition.with_isolation(isolation(request.isolation_level)),
-                requested,
-            ))
-        }));
-    }
-    let redirects = take_redirects(caller, &image, &request.rack_id, &mut entries);
-    let requested = facade::FetchRequest {
-        entries,
-        bytes_min: usize::try_from(request.min_bytes).unwrap_or_default(),
-        bytes_max: usize::try_from(request.max_bytes).unwrap_or_default(),
-        wait: if redirects.is_empty() {
-            wait
-        } else {
-            Duration::ZERO
-        },
-        format: ReadFormat::Stored,
-        reader: caller.close_handle.clone(),
-    };
-    let (mut fetched, memory) = caller.broker.fetch_for(&caller.principal, requested).await;
-    let mut followers = BTreeMap::new();
-    for redirect in redirects {
-        followers.insert(redirect.index, redirect.follower);
-        fetched.insert(redirect.index, redirect.fetched);
-    }
-    (Results { fetched, followers }, memory)
-}
-
-fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {
-    let mut seen = BTreeSet::new();
-    for topic in topics.iter_mut().rev() {
-        let partitions = &mut topic.partitions;
-        partitions.reverse();
-        partitions.retain(|it| seen.insert((topic.topic.clone(), topic.topic_id, it.partition)));
-        partitions.reverse();
-    }
-    topics.retain(|topic| !topic.partitions.is_empty());
-}
-
-/// Rejects a whole request. Each partition repeats the error, because responses before version 7
-/// have no top-level error field.
-fn error_response(request: FetchRequest, code: ErrorCode) -> FetchResponse {
-    let partition = |partition: FetchPartition| PartitionData {
-        partition_index: partition.partition,
-        error_code: code.into(),
-        high_watermark: -1,
-        records: Some(Bytes::new()),
-        ..Default::default()
-    };
-    let topics = request
-        .topics
-        .into_iter()
-        .map(|topic| FetchableTopicResponse {
-            topic: topic.topic,
-            topic_id: topic.topic_id,
-            partitions: topic.partitions.into_iter().map(partition).collect(),
-        });
-    FetchResponse {
-        error_code: code.into(),
-        responses: topics.collect(),
-        ..Default::default()
-    }
-}
-
-fn fetch_entry(caller: &Caller, partition: Route, requested: &FetchPartition) -> FetchEntry {
-    FetchEntry {
-        partition,
-        position: Position::Offset(requested.fetch_offset),
-        leader_epoch: caller.leader_epoch(requested.current_leader_epoch),
-        bytes_max: usize::try_from(requested.partition_max_bytes).unwrap_or_default(),
-    }
-}
-
-pub(super) fn isolation(level: i8) -> Isolation {
-    match level {
-        READ_COMMITTED => Isolation::Committed,
-        _ => Isolation::Uncommitted,
-    }
-}
-
-/// Parses a leader epoch. A client that knows none sends -1.
-pub(super) fn parse_epoch(requested: i32) -> Option<LeaderEpoch> {
-    u32::try_from(requested).ok().map(LeaderEpoch)
-}
-
-fn partition_data(
-    caller: &Caller,
-    (topic, partition_index): (&TopicRef, i32),
-    isolation_level: i8,
-    fetched: FetchedPartition,
-) -> PartitionData {
-    let (error_code, records) = match fetched.result {
-        Ok(Payload::Batches(batches)) => (0, batches),
-        Ok(Payload::Records(_)) => unreachable!("batches were requested"),
-        Err(error) => (fetch_error_code(caller, topic, &error), Bytes::new()),
-    };
-    if !records.is_empty() {
-        caller.records_fetched.notify_one();
-    }
-    let bounds = fetched.bounds;
-    let unknown_topic = [
-        ErrorCode::UnknownTopicOrPartition,
-        ErrorCode::UnknownTopicId,
-    ];
-    let lists_aborted = unknown_topic.map(i16::from).contains(&error_code)
-        || (error_code == 0 && isolation_level == READ_COMMITTED);
-    let high_watermark = bounds.map_or(-1, |bounds| bounds.high_watermark.to_i64());
-    PartitionData {
-        partition_index,
-        error_code,
-        high_watermark,
-        last_stable_offset: bounds.map_or(-1, |bounds| bounds.stable_end.to_i64()),
-        log_start_offset: bounds.map_or(-1, |bounds| bounds.log_start.to_i64()),
-        // Aborted batches are replaced with fillers.
-        aborted_transactions: lists_aborted.then(Vec::new),
-        preferred_read_replica: -1,
-        records: Some(records),
-        ..Default::default()
-    }
-}
-
-/// Returns the error code for a partition in a fetch response. Codes that Kafka's Java consumer
-/// does not expect make it fail permanently, so they are replaced with `UNKNOWN_SERVER_ERROR`.
-fn fetch_error_code(caller: &Caller, topic: &TopicRef, error: &BrokerError) -> i16 {
-    use ErrorCode as Code;
-    let supported = [
-        Code::OffsetOutOfRange,
-        Code::CorruptMessage,
-        Code::UnknownTopicOrPartition,
-        Code::UnknownTopicId,
-        Code::NotLeaderOrFollower,
-        Code::TopicAuthorizationFailed,
-        Code::KafkaStorageError,
-        Code::FencedLeaderEpoch,
-        Code::UnknownLeaderEpoch,
-        Code::OffsetNotAvailable,
-    ];
-    let (code, _) = topic.failure(caller, error);
-    if supported
-        .into_iter()
-        .any(|supported| i16::from(supported) == code)
-    {
-        code
-    } else {
-        Code::UnknownServerError.into()
-    }
+    Ok(session.fetch(caller, version, request).await)
 }

@@ -88,6 +88,7 @@ struct Caller {
     redirects: Mutex<Redirects>,
     /// The producer and the transaction of the last explicit enrolment on this connection.
     last_enrolment: Mutex<Option<(Producer, Serial)>>,
+    fetch_session: tokio::sync::Mutex<Option<fetch::FetchSession>>,
     /// Notified when a fetch returns records.
     records_fetched: Notify,
 }

@@ -4,7 +4,9 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::overdraft::{Overdraft, OverdraftPermit};
 use super::share::Share;
-use crate::runtime::limits::{COLD_BUDGET_DIVISOR, FETCH_STARVED_BYTES};
+use crate::runtime::limits::{
+    COLD_BUDGET_DIVISOR, FETCH_SESSION_BUDGET_DIVISOR, FETCH_STARVED_BYTES,
+};
 use crate::runtime::net::CloseHandle;
 
 /// The memory budget for responses. Tier reads use a separate part (`cold`), so that the rest
@@ -12,6 +14,8 @@ use crate::runtime::net::CloseHandle;
 pub struct ResponseBudget {
     hot: Share,
     cold: Share,
+    /// Limits the part of `hot` that fetch sessions hold.
+    sessions: Share,
     overdraft: Overdraft,
 }
 
@@ -24,6 +28,10 @@ pub struct ResponseMemory {
     overdraft: Option<OverdraftPermit>,
 }
 
+/// Memory that a fetch session holds.
+#[derive(Default)]
+pub struct SessionMemory(Option<(OwnedSemaphorePermit, OwnedSemaphorePermit)>);
+
 impl ResponseBudget {
     pub(super) fn new(bytes: u64, has_tier: bool) -> ResponseBudget {
         let cold_bytes = if has_tier {
@@ -34,6 +42,7 @@ impl ResponseBudget {
         ResponseBudget {
             hot: Share::new(bytes - cold_bytes),
             cold: Share::new(cold_bytes),
+            sessions: Share::new(bytes / FETCH_SESSION_BUDGET_DIVISOR),
             overdraft: Overdraft::default(),
         }
     }
@@ -52,6 +61,16 @@ impl ResponseBudget {
             ..ResponseMemory::default()
         };
         (bytes, memory)
+    }
+
+    /// Replaces a session's reservation. Returns `false`, with nothing reserved, if `bytes` are not
+    /// free.
+    pub fn resize_session(&self, held: &mut SessionMemory, bytes: usize) -> bool {
+        held.0.take_if(|(permit, _)| permit.num_permits() != bytes);
+        if held.0.is_none() {
+            held.0 = self.sessions.try_take(bytes).zip(self.hot.try_take(bytes));
+        }
+        held.0.is_some()
     }
 
     /// Exchanges `bytes` of a reservation for memory from the part for tier reads, and returns the
