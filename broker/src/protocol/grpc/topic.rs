@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use futures::{StreamExt as _, stream};
 use headwater_core::metadata::{Topic, TopicConfig};
 use headwater_core::names::{NameError, TopicName};
 use headwater_proto::v1;
@@ -17,7 +18,7 @@ use crate::facade::{Broker, TopicChange, TopicPlan};
 use crate::peer::fan_out::report_timeout;
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::{LIST_PAGE_SIZE_MAX, REPORT_BYTES_MAX};
+use crate::runtime::limits::{CONCURRENT_DELETIONS_MAX, LIST_PAGE_SIZE_MAX, REPORT_BYTES_MAX};
 
 impl Service {
     /// Fills in the partitions that other brokers lead. Returns the leaders that did not respond.
@@ -249,21 +250,25 @@ impl TopicService for Service {
         let v1::DeleteRecordsRequest { topic, partitions } = request.into_inner();
         convert::check_count("partitions", partitions.len())?;
         self.broker.get_topic(&principal, &topic)?;
-        let mut responses = Vec::with_capacity(partitions.len());
-        for v1::DeleteRecordsPartition {
-            partition,
-            before_offset,
-        } in partitions
-        {
-            let deleted = match parse_before_offset(before_offset) {
+        // Entries for the same partition apply in order.
+        let indexes: BTreeSet<i32> = partitions.iter().map(|it| it.partition).collect();
+        let concurrency = if indexes.len() < partitions.len() {
+            1
+        } else {
+            CONCURRENT_DELETIONS_MAX
+        };
+        let (principal, topic) = (&principal, &topic);
+        let deletions = stream::iter(partitions).map(|requested| async move {
+            let partition = requested.partition;
+            let deleted = match parse_before_offset(requested.before_offset) {
                 Ok(before) => {
                     self.broker
-                        .delete_records(&principal, &topic, partition, before)
+                        .delete_records(principal, topic, partition, before)
                         .await
                 }
                 Err(error) => Err(error),
             };
-            responses.push(match deleted {
+            match deleted {
                 Ok(start) => v1::DeletedRecords {
                     partition,
                     log_start_offset: start.to_i64(),
@@ -274,10 +279,10 @@ impl TopicService for Service {
                     log_start_offset: -1,
                     error: Some(status::entry_error(&error)),
                 },
-            });
-        }
+            }
+        });
         Ok(Response::new(v1::DeleteRecordsResponse {
-            partitions: responses,
+            partitions: deletions.buffered(concurrency).collect().await,
         }))
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use futures::{StreamExt as _, stream};
 use headwater_core::metadata::CleanupPolicy;
 use headwater_kafka::messages::delete_records::{
     DeleteRecordsPartitionResult, DeleteRecordsTopicResult,
@@ -14,6 +15,7 @@ use super::error::to_failure_or_unknown_topic;
 use super::{Caller, names};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
+use crate::runtime::limits::CONCURRENT_DELETIONS_MAX;
 
 const HIGH_WATERMARK: i64 = -1;
 
@@ -22,28 +24,33 @@ pub(super) async fn delete(
     request: DeleteRecordsRequest,
 ) -> DeleteRecordsResponse {
     // The last entry for a partition wins.
-    let mut offsets: BTreeMap<Str, BTreeMap<i32, i64>> = BTreeMap::new();
+    let mut offsets: BTreeMap<(Str, i32), i64> = BTreeMap::new();
     for topic in request.topics {
         for partition in topic.partitions {
-            let topic_offsets = offsets.entry(topic.name.clone()).or_default();
-            topic_offsets.insert(partition.partition_index, partition.offset);
+            offsets.insert(
+                (topic.name.clone(), partition.partition_index),
+                partition.offset,
+            );
         }
     }
-    let mut topics = Vec::new();
-    for (name, offsets) in offsets {
-        let mut partitions = Vec::new();
-        for (partition_index, offset) in offsets {
-            let deleted = delete_one(caller, &name, partition_index, offset).await;
-            partitions.push(DeleteRecordsPartitionResult {
-                partition_index,
-                low_watermark: deleted.map_or(-1, Offset::to_i64),
-                error_code: deleted.err().unwrap_or(0),
-            });
-        }
-        topics.push(DeleteRecordsTopicResult { name, partitions });
-    }
+    let deletions = stream::iter(offsets).map(|((name, partition_index), offset)| async move {
+        let deleted = delete_one(caller, &name, partition_index, offset).await;
+        let result = DeleteRecordsPartitionResult {
+            partition_index,
+            low_watermark: deleted.map_or(-1, Offset::to_i64),
+            error_code: deleted.err().unwrap_or(0),
+        };
+        (name, result)
+    });
+    let results: Vec<_> = deletions.buffered(CONCURRENT_DELETIONS_MAX).collect().await;
+    let topics = results
+        .chunk_by(|a, b| a.0 == b.0)
+        .map(|run| DeleteRecordsTopicResult {
+            name: run[0].0.clone(),
+            partitions: run.iter().map(|(_, result)| result.clone()).collect(),
+        });
     DeleteRecordsResponse {
-        topics,
+        topics: topics.collect(),
         ..Default::default()
     }
 }
