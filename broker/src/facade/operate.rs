@@ -7,7 +7,7 @@ use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Command, Image};
 use headwater_core::placement::{Operation, Plan};
 
-use super::Broker;
+use super::{Broker, blocking};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 
@@ -31,7 +31,9 @@ impl Broker {
         // replaced, so a replacement does not require a shared tier.
         let requires_shared_tier = !matches!(operation, Operation::Replace { .. });
         let description = format!("{operation:?}");
-        let planned = operation.plan(&image)?;
+        // A rebalance of a large cluster takes seconds to plan.
+        let (planned, image) = blocking(move || (operation.plan(&image), image)).await;
+        let planned = planned?;
         let copied = planned.plan.moves.iter().filter(|replica_move| {
             requires_shared_tier
                 && replica_move
