@@ -20,9 +20,10 @@ use tonic::{Request, Status};
 
 use super::dial::Dialer;
 use super::hosts::Hosts;
+use super::inbound::InboundStreams;
 use crate::runtime::limits::{
-    HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, PEER_CONNECT_TIMEOUT,
-    PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
+    HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_FRAME_BYTES, HTTP2_STREAM_WINDOW_BYTES,
+    PEER_CONNECT_TIMEOUT, PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
     REPLICATION_WINDOW_BYTES_MIN,
 };
 use crate::runtime::net::INTERNAL_LISTENER;
@@ -47,6 +48,7 @@ pub struct Peers {
     secret: Arc<Secret>,
     dialer: Dialer,
     pub(crate) hosts: Hosts,
+    pub(super) inbound: InboundStreams,
     /// The sum of the receive windows for fetch responses from all leaders.
     follower_windows_bytes: u64,
     channels: Mutex<HashMap<(String, TrafficClass), Channel>>,
@@ -66,6 +68,7 @@ impl Peers {
             secret,
             dialer: Dialer::new(tls, hosts.clone()),
             hosts,
+            inbound: InboundStreams::default(),
             follower_windows_bytes,
             cluster_id: Arc::default(),
             channels: Mutex::default(),
@@ -191,6 +194,7 @@ fn endpoint(address: &str, window_bytes: u32) -> Option<Endpoint> {
         .connect_timeout(PEER_CONNECT_TIMEOUT)
         .http2_keep_alive_interval(PEER_KEEPALIVE_INTERVAL)
         .keep_alive_timeout(PEER_KEEPALIVE_TIMEOUT)
+        .max_frame_size(HTTP2_FRAME_BYTES)
         .initial_stream_window_size(window_bytes)
         .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES);
     Some(endpoint)

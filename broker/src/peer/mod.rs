@@ -11,6 +11,7 @@ pub(crate) mod fan_out;
 pub(crate) mod finding_service;
 pub mod forward;
 mod hosts;
+mod inbound;
 pub(crate) mod origin;
 pub(crate) mod peer_service;
 pub(crate) mod quorum_service;

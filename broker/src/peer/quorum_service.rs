@@ -140,9 +140,12 @@ impl QuorumService for QuorumServer {
             };
             let Some(message) = message else { break };
             let from = BrokerId(message.broker_id as u32);
-            let metadata = match &accepted {
-                Some(metadata) => metadata,
-                None => accepted.insert(self.accept(origin, &message).await?),
+            let (metadata, _open) = match &accepted {
+                Some(accepted) => accepted,
+                None => {
+                    let metadata = self.accept(origin, &message).await?;
+                    accepted.insert((metadata, self.peers.inbound.open(from)))
+                }
             };
             self.peers
                 .record_address(&metadata.image(), from, &message.address);

@@ -111,7 +111,10 @@ impl Transport {
                 tokio::select! {
                     ended = delivery => if let Err(error) = ended {
                         if io_error_kind(&error) == Some(io::ErrorKind::ConnectionRefused) {
-                            self.link.report_refused(to);
+                            // A process that has ended has also closed its own stream.
+                            if !self.peers.inbound.is_open(to) {
+                                self.link.report_refused(to);
+                            }
                         } else if error.code() == Code::Unauthenticated && warnings.is_due() {
                             let response = error.message();
                             tracing::warn!(%to, response, "a broker rejects this one's calls");
