@@ -136,7 +136,7 @@ reasons! {
     PartitionNotFound "PARTITION_NOT_FOUND" NotFound No,
         "the topic has fewer partitions", "";
     PartitionOffline "PARTITION_OFFLINE" Unavailable Soon,
-        "the partition's log could not be opened; GetHealth reports the cause", "";
+        "the partition has no confirmed leader, or its log could not be opened; GetHealth reports the cause", "";
     NotLeader "NOT_LEADER" Unavailable Soon,
         "another broker leads the partition; see `leader` and `leader_address`", "";
     OffsetMismatch "OFFSET_MISMATCH" Conflict No,

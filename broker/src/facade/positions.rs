@@ -31,6 +31,20 @@ impl Broker {
         }
     }
 
+    /// A deposed leader lacks its successor's records. If it reported their offsets as out of range,
+    /// consumers would reset their positions. The lease cannot tell, because a move does not wait for it.
+    async fn confirm_leadership(&self, partition: &PartitionRef) -> Result<(), BrokerError> {
+        let is_confirmed = self.metadata.confirm_image_shared().await;
+        let image = self.image();
+        let current = image
+            .partition(partition.handle.key)
+            .map(|it| (it.leader, it.leader_epoch));
+        if is_confirmed && current == Some((Some(self.id()), partition.bounds()?.leader_epoch)) {
+            return Ok(());
+        }
+        Err(self.refine_offline_error(partition, partition.offline_error()))
+    }
+
     /// Resolves a position in a local partition. Timestamps are looked up in the tier first,
     /// because it holds the older records.
     pub(super) async fn resolve_local(
@@ -46,7 +60,15 @@ impl Broker {
         }
         let Position::Timestamp(target_ms) = position else {
             let resolved = partition.resolve(position);
-            return resolved.map_err(|error| self.defer_to_leader(partition, error));
+            return match resolved.map_err(|error| self.defer_to_leader(partition, error)) {
+                Err(BrokerError::OffsetOutOfRange { requested, end, .. })
+                    if requested > end.to_i64() =>
+                {
+                    Box::pin(self.confirm_leadership(partition)).await?;
+                    partition.resolve(position)
+                }
+                resolved => resolved,
+            };
         };
         loop {
             let local_start = partition.published()?.view.local_start();

@@ -32,13 +32,14 @@ use headwater_log::PartitionKey;
 pub use reconcile::Replicas;
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
+use tokio::time::{Instant, sleep_until};
 
 use self::driver::MetadataThread;
 use self::failure::{Failure, PanicGuard};
 pub(crate) use self::link::{Outgoing, QuorumLink, StartTransport};
 use crate::runtime::clock::{Clock, wall_ms};
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::CATCH_UP_TIMEOUT;
+use crate::runtime::limits::{CATCH_UP_TIMEOUT, SHARED_BARRIER_INTERVAL};
 use crate::runtime::net::INTERNAL_LISTENER;
 use crate::storage::data_dir::Storage;
 
@@ -59,6 +60,8 @@ pub struct MetadataHandle {
     metadata_log_addresses: Arc<BTreeSet<String>>,
     /// The unused producer ids of this broker's current block.
     producer_ids: Arc<Mutex<Range<i64>>>,
+    /// The start of the last shared barrier that the quorum has committed.
+    last_barrier: Arc<Mutex<Option<Instant>>>,
 }
 
 /// The freshness of this broker's copy of the metadata, and whether this broker leads the quorum.
@@ -228,6 +231,7 @@ impl MetadataHandle {
             failure: failure.clone(),
             metadata_log_addresses,
             producer_ids: Arc::default(),
+            last_barrier: Arc::default(),
         };
         Ok((handle, PendingReconciler { failure, link }))
     }
@@ -369,6 +373,33 @@ impl MetadataHandle {
         self.propose(Command::RaiseFeatureLevel { level })
             .await
             .is_ok()
+    }
+
+    /// Like [`MetadataHandle::confirm_image`], for requests that any reader can cause. Concurrent
+    /// callers share one entry of the metadata log, and give up after a short timeout.
+    pub(crate) async fn confirm_image_shared(&self) -> bool {
+        let requested_at = Instant::now();
+        if self.image().brokers().count() < 2 {
+            return true;
+        }
+        let confirm = async {
+            let mut last = self.last_barrier.lock().await;
+            match *last {
+                Some(started_at) if started_at > requested_at => return true,
+                Some(started_at) => sleep_until(started_at + SHARED_BARRIER_INTERVAL).await,
+                None => {}
+            }
+            let started_at = Instant::now();
+            // A cancelled proposal stays queued, so callers that are about to time out start none.
+            let is_confirmed = started_at < requested_at + CATCH_UP_TIMEOUT / 2
+                && self.quorum.borrow().leader.is_some()
+                && self.confirm_image().await;
+            if is_confirmed {
+                *last = Some(started_at);
+            }
+            is_confirmed
+        };
+        tokio::time::timeout(CATCH_UP_TIMEOUT, confirm).await == Ok(true)
     }
 
     /// Waits until the partitions have been opened and closed to match the current image.

@@ -87,7 +87,7 @@ pub enum BrokerError {
         /// The topic's partition count.
         partition_count: u32,
     },
-    /// The partition exists, but its log could not be opened.
+    /// The partition exists, but has no confirmed leader, or its log could not be opened.
     #[error("partition {partition} of topic {topic} is offline; GetHealth says why")]
     PartitionOffline { topic: String, partition: u32 },
     /// Another broker leads the partition.

@@ -14,10 +14,13 @@ use crate::load::Load;
 /// On a loaded machine, the session can expire first.
 const KILLS_MAX: usize = 5;
 
+pub(crate) const EARLY_FENCE: &str = "fencing a broker that refuses connections";
+
 fn early_fence_count(cluster: &Cluster, except: Option<i32>) -> usize {
-    let line = "fencing a broker that refuses connections";
     let others = cluster.brokers.iter().filter(|it| Some(*it.0) != except);
-    others.map(|(_, it)| it.log().matches(line).count()).sum()
+    others
+        .map(|(_, it)| it.log().matches(EARLY_FENCE).count())
+        .sum()
 }
 
 #[tokio::test(flavor = "multi_thread")]

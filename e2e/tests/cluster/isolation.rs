@@ -9,6 +9,8 @@ use headwater_client::{Client, ClientConfig, Position, ProducerConfig, ProducerR
 use headwater_e2e::{
     Broker, BrokerOptions, Process, Tool, free_port, headwater, relay, require, start_cluster,
 };
+use headwater_proto::v1;
+use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -119,6 +121,61 @@ async fn clients_leave_an_isolated_broker() {
 
     link.send_replace(true);
     WAIT.until("it is ready again", async || is_ready()).await;
+}
+
+async fn wait_until_third_is_deposed(brokers: &[Broker]) {
+    let client = brokers[0].client().await;
+    WAIT.until("it is deposed", async || {
+        !leaders(&client).await.contains(&3)
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
+async fn a_running_broker_whose_proxy_refuses_connections_is_not_fenced_early() {
+    let link = watch::Sender::new(true);
+    let (brokers, _secret, _) = start(link.subscribe()).await;
+    create_topic(&brokers[2].client().await).await;
+    drop(link);
+    wait_until_third_is_deposed(&brokers).await;
+    assert!(
+        !brokers
+            .iter()
+            .any(|it| it.log().contains(crate::failover::EARLY_FENCE))
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs three broker processes, and is slow"]
+async fn only_a_confirmed_leader_reports_an_offset_beyond_its_end() {
+    let link = watch::Sender::new(true);
+    let (brokers, _secret, _) = start(link.subscribe()).await;
+    let partition = v1::FetchPartition {
+        topic: "t".to_owned(),
+        partition: create_topic(&brokers[2].client().await).await as i32,
+        position: Some(v1::Position {
+            position: Some(v1::position::Position::Offset(1)),
+        }),
+        ..Default::default()
+    };
+    let request = v1::FetchRequest {
+        partitions: vec![partition],
+        ..Default::default()
+    };
+    let address = format!("http://{}", brokers[2].endpoint());
+    let mut consumer = ConsumerServiceClient::connect(address).await.unwrap();
+    let mut fetch_error = async || {
+        let mut response = consumer.fetch(request.clone()).await.unwrap().into_inner();
+        response.partitions.remove(0).error.unwrap().reason
+    };
+    WAIT.until("the leader rejects the offset", async || {
+        fetch_error().await == "OFFSET_OUT_OF_RANGE"
+    })
+    .await;
+    link.send_replace(false);
+    wait_until_third_is_deposed(&brokers).await;
+    assert_eq!(fetch_error().await, "PARTITION_OFFLINE");
 }
 
 /// Creates a topic with one partition that the third broker leads, and returns that partition.
