@@ -1,29 +1,28 @@
-//! Three Headwater brokers with many idle partitions or groups.
+//! Headwater with many idle partitions or groups.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use futures::{StreamExt as _, TryStreamExt as _, stream};
-use headwater_client::types::TopicConfig;
-use headwater_client::{Position, ResetTo};
+use futures::future::try_join_all;
 use headwater_e2e::BrokerOptions;
-use headwater_wait::Wait;
+use tokio::time::timeout;
 
 use super::failover::kill_and_restart;
 use crate::bench::Bench;
 use crate::clusters::Session;
 use crate::java_client::JavaClient;
 use crate::metrics::{Metric, Sample};
-use crate::process::usage;
+use crate::process::{LOAD_TIMEOUT, usage};
 use crate::rounds::{Outcome, Rounds};
 use crate::scenario::{Scenario, Target, Workload};
-use crate::systems::{DurabilityClass, Headwater, System, SystemKind, block_on_with_timeout};
+use crate::systems::{DurabilityClass, Headwater, System, SystemKind};
 
 const FEW: &str = "Headwater, 1,000 partitions";
 const MANY: &str = "Headwater, 10,000 partitions";
-const GROUPS: u64 = 10_000;
-const CONCURRENT_REQUESTS: usize = 64;
+const CLIENTS: u64 = 100;
+const GROUPS_PER_CLIENT: usize = 100;
+const IDLE_TOPIC: &str = "idle";
 
 const SETTLE_MS: u64 = 5_000;
 const IDLE_MS: u64 = 10_000;
@@ -70,20 +69,13 @@ pub(crate) const SCALE: Scenario = Scenario {
 pub(crate) const IDLE_GROUPS: Scenario = Scenario {
     id: "S20",
     title: "10,000 idle groups",
-    description: "Three brokers hold 10,000 topics of one partition. Each topic then gets a group with a \
-         committed offset and no members. CPU and memory are the sums of all brokers.",
-    work: Workload::Special(|bench, rounds| {
-        rounds.disable_memory_touching();
-        rounds.measure("Headwater", || measure_groups(bench));
-    }),
-    columns: &[
-        Metric::IdleCpuPercent,
-        Metric::WithoutGroupsCpuPercent,
-        Metric::ResidentMib,
-    ],
+    description: "One broker coordinates 10,000 groups on an empty topic. Each has one member of the Rust SDK, \
+         with default heartbeats. The members share 100 clients in one process.",
+    work: Workload::Special(groups),
+    columns: &[Metric::IdleCpuPercent, Metric::ResidentMib],
     plotted_column_count: 1,
     targets: &[Target::AtMost {
-        label: "10,000 idle groups and topics: CPU of three brokers, % of a core",
+        label: "10,000 idle groups: CPU, % of a core",
         of: ("Headwater", Metric::IdleCpuPercent),
         max: 3.0,
     }],
@@ -124,7 +116,7 @@ fn partitions(bench: &mut Bench, rounds: &mut Rounds) {
             )?;
             // Wait until every leader has opened its partitions.
             session.run("probe", "")?;
-            let mut sample = measure_idle(bench, &session.cluster.pids(), IDLE_MS)?;
+            let mut sample = measure_idle(bench, &session.cluster.pids())?;
             let outage = kill_and_restart(&mut session, true)?;
             sample.insert(Metric::LeaderGapSeconds, outage.gap_seconds);
             sample.insert(Metric::RejoinSeconds, outage.rejoin_seconds);
@@ -133,50 +125,50 @@ fn partitions(bench: &mut Bench, rounds: &mut Rounds) {
     }
 }
 
-fn measure_groups(bench: &Bench) -> Outcome {
-    let headwater = start(bench, SystemKind::Headwater);
-    let names = || stream::iter(0..bench.scaled_count(GROUPS)).map(|it| Ok(format!("idle-{it}")));
-    block_on_with_timeout(async {
-        let admin = headwater.broker.client().await.admin();
-        let create = async |name: String| {
-            admin
-                .create_topic(&name, 1, TopicConfig::default(), false)
-                .await?;
-            Ok(())
-        };
-        names()
-            .try_for_each_concurrent(CONCURRENT_REQUESTS, create)
-            .await
-    })?;
-    let without_groups = measure_idle(bench, &headwater.pids(), IDLE_MS)?[&Metric::IdleCpuPercent];
-    block_on_with_timeout(async {
-        let admin = headwater.broker.client().await.admin();
-        let create = async |name: String| {
-            let topics = [(name.clone(), Vec::new())];
-            let commit = async || {
-                let earliest = ResetTo::Position(Position::Earliest);
-                let offsets = admin.reset_offsets(&name, &topics, earliest, false).await?;
-                ensure!(offsets.iter().all(|it| it.error.is_none()), "{offsets:?}");
-                Ok(())
-            };
-            Ok(Wait::seconds(60)
-                .try_until("the group has an offset", commit)
-                .await?)
-        };
-        names()
-            .try_for_each_concurrent(CONCURRENT_REQUESTS, create)
-            .await
-    })?;
-    // A longer period includes more of the groups' periodic work.
-    let mut sample = measure_idle(bench, &headwater.pids(), 3 * IDLE_MS)?;
-    sample.insert(Metric::WithoutGroupsCpuPercent, without_groups);
-    Ok((sample, "every commit is acknowledged"))
+fn groups(bench: &mut Bench, rounds: &mut Rounds) {
+    rounds.disable_memory_touching();
+    let subjects = [
+        ("Headwater", SystemKind::Headwater),
+        ("Previous release", SystemKind::Previous),
+    ];
+    for (subject, kind) in subjects.into_iter().filter(|it| bench.has(it.1)) {
+        rounds.measure(subject, || measure_groups(bench, kind));
+    }
 }
 
-fn measure_idle(bench: &Bench, pids: &[u32], period_ms: u64) -> Result<Sample> {
+fn measure_groups(bench: &Bench, kind: SystemKind) -> Outcome {
+    let mut headwater = Headwater::start(kind.broker_options(bench.tools()));
+    headwater.create(IDLE_TOPIC, 1, DurabilityClass::Fsynced)?;
+    // Its worker sends the heartbeats during the measurement.
+    let mut runtime = tokio::runtime::Builder::new_multi_thread();
+    let runtime = runtime.worker_threads(1).enable_all().build()?;
+    let join_all_groups = async {
+        let mut members = Vec::new();
+        for _ in 0..bench.scaled_count(CLIENTS) {
+            let client = headwater.broker.client().await;
+            let names = (members.len()..).map(|number| format!("idle-{number}"));
+            let joins = names.take(GROUPS_PER_CLIENT).map(async |name| {
+                let mut member = client.group(name).topic(IDLE_TOPIC).build().await?;
+                while member.partitions().is_empty() {
+                    member.next_event().await?;
+                }
+                anyhow::Ok(member)
+            });
+            members.extend(try_join_all(joins).await?);
+        }
+        anyhow::Ok(members)
+    };
+    let members = runtime.block_on(async { timeout(LOAD_TIMEOUT, join_all_groups).await })??;
+    let sample = measure_idle(bench, &headwater.pids())?;
+    let is_assigned = members.iter().all(|it| it.partitions().len() == 1);
+    ensure!(is_assigned, "a member has lost its partition");
+    Ok((sample, "every member has its partition"))
+}
+
+fn measure_idle(bench: &Bench, pids: &[u32]) -> Result<Sample> {
     sleep(Duration::from_millis(bench.scaled_count(SETTLE_MS)));
     let (before, started) = (usage(pids)?, Instant::now());
-    sleep(Duration::from_millis(bench.scaled_count(period_ms)));
+    sleep(Duration::from_millis(bench.scaled_count(IDLE_MS)));
     let after = usage(pids)?;
     let share = (after.cpu_seconds - before.cpu_seconds) / started.elapsed().as_secs_f64();
     Ok(Sample::from([

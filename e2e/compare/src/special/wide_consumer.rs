@@ -20,8 +20,8 @@ pub(crate) const WIDE_CONSUMER: Scenario = Scenario {
     id: "S21",
     title: "A Java consumer of 1,000 partitions",
     description: "A default consumer tails 1,000 partitions of one broker. All are idle, or one gets 100 \
-         records/s. A consumer of that partition alone shows the least that fetch sessions could \
-         cost. Values are the broker's CPU in percent of a core, in steps of 0.33.",
+         records/s. A consumer of that partition alone is the floor. \
+         Values are the broker's CPU in percent of a core, in steps of 0.33.",
     work: Workload::Dedicated(run),
     classes: &[],
     is_single_run: false,
@@ -41,8 +41,14 @@ fn run(bench: &mut Bench, rounds: &mut Rounds) {
     let [partitions, period_ms] = [PARTITIONS, PERIOD_MS].map(|it| bench.scaled_count(it));
     let mut client = JavaClient::on_load_cpu(bench.tools());
     let mut prepared_pids = HashSet::new();
+    let mut kinds = vec![
+        SystemKind::Headwater,
+        SystemKind::Kafka,
+        SystemKind::Previous,
+    ];
+    kinds.retain(|kind| bench.has(*kind));
     while rounds.start_next_run() {
-        for kind in [SystemKind::Headwater, SystemKind::Kafka] {
+        for &kind in &kinds {
             bench.measure_or_reset(rounds, kind, class, |bench| {
                 let system = bench.ensure_warmed_up(kind, class)?;
                 let pid = system.pids()[0];

@@ -223,7 +223,7 @@ fn port_of(address: &str) -> Result<u16> {
 }
 
 /// Runs an SDK call with the same timeout as external programs.
-pub(crate) fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
+fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build()?.block_on(async {
         tokio::time::timeout(LOAD_TIMEOUT, work)
