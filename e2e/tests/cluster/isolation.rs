@@ -123,12 +123,14 @@ async fn clients_leave_an_isolated_broker() {
     WAIT.until("it is ready again", async || is_ready()).await;
 }
 
-async fn wait_until_third_is_deposed(brokers: &[Broker]) {
-    let client = brokers[0].client().await;
-    WAIT.until("it is deposed", async || {
-        !leaders(&client).await.contains(&3)
-    })
-    .await;
+pub(crate) async fn wait_until_third_is_deposed(brokers: &[Broker]) {
+    for broker in &brokers[..2] {
+        let client = broker.client().await;
+        WAIT.until("it is deposed", async || {
+            !leaders(&client).await.contains(&3)
+        })
+        .await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

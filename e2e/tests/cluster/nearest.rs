@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use crate::harness::WAIT;
-use crate::isolation::{PARTITIONS, create_topic, kcat, start};
+use crate::isolation::{PARTITIONS, create_topic, kcat, start, wait_until_third_is_deposed};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const FOLLOWER_BYTES: &str = "headwater_follower_fetched_bytes_total";
@@ -105,35 +105,36 @@ async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs kcat"]
-async fn kcat_leaves_a_follower_that_is_cut_off() {
+async fn kcat_reads_from_the_follower_and_after_a_restart_avoids_one_that_is_cut_off() {
     require(&[Tool::Kcat]);
     let link = watch::Sender::new(true);
-    let (brokers, _secret, port) = start(link.subscribe()).await;
+    let (brokers, _secret, _) = start(link.subscribe()).await;
     let client = brokers[0].client().await;
     create_topic(&client).await;
     let producer = client.producer(ProducerConfig::new()).unwrap();
-    let output = tempfile::NamedTempFile::new().unwrap();
-    let mut command = kcat(port);
-    command.arg("-Xclient.rack=zone-3");
-    let _kcat = Process::start(command.stdout(output.reopen().unwrap())).unwrap();
-    let mut expected = String::new();
+    let (_, port) = brokers[0].setting("listen.kafka").rsplit_once(':').unwrap();
+    let mut expected = Vec::new();
+    // Each round starts kcat again, because librdkafka 2.0 stays on a follower that has failed.
     let mut round = async |value| {
         produce(&producer, value).await;
-        expected += &format!("{value}\n").repeat(PARTITIONS as usize);
-        WAIT.until("kcat prints the records", async || {
+        expected.extend((0..PARTITIONS).map(|partition| format!("{value} {partition}")));
+        let output = tempfile::NamedTempFile::new().unwrap();
+        let mut command = kcat(port.parse().unwrap());
+        command.args(["-Xclient.rack=zone-3", "-f", "%s %p\n"]);
+        let _kcat = Process::start(command.stdout(output.reopen().unwrap())).unwrap();
+        WAIT.until("kcat prints each record once", async || {
             let printed = std::fs::read_to_string(output.path()).unwrap();
-            observe(printed, |printed| *printed == expected)
+            let mut lines: Vec<String> = printed.lines().map(str::to_owned).collect();
+            lines.sort_unstable();
+            observe(lines, |lines| *lines == expected)
         })
         .await;
     };
     round(0).await;
-    assert!(brokers[2].metric(FOLLOWER_BYTES) > 0.0);
+    let follower_bytes = brokers[2].metric(FOLLOWER_BYTES);
+    assert!(follower_bytes > 0.0);
     link.send_replace(false);
-    WAIT.until("it is unready", async || {
-        brokers[2].http_get("/readyz").is_none()
-    })
-    .await;
-    let before = remote_bytes(&brokers);
+    wait_until_third_is_deposed(&brokers).await;
     round(1).await;
-    assert!(remote_bytes(&brokers) > before);
+    assert!(brokers[2].metric(FOLLOWER_BYTES) <= follower_bytes);
 }
