@@ -46,6 +46,7 @@ use super::{Harness, batch};
 const LISTEN: (&str, &str) = ("listen.kafka", "127.0.0.1:0");
 
 /// Kafka's error codes.
+const OFFSET_OUT_OF_RANGE: i16 = 1;
 const UNKNOWN_TOPIC: i16 = 3;
 const OUT_OF_ORDER: i16 = 45;
 const UNKNOWN_TOPIC_ID: i16 = 100;

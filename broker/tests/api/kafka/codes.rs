@@ -15,7 +15,6 @@ use kafka_protocol::messages::{
 
 use super::*;
 
-const OFFSET_OUT_OF_RANGE: i16 = 1;
 const COORDINATOR_NOT_AVAILABLE: i16 = 15;
 const UNKNOWN_MEMBER_ID: i16 = 25;
 const INVALID_PARTITIONS: i16 = 37;

@@ -13,7 +13,6 @@ use crate::{cluster, proxy};
 
 const PARTITIONS: i32 = 20;
 const VERSION: i16 = 12;
-const OFFSET_OUT_OF_RANGE: i16 = 1;
 const SESSION_NOT_FOUND: i16 = 70;
 const INVALID_SESSION_EPOCH: i16 = 71;
 const SESSION_TOPIC_ID_ERROR: i16 = 106;
