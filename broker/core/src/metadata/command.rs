@@ -24,7 +24,7 @@ use super::topic_config::TopicConfig;
 /// The highest feature level that this build supports. Raise it with each new command and each
 /// change of a persisted format. Below [`OUTCOMES_LEVEL`] every broker runs every command, so the
 /// behaviour of commands at those levels must never change.
-pub const FEATURE_LEVEL: u32 = 12;
+pub const FEATURE_LEVEL: u32 = 13;
 /// The feature level of tiered storage.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level that adds consumer groups, and the broker details that a multi-broker cluster
@@ -53,6 +53,8 @@ pub const SECURITY_LEVEL: u32 = 10;
 pub const COMPACTION_LEVEL: u32 = 11;
 /// The feature level of transactions and of Kafka's consumer group protocol.
 pub const TRANSACTIONS_LEVEL: u32 = 12;
+/// The feature level of version 0.2.0, which records what a restore or a recovery must protect.
+pub const RECOVERY_LEVEL: u32 = 13;
 
 /// A change to the metadata. Each command is validated separately and applied atomically.
 #[derive(Clone, PartialEq, Eq, Debug)]

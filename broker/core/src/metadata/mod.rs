@@ -35,8 +35,9 @@ pub use applied::{Applied, BrokerRegistration};
 pub use command::{
     AllocateProducerIds, COMPACTION_LEVEL, Command, ConfirmIncarnation, CreateGroupsTopic,
     CreateTopic, DeleteTopic, FEATURE_LEVEL, FormCluster, GROUPS_LEVEL, InitNamedProducer,
-    KAFKA_LEVEL, LostWrites, OPERATOR_LEVEL, OUTCOMES_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL,
-    RegisterBroker, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL, TRANSACTIONS_LEVEL, UpdateTopic,
+    KAFKA_LEVEL, LostWrites, OPERATOR_LEVEL, OUTCOMES_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL,
+    REPLICAS_LEVEL, RegisterBroker, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL, TRANSACTIONS_LEVEL,
+    UpdateTopic,
 };
 pub(crate) use decision::Decision;
 pub use election::{ElectLeaders, ElectionKind, ElectionOutcome};
