@@ -17,6 +17,7 @@ mod point_in_time;
 mod protect;
 mod release;
 mod report;
+mod select;
 mod source;
 
 use std::collections::BTreeSet;
@@ -203,7 +204,7 @@ async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> 
     let requested_cluster = unfinished
         .as_ref()
         .map_or(options.cluster, |unfinished| Some(unfinished.cluster));
-    let cluster = source::select_cluster(&store, &url, requested_cluster, resumed_cluster).await?;
+    let cluster = select::select_cluster(&store, &url, requested_cluster, resumed_cluster).await?;
     let new_cluster = resumed_cluster.unwrap_or_else(Uuid::new_v4);
     let restore = Restore {
         url,
