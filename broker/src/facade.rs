@@ -8,6 +8,7 @@
 mod access;
 mod admin;
 mod calls;
+mod cleanup;
 mod cluster;
 mod compaction;
 mod console_links;

@@ -145,6 +145,9 @@ pub const RECOVERY_GAP: u64 = 1_000_000_000;
 pub const RECOVERY_LEADER_EPOCH_GAP: u32 = 100_000;
 /// The recovery gap for broker ids.
 pub const RECOVERY_BROKER_ID_GAP: u32 = 100;
+/// Time for which cleanup is paused from the first start after a restore or a recovery. It includes
+/// a working day in which to check the topics' settings, whenever the disaster happened.
+pub const CLEANUP_PAUSE_MS: u64 = 24 * 60 * 60 * 1_000;
 /// Maximum number of unconfirmed incarnation ids in a data directory's identity file. One is added
 /// at each start and once a minute. Without a quorum the list fills in 17 hours, after which
 /// entries are dropped from its middle.

@@ -98,6 +98,7 @@ impl Broker {
         }
         findings.extend(self.security_findings());
         findings.extend(self.cluster_findings());
+        findings.extend(self.cleanup_finding());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.groups.findings());
         findings.extend(self.stalled_partition_findings());
@@ -181,7 +182,11 @@ impl Broker {
                 "the disk is smaller than disk_guard.high_water_bytes; lower that setting",
             );
         }
-        full.with_remedy(full_disk::remedy(self.tier_location()))
+        let remedy = full_disk::remedy(self.tier_location());
+        if self.image().is_cleanup_paused() {
+            return full.with_remedy(format!("{remedy}. Retention is paused; see CLEANUP_PAUSED"));
+        }
+        full.with_remedy(remedy)
     }
 
     fn tier_findings(&self, tier: &BrokerTier, status: &TierStatusSnapshot) -> Vec<Finding> {

@@ -53,6 +53,8 @@ pub struct Policy {
     /// Whether the wall clock is untrusted, which disables time-based retention and keeps
     /// tombstones from ageing.
     pub wall_clock_suspect: bool,
+    /// Stops retention, compaction and garbage collection.
+    pub is_cleanup_paused: bool,
     /// Interval between retention checks.
     pub retain_interval_ms: u64,
     /// Time that an unreferenced object is kept.
@@ -271,8 +273,10 @@ impl Partition {
             self.plan_uploads(log, new_uuid, &mut actions);
         }
         self.plan_write(log, policy, now, new_uuid, &mut actions);
-        self.plan_retain(log, policy, now, &mut actions);
-        self.plan_gc(confirmed_ms, policy, now, new_uuid, &mut actions);
+        if !policy.is_cleanup_paused {
+            self.plan_retain(log, policy, now, &mut actions);
+            self.plan_gc(confirmed_ms, policy, now, new_uuid, &mut actions);
+        }
         actions
     }
 

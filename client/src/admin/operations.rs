@@ -183,4 +183,17 @@ impl Admin {
         let response = self.unwrap_response(service.upgrade_cluster(request).await)?;
         required(response.plan, "UpgradeClusterResponse.plan")
     }
+
+    /// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
+    /// paused for 24 hours after a restore or a quorum recovery.
+    ///
+    /// Returns whether they were paused. With `validate_only`, nothing is changed.
+    pub async fn resume_cleanup(&self, validate_only: bool) -> Result<bool, Error> {
+        let request = self
+            .transport()
+            .unary_request(v1::ResumeCleanupRequest { validate_only });
+        let mut service = self.transport().cluster_service();
+        let response = self.unwrap_response(service.resume_cleanup(request).await)?;
+        Ok(response.was_paused)
+    }
 }

@@ -831,6 +831,20 @@ pub struct ElectLeaderResponse {
     #[prost(message, optional, tag = "1")]
     pub plan: ::core::option::Option<Plan>,
 }
+/// Request for `ResumeCleanup`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeCleanupRequest {
+    /// Reports whether cleanup is paused, and changes nothing.
+    #[prost(bool, tag = "1")]
+    pub validate_only: bool,
+}
+/// Response for `ResumeCleanup`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeCleanupResponse {
+    /// Whether cleanup was paused when the request arrived.
+    #[prost(bool, tag = "1")]
+    pub was_paused: bool,
+}
 /// Request for `UpgradeCluster`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpgradeClusterRequest {
@@ -1538,6 +1552,32 @@ pub mod cluster_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
+        /// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+        pub async fn resume_cleanup(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ResumeCleanupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeCleanupResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.ClusterService/ResumeCleanup",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("headwater.v1.ClusterService", "ResumeCleanup"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1684,6 +1724,15 @@ pub mod cluster_service_server {
             request: tonic::Request<super::UpgradeClusterRequest>,
         ) -> std::result::Result<
             tonic::Response<super::UpgradeClusterResponse>,
+            tonic::Status,
+        >;
+        /// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
+        /// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+        async fn resume_cleanup(
+            &self,
+            request: tonic::Request<super::ResumeCleanupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeCleanupResponse>,
             tonic::Status,
         >;
     }
@@ -2431,6 +2480,51 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = UpgradeClusterSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.ClusterService/ResumeCleanup" => {
+                    #[allow(non_camel_case_types)]
+                    struct ResumeCleanupSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::ResumeCleanupRequest>
+                    for ResumeCleanupSvc<T> {
+                        type Response = super::ResumeCleanupResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ResumeCleanupRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::resume_cleanup(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ResumeCleanupSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -376,7 +376,7 @@ pub struct Command {
     pub feature_level: u32,
     #[prost(
         oneof = "command::Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35"
     )]
     pub body: ::core::option::Option<command::Body>,
 }
@@ -471,6 +471,12 @@ pub mod command {
         /// Level 10.
         #[prost(message, tag = "33")]
         ChangeSecurity(super::ChangeSecurity),
+        /// Level 13, but accepted at any level of the cluster.
+        #[prost(message, tag = "34")]
+        ScheduleCleanup(super::ScheduleCleanup),
+        /// Level 13, but accepted at any level of the cluster.
+        #[prost(message, tag = "35")]
+        ResumeCleanup(super::ResumeCleanup),
     }
 }
 /// A broker, regardless of its registration.
@@ -797,6 +803,15 @@ pub struct TopicPartition {
     #[prost(uint32, tag = "2")]
     pub partition: u32,
 }
+/// Sets the end of a pause of cleanup that has none.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ScheduleCleanup {
+    #[prost(int64, tag = "1")]
+    pub time_ms: i64,
+}
+/// Ends a pause of cleanup.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeCleanup {}
 /// The writes that a broker's disk may have lost since its last registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -938,6 +953,19 @@ pub struct Image {
     /// Level 10.
     #[prost(message, repeated, tag = "19")]
     pub issuers: ::prost::alloc::vec::Vec<Issuer>,
+    /// Present from a restore or a recovery until cleanup resumes. Level 13.
+    #[prost(message, optional, tag = "20")]
+    pub cleanup_pause: ::core::option::Option<CleanupPause>,
+}
+/// A pause of retention, compaction, garbage collection and the expiry of group offsets.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CleanupPause {
+    /// Absent until the cluster's first start.
+    #[prost(int64, optional, tag = "1")]
+    pub end_time_ms: ::core::option::Option<i64>,
+    /// The cluster's feature level. Meanwhile the image states at least 13, which stops older brokers.
+    #[prost(uint32, tag = "2")]
+    pub feature_level: u32,
 }
 /// The result of `FormCluster`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1305,6 +1333,7 @@ pub enum Effect {
     RackSet = 16,
     DisruptionTokenChanged = 17,
     SecurityChanged = 18,
+    CleanupPauseChanged = 19,
 }
 impl Effect {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1332,6 +1361,7 @@ impl Effect {
             Self::RackSet => "EFFECT_RACK_SET",
             Self::DisruptionTokenChanged => "EFFECT_DISRUPTION_TOKEN_CHANGED",
             Self::SecurityChanged => "EFFECT_SECURITY_CHANGED",
+            Self::CleanupPauseChanged => "EFFECT_CLEANUP_PAUSE_CHANGED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1356,6 +1386,7 @@ impl Effect {
             "EFFECT_RACK_SET" => Some(Self::RackSet),
             "EFFECT_DISRUPTION_TOKEN_CHANGED" => Some(Self::DisruptionTokenChanged),
             "EFFECT_SECURITY_CHANGED" => Some(Self::SecurityChanged),
+            "EFFECT_CLEANUP_PAUSE_CHANGED" => Some(Self::CleanupPauseChanged),
             _ => None,
         }
     }

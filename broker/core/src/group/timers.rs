@@ -128,6 +128,7 @@ impl Coordinator {
             let is_in_use = self.transactions.offsets.partitions(key).next().is_some();
             if self.retention_left_ms(since_ms) == 0
                 && !self.context.wall_clock_suspect
+                && !self.topology.is_cleanup_paused
                 && !is_in_use
             {
                 self.remove_group(key);

@@ -19,6 +19,8 @@ pub struct TopicInfo {
 pub struct Topology {
     topics: SharedMap<TopicName, TopicInfo>,
     names: SharedMap<TopicId, TopicName>,
+    /// While set, no offsets expire.
+    pub(super) is_cleanup_paused: bool,
 }
 
 impl Topology {
@@ -27,7 +29,11 @@ impl Topology {
         let topics: SharedMap<_, _> = topics.into_iter().collect();
         let by_id = |(name, info): (&TopicName, &TopicInfo)| (info.id, name.clone());
         let names = topics.iter().map(by_id).collect();
-        Topology { topics, names }
+        Topology {
+            topics,
+            names,
+            is_cleanup_paused: false,
+        }
     }
 
     pub fn from_image(image: &Image) -> Topology {
@@ -37,6 +43,7 @@ impl Topology {
     /// Turns the topology of `before` into that of `after`, at the cost of the changed topics.
     pub fn updated(&self, before: &Image, after: &Image) -> Topology {
         let mut topology = self.clone();
+        topology.is_cleanup_paused = after.is_cleanup_paused();
         let is_user_topic = |id| {
             ![before, after]
                 .iter()

@@ -153,6 +153,10 @@ findings! {
     Quarantined "QUARANTINED" Warning,
         "An unknown topic directory was moved to `quarantine`.",
         "inspect `quarantine` in the data directory; the broker never deletes it";
+    CleanupPaused "CLEANUP_PAUSED" Warning,
+        "After a restore or a quorum recovery, retention, compaction, garbage collection and the \
+         expiry of group offsets wait for 24 hours.",
+        "check each topic's retention and cleanup policy; to end the pause early, run `headwater cluster resume-cleanup`";
     ClockSuspect "CLOCK_SUSPECT" Warning,
         "The wall clock may be wrong. Time-based retention is paused for an hour.",
         "check the machine's clock";

@@ -8,7 +8,8 @@ use crate::ids::BrokerId;
 
 /// Reasons of findings that every broker derives from its copy of the metadata. To avoid duplicates
 /// and stale findings, a report takes them from a single broker that is in contact with the quorum.
-const FROM_METADATA: [Reason; 6] = [
+const FROM_METADATA: &[Reason] = &[
+    Reason::CleanupPaused,
     Reason::QuorumLost,
     Reason::NoLeader,
     Reason::TooFewInSync,

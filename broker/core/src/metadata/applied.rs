@@ -84,6 +84,8 @@ pub enum Applied {
     /// The disruption token was taken or returned.
     DisruptionTokenChanged,
     SecurityChanged,
+    /// The pause of cleanup has an end time now, or has ended.
+    CleanupPauseChanged,
 }
 
 /// The result of a broker's registration.

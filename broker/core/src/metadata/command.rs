@@ -188,6 +188,13 @@ pub enum Command {
     ElectLeaders(ElectLeaders),
     /// Changes users, rules, quotas, issuers or the login switch. Idempotent.
     ChangeSecurity(ChangeSecurity),
+    /// Sets the end of a [`super::CleanupPause`]. Has no effect if it has one.
+    ScheduleCleanup {
+        /// Unix milliseconds.
+        time_ms: i64,
+    },
+    /// Ends a [`super::CleanupPause`]. Idempotent.
+    ResumeCleanup,
 }
 
 impl Command {
@@ -246,6 +253,7 @@ impl Command {
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
             Command::ReportReplicas(_) => REPAIR_LEVEL,
             Command::ChangeSecurity(_) => SECURITY_LEVEL,
+            Command::ScheduleCleanup { .. } | Command::ResumeCleanup => RECOVERY_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)

@@ -3,6 +3,7 @@
 mod admin_state;
 mod assignments;
 mod brokers;
+mod cleanup;
 mod compaction;
 mod diff;
 mod disruption;
@@ -32,6 +33,7 @@ use std::sync::Arc;
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 
+pub use self::cleanup::CleanupPause;
 pub use self::diff::TopicChange;
 use super::applied::Applied;
 use super::command::{Command, FEATURE_LEVEL, FormCluster, KAFKA_LEVEL};
@@ -75,6 +77,7 @@ pub struct Image {
     pub(super) restored_from: Option<RestoredFrom>,
     pub(super) disruption_token: Option<DisruptionToken>,
     pub(super) security: Security,
+    pub(super) cleanup_pause: Option<CleanupPause>,
     /// The user topics with a partition that is moving, has no leader, or has replicas that may
     /// have lost writes. Derived, so that frequent commands need not visit the other topics.
     pub(super) unsettled: SharedMap<TopicName, ()>,
@@ -104,6 +107,7 @@ impl Default for Image {
             restored_from: None,
             disruption_token: None,
             security: Security::default(),
+            cleanup_pause: None,
             unsettled: SharedMap::default(),
             entity_digest: Digest::default(),
             is_diverged: false,
@@ -168,6 +172,8 @@ impl Image {
             }
             Command::ReturnDisruptionToken { broker } => self.return_disruption_token(*broker),
             Command::ChangeSecurity(change) => self.change_security(change)?,
+            Command::ScheduleCleanup { time_ms } => self.schedule_cleanup(*time_ms),
+            Command::ResumeCleanup => self.resume_cleanup(),
         };
         if applied.changes_image() {
             self.revision = self.next_revision();
@@ -380,6 +386,8 @@ impl Image {
         match command {
             // Raising the level does not require the new level.
             Command::RaiseFeatureLevel { .. } => Ok(()),
+            // See `required_feature_level`.
+            Command::ScheduleCleanup { .. } | Command::ResumeCleanup => Ok(()),
             _ if required > current => Err(Rejected::FeatureLevelTooLow {
                 needed: required,
                 current,

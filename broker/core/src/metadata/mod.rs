@@ -48,7 +48,7 @@ pub use entities::{
 };
 pub use error::MetadataError;
 pub use identity::{Identity, StartupState};
-pub use image::{Image, TopicChange};
+pub use image::{CleanupPause, Image, TopicChange};
 pub use impairment::Impairment;
 pub use in_sync::{AlterIsr, IsrChange, IsrChangeRejected, IsrChangeResults};
 pub use kafka_config::{KAFKA_KEYS, KafkaConfigError, KafkaKey, KafkaValues, Syntax};

@@ -53,6 +53,7 @@ impl Changes {
         };
         // The feature level determines the producer limit, and whether topics are compacted.
         let same_defaults = before.topic_defaults() == after.topic_defaults()
+            && before.is_cleanup_paused() == after.is_cleanup_paused()
             && [KAFKA_LEVEL, COMPACTION_LEVEL].iter().all(|level| {
                 (before.feature_level() >= *level) == (after.feature_level() >= *level)
             });

@@ -224,6 +224,19 @@ impl ClusterService for Service {
         Ok(Response::new(self.upgrade(request).await?))
     }
 
+    async fn resume_cleanup(
+        &self,
+        request: Request<v1::ResumeCleanupRequest>,
+    ) -> Result<Response<v1::ResumeCleanupResponse>, Status> {
+        let (principal, validate_only) =
+            (self.principal(&request), request.get_ref().validate_only);
+        let was_paused = self
+            .broker
+            .resume_cleanup(&principal, validate_only)
+            .await?;
+        Ok(Response::new(v1::ResumeCleanupResponse { was_paused }))
+    }
+
     async fn get_quorum(
         &self,
         request: Request<v1::GetQuorumRequest>,

@@ -110,6 +110,7 @@ fn grpc_needs(method: &str) -> Forms {
         | "RebalancePartitions"
         | "MovePartition"
         | "ElectLeader"
+        | "ResumeCleanup"
         | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
         "ChangeSecurity" => &[
             (Plain, &[(Alter, Cluster)]),

@@ -190,6 +190,11 @@ async fn a_restored_cluster_reads_and_compacts_the_old_clusters_objects() {
     assert_eq!(restore(options).await.unwrap().problems_total, 0);
     let mut new = start(dir, bucket.path(), "false").await;
     assert_eq!(new.grpc_records().await, latest(180..200));
+    let resumed = new
+        .cluster
+        .resume_cleanup(v1::ResumeCleanupRequest::default())
+        .await;
+    assert!(resumed.unwrap().into_inner().was_paused);
     new.overwrite(200..210).await;
     new.seal().await;
     new.wait_for_records(&latest(190..210)).await;

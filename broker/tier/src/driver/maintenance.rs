@@ -48,7 +48,9 @@ impl Driver {
             });
         }
         let exists = |id| image.topic_by_id(id).is_some();
-        if let Some(topic) = self.superseded.plan(now_ms, exists) {
+        if !image.is_cleanup_paused()
+            && let Some(topic) = self.superseded.plan(now_ms, exists)
+        {
             self.trim_topic_metadata(topic, grace_ms);
         }
     }

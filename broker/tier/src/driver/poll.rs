@@ -125,6 +125,7 @@ impl Driver {
             retention: Retention { ms, bytes },
             compaction: self.compaction_policy(image, topic, &effective),
             wall_clock_suspect: self.parts.host.is_wall_clock_suspect(),
+            is_cleanup_paused: image.is_cleanup_paused(),
             retain_interval_ms: settings.retention_check_interval_ms,
             grace_ms: settings.gc_grace_ms,
             gc_interval_ms: settings.gc_interval_ms,

@@ -284,16 +284,17 @@ impl Compactor {
     }
 
     pub(super) fn update_policy(&mut self, policy: &Policy) {
-        if self.policy != policy.compaction {
+        let compaction = policy.compaction.filter(|_| !policy.is_cleanup_paused);
+        if self.policy != compaction {
             self.cancel();
             (self.consecutive_failures, self.error, self.retry_at_ms) = (0, None, 0);
         }
         // The minimum lag was judged by a clock that may have been wrong.
         let is_clock_back = self.is_wall_clock_suspect && !policy.wall_clock_suspect;
-        if is_clock_back || policy.compaction.is_none() {
+        if is_clock_back || compaction.is_none() {
             self.survey = None;
         }
-        self.policy = policy.compaction;
+        self.policy = compaction;
         self.is_wall_clock_suspect = policy.wall_clock_suspect;
     }
 

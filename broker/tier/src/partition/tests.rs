@@ -29,6 +29,7 @@ fn policy() -> Policy {
         retention: Retention::default(),
         compaction: None,
         wall_clock_suspect: false,
+        is_cleanup_paused: false,
         retain_interval_ms: 1_000,
         grace_ms: GRACE_MS,
         gc_interval_ms: 3_600_000,
@@ -413,5 +414,21 @@ fn objects_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
     assert_eq!(
         kept(&fixture.plan(Some(head(3, 0, 20)), &log, GRACE_MS + 1)),
         Some([false; 2])
+    );
+}
+
+#[test]
+fn paused_cleanup_stops_retention_and_garbage_collection_but_not_uploads() {
+    let (head, log) = (Some(head(1, 0, 10)), log(0, &[(10, 20)]));
+    let mut fixture = Fixture::new(head);
+    fixture.policy.retention.ms = Some(1);
+    fixture.policy.is_cleanup_paused = true;
+    let paused = fixture.plan(head, &log, 2 * GRACE_MS);
+    assert!(matches!(paused[..], [Action::Upload(_)]), "{paused:?}");
+    fixture.policy.is_cleanup_paused = false;
+    let resumed = fixture.plan(head, &log, 2 * GRACE_MS);
+    assert!(
+        matches!(resumed[..], [Action::Retain(_), Action::CollectGarbage(_)]),
+        "{resumed:?}"
     );
 }

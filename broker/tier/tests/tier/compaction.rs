@@ -92,6 +92,17 @@ fn a_tombstone_ages_from_the_commit_of_its_pass_and_not_on_a_suspect_clock() {
 }
 
 #[test]
+fn no_pass_runs_while_cleanup_is_paused() {
+    let mut leader = leader_with("ab/ac");
+    leader.policy.is_cleanup_paused = true;
+    leader.run_for(2 * GRACE_MS);
+    assert_eq!(leader.letters(), "abac");
+    leader.policy.is_cleanup_paused = false;
+    leader.settle();
+    assert_eq!(leader.letters(), "bac");
+}
+
+#[test]
 fn an_object_that_loses_nothing_is_kept_unless_it_has_a_small_neighbour() {
     let mut leader = leader_with("abcd/e/fghi/jklm/n/o/pqrj");
     leader.compaction().segment_bytes = 600;

@@ -221,6 +221,7 @@ impl ClusterService for FakeState {
         move_partition: MovePartitionRequest => MovePartitionResponse,
         elect_leader: ElectLeaderRequest => ElectLeaderResponse,
         upgrade_cluster: UpgradeClusterRequest => UpgradeClusterResponse,
+        resume_cleanup: ResumeCleanupRequest => ResumeCleanupResponse,
     }
 }
 

@@ -219,5 +219,6 @@ impl ClusterService for Cluster {
         move_partition: MovePartitionRequest => MovePartitionResponse,
         elect_leader: ElectLeaderRequest => ElectLeaderResponse,
         upgrade_cluster: UpgradeClusterRequest => UpgradeClusterResponse,
+        resume_cleanup: ResumeCleanupRequest => ResumeCleanupResponse,
     }
 }

@@ -65,6 +65,9 @@ impl Simulation {
             return;
         };
         let (image, lost) = (self.check.image.clone(), self.lost_brokers());
+        if image.is_cleanup_paused() {
+            self.submit_command(id, Command::ResumeCleanup);
+        }
         for broker in image.brokers() {
             let is_stuck =
                 |(_, it): (PartitionKey, &Partition)| it.final_replicas().contains(&broker.id);

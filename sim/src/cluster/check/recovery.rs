@@ -28,6 +28,9 @@ impl Simulation {
                 return Err(format!("{broker:?}"));
             }
         }
+        if image.is_cleanup_paused() {
+            return Err("cleanup is paused".to_owned());
+        }
         if let Some((topic, marker)) = image.deleted_topics().next() {
             return Err(format!("the deletion of {topic} is pending: {marker:?}"));
         }

@@ -180,6 +180,8 @@ impl Simulation {
         let serving = process.serving.as_mut().expect("the logs are open");
         let mut observation = Observation {
             now_ms,
+            wall_ms: process.clock.now().wall_ms,
+            wall_clock_suspect: process.clock.is_suspect(),
             session_expired: process.session.is_expired(now_ms),
             session_confirmed_ms: process.session.confirmed_ms(),
             disk_full: serving.storage.is_full(),

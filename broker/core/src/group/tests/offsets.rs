@@ -2,8 +2,11 @@
 
 use headwater_log::PartitionKey;
 
-use crate::group::testing::{Consumer, Harness, join, name, offset, partition, settle, topic_id};
+use crate::group::testing::{
+    Consumer, Harness, join, name, offset, partition, settle, topic_id, topology,
+};
 use crate::group::*;
+use crate::metadata::Image;
 
 const GROUP: &str = "billing";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -267,6 +270,19 @@ fn offsets_expire_a_week_after_the_last_member_or_commit() {
         harness.request(GROUP, Request::Describe),
         Err(Rejection::GroupNotFound { .. })
     ));
+}
+
+#[test]
+fn offsets_do_not_expire_while_cleanup_is_paused() {
+    let mut harness = Harness::new(&[("orders", 1)]);
+    commit_as_non_member(&mut harness, partition(1, 0), 71).unwrap();
+    let (resumed, mut paused) = (Image::default(), Image::default());
+    paused.pause_cleanup();
+    for (image, is_kept) in [(&paused, true), (&resumed, false)] {
+        harness.set_topology(topology(&[("orders", 1)]).updated(&resumed, image));
+        (0..8).for_each(|_| harness.advance(DAY_MS));
+        assert_eq!(harness.request(GROUP, Request::Describe).is_ok(), is_kept);
+    }
 }
 
 #[test]

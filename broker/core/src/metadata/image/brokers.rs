@@ -163,8 +163,8 @@ impl Image {
         }
         check_rack(rack)?;
         check_addresses(addresses)?;
-        if *feature_level_max < self.feature_level {
-            let (needed, level) = (self.feature_level, *feature_level_max);
+        let (needed, level) = (self.required_feature_level(), *feature_level_max);
+        if level < needed {
             return Err(Rejected::BrokerTooOld { needed, level });
         }
         let same_name = self.brokers.values().find(|broker| {

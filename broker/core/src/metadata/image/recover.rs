@@ -58,6 +58,7 @@ impl Image {
             .saturating_add_unsigned(RECOVERY_GAP);
         self.next_broker_id.0 += RECOVERY_BROKER_ID_GAP;
         self.first_leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
+        self.pause_cleanup();
         self.rebuild_derived();
         Ok(self)
     }

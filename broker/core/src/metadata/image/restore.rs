@@ -66,6 +66,7 @@ impl Image {
         for topic in image.all_topics_mut() {
             clear_replicas(Arc::make_mut(topic));
         }
+        image.pause_cleanup();
         image.rebuild_derived();
         image
     }

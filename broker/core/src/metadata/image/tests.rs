@@ -1,6 +1,7 @@
 //! Effects and rejections of metadata commands.
 
 mod admin_state;
+mod cleanup;
 mod compaction;
 mod defaults;
 mod disruption;

@@ -35,7 +35,7 @@ results! {
     effects: NoChange ClusterFormed IncarnationConfirmed TierAdopted TopicDefaultsSet BrokerFenced
         BrokerUnfenced AdminStateChanged BrokerRetired ReplicasReassigned UncleanLeaderElected
         LogEndsReported ReplicasReported ImpairmentSet LeadershipReclaimed LeadersElected RackSet
-        DisruptionTokenChanged SecurityChanged;
+        DisruptionTokenChanged SecurityChanged CleanupPauseChanged;
     details:
     Err(rejected) => Kind::Rejection(rejected.into()),
     Ok(Applied::BrokerRegistered(registration)) => Kind::BrokerRegistered(registration.into()),

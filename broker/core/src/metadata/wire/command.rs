@@ -118,6 +118,10 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
                 time_ms: *time_ms,
             })
         }
+        Command::ScheduleCleanup { time_ms } => {
+            Body::ScheduleCleanup(pb::ScheduleCleanup { time_ms: *time_ms })
+        }
+        Command::ResumeCleanup => Body::ResumeCleanup(pb::ResumeCleanup {}),
         Command::ReturnDisruptionToken { broker } => {
             Body::ReturnDisruptionToken(pb::BrokerId { broker: broker.0 })
         }
@@ -275,6 +279,10 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
             broker: BrokerId(take.broker),
             time_ms: take.time_ms,
         },
+        Body::ScheduleCleanup(schedule) => Command::ScheduleCleanup {
+            time_ms: schedule.time_ms,
+        },
+        Body::ResumeCleanup(_) => Command::ResumeCleanup,
         Body::ReturnDisruptionToken(holder) => Command::ReturnDisruptionToken {
             broker: BrokerId(holder.broker),
         },

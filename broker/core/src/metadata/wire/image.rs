@@ -18,7 +18,7 @@ use crate::ids::{
 use crate::limits::COUNTER_MAX;
 use crate::metadata::command::FEATURE_LEVEL;
 use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer, Topic};
-use crate::metadata::image::Image;
+use crate::metadata::image::{CleanupPause, Image};
 use crate::metadata::tier::RestoredFrom;
 use crate::names::TopicName;
 use crate::pb::metadata as pb;
@@ -57,7 +57,11 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
 /// Returns an image's message without its collections of entities.
 pub(super) fn scalars(image: &Image) -> pb::Image {
     pb::Image {
-        feature_level: image.feature_level,
+        feature_level: image.required_feature_level(),
+        cleanup_pause: image.cleanup_pause.map(|pause| pb::CleanupPause {
+            end_time_ms: pause.end_time_ms,
+            feature_level: image.feature_level,
+        }),
         revision: image.revision.0,
         cluster: image.cluster.map(|cluster| pb::Cluster {
             id: cluster.id.0.into(),
@@ -212,7 +216,14 @@ fn read_scalars(image: &mut Image, message: &mut pb::Image) -> Result<(), WireEr
         ));
     }
     image.revision = Revision(message.revision);
-    image.feature_level = message.feature_level;
+    let pause = message.cleanup_pause;
+    image.feature_level = pause.map_or(message.feature_level, |pause| pause.feature_level);
+    image.cleanup_pause = pause.map(|pause| CleanupPause {
+        end_time_ms: pause.end_time_ms,
+    });
+    if image.required_feature_level() != message.feature_level {
+        return Err(malformed("feature level of the pause", image.feature_level));
+    }
     image.security.login_mode = read_login_mode(message.login_mode)?;
     image.security.revision = Revision(message.security_revision);
     image.cluster = message.cluster.as_ref().map(read_cluster).transpose()?;

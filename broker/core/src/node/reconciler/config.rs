@@ -59,6 +59,7 @@ impl ReconcilerConfig {
         let has_tier = |tier: TierPlacement| partition.may_use_tier(tier.is_private);
         let effective = image.effective_config(topic, &self.defaults);
         let (retention_ms, retention_bytes) = effective.retention_limits();
+        let cleans_up = !image.is_cleanup_paused();
         let tier = self.tier.filter(|it| has_tier(*it) && effective.tiering);
         let segment_ms_max = tier.and_then(|it| it.segment_ms_max);
         ReplicaConfig {
@@ -76,8 +77,8 @@ impl ReconcilerConfig {
             log: LogConfig {
                 segment_bytes: effective.segment_bytes / self.segment_bytes_divisor,
                 segment_ms: effective.segment_ms.min(segment_ms_max.unwrap_or(u64::MAX)),
-                retention_ms,
-                retention_bytes,
+                retention_ms: retention_ms.filter(|_| cleans_up),
+                retention_bytes: retention_bytes.filter(|_| cleans_up),
                 index_interval_bytes: self.index_interval_bytes,
                 // The higher limit requires the feature level, because followers on an older
                 // version keep fewer producers and would evict active ones.
@@ -86,7 +87,9 @@ impl ReconcilerConfig {
                 } else {
                     PRODUCERS_RETAINED_MIN
                 },
-                compaction: image.compaction_config(topic, &self.defaults),
+                compaction: image
+                    .compaction_config(topic, &self.defaults)
+                    .filter(|_| cleans_up),
             },
         }
     }

@@ -151,6 +151,10 @@ pub(super) async fn call(
             let request = v1::RebalancePartitionsRequest { validate_only };
             errors(&send!(ClusterServiceClient.rebalance_partitions, request))
         }
+        "ResumeCleanup" => {
+            let request = v1::ResumeCleanupRequest { validate_only };
+            errors(&send!(ClusterServiceClient.resume_cleanup, request))
+        }
         "UpgradeCluster" => {
             let request = message!(UpgradeClusterRequest { validate_only });
             errors(&send!(ClusterServiceClient.upgrade_cluster, request))

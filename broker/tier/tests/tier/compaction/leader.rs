@@ -146,6 +146,7 @@ impl Leader {
                 merge_window_ms: None,
             }),
             wall_clock_suspect: false,
+            is_cleanup_paused: false,
             retain_interval_ms: 1_000,
             grace_ms: GRACE_MS,
             gc_interval_ms: 1_000 * GRACE_MS,

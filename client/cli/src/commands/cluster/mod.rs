@@ -1,5 +1,6 @@
 //! `headwater cluster`.
 
+mod cleanup;
 mod health;
 #[cfg(feature = "embedded")]
 mod local;
@@ -32,6 +33,8 @@ pub(crate) enum Command {
     ElectLeader(partitions::ElectArgs),
     /// Raise the feature level once all brokers run a new version
     Upgrade(upgrade::Args),
+    /// Resume retention and compaction after a restore or a recovery
+    ResumeCleanup(crate::commands::confirm::ConfirmArgs),
     /// Start a local cluster of several brokers
     #[cfg(feature = "embedded")]
     Start(local::StartArgs),
@@ -67,6 +70,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         }
         Command::ElectLeader(args) => crate::interruptible(partitions::elect(args, session)).await,
         Command::Upgrade(args) => crate::interruptible(upgrade::run(args, session)).await,
+        Command::ResumeCleanup(args) => crate::interruptible(cleanup::resume(args, session)).await,
         #[cfg(feature = "embedded")]
         Command::Start(args) => local::start(args, session).await,
         #[cfg(feature = "embedded")]

@@ -1,0 +1,46 @@
+//! Reports and ends the pause of cleanup that follows a restore or a recovery.
+
+use headwater_core::limits::CLEANUP_PAUSE_MS;
+use headwater_core::metadata::Command;
+
+use super::Broker;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::clock::format_timestamp;
+use crate::runtime::error::BrokerError;
+use crate::runtime::findings::{Finding, FindingReason};
+
+impl Broker {
+    /// Returns whether cleanup was paused. With `validate_only`, nothing is changed.
+    pub async fn resume_cleanup(
+        &self,
+        principal: &Principal,
+        validate_only: bool,
+    ) -> Result<bool, BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        // No command starts a pause, so even a stale image without one is right.
+        let was_paused = self.image().is_cleanup_paused();
+        if was_paused && !validate_only {
+            self.metadata
+                .propose_idempotent(Command::ResumeCleanup)
+                .await?;
+            self.audit_change(principal, "ResumeCleanup");
+        }
+        Ok(was_paused)
+    }
+
+    pub(super) fn cleanup_finding(&self) -> Option<Finding> {
+        let end = match self.image().cleanup_pause()?.end_time_ms {
+            Some(end_ms) => format!("until {}", format_timestamp(end_ms)),
+            None => format!("for {} hours", CLEANUP_PAUSE_MS / 3_600_000),
+        };
+        let message = format!(
+            "the cluster was restored or recovered, so retention, compaction, garbage collection \
+             and the expiry of group offsets are paused {end}"
+        );
+        Some(Finding::new(
+            FindingReason::CleanupPaused,
+            "cluster",
+            message,
+        ))
+    }
+}
