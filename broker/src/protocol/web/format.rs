@@ -1,12 +1,10 @@
 //! Formats counts, sizes, times and shell commands, and parses positions.
 
-use std::fmt::Write as _;
-
 use headwater_core::ids::BrokerId;
 use headwater_settings::parse_time_ms;
+pub(super) use headwater_settings::shell_word as quote;
 use prost_types::Timestamp;
 
-use super::text::is_hidden;
 use crate::runtime::error::BrokerError;
 
 /// Formats a count with thousands separators. A negative one is shown as 0.
@@ -88,48 +86,9 @@ pub(super) fn broker_ids(ids: &[BrokerId]) -> String {
         .join(",")
 }
 
-/// Quotes one word for a shell.
-pub(super) fn quote(word: &str) -> String {
-    if !word.is_empty()
-        && word
-            .chars()
-            .all(|it| it.is_ascii_alphanumeric() || "/._-:@,".contains(it))
-    {
-        return word.to_owned();
-    }
-    if !word.chars().any(is_hidden) {
-        return format!("'{}'", word.replace('\'', r"'\''"));
-    }
-    let mut quoted = "$'".to_owned();
-    for byte in word.bytes() {
-        match byte {
-            b' '..=b'~' if !b"'\\!".contains(&byte) => quoted.push(byte.into()),
-            _ => _ = write!(quoted, "\\x{byte:02x}"),
-        }
-    }
-    quoted + "'"
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_shell_reads_a_quoted_word_back_unchanged() {
-        for word in [
-            "",
-            "shop/orders",
-            "it's $(id) `id` \\ \"x\" *",
-            "two\nlines\u{1b}[2J'\\\u{202e}é",
-        ] {
-            let script = format!("printf %s {}", quote(word));
-            let output = std::process::Command::new("bash")
-                .args(["-c", &script])
-                .output()
-                .unwrap();
-            assert_eq!(output.stdout, word.as_bytes(), "{script}");
-        }
-    }
 
     #[test]
     fn times_are_read_as_they_are_shown() {

@@ -12,7 +12,7 @@ pub(super) const PREVIEW_BYTES_MAX: usize = 1 << 10;
 const INDENT_DEPTH_MAX: usize = 16;
 
 /// Whether a character is invisible, or changes the direction of the text around it.
-pub(super) fn is_hidden(character: char) -> bool {
+fn is_hidden(character: char) -> bool {
     character.is_control()
         || matches!(character, '\u{ad}' | '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')
 }

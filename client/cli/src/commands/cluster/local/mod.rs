@@ -241,7 +241,7 @@ impl Console<'_> {
     fn restart_command(&self, broker: &LocalBroker) -> String {
         let dir = &self.layout.dir;
         let dir = std::path::absolute(dir).unwrap_or_else(|_| dir.clone());
-        let dir = shell_quote(&dir.to_string_lossy());
+        let dir = headwater_settings::shell_word(&dir.to_string_lossy());
         format!(
             "{} cluster restart {} --data-dir {dir}",
             program_name(),
@@ -297,14 +297,5 @@ impl Console<'_> {
             print_line(&format!("  {}", paint.cyan(self.restart_command(broker))))?;
         }
         print_line("\nServing until Ctrl-C.")
-    }
-}
-
-fn shell_quote(text: &str) -> String {
-    let is_plain = |c: char| c.is_alphanumeric() || "/._-".contains(c);
-    if text.chars().all(is_plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
     }
 }
