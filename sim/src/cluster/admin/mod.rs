@@ -199,11 +199,11 @@ impl Simulation {
     fn admit(&mut self, command: &Command) -> bool {
         match command {
             Command::ElectUncleanLeader { partition, .. } => {
-                self.check.history(*partition).is_loss_accepted = true;
+                self.check.history(*partition).accept_loss();
             }
             Command::ElectLeaders(elect) if elect.kind == ElectionKind::Unclean => {
                 for key in &elect.partitions {
-                    self.check.history(*key).is_loss_accepted = true;
+                    self.check.history(*key).accept_loss();
                 }
             }
             Command::SetAdminState {

@@ -1,6 +1,7 @@
 //! A partition's committed records, as first reported by any replica.
 
 mod compaction;
+mod losses;
 mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +13,7 @@ use headwater_log::LogView;
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 pub(in crate::cluster) use self::compaction::{CompactionHistory, is_compacted, records_of};
+use self::losses::Loss;
 pub(in crate::cluster) use self::transactions::{Isolation, TransactionChange};
 use self::transactions::{TransactionHistory, is_unflagged};
 use crate::cluster::clients::{BatchId, ProduceRequest};
@@ -50,6 +52,8 @@ pub(in crate::cluster) struct History {
     pub(super) has_unsynced_commits: bool,
     /// Whether the topic has ever had durability `fsync`.
     pub(in crate::cluster) has_synced_commits: bool,
+    /// Oldest first. An election that loses nothing adds none.
+    pub(in crate::cluster) losses: Vec<Loss>,
     /// Whether an operator has ever accepted a loss.
     pub(in crate::cluster) is_loss_accepted: bool,
     /// Whether faults beyond the guarantees have left replicas that an operator must sort out. The
@@ -82,7 +86,7 @@ impl History {
     }
 
     /// Whether the next leader may lack committed records.
-    pub(super) fn may_lose(&self) -> bool {
+    pub(in crate::cluster) fn may_lose(&self) -> bool {
         self.loss_epoch > self.started_epoch || self.may_have_unrecorded_loss
     }
 
@@ -177,8 +181,14 @@ impl History {
 
     /// Drops the records from `end` on. The new leader's log starts at `log_start`.
     pub(super) fn truncate(&mut self, end: Offset, log_start: Offset) {
-        self.end = end;
-        let lost = self.batches.split_off(&end).into_values().collect();
+        let offsets = end..std::mem::replace(&mut self.end, end);
+        let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
+        if !offsets.is_empty() {
+            self.losses.push(Loss {
+                offsets,
+                batches: lost.clone(),
+            });
+        }
         if end <= log_start && log_start > Offset::ZERO {
             // Nothing shows whether the leader's deleted records were those of the history.
             (self.has_gap, self.end) = (true, log_start);

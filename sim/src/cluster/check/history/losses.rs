@@ -1,0 +1,36 @@
+//! The committed records that a partition has lost. A loss exempts only these from the checks.
+
+use std::ops::Range;
+
+use headwater_record::{Batch, Offset};
+
+use super::History;
+
+/// The records that one election has discarded. Later records reuse their offsets.
+pub(in crate::cluster) struct Loss {
+    pub(in crate::cluster) offsets: Range<Offset>,
+    pub(in crate::cluster) batches: Vec<Batch>,
+}
+
+impl History {
+    /// Notes that an operator has requested an unclean election.
+    pub(in crate::cluster) fn accept_loss(&mut self) {
+        self.is_loss_accepted = true;
+    }
+
+    pub(in crate::cluster) fn has_lost(&self) -> bool {
+        !self.losses.is_empty() || self.is_abandoned
+    }
+
+    pub(in crate::cluster) fn lost_batches(&self) -> impl Iterator<Item = &Batch> {
+        self.losses.iter().flat_map(|loss| &loss.batches)
+    }
+
+    /// Whether a batch or a marker of this producer was lost.
+    pub(in crate::cluster) fn has_lost_batch_of(&self, producer_id: i64) -> bool {
+        let mut producers = self
+            .lost_batches()
+            .filter_map(|batch| batch.header().producer);
+        self.is_abandoned || producers.any(|producer| producer.id == producer_id)
+    }
+}
