@@ -44,7 +44,7 @@ pub(crate) const PRODUCER_SNAPSHOTS_MAX: usize = 3;
 pub(crate) const RETENTION_ROLL_MS_MIN: u64 = 60 * 1000;
 
 /// Minimum time between two append time markers.
-pub(crate) const APPEND_MARKER_MS_MIN: i64 = 60 * 1000;
+pub const APPEND_MARKER_MS_MIN: i64 = 60 * 1000;
 
 /// Maximum append time markers per partition (32 KiB). At the limit, every second one is dropped,
 /// which can delay retention but never makes it early.

@@ -63,7 +63,8 @@ pub struct Log {
     /// Sync jobs in flight: handed out, but not yet reported as complete.
     pub(crate) sync_jobs: VecDeque<PendingSync>,
     /// Monotonic time of the active segment's first append.
-    pub(crate) active_since_ms: Option<u64>,
+    /// Negative if that was before this process started.
+    pub(crate) active_since_ms: Option<i64>,
     /// Whether the `state` file is still accurate.
     pub(crate) state_file_is_current: bool,
     pub(crate) compaction: LocalCompaction,
@@ -286,7 +287,8 @@ impl Log {
         }
         drop(aborts);
         self.end = header.end_offset();
-        self.active_since_ms.get_or_insert(now.monotonic_ms);
+        self.active_since_ms
+            .get_or_insert(now.monotonic_ms.cast_signed());
         let append_time_ms = self.record_append_time(header.base_offset, now);
         self.producers
             .apply(&header, marker, self.config.producers_max, append_time_ms);

@@ -59,8 +59,21 @@ impl Log {
     /// Returns whether the active segment has reached the age at which it rolls.
     pub fn is_active_segment_too_old(&self, now: Now) -> bool {
         self.active_since_ms.is_some_and(|since| {
-            now.monotonic_ms.saturating_sub(since) >= self.config.segment_age_ms()
+            now.monotonic_ms.saturating_sub_signed(since) >= self.config.segment_age_ms()
         }) && self.active().size_bytes() > 0
+    }
+
+    /// Dates the active segment by the stored append time of its first record, so that its age
+    /// survives a restart, a truncation and a move. If that time is lost, the segment is due.
+    pub fn backdate_active_segment(&mut self, now: Now) {
+        let active = self.active();
+        if active.size_bytes() == 0 {
+            return;
+        }
+        let appended_ms = self.append_times.floor_ms(active.base_offset());
+        let age_ms = now.wall_ms.saturating_sub(appended_ms).max(0);
+        let since_ms = now.monotonic_ms.cast_signed().saturating_sub(age_ms);
+        self.active_since_ms = Some(since_ms.min(self.active_since_ms.unwrap_or(i64::MAX)));
     }
 
     /// Seals the active segment and starts a new one at the log end.

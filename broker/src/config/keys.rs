@@ -387,7 +387,7 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         name: "tier.commit_interval",
         default: "1s",
         form: Some(Form::Time(250, HOUR)),
-        help: "Interval between commits of uploaded segments.",
+        help: "Interval between commits of uploaded segments. At most a tenth of tier.recovery_point.",
     },
     Key {
         name: "tier.gc_grace",

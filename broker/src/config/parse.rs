@@ -406,7 +406,9 @@ fn tier(reader: &Reader<'_>) -> Result<Option<Tier>, ConfigError> {
         credentials_dir: reader.text("tier.credentials_dir", optional_path)?,
         upload_concurrency: reader.number("tier.upload_concurrency")?,
         cache_bytes: reader.number("tier.cache_bytes")?,
-        commit_interval: reader.time("tier.commit_interval")?,
+        commit_interval: reader
+            .time("tier.commit_interval")?
+            .min(recovery_point.unwrap_or(Duration::MAX) / 10),
         gc_grace: reader.time("tier.gc_grace")?,
         gc_interval: reader.time("tier.gc_interval")?,
         snapshot_interval: recovery_point

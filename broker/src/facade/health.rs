@@ -262,6 +262,17 @@ impl Broker {
             let name = topic.map_or_else(|| key.topic.to_string(), |topic| topic.name.to_string());
             format!("{name}/{}", key.index)
         };
+        if let Some(missed) = status.missed_recovery_point {
+            let message = format!(
+                "the tier lacks a change of {} from {} s ago, but tier.recovery_point is {} s; \
+                 overdue partitions on this broker: {}",
+                partition_name(&missed.oldest),
+                elapsed_since(missed.since_ms).as_secs(),
+                tier.settings.recovery_point.unwrap_or_default().as_secs(),
+                missed.partition_count
+            );
+            findings.push(tier_finding(Reason::RecoveryPointMissed, message));
+        }
         let stuck = tier.state.stuck_compactions().into_iter();
         findings.extend(stuck.filter_map(|(key, it)| stuck_compaction(partition_name(&key), it)));
         // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.

@@ -60,6 +60,10 @@ pub fn drive(parts: HostParts, mut stop: watch::Receiver<bool>) -> impl Future<O
         is_private: tier.is_private,
         defaults: parts.defaults.clone(),
         commit_interval_ms: tier.settings.commit_interval.as_millis() as u64,
+        recovery_point_ms: tier
+            .settings
+            .recovery_point
+            .map(|period| period.as_millis() as u64),
         retention_check_interval_ms: parts.retention_check_interval.as_millis() as u64,
         compaction_check_interval_ms: parts.compaction_check_interval_ms,
         segment_bytes_divisor: 1,

@@ -32,8 +32,8 @@ pub struct Tier {
 }
 
 impl Tier {
-    /// Returns the age at which an active segment rolls. It leaves a quarter of the recovery point
-    /// for the check that notices the age, and a quarter for the upload.
+    /// Returns the age at which an active segment rolls. It leaves half of the recovery point for
+    /// the sync, the upload and the commit.
     pub(crate) fn segment_age_max(&self) -> Option<Duration> {
         self.recovery_point.map(|it| it / 2)
     }

@@ -42,7 +42,7 @@ use crate::fence::FenceWatch;
 use crate::limits::{CONFIRMED_AGE_MS_MAX, TAKE_OVER_WAIT_MS, TICK_MS_MAX};
 use crate::members::{Members, Owner};
 use crate::partition::Proposal;
-use crate::state::{Backlog, TierState};
+use crate::state::{Backlog, MissedRecoveryPoint, TierState};
 use crate::tier::Tier;
 
 /// The broker's settings that concern the driver.
@@ -58,6 +58,8 @@ pub struct DriverSettings {
     /// Defaults for settings that a topic does not specify.
     pub defaults: EffectiveConfig,
     pub commit_interval_ms: u64,
+    /// Time within which records and their deletions should reach the tier.
+    pub recovery_point_ms: Option<u64>,
     pub retention_check_interval_ms: u64,
     pub compaction_check_interval_ms: u64,
     /// Divides every topic's segment size, as in the replicas' settings. 1 outside the simulator.
@@ -279,5 +281,29 @@ impl Driver {
         let tiered = self.partitions.values().filter(|it| it.tiering);
         let since_ms = tiered.filter_map(|it| it.untiered.since_ms()).min();
         self.parts.host.record(Measurement::UntieredSince(since_ms));
+        self.parts
+            .state
+            .set_missed_recovery_point(self.missed_recovery_point());
+    }
+
+    /// Depends on no response of the store, so it also reveals a store that hangs.
+    fn missed_recovery_point(&self) -> Option<MissedRecoveryPoint> {
+        let recovery_point_ms = self.parts.settings.recovery_point_ms?;
+        let due_ms = self
+            .parts
+            .host
+            .now()
+            .wall_ms
+            .saturating_sub_unsigned(recovery_point_ms);
+        let tiered = self.partitions.iter().filter(|(_, state)| state.tiering);
+        let overdue = tiered
+            .filter_map(|(key, state)| Some((state.untiered.oldest_change_ms()?, *key)))
+            .filter(|(since_ms, _)| *since_ms < due_ms);
+        let (since_ms, oldest) = overdue.clone().min()?;
+        Some(MissedRecoveryPoint {
+            partition_count: overdue.count(),
+            oldest,
+            since_ms,
+        })
     }
 }

@@ -49,7 +49,7 @@ pub use partition::{
     Action, CompactionStatus, Compactor, Damage, Failure, LogState, Partition, Policy, Proposal,
 };
 pub use retain::{RetainJob, Retention};
-pub use state::{Backlog, RequestKind, TierState, TierStatusSnapshot};
+pub use state::{Backlog, MissedRecoveryPoint, RequestKind, TierState, TierStatusSnapshot};
 pub use store::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 pub use tier::{CacheLimits, Tier};
 pub use upload::{SegmentSource, UploadJob, UploadedSegment};

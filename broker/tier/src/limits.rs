@@ -48,7 +48,8 @@ pub const RETRY_MS_MIN: u64 = 500;
 /// Maximum backoff after store failures.
 pub const RETRY_MS_MAX: u64 = 30_000;
 
-/// Minimum interval at which the tier applies a log start moved by delete-records.
+/// Minimum interval at which the tier applies a log start moved by delete-records. A recovery point
+/// shortens it.
 pub const TRIM_INTERVAL_MS: u64 = 60_000;
 
 /// Maximum age, by the local clock, that the last check for a fence and a newer owner may have when

@@ -22,7 +22,7 @@ use crate::commit::CommitJob;
 use crate::compact::{CompactJob, CompactionPolicy, Rewrite, SurveyJob};
 use crate::error::TierError;
 use crate::gc::{GcJob, GcReport};
-use crate::limits::{PARTITION_UPLOADS_MAX, RETRY_MS_MAX, RETRY_MS_MIN, TRIM_INTERVAL_MS};
+use crate::limits::{PARTITION_UPLOADS_MAX, RETRY_MS_MAX, RETRY_MS_MIN};
 use crate::manifest::Head;
 use crate::retain::{RetainJob, Retention};
 use crate::upload::{UploadJob, UploadedSegment};
@@ -57,6 +57,8 @@ pub struct Policy {
     pub is_cleanup_paused: bool,
     /// Interval between retention checks.
     pub retain_interval_ms: u64,
+    /// Minimum time from one manifest to the next, if that only applies a deletion of records.
+    pub trim_interval_ms: u64,
     /// Time that an unreferenced object is kept.
     pub grace_ms: u64,
     /// Interval between garbage collections of the partition.
@@ -220,6 +222,17 @@ impl Partition {
             .or(self.head.map(|head| head.end))
     }
 
+    /// Returns whether the head still has records below `log_start`.
+    pub fn has_deleted_records(&self, log_start: Offset) -> bool {
+        self.head
+            .is_some_and(|head| head.start < log_start.min(head.end))
+    }
+
+    /// Returns whether a manifest without the records below `log_start` is due.
+    pub fn is_trim_due(&self, log_start: Offset, now_ms: u64) -> bool {
+        self.has_deleted_records(log_start) && now_ms >= self.trim_at_ms
+    }
+
     /// Returns the monotonic time at which the current backoff ends.
     pub fn retry_at_ms(&self) -> u64 {
         self.retry_at_ms
@@ -377,11 +390,7 @@ impl Partition {
         let ready = self.uploads.values().take_while(is_next);
         let uploaded: Vec<UploadedSegment> =
             ready.filter_map(|upload| upload.result.clone()).collect();
-        let needs_trim = self.head.is_some_and(|head| {
-            head.start < log.log_start
-                && head.start < head.end
-                && now.monotonic_ms >= self.trim_at_ms
-        });
+        let needs_trim = self.is_trim_due(log.log_start, now.monotonic_ms);
         let rewrite = self.compactor.begin_manifest();
         let is_needed = needs_trim || self.has_newer_manifest || self.compactor.needs_pass_time();
         if uploaded.is_empty() && rewrite.is_none() && !is_needed {
@@ -401,7 +410,7 @@ impl Partition {
             planted::substitute(Bug::SweepForgetsPages, job.page_ids().collect(), Vec::new());
         objects.extend(job.rewrite.iter().flat_map(Rewrite::object_ids));
         self.manifest_in_flight = Some(objects);
-        self.trim_at_ms = now.monotonic_ms + TRIM_INTERVAL_MS;
+        self.trim_at_ms = now.monotonic_ms + policy.trim_interval_ms;
         actions.push(Action::WriteManifest(job));
     }
 

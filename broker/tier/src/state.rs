@@ -72,6 +72,16 @@ impl Backlog {
     }
 }
 
+/// The partitions whose tier lacks a change that is older than the recovery point.
+#[derive(Clone, Copy, Debug)]
+pub struct MissedRecoveryPoint {
+    pub partition_count: usize,
+    /// The partition with the oldest such change.
+    pub oldest: PartitionKey,
+    /// Time of that change, in milliseconds since the Unix epoch.
+    pub since_ms: i64,
+}
+
 /// A snapshot of the tier's status.
 #[derive(Clone, Debug, Default)]
 pub struct TierStatusSnapshot {
@@ -102,6 +112,7 @@ pub struct TierStatusSnapshot {
     /// Append time of the newest record in the oldest segment that awaits upload, in milliseconds
     /// since the Unix epoch.
     pub backlog_since_ms: Option<i64>,
+    pub missed_recovery_point: Option<MissedRecoveryPoint>,
     /// Unreferenced objects that the last garbage collections left, because of the grace period or
     /// a hold.
     pub garbage_objects: u64,
@@ -277,6 +288,10 @@ impl TierState {
             }
             Some(_) => {}
         }
+    }
+
+    pub(crate) fn set_missed_recovery_point(&self, missed: Option<MissedRecoveryPoint>) {
+        self.lock().status.missed_recovery_point = missed;
     }
 
     /// Updates the upload backlog.

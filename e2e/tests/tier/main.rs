@@ -13,6 +13,7 @@ mod full_disk;
 mod harness;
 mod kills;
 mod outage;
+mod recovery_point;
 mod restore;
 mod round_trip;
 #[path = "../../../broker/tests/s3_server/mod.rs"]

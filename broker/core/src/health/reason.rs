@@ -188,6 +188,9 @@ findings! {
     TierBacklog "TIER_BACKLOG" Warning,
         "A sealed segment has waited 15 minutes for upload.",
         "check the store; if it is healthy, raise tier.upload_concurrency";
+    RecoveryPointMissed "RECOVERY_POINT_MISSED" Warning,
+        "The tier lacks records, or deletions of records, that are older than `tier.recovery_point`. A restore would lack them too.",
+        "check that the store responds, and that no transaction stays open in the named partition; otherwise raise tier.upload_concurrency or tier.recovery_point";
     TierUploadBlocked "TIER_UPLOAD_BLOCKED" Critical,
         "One partition cannot be uploaded.",
         "restore a damaged object; for a damaged segment, let another replica lead. Only if \

@@ -42,12 +42,10 @@ impl LocalLog {
         }
     }
 
-    /// Whether a tick would age a pass, roll for the maximum lag, or unlink a replaced segment.
+    /// Whether a tick would age a pass or unlink a replaced segment.
     pub(super) fn has_compaction_work(&self, now: Now) -> bool {
         self.config.log.compaction.is_some()
-            && (self.aged_end_at(now) != self.aged_end
-                || self.log.is_active_segment_too_old(now)
-                || self.log.has_reclaimable_segment())
+            && (self.aged_end_at(now) != self.aged_end || self.log.has_reclaimable_segment())
     }
 
     pub(super) fn install(&mut self, update: Update, outputs: &mut Vec<Output>) {

@@ -201,13 +201,15 @@ impl LocalLog {
     }
 
     /// Requests a sync if data has been unsynced for `background_sync_ms`. Durability `replicated`
-    /// acknowledges before syncing, and this bounds how long such data stays unsynced.
+    /// acknowledges before syncing, and this bounds how long such data stays unsynced. A sealed
+    /// segment does not wait that long, because only synced records are uploaded.
     fn sync_if_due(&self, context: &StepContext, outputs: &mut Vec<Output>) {
         let since = self.unsynced_since_ms;
         let due = since.is_some_and(|since| {
             context.now.monotonic_ms.saturating_sub(since) >= self.config.background_sync_ms
         });
-        if due && !self.sync_running {
+        let blocks_upload = self.config.tiering && self.log.synced_end() < self.log.sealed_end();
+        if (due || blocks_upload) && !self.sync_running {
             outputs.push(Output::NeedSync);
         }
     }

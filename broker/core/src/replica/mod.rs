@@ -75,8 +75,8 @@ struct PublishedState {
     /// Followers that end with this epoch diverge. They must be told even if no append follows.
     replaced_epoch: Option<LeaderEpoch>,
     compaction: CompactionStatus,
-    /// Set on a compacted topic, where a roll without an append can make a pass due.
-    sealed_end: Option<Offset>,
+    /// A roll without an append can make an upload or a compaction pass due.
+    sealed_end: Offset,
     /// The log's `swap_count`.
     swap_count: u64,
     progress: Progress,
@@ -303,6 +303,7 @@ impl Replica {
     ) {
         if !matches!(self.role, Role::Leader(_)) {
             self.assert_newer_epoch(epochs.0);
+            self.local.log.backdate_active_segment(context.now);
             self.role = Role::Leader(Box::new(Leader::new(epochs.0, LogEnd::of(&self.local.log))));
         }
         if let Role::Leader(leader) = &mut self.role {
@@ -388,9 +389,9 @@ impl Replica {
         is_waiting || self.local.committed.is_dirty()
     }
 
-    /// Whether compaction needs an [`Input::Tick`] now.
-    pub fn has_compaction_work(&self, now: Now) -> bool {
-        self.local.has_compaction_work(now)
+    /// Whether a roll or compaction needs an [`Input::Tick`] now.
+    pub fn has_due_work(&self, now: Now) -> bool {
+        self.local.log.is_active_segment_too_old(now) || self.local.has_compaction_work(now)
     }
 
     /// For a follower, how its log compares with the leader's.
@@ -532,7 +533,7 @@ impl PublishedState {
             is_verified: local.is_verified,
             replaced_epoch: local.replaced_epoch,
             compaction: role.compaction_status(local),
-            sealed_end: local.config.log.compaction.map(|_| local.log.sealed_end()),
+            sealed_end: local.log.sealed_end(),
             swap_count: local.log.swap_count(),
             progress: local.log.compaction().clone(),
         }

@@ -181,16 +181,10 @@ impl LogOpener {
             ..
         } = parts;
         let active = segments.last().expect("a log has a segment");
-        let active_since_ms = (active.size_bytes() > 0).then(|| {
-            let since_ms = append_times.earliest_at(active.base_offset());
-            let age_ms = since_ms.map_or(0, |since_ms| self.now.wall_ms.saturating_sub(since_ms));
-            let age_ms = u64::try_from(age_ms).unwrap_or(0);
-            self.now.monotonic_ms.saturating_sub(age_ms)
-        });
         let synced_at = (active.base_offset(), active.size_bytes());
         let shared = Shared::new(parts.durable_starts, parts.damaged);
         shared.clip_damage(starts.local, end);
-        Log {
+        let mut log = Log {
             unreplayed: shared.damaged(),
             env: Arc::clone(&self.env),
             key: self.key,
@@ -210,10 +204,12 @@ impl LogOpener {
             unsynced_segments: Vec::new(),
             unsynced_dir_entry: parts.unsynced_entry,
             sync_jobs: VecDeque::new(),
-            active_since_ms,
+            active_since_ms: None,
             state_file_is_current: parts.state_file_is_current,
             compaction: LocalCompaction::open(self.compaction.clone(), end),
             failed: false,
-        }
+        };
+        log.backdate_active_segment(self.now);
+        log
     }
 }

@@ -61,7 +61,8 @@ impl PartitionState {
             .max(log_start);
         let has_sealed_segments = self.tiering && serving.sealed_end > uploaded_end;
         let has_changed = head != self.partition.head() || revision != self.revision;
-        let has_work = self.is_dirty || has_sealed_segments || has_changed;
+        let needs_trim = self.partition.is_trim_due(log_start, now_ms);
+        let has_work = self.is_dirty || needs_trim || has_sealed_segments || has_changed;
         now_ms >= self.poll_at_ms || (has_work && !self.is_backing_off(now_ms))
     }
 

@@ -11,8 +11,8 @@ use headwater_log::{Now, PartitionKey};
 use super::partition_state::{PartitionState, backlog, log_state};
 use super::{Driver, LocalReplica};
 use crate::limits::{
-    CONCURRENT_VIEWS_MAX, PARTITIONS_PER_TICK_MAX, POLL_INTERVAL_MS, UPLOADS_WAITING_MAX,
-    WAKE_DELAY_MS,
+    CONCURRENT_VIEWS_MAX, PARTITIONS_PER_TICK_MAX, POLL_INTERVAL_MS, TRIM_INTERVAL_MS,
+    UPLOADS_WAITING_MAX, WAKE_DELAY_MS,
 };
 use crate::partition::{Partition, Policy};
 use crate::retain::Retention;
@@ -103,6 +103,14 @@ impl Driver {
         partition_state
             .untiered
             .observe(serving, tier_end, now.wall_ms);
+        let has_deletion = partition_state
+            .partition
+            .has_deleted_records(serving.log_start);
+        let deletion = has_deletion.then_some(serving.log_start);
+        let tier_start = partition.tier.map(|head| head.start).unwrap_or_default();
+        partition_state
+            .untiered
+            .observe_deletion(deletion, tier_start, now.wall_ms);
         if !partition_state.is_due(serving, partition.tier, topic.revision, now_ms) {
             return false;
         }
@@ -127,6 +135,8 @@ impl Driver {
             wall_clock_suspect: self.parts.host.is_wall_clock_suspect(),
             is_cleanup_paused: image.is_cleanup_paused(),
             retain_interval_ms: settings.retention_check_interval_ms,
+            trim_interval_ms: TRIM_INTERVAL_MS
+                .min(settings.recovery_point_ms.unwrap_or(u64::MAX) / 4),
             grace_ms: settings.gc_grace_ms,
             gc_interval_ms: settings.gc_interval_ms,
             clusters: self.parts.clusters(image),

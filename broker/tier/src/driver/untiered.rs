@@ -1,8 +1,10 @@
-//! The age of a partition's oldest committed record that the tier lacks.
+//! The age of a partition's oldest committed record, or deletion of records, that the tier lacks.
 
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 
 use headwater_log::LogView;
+use headwater_log::limits::APPEND_MARKER_MS_MIN;
 use headwater_record::Offset;
 
 use super::ServingState;
@@ -13,8 +15,10 @@ const SEGMENTS_MAX: usize = 64;
 /// The log records append times only once a minute, so the driver notes when it first sees a segment.
 #[derive(Default)]
 pub(super) struct UntieredRecords {
-    /// The first offset of each segment that waits, and the wall time at which it was seen.
-    segments: VecDeque<(Offset, i64)>,
+    /// The first offset of each segment that waits, and the bounds of its append time.
+    segments: VecDeque<(Offset, RangeInclusive<i64>)>,
+    /// A log start that the tier has not reached, and the wall time at which it was seen.
+    deletion: Option<(Offset, i64)>,
     is_backdated: bool,
 }
 
@@ -32,7 +36,7 @@ impl UntieredRecords {
                 && offset < serving.high_watermark
                 && self.segments.len() < SEGMENTS_MAX
             {
-                self.segments.push_back((offset, wall_ms));
+                self.segments.push_back((offset, wall_ms..=wall_ms));
             }
         }
         while self.segments.get(1).is_some_and(|(next, _)| *next <= start) {
@@ -40,20 +44,43 @@ impl UntieredRecords {
         }
     }
 
+    /// `log_start` is `None` unless the tier has records below it.
+    pub(super) fn observe_deletion(
+        &mut self,
+        log_start: Option<Offset>,
+        tier_start: Offset,
+        wall_ms: i64,
+    ) {
+        let pending = self.deletion.filter(|(start, _)| tier_start < *start);
+        self.deletion = log_start.map(|start| pending.unwrap_or((start, wall_ms)));
+    }
+
     /// Dates the records from before this leadership by the log. Only the first call has an effect.
     pub(super) fn backdate(&mut self, view: &LogView) {
         if !std::mem::replace(&mut self.is_backdated, true) {
-            for (offset, seen_ms) in &mut self.segments {
-                *seen_ms = view
-                    .earliest_append_ms(*offset)
-                    .unwrap_or(*seen_ms)
-                    .min(*seen_ms);
+            for (offset, times) in &mut self.segments {
+                let seen_ms = *times.end();
+                let earliest_ms = view.earliest_append_ms(*offset).unwrap_or(seen_ms);
+                let latest_ms = view.latest_append_ms(view.end()).unwrap_or(seen_ms);
+                let latest_ms = latest_ms.min(earliest_ms.saturating_add(APPEND_MARKER_MS_MIN));
+                *times = earliest_ms.min(seen_ms)..=latest_ms.min(seen_ms);
             }
         }
     }
 
+    /// Returns a lower bound on the append time of the oldest record.
     pub(super) fn since_ms(&self) -> Option<i64> {
-        self.segments.front().map(|(_, ms)| *ms)
+        self.segments.front().map(|(_, times)| *times.start())
+    }
+
+    /// Returns an upper bound on the time of the oldest record or deletion. With a lower bound,
+    /// every election would seem to miss a short recovery point.
+    pub(super) fn oldest_change_ms(&self) -> Option<i64> {
+        let appended_ms = self.segments.front().map(|(_, times)| *times.end());
+        appended_ms
+            .into_iter()
+            .chain(self.deletion.map(|(_, ms)| ms))
+            .min()
     }
 }
 
@@ -62,6 +89,22 @@ mod tests {
     use headwater_record::LeaderEpoch;
 
     use super::*;
+
+    #[test]
+    fn a_deletion_ages_until_the_tier_has_reached_its_log_start() {
+        let mut untiered = UntieredRecords::default();
+        // The log start, the tier's start, and the expected time.
+        let steps = [
+            (Some(5), 0, Some(0)),
+            (Some(9), 0, Some(0)),
+            (Some(9), 5, Some(2)),
+            (None, 9, None),
+        ];
+        for (now_ms, (log_start, tier_start, expected)) in (0..).zip(steps) {
+            untiered.observe_deletion(log_start.map(Offset::new), Offset::new(tier_start), now_ms);
+            assert_eq!(untiered.oldest_change_ms(), expected, "step {now_ms}");
+        }
+    }
 
     #[test]
     fn the_age_is_that_of_the_oldest_segment_that_the_tier_lacks() {

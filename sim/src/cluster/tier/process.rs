@@ -110,6 +110,7 @@ impl Simulation {
                 is_private: false,
                 defaults: EffectiveConfig::default(),
                 commit_interval_ms: 1_000,
+                recovery_point_ms: None,
                 retention_check_interval_ms: world.settings.retention_check_interval_ms,
                 compaction_check_interval_ms: world.settings.retention_check_interval_ms,
                 segment_bytes_divisor: divisor.unwrap_or(world.settings.segment_bytes_divisor),

@@ -75,7 +75,7 @@ impl<H: ShardHost> Shard<H> {
         }
         self.last_follower_tick_ms = now_ms;
         let slots = self.slots.iter().filter(|(_, slot)| {
-            tick_all || slot.replica.needs_tick() || slot.replica.has_compaction_work(now)
+            tick_all || slot.replica.needs_tick() || slot.replica.has_due_work(now)
         });
         let keys: Vec<PartitionKey> = slots.map(|(key, _)| *key).collect();
         for key in keys {

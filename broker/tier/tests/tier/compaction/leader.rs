@@ -147,6 +147,7 @@ impl Leader {
             }),
             wall_clock_suspect: false,
             is_cleanup_paused: false,
+            trim_interval_ms: 60_000,
             retain_interval_ms: 1_000,
             grace_ms: GRACE_MS,
             gc_interval_ms: 1_000 * GRACE_MS,

@@ -1,0 +1,135 @@
+//! Records and their deletions reach the tier within the recovery point, or a finding says so.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use headwater_e2e::{Broker, BrokerOptions, Versitygw, headwater};
+use headwater_wait::{Wait, observe};
+use serde_json::Value;
+
+use crate::harness::{Credentials, bucket_settings, lock_shared};
+
+const RECOVERY_POINT: Duration = Duration::from_secs(10);
+const WITHIN_RECOVERY_POINT: Wait = Wait::up_to(RECOVERY_POINT).every_ms(200);
+const WAIT: Wait = Wait::seconds(60).every_ms(200);
+
+fn start(tier: &[String]) -> Broker {
+    let recovery_point = format!("tier.recovery_point={}s", RECOVERY_POINT.as_secs());
+    Broker::start_with(BrokerOptions {
+        settings: [tier, &[recovery_point]].concat(),
+        ..BrokerOptions::default()
+    })
+}
+
+fn start_on(directory: &Path) -> Broker {
+    start(&[format!("tier.url=fs://{}", directory.display())])
+}
+
+fn produce(broker: &Broker, partition: usize) {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "one\ntwo\n").unwrap();
+    let path = file.path().display();
+    broker.run(&format!(
+        "produce t --partition {partition} --format text --file {path}"
+    ));
+}
+
+fn status(broker: &Broker, partition: usize) -> Value {
+    let status: Value = serde_json::from_str(&broker.run("tier status t -o json")).unwrap();
+    status["partitions"][partition].clone()
+}
+
+#[tokio::test]
+#[ignore = "needs a broker process, and is slow"]
+async fn restarts_do_not_postpone_an_upload() {
+    let _guard = lock_shared().await;
+    let tier = tempfile::tempdir().unwrap();
+    let mut broker = start_on(tier.path());
+    broker.run("topic create t --partitions 1");
+    produce(&broker, 0);
+    // No process lives as long as a segment takes to roll.
+    let lifetime = Wait::up_to(RECOVERY_POINT * 2 / 5).every_ms(200);
+    WAIT.until_blocking("an upload between restarts", || {
+        broker.kill();
+        broker.restart();
+        let is_uploaded = || status(&broker, 0)["tier_end_offset"] == 2;
+        lifetime
+            .try_until_blocking("an upload", is_uploaded)
+            .is_ok()
+    });
+}
+
+#[tokio::test]
+#[ignore = "needs a broker process, and is slow"]
+async fn idle_partitions_meet_the_recovery_point() {
+    const PARTITIONS: usize = 8;
+    let _guard = lock_shared().await;
+    let tier = tempfile::tempdir().unwrap();
+    let broker = &start_on(tier.path());
+    broker.run(&format!("topic create t --partitions {PARTITIONS}"));
+    std::thread::scope(|scope| {
+        for partition in 0..PARTITIONS {
+            produce(broker, partition);
+            scope.spawn(move || {
+                WITHIN_RECOVERY_POINT
+                    .every_ms(1_000)
+                    .until_blocking("an upload", || {
+                        observe(status(broker, partition), |status| {
+                            status["tier_end_offset"] == 2
+                        })
+                    });
+            });
+            // Spreads the records over all phases of the broker's timers.
+            std::thread::sleep(RECOVERY_POINT / PARTITIONS as u32);
+        }
+    });
+}
+
+#[tokio::test]
+#[ignore = "needs a broker process, and is slow"]
+async fn a_deletion_of_records_meets_the_recovery_point() {
+    let _guard = lock_shared().await;
+    let tier = tempfile::tempdir().unwrap();
+    let broker = start_on(tier.path());
+    broker.run("topic create t --partitions 1");
+    produce(&broker, 0);
+    WAIT.until_blocking("an upload", || status(&broker, 0)["tier_end_offset"] == 2);
+    broker.run("topic delete-records t --partition 0 --before 1 --yes");
+    WITHIN_RECOVERY_POINT.until_blocking("the tier starts at offset 1", || {
+        observe(status(&broker, 0), |status| {
+            status["tier_start_offset"] == 1
+        })
+    });
+}
+
+#[tokio::test]
+#[ignore = "needs versitygw"]
+async fn a_store_that_hangs_is_reported_as_a_missed_recovery_point() {
+    let _guard = lock_shared().await;
+    let server = Versitygw::start();
+    let credentials = Credentials::new(server.root_account());
+    let broker = start(&bucket_settings(&server.url("hangs"), &credentials));
+    let signal = |name: &str| {
+        let status = Command::new("kill")
+            .args([name, &server.pid().to_string()])
+            .status();
+        assert!(status.unwrap().success());
+    };
+    let await_finding = |is_raised: bool| {
+        WAIT.until_blocking(&format!("the finding is raised: {is_raised}"), || {
+            let output = headwater(&broker.endpoint(), &["cluster", "health", "-o", "json"]);
+            observe(String::from_utf8(output.stdout).unwrap(), |health| {
+                health.contains("RECOVERY_POINT_MISSED") == is_raised
+            })
+        })
+    };
+    broker.run("topic create t --partitions 1");
+    signal("-STOP");
+    produce(&broker, 0);
+    let health = await_finding(true);
+    assert!(health.contains("t/0"), "{health}");
+    signal("-CONT");
+    await_finding(false);
+    assert_eq!(status(&broker, 0)["tier_end_offset"], 2);
+}
