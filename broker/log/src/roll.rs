@@ -76,6 +76,11 @@ impl Log {
         self.active_since_ms = Some(since_ms.min(self.active_since_ms.unwrap_or(i64::MAX)));
     }
 
+    /// Makes the active segment due for a roll, unless it is empty.
+    pub fn expire_active_segment(&mut self) {
+        self.active_since_ms = (self.active().size_bytes() > 0).then_some(i64::MIN);
+    }
+
     /// Seals the active segment and starts a new one at the log end.
     pub(crate) fn roll(&mut self) -> Result<(), LogError> {
         self.start_segment()?;

@@ -41,7 +41,6 @@ fn status(broker: &Broker, partition: usize) -> Value {
 }
 
 #[tokio::test]
-#[ignore = "needs a broker process, and is slow"]
 async fn restarts_do_not_postpone_an_upload() {
     let _guard = lock_shared().await;
     let tier = tempfile::tempdir().unwrap();
@@ -87,7 +86,6 @@ async fn idle_partitions_meet_the_recovery_point() {
 }
 
 #[tokio::test]
-#[ignore = "needs a broker process, and is slow"]
 async fn a_deletion_of_records_meets_the_recovery_point() {
     let _guard = lock_shared().await;
     let tier = tempfile::tempdir().unwrap();

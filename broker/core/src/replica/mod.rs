@@ -304,6 +304,10 @@ impl Replica {
         if !matches!(self.role, Role::Leader(_)) {
             self.assert_newer_epoch(epochs.0);
             self.local.log.backdate_active_segment(context.now);
+            // A follower that has caught up knows only upper bounds of the append times.
+            if self.local.config.has_recovery_point {
+                self.local.log.expire_active_segment();
+            }
             self.role = Role::Leader(Box::new(Leader::new(epochs.0, LogEnd::of(&self.local.log))));
         }
         if let Role::Leader(leader) = &mut self.role {

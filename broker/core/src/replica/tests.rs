@@ -6,6 +6,7 @@ mod append_time;
 mod commit_mark;
 mod committed;
 mod compaction;
+mod deadlines;
 mod deletion;
 mod duplicate;
 mod fetch;
@@ -63,6 +64,7 @@ fn config(durability: Durability) -> ReplicaConfig {
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,
+        has_recovery_point: false,
         tiering: false,
         local_retention_ms: None,
         local_retention_bytes: None,

@@ -335,6 +335,7 @@ impl Broker {
             min_in_sync: self.view.min_in_sync,
             background_sync_ms: u64::MAX,
             uses_reserve: false,
+            has_recovery_point: false,
             tiering: has_tier,
             local_retention_ms: None,
             local_retention_bytes: Some(0),

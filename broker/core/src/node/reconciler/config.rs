@@ -70,6 +70,7 @@ impl ReconcilerConfig {
             timestamp_age_ms_max: topic.config.kafka.timestamp_age_ms_max(),
             min_in_sync: effective.min_in_sync_replicas as usize,
             background_sync_ms: self.background_sync_ms,
+            has_recovery_point: segment_ms_max.is_some(),
             uses_reserve: image.groups_topic() == Some(topic.id),
             tiering: tier.is_some(),
             local_retention_ms: effective.local_retention_ms.bound(),

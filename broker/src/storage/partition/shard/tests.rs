@@ -144,6 +144,7 @@ fn config() -> ReplicaConfig {
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,
+        has_recovery_point: false,
         tiering: true,
         local_retention_ms: None,
         local_retention_bytes: None,
