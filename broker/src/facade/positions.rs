@@ -1,9 +1,14 @@
 //! Resolves positions to offsets.
 
 use futures::future::join_all;
+use headwater_core::metadata::Partition;
+use headwater_log::PartitionKey;
+use tokio::time::{Instant, sleep};
 
 use super::{Broker, Route, blocking};
+use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{CATCH_UP_TIMEOUT, CONTACT_POLL_INTERVAL};
 use crate::storage::partition::read::{PartitionRef, Position, ResolvedPosition};
 
 impl Broker {
@@ -45,6 +50,32 @@ impl Broker {
         Err(self.refine_offline_error(partition, partition.offline_error()))
     }
 
+    /// Whether another broker may have taken over a partition that this broker leads in its image.
+    pub(crate) fn may_be_deposed(&self, key: PartitionKey) -> bool {
+        let has_followers = |partition: &Partition| partition.replicas.len() > 1;
+        !self.session.has_lease(self.clock.now().monotonic_ms)
+            // The last survivor of a cluster must stay readable.
+            && *self.quorum_contact.borrow() != QuorumConnectivity::NoQuorum
+            && self.image().partition(key).is_some_and(has_followers)
+    }
+
+    /// Fails if a successor may have records beyond this leader's end. A reader that stops at that
+    /// end would take old values for current ones.
+    pub(crate) async fn confirm_end(&self, partition: &PartitionRef) -> Result<(), BrokerError> {
+        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
+        while !partition.is_follower_read() && self.may_be_deposed(partition.handle.key) {
+            if self.has_lost_quorum() || Instant::now() >= deadline {
+                return Err(self.refine_offline_error(partition, partition.offline_error()));
+            }
+            // An election in the quorum interrupts the lease only briefly.
+            Box::pin(sleep(CONTACT_POLL_INTERVAL)).await;
+            partition
+                .published()
+                .map_err(|error| self.refine_offline_error(partition, error))?;
+        }
+        Ok(())
+    }
+
     /// Resolves a position in a local partition. Timestamps are looked up in the tier first,
     /// because it holds the older records.
     pub(super) async fn resolve_local(
@@ -53,6 +84,9 @@ impl Broker {
         position: Position,
     ) -> Result<ResolvedPosition, BrokerError> {
         partition.handle.publisher.wait_opened().await;
+        if matches!(position, Position::Latest | Position::Last(_)) {
+            self.confirm_end(partition).await?;
+        }
         if let Position::Last(count) = position
             && self.may_have_gaps(partition.handle.key)
         {
@@ -92,6 +126,13 @@ impl Broker {
             // Retry if the local start offset has moved. Records removed from the disk between the
             // tier lookup and the local lookup were searched by neither.
             if partition.published()?.view.local_start() == local_start {
+                // Without a record at or after the time, the result is the end.
+                if resolved
+                    .as_ref()
+                    .is_ok_and(|found| found.timestamp_ms.is_none())
+                {
+                    self.confirm_end(partition).await?;
+                }
                 return resolved;
             }
         }

@@ -11,6 +11,7 @@ use headwater_e2e::{
 };
 use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
+use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -178,6 +179,93 @@ async fn only_a_confirmed_leader_reports_an_offset_beyond_its_end() {
     link.send_replace(false);
     wait_until_third_is_deposed(&brokers).await;
     assert_eq!(fetch_error().await, "PARTITION_OFFLINE");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs kcat"]
+async fn a_deposed_leader_reports_no_stale_end() {
+    require(&[Tool::Kcat]);
+    let link = watch::Sender::new(true);
+    let (brokers, _secret, kafka) = start(link.subscribe()).await;
+    let client = brokers[0].client().await;
+    let partition = create_topic(&client).await as u32;
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    let produce = async |value: &'static str| {
+        let record = ProducerRecord::new("t", value)
+            .key("key")
+            .partition(partition);
+        producer.send(record).await.unwrap().await.unwrap();
+    };
+    let address = format!("http://{}", brokers[2].endpoint());
+    let mut topics = TopicServiceClient::connect(address).await.unwrap();
+    produce("stale").await;
+    link.send_replace(false);
+    wait_until_third_is_deposed(&brokers).await;
+    produce("current").await;
+    let signal_others = |name: &str| {
+        let pids = brokers[..2].iter().map(|broker| broker.pid().to_string());
+        assert!(
+            Command::new("kill")
+                .arg(name)
+                .args(pids)
+                .status()
+                .unwrap()
+                .success()
+        );
+    };
+    // No client can turn to the new leader.
+    signal_others("-STOP");
+
+    let latest = v1::ListOffsetsPartition {
+        partition: partition as i32,
+        position: Some(v1::Position {
+            position: Some(v1::position::Position::Bound(v1::Bound::Latest.into())),
+        }),
+    };
+    let request = v1::ListOffsetsRequest {
+        topic: "t".to_owned(),
+        partitions: vec![latest],
+        ..Default::default()
+    };
+    let end = topics
+        .list_offsets(request)
+        .await
+        .unwrap()
+        .into_inner()
+        .offsets
+        .remove(0);
+    let (bootstrap, query) = (format!("127.0.0.1:{kafka}"), format!("t:{partition}:-1"));
+    let kcat = Command::new("kcat")
+        .args(["-b", &bootstrap, "-Q", "-t", &query])
+        .output()
+        .unwrap();
+    let kafka_end = String::from_utf8_lossy(&kcat.stdout);
+    assert!(
+        end.error.is_some() && !kafka_end.contains("offset 1"),
+        "{end:?}, {kcat:?}"
+    );
+
+    // The broker now cannot tell itself from a lone survivor, which stays readable.
+    let logged = brokers[2].log().len();
+    signal_others("-KILL");
+    WAIT.until("it has lost the quorum", async || {
+        brokers[2].log()[logged..].contains("NoQuorum")
+    })
+    .await;
+    let partition = partition.to_string();
+    let table = [
+        "consume",
+        "t",
+        "--latest-per-key",
+        "--partition",
+        &partition,
+    ];
+    let output = headwater(&brokers[2].endpoint(), &table);
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        stderr.contains("newer records may be missing"),
+        "{output:?}"
+    );
 }
 
 /// Creates a topic with one partition that the third broker leads, and returns that partition.

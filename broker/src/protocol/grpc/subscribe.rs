@@ -127,6 +127,11 @@ impl Subscription {
         let mut cursors = Cursors::default();
         for (partition, resolved) in partitions.into_iter().zip(resolved) {
             let resolved = resolved?;
+            if request.until_latest
+                && let Route::Local(local) = &partition
+            {
+                broker.confirm_end(local).await?;
+            }
             let until = request.until_latest.then_some(resolved.bounds.read_end());
             cursors.add(Cursor::new(partition, resolved.offset, until));
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
+use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::{Topic, TopicConfig};
 use headwater_core::names::{NameError, TopicName};
 use headwater_proto::v1;
@@ -460,8 +461,10 @@ fn partition_to_wire(broker: &Broker, topic: &Topic, index: usize) -> v1::Partit
         ..Default::default()
     };
     if let Some(published) = broker.published_state(topic, index) {
-        // A leader that does not serve yet does not know its high watermark.
-        wire.unreported = published.leading_epoch.is_some() && published.serving_epoch.is_none();
+        // A leader that does not serve yet, or may be deposed, does not know the high watermark.
+        let key = topic.id.partition(PartitionIdx(index as u32));
+        wire.unreported = published.leading_epoch.is_some()
+            && (published.serving_epoch.is_none() || broker.may_be_deposed(key));
         wire.log_start_offset = published.view.log_start().to_i64();
         wire.high_watermark = published.high_watermark.to_i64();
         wire.log_end_offset = published.view.end().to_i64();

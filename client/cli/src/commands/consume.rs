@@ -3,9 +3,9 @@
 use std::fmt;
 use std::io::{IsTerminal, Write};
 use std::ops::ControlFlow;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use headwater_client::ConsumerRecord;
+use headwater_client::{Client, ConsumerRecord};
 
 use super::group;
 use crate::failure::{Failure, Outcome};
@@ -243,7 +243,24 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
     };
     // Flush the records read before a failure or Ctrl-C.
     let flushed = printer.flush();
+    if outcome.is_ok() && !plan.follow {
+        warn_without_quorum(&client, session).await;
+    }
     Ok((outcome.and(flushed), printer))
+}
+
+/// A broker without a quorum stays readable, but cannot know whether it was deposed.
+async fn warn_without_quorum(client: &Client, session: &Session) {
+    const TIMEOUT: Duration = Duration::from_secs(2);
+    if let Ok(Ok(cluster)) = tokio::time::timeout(TIMEOUT, client.admin().cluster()).await
+        && cluster.in_quorum == Some(false)
+    {
+        session.ui.note(format!(
+            "{} broker {} has no quorum, so newer records may be missing; see `headwater cluster health`",
+            session.ui.err.yellow("warning:"),
+            cluster.broker_id
+        ));
+    }
 }
 
 /// Prints records to stdout.

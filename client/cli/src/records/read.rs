@@ -349,7 +349,11 @@ impl OffsetResolver<'_> {
     /// Resolves the range to read from each partition.
     async fn ranges(&self, plan: &ReadPlan) -> Outcome<Vec<PartitionRange>> {
         let earliest = self.offsets(Position::Earliest).await?;
-        let latest = self.offsets(Position::Latest).await?;
+        // An isolated broker reports no end, but still serves its records.
+        let latest = match (plan.from, plan.until) {
+            (StartPosition::Begin, None) if plan.follow => vec![u64::MAX; earliest.len()],
+            _ => self.offsets(Position::Latest).await?,
+        };
         let starts = match plan.from {
             StartPosition::Begin => earliest.clone(),
             StartPosition::End => latest.clone(),
