@@ -106,6 +106,10 @@ pub enum Bug {
     LostWritesStayEligible,
     /// A repaired replica returns under the leader epoch in which it reported its discarded log.
     RepairKeepsEpoch,
+    /// A move removes in-sync replicas although none of the remaining ones has shown that it runs.
+    MoveTrustsStoredIsr,
+    /// An unclean election does not compare the copies on live disks.
+    LiveCopiesIgnored,
     /// The owner object of a retired broker is attributed to a copy of the cluster.
     RetiredOwnerIsForeign,
     /// Requests also keep a broker unfenced, although they do not show that it can receive.

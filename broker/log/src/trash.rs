@@ -81,7 +81,7 @@ impl Trash {
         }
         quarantined
             .iter()
-            .try_for_each(|name| trash.quarantine(name))?;
+            .try_for_each(|name| trash.quarantine(&topics.join(name), name).map(drop))?;
         Ok((trash, quarantined))
     }
 
@@ -106,15 +106,8 @@ impl Trash {
     /// Durably renames a partition's directory for deletion by `step`. Its log must not be open.
     pub fn delete_replica(&mut self, key: PartitionKey) -> Result<(), LogError> {
         let (dir, deleted) = (partition_dir(key), deleted_replica_dir(key));
-        self.env.files.invalidate_dir(&dir);
-        let env = &self.env;
-        let disk = &*env.disk;
-        // Remove the journal data and the mark first: after a crash, they must not apply to a
-        // future log of this partition.
-        let shard = env.marks.shard_of(key);
-        env.journal.forget(key, shard)?;
-        env.marks.remove(key)?;
-        env.marks.sync(shard)?;
+        self.forget_replica(key)?;
+        let disk = &*self.env.disk;
         if !disk.exists(&dir).map_err(io_error("stat", &dir))? {
             return Ok(());
         }
@@ -130,13 +123,40 @@ impl Trash {
         for dir in [topics, &topic] {
             disk.sync_dir(dir).map_err(io_error("sync", dir))?;
         }
-        // Remove the topic's directory if it is now empty; this fails if other partitions remain.
-        // An empty directory left behind would be quarantined as unknown once the topic is deleted.
-        if disk.remove_dir(&topic).is_ok() {
-            disk.sync_dir(topics).map_err(io_error("sync", topics))?;
-        }
+        self.remove_topic_dir_if_empty(key.topic)?;
         if !self.replicas.contains(&key) {
             self.replicas.push_back(key);
+        }
+        Ok(())
+    }
+
+    /// Moves a partition's directory to quarantine, and returns its name there. Its log must not be
+    /// open.
+    pub fn quarantine_replica(&self, key: PartitionKey) -> Result<String, LogError> {
+        self.forget_replica(key)?;
+        let name = format!("{}-{}", key.topic, key.index);
+        let name = self.quarantine(&partition_dir(key), &name)?;
+        self.remove_topic_dir_if_empty(key.topic)?;
+        Ok(name)
+    }
+
+    /// Removes the journal data and the mark before a replica's directory moves. After a crash, they
+    /// must not apply to a future log of this partition.
+    fn forget_replica(&self, key: PartitionKey) -> Result<(), LogError> {
+        let env = &self.env;
+        env.files.invalidate_dir(&partition_dir(key));
+        let shard = env.marks.shard_of(key);
+        env.journal.forget(key, shard)?;
+        env.marks.remove(key)?;
+        env.marks.sync(shard)
+    }
+
+    /// An empty directory would be quarantined as unknown once the topic is deleted.
+    fn remove_topic_dir_if_empty(&self, topic: Uuid) -> Result<(), LogError> {
+        let (disk, topics) = (&*self.env.disk, Path::new(TOPICS_DIR));
+        // Fails if other partitions remain.
+        if disk.remove_dir(&topic_dir(topic)).is_ok() {
+            disk.sync_dir(topics).map_err(io_error("sync", topics))?;
         }
         Ok(())
     }
@@ -208,25 +228,27 @@ impl Trash {
         })
     }
 
-    /// Moves an entry of the topics directory to quarantine. Its sync marks stay, in case it is
-    /// moved back.
-    fn quarantine(&self, name: &str) -> Result<(), LogError> {
-        let (from, quarantine) = (Path::new(TOPICS_DIR).join(name), Path::new(QUARANTINE_DIR));
-        let disk = &*self.env.disk;
+    /// Moves an entry to quarantine, and returns its unique name there. A topic's sync marks stay, in
+    /// case it is moved back.
+    fn quarantine(&self, from: &Path, name: &str) -> Result<String, LogError> {
+        let (disk, quarantine) = (&*self.env.disk, Path::new(QUARANTINE_DIR));
         create_dir_all_synced(disk, quarantine).map_err(io_error("create", quarantine))?;
-        let mut to = quarantine.join(name);
-        let mut number = 1;
-        while disk.exists(&to).map_err(io_error("stat", &to))? {
+        let (mut unique, mut number) = (name.to_owned(), 1);
+        while disk
+            .exists(&quarantine.join(&unique))
+            .map_err(io_error("stat", quarantine))?
+        {
             number += 1;
-            to = quarantine.join(format!("{name}.{number}"));
+            unique = format!("{name}.{number}");
         }
-        disk.rename(&from, &to).map_err(io_error("rename", &from))?;
+        disk.rename(from, &quarantine.join(&unique))
+            .map_err(io_error("rename", from))?;
         // Sync the directory that holds the new name first, so that a crash may leave both names,
         // but never neither.
-        for dir in [quarantine, Path::new(TOPICS_DIR)] {
+        for dir in [quarantine].into_iter().chain(from.parent()) {
             disk.sync_dir(dir).map_err(io_error("sync", dir))?;
         }
-        Ok(())
+        Ok(unique)
     }
 }
 

@@ -31,8 +31,10 @@ impl Broker {
         // replaced, so a replacement does not require a shared tier.
         let requires_shared_tier = !matches!(operation, Operation::Replace { .. });
         let description = format!("{operation:?}");
+        let unclean = operation.unclean_partitions(&image);
+        let copies = self.live_copies(&image, &unclean).await?;
         // A rebalance of a large cluster takes seconds to plan.
-        let (planned, image) = blocking(move || (operation.plan(&image), image)).await;
+        let (planned, image) = blocking(move || (operation.plan(&image, &copies), image)).await;
         let planned = planned?;
         let copied = planned.plan.moves.iter().filter(|replica_move| {
             requires_shared_tier

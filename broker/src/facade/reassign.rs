@@ -1,6 +1,6 @@
 //! Reassignments and leader elections for many partitions at once. Each partition has its own result.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use headwater_core::ids::TopicId;
 use headwater_core::limits::MOVES_PER_COMMAND_MAX;
@@ -102,6 +102,9 @@ impl Broker {
             let partitions = electable.len();
             tracing::warn!(%principal, partitions, "an unclean election was requested; it can lose acknowledged records");
         }
+        if kind == ElectionKind::Unclean {
+            self.elect_better_copies(&before, partitions).await?;
+        }
         for batch in electable.chunks(MOVES_PER_COMMAND_MAX) {
             let partitions = batch.to_vec();
             let command = Command::ElectLeaders(ElectLeaders { kind, partitions });
@@ -109,15 +112,47 @@ impl Broker {
         }
         let after = self.image();
         let outcome = |key: &PartitionKey| match before.evaluate_election(*key, kind)? {
-            // The candidate may have failed before the command was applied.
-            ElectionOutcome::Winner(_) => Some(match after.evaluate_election(*key, kind)? {
-                ElectionOutcome::NotNeeded => {
-                    ElectionOutcome::Winner(after.partition(*key)?.leader?)
-                }
-                _ => ElectionOutcome::NoCandidate,
-            }),
-            unchanged => Some(unchanged),
+            // The candidate may have failed before the command was applied, and a former replica
+            // may have been elected without one.
+            ElectionOutcome::Winner(_) | ElectionOutcome::NoCandidate => {
+                Some(match after.evaluate_election(*key, kind)? {
+                    ElectionOutcome::NotNeeded => {
+                        ElectionOutcome::Winner(after.partition(*key)?.leader?)
+                    }
+                    _ => ElectionOutcome::NoCandidate,
+                })
+            }
+            ElectionOutcome::NotNeeded => Some(ElectionOutcome::NotNeeded),
         };
         Ok(partitions.iter().map(outcome).collect())
+    }
+
+    /// Elects the live copies that are better than the candidates that the metadata knows.
+    async fn elect_better_copies(
+        &self,
+        image: &Image,
+        partitions: &[PartitionKey],
+    ) -> Result<(), BrokerError> {
+        let candidate =
+            |&key: &PartitionKey| match image.evaluate_election(key, ElectionKind::Unclean)? {
+                ElectionOutcome::Winner(broker) => Some((key, Some(broker))),
+                ElectionOutcome::NoCandidate => Some((key, None)),
+                ElectionOutcome::NotNeeded => None,
+            };
+        let candidates: BTreeMap<_, _> = partitions.iter().filter_map(candidate).collect();
+        let keys: Vec<PartitionKey> = candidates.keys().copied().collect();
+        let copies = self.live_copies(image, &keys).await?;
+        for (partition, candidate) in candidates {
+            let best = copies.best(partition, candidate);
+            if let Some(broker) = best.filter(|_| best != candidate) {
+                let command = Command::ElectUncleanLeader { partition, broker };
+                match self.propose_at_level(command).await {
+                    // The partition has a leader again, or is deleted. Its outcome says so.
+                    Err(BrokerError::Metadata(_)) if !self.image().is_leaderless(partition) => {}
+                    proposed => proposed?,
+                }
+            }
+        }
+        Ok(())
     }
 }

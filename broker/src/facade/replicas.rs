@@ -1,12 +1,15 @@
 //! Reports on the replicas that this broker holds, as leader or follower.
 
 use headwater_core::group::GroupKey;
+use headwater_core::metadata::Image;
+use headwater_core::placement::{Copies, LogCopy};
 use headwater_log::{ActiveProducer, DiskSpace, PartitionKey};
 
 use super::Broker;
 use crate::peer::fan_out::RemoteBrokers;
 use crate::peer::replica_service::{LagSelection, LocalReplicas, LogDir, TopicLag};
 use crate::runtime::auth::{Principal, Resource};
+use crate::runtime::error::BrokerError;
 
 impl Broker {
     pub(crate) fn remote_brokers(&self) -> RemoteBrokers<'_> {
@@ -35,6 +38,35 @@ impl Broker {
                     .is_ok_and(|it| self.may_describe(principal, Resource::Topic(&it)))
         });
         lags
+    }
+
+    /// Returns the copies of these partitions on all live brokers, for an unclean election.
+    pub(super) async fn live_copies(
+        &self,
+        image: &Image,
+        keys: &[PartitionKey],
+    ) -> Result<Copies, BrokerError> {
+        if keys.is_empty() {
+            return Ok(Copies::default());
+        }
+        let mut brokers = Copies::brokers_to_query(image);
+        let is_live = brokers.contains(&self.id());
+        brokers.retain(|id| *id != self.id());
+        let copies = self.remote_brokers().copies(brokers, keys).await;
+        let mut copies = copies.map_err(|silent| {
+            let message = format!(
+                "broker {} may hold a better copy, but cannot be queried: {}; retry once it \
+                 responds or is fenced",
+                silent.broker_id, silent.error
+            );
+            BrokerError::invalid("accept_loss", message)
+        })?;
+        for &key in keys.iter().filter(|_| is_live) {
+            if let Some(copy) = self.log_copy(key) {
+                copies.insert(key, self.id(), copy);
+            }
+        }
+        Ok(copies)
     }
 
     /// Measures the size and free space of the data directory's file system.
@@ -72,6 +104,10 @@ impl Broker {
 impl LocalReplicas for Broker {
     fn log_dir(&self) -> LogDir {
         Broker::log_dir(self)
+    }
+
+    fn log_copy(&self, key: PartitionKey) -> Option<LogCopy> {
+        Some(LogCopy::of(&self.registry.get(key)?.published()?.view))
     }
 
     fn lags(&self, selection: &LagSelection) -> Vec<TopicLag> {

@@ -37,6 +37,14 @@ pub(super) fn raise(findings: &Findings, image: &Image, own_id: BrokerId, event:
                 message,
             ));
         }
+        ReconcileEvent::Quarantined(key, name) => {
+            let message = format!(
+                "the former replica of {} on broker {own_id} holds records that an unclean election \
+                 has lost, and was moved to quarantine/{name}",
+                subject(key)
+            );
+            findings.add(Finding::new(FindingReason::Quarantined, name, message));
+        }
         ReconcileEvent::LossPossible(key) => findings.add(Finding::new(
             FindingReason::DataLossPossible,
             subject(key),

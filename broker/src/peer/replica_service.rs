@@ -4,11 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
+use headwater_core::metadata::LogEnd;
+use headwater_core::placement::{Copies, LogCopy};
 use headwater_log::{ActiveProducer, PartitionKey};
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::replica_service_client::ReplicaServiceClient;
 use headwater_proto::internal::v1::replica_service_server::ReplicaService;
-use headwater_record::Offset;
+use headwater_proto::v1::UnansweredBroker;
+use headwater_record::{LeaderEpoch, Offset};
 use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
@@ -42,6 +45,9 @@ pub(crate) trait LocalReplicas: Send + Sync {
     fn log_dir(&self) -> LogDir;
     fn lags(&self, selection: &LagSelection) -> Vec<TopicLag>;
 
+    /// `None` if this broker has no open log of the partition, not even as a former replica.
+    fn log_copy(&self, key: PartitionKey) -> Option<LogCopy>;
+
     /// `None` if this broker has no open replica of the partition.
     async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>>;
 }
@@ -65,6 +71,19 @@ impl ReplicaService for ReplicaServer {
             free_bytes: dir.free_bytes,
             replicas: dir.sizes.into_iter().map(size).collect(),
         }))
+    }
+
+    async fn describe_copies(
+        &self,
+        request: Request<v1::DescribeCopiesRequest>,
+    ) -> Result<Response<v1::DescribeCopiesResponse>, Status> {
+        let describe = |wire| {
+            let key = key_from_wire(Some(wire))?;
+            Some(copy_to_wire(key, self.0.log_copy(key)?))
+        };
+        let keys = request.into_inner().keys.into_iter();
+        let copies = keys.filter_map(describe).collect();
+        Ok(Response::new(v1::DescribeCopiesResponse { copies }))
     }
 
     async fn list_lags(
@@ -133,6 +152,29 @@ impl RemoteBrokers<'_> {
         dirs
     }
 
+    /// Returns the copies that these brokers hold. Fails unless all of them respond.
+    pub(crate) async fn copies(
+        self,
+        brokers: Vec<BrokerId>,
+        keys: &[PartitionKey],
+    ) -> Result<Copies, UnansweredBroker> {
+        let call = |channel, request| async move {
+            let client = ReplicaServiceClient::new(channel);
+            let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
+            client.describe_copies(request).await
+        };
+        let keys = keys.iter().copied().map(key_to_wire).collect();
+        let request = v1::DescribeCopiesRequest { keys };
+        let mut responses = self.fan_out(brokers, REPORT_TIMEOUT, request, call).await;
+        let mut copies = Copies::default();
+        for (broker, response) in responses.succeeded {
+            for (key, copy) in response.copies.into_iter().filter_map(copy_from_wire) {
+                copies.insert(key, broker, copy);
+            }
+        }
+        responses.failed.pop().map_or(Ok(copies), Err)
+    }
+
     /// Returns the selected lags of the other brokers that respond.
     pub(crate) async fn lags(self, selection: LagSelection) -> Vec<TopicLag> {
         let call = |channel, request| async move {
@@ -178,6 +220,24 @@ impl RemoteBrokers<'_> {
         };
         Some(response.producers.into_iter().map(from_wire).collect())
     }
+}
+
+fn copy_to_wire(key: PartitionKey, copy: LogCopy) -> v1::LogCopy {
+    v1::LogCopy {
+        key: Some(key_to_wire(key)),
+        last_epoch: copy.end.leader_epoch.map(|epoch| epoch.0),
+        end_offset: copy.end.offset.to_i64(),
+        intact: copy.is_intact,
+    }
+}
+
+fn copy_from_wire(wire: v1::LogCopy) -> Option<(PartitionKey, LogCopy)> {
+    let end = LogEnd {
+        leader_epoch: wire.last_epoch.map(LeaderEpoch),
+        offset: Offset::from_i64(wire.end_offset)?,
+    };
+    let is_intact = wire.intact;
+    Some((key_from_wire(wire.key)?, LogCopy { end, is_intact }))
 }
 
 fn key_to_wire(key: PartitionKey) -> v1::ReplicaKey {

@@ -33,6 +33,7 @@ mod rejections;
 mod replicas;
 mod reports;
 mod sessions;
+mod stale_isr;
 mod tier_owners;
 mod tls;
 mod topic_defaults;

@@ -45,7 +45,7 @@ pub(crate) fn wait_for_isr(broker: &Broker, isr: &[u32]) {
     });
 }
 
-fn directory(broker: &Broker) -> std::path::PathBuf {
+pub(crate) fn directory(broker: &Broker) -> std::path::PathBuf {
     let topic = json(broker, "topic describe t");
     let id = topic["topic"]["topic_id"].as_str().unwrap();
     broker.replica_dir(id, 0)

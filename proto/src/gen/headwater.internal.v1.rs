@@ -1737,6 +1737,36 @@ pub struct TopicLag {
     #[prost(uint64, tag = "4")]
     pub age_ms: u64,
 }
+/// Names the partitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DescribeCopiesRequest {
+    /// Partitions without a leader.
+    #[prost(message, repeated, tag = "1")]
+    pub keys: ::prost::alloc::vec::Vec<ReplicaKey>,
+}
+/// The logs of the requested partitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DescribeCopiesResponse {
+    /// Omits the partitions that have no open log on this broker.
+    #[prost(message, repeated, tag = "1")]
+    pub copies: ::prost::alloc::vec::Vec<LogCopy>,
+}
+/// The log of a replica or a former replica.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogCopy {
+    /// The partition.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ReplicaKey>,
+    /// The last leader epoch in the log. Absent if nothing was ever written.
+    #[prost(uint32, optional, tag = "2")]
+    pub last_epoch: ::core::option::Option<u32>,
+    /// The log end offset.
+    #[prost(int64, tag = "3")]
+    pub end_offset: i64,
+    /// No damage is known.
+    #[prost(bool, tag = "4")]
+    pub intact: bool,
+}
 /// Generated client implementations.
 pub mod replica_service_client {
     #![allow(
@@ -1917,6 +1947,36 @@ pub mod replica_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Returns the ends of this broker's logs, including those of former replicas, for an unclean election.
+        pub async fn describe_copies(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DescribeCopiesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeCopiesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.ReplicaService/DescribeCopies",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.internal.v1.ReplicaService",
+                        "DescribeCopies",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1954,6 +2014,14 @@ pub mod replica_service_server {
             request: tonic::Request<super::ListLagsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListLagsResponse>,
+            tonic::Status,
+        >;
+        /// Returns the ends of this broker's logs, including those of former replicas, for an unclean election.
+        async fn describe_copies(
+            &self,
+            request: tonic::Request<super::DescribeCopiesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeCopiesResponse>,
             tonic::Status,
         >;
     }
@@ -2156,6 +2224,52 @@ pub mod replica_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListLagsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.ReplicaService/DescribeCopies" => {
+                    #[allow(non_camel_case_types)]
+                    struct DescribeCopiesSvc<T: ReplicaService>(pub Arc<T>);
+                    impl<
+                        T: ReplicaService,
+                    > tonic::server::UnaryService<super::DescribeCopiesRequest>
+                    for DescribeCopiesSvc<T> {
+                        type Response = super::DescribeCopiesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::DescribeCopiesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ReplicaService>::describe_copies(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = DescribeCopiesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

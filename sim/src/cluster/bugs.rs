@@ -22,6 +22,8 @@ pub const BUGS: &[(&str, Bug)] = &[
     ("mark-outlives-replica", Bug::MarkOutlivesReplica),
     ("bounds-sent-once", Bug::BoundsSentOnce),
     ("durability-change-ignored", Bug::DurabilityChangeIgnored),
+    ("move-trusts-stored-isr", Bug::MoveTrustsStoredIsr),
+    ("live-copies-ignored", Bug::LiveCopiesIgnored),
     ("vote-unwritten", Bug::VoteUnwritten),
     ("stale-fetch-after-move", Bug::StaleFetchAfterMove),
     (

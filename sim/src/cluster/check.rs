@@ -1,6 +1,7 @@
 //! The checker. It records everything that is committed, and panics when a broker contradicts it.
 
 mod compaction;
+mod copies;
 mod counts;
 mod health;
 mod history;

@@ -102,7 +102,7 @@ impl Cluster {
     pub(super) fn plan(&mut self, operation: Operation) -> Vec<Command> {
         let started = (self.clock)();
         let planned = operation
-            .plan(&self.image)
+            .plan(&self.image, &Default::default())
             .expect("the operation is possible");
         self.cost.planning += (self.clock)() - started;
         planned.commands

@@ -151,7 +151,7 @@ findings! {
         "An fsync failed in an earlier run. The log was read again from the disk.",
         "check the disk and its kernel log";
     Quarantined "QUARANTINED" Warning,
-        "An unknown topic directory was moved to `quarantine`.",
+        "An unknown topic directory, or a former replica with records that its partition has lost, was moved to `quarantine`.",
         "inspect `quarantine` in the data directory; the broker never deletes it";
     CleanupPaused "CLEANUP_PAUSED" Warning,
         "After a restore or a quorum recovery, retention, compaction, garbage collection and the \

@@ -6,6 +6,7 @@
 //!
 //! The topic commands themselves place new partitions and handle changes of the replication factor.
 
+mod copies;
 mod leaders;
 mod operation;
 mod plan;
@@ -17,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_log::PartitionKey;
 
+pub use self::copies::{Copies, LogCopy};
 pub use self::operation::{LastCopies, Operation, PlannedOperation, default_replacement};
 pub use self::plan::{Placement, Plan, PlannedMove};
 use crate::ids::{BrokerId, TopicId};

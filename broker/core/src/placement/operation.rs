@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use headwater_log::PartitionKey;
 
-use super::{Layout, Plan};
+use super::{Copies, Layout, Plan};
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::MOVES_PER_COMMAND_MAX;
 use crate::metadata::{
@@ -42,10 +42,10 @@ pub enum Operation {
     ElectPreferredLeaders,
     /// Moves one partition.
     Move(ReplicaMove),
-    /// Elects a broker as leader of a leaderless partition. Records that it lacks are lost.
+    /// Elects the best live copy of a leaderless partition. Records that it lacks are lost.
     ElectUncleanLeader {
         partition: PartitionKey,
-        /// Must hold a replica of the partition.
+        /// Must hold a copy of the partition. Leads unless another one's is better.
         broker: BrokerId,
     },
 }
@@ -57,7 +57,7 @@ pub enum LastCopies {
     Reject,
     /// They stay on that broker, without a leader. All other replicas move.
     Keep,
-    /// They continue with the records that the other replicas hold.
+    /// They continue with the best copy on a live disk.
     Abandon,
 }
 
@@ -76,11 +76,27 @@ struct Draft {
 }
 
 impl Operation {
-    /// Plans the operation against the current image.
+    /// Returns the partitions whose copies the operation must compare.
+    pub fn unclean_partitions(&self, image: &Image) -> Vec<PartitionKey> {
+        match *self {
+            Operation::Replace {
+                old,
+                new: Some(_),
+                last_copies: LastCopies::Abandon,
+            } => image.last_copies_on(old),
+            Operation::ElectUncleanLeader { partition, .. } if image.is_leaderless(partition) => {
+                vec![partition]
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Plans the operation against the current image, and the `copies` of its
+    /// [`Operation::unclean_partitions`].
     ///
     /// # Errors
     /// Fails if the operation is not possible.
-    pub fn plan(self, image: &Image) -> Result<PlannedOperation, Rejected> {
+    pub fn plan(self, image: &Image, copies: &Copies) -> Result<PlannedOperation, Rejected> {
         let mut draft = Draft {
             image: image.clone(),
             commands: Vec::new(),
@@ -94,7 +110,7 @@ impl Operation {
                 old,
                 new,
                 last_copies,
-            } => draft.replace(old, new, last_copies)?,
+            } => draft.replace(old, new, last_copies, copies)?,
             Operation::Rebalance => {
                 draft.add_missing_replicas(image)?;
                 let mut layout = Layout::from_image(&draft.image);
@@ -113,7 +129,7 @@ impl Operation {
             }
             Operation::Move(replica_move) => draft.apply_moves(vec![replica_move])?,
             Operation::ElectUncleanLeader { partition, broker } => {
-                draft.apply(Command::ElectUncleanLeader { partition, broker })?;
+                draft.elect_unclean(partition, broker, copies)?;
             }
         }
         Ok(PlannedOperation {
@@ -215,6 +231,7 @@ impl Draft {
         old: BrokerId,
         new: Option<BrokerId>,
         last_copies: LastCopies,
+        copies: &Copies,
     ) -> Result<(), Rejected> {
         if !self.broker(old)?.fenced {
             let allowed = "it is live; drain or decommission it instead";
@@ -248,11 +265,47 @@ impl Draft {
                 .map(Partition::final_replicas);
             let live = |id: &&BrokerId| self.image.broker(**id).is_some_and(|it| !it.fenced);
             let broker = replicas.and_then(|replicas| replicas.iter().find(live));
-            if let Some(&broker) = broker {
+            if let Some(broker) = copies.best(partition, broker.copied()) {
                 self.apply(Command::ElectUncleanLeader { partition, broker })?;
             }
         }
         Ok(())
+    }
+
+    fn elect_unclean(
+        &mut self,
+        key: PartitionKey,
+        named: BrokerId,
+        copies: &Copies,
+    ) -> Result<(), Rejected> {
+        if let Some(partition) = self.image.partition(key)
+            && partition.leader.is_none()
+        {
+            let is_live = self
+                .image
+                .broker(named)
+                .is_some_and(|broker| !broker.fenced);
+            let has_copy = partition.replicas.contains(&named)
+                || partition.moving_to.contains(&named)
+                || copies.contains(key, named);
+            if !is_live || !has_copy {
+                let topic = self.format_topic_names(&BTreeSet::from([TopicId(key.topic)]));
+                let example = copies
+                    .best(key, None)
+                    .map(|id| format!(", such as broker {id}"));
+                let allowed = format!(
+                    "name a live broker that holds a replica of {topic}/{}{}",
+                    key.index,
+                    example.unwrap_or_default()
+                );
+                return Err(invalid("broker", named, &allowed));
+            }
+        }
+        let broker = copies.best(key, Some(named)).unwrap_or(named);
+        self.apply(Command::ElectUncleanLeader {
+            partition: key,
+            broker,
+        })
     }
 
     fn broker(&self, broker: BrokerId) -> Result<&Broker, Rejected> {

@@ -64,6 +64,11 @@ impl CommitTracker {
         self.reset_from.or(unchanged)
     }
 
+    /// Whether a recorded loss has reset the mark, and no leader has confirmed the log since.
+    pub(super) fn is_reset(&self) -> bool {
+        self.reset_from.is_some()
+    }
+
     pub(super) fn raise(&mut self, high_watermark: Offset) {
         self.reset_from = None;
         self.mark.end = self.mark.end.max(high_watermark);

@@ -12,6 +12,8 @@ pub enum Disposal {
     Keep,
     /// The replica was removed, and its records are safe on other brokers.
     Delete,
+    /// The replica was removed, but no other broker may have some of its records.
+    Quarantine,
     /// Replace the files with an empty log, which then replicates from the leader.
     Reset,
 }
@@ -24,6 +26,7 @@ impl Disposal {
         let is_complete = partition.isr.contains(&broker) || partition.eligible.contains(&broker);
         match log_match {
             LogMatch::Confirmed | LogMatch::MustCopyAgain if !is_replica => Disposal::Delete,
+            LogMatch::HoldsLostRecords if !is_replica => Disposal::Quarantine,
             LogMatch::MustCopyAgain if !is_complete => Disposal::Reset,
             _ if planted::substitute(Bug::StaleFetchAfterMove, false, !is_replica) => {
                 Disposal::Delete

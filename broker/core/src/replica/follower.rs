@@ -199,6 +199,10 @@ impl Follower {
         if current != Some(diverged.fetch.position()) {
             return;
         }
+        if self.is_leaving && truncation::removes_lost_records(local, &diverged) {
+            self.log_match = LogMatch::HoldsLostRecords;
+            return;
+        }
         match truncation::plan(local, &diverged) {
             Err(log_match) => self.log_match = log_match,
             // A leaving follower would discard its whole log anyway.

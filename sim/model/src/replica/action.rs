@@ -152,7 +152,7 @@ impl Executor {
             }
             Action::Dispose(id) => match state.broker(id).view.disposal(state.log(id)?.log_match) {
                 Disposal::Keep => {}
-                Disposal::Delete => self.step(state, id, Event::Delete),
+                Disposal::Delete | Disposal::Quarantine => self.step(state, id, Event::Delete),
                 Disposal::Reset => self.step(state, id, Event::ReopenEmpty),
             },
             Action::Repair(id) => self.repair(state, id)?,

@@ -38,10 +38,11 @@ pub(super) struct View {
 }
 
 /// One value of each variant.
-const LOG_MATCHES: [LogMatch; 4] = [
+const LOG_MATCHES: [LogMatch; 5] = [
     LogMatch::Unknown,
     LogMatch::Confirmed,
     LogMatch::MustCopyAgain,
+    LogMatch::HoldsLostRecords,
     LogMatch::LeaderMissingRecords {
         from: Offset::ZERO,
         committed: Offset::MAX,

@@ -180,12 +180,21 @@ impl Simulation {
             && let Some(operation) = request.operation.take()
             && let Some(metadata) = self.metadata(id)
         {
-            let planned = operation.clone().plan(&metadata.image);
+            let image = metadata.image.clone();
+            let Some(copies) = self.query_copies(&image, &operation) else {
+                return;
+            };
+            let planned = operation.clone().plan(&image, &copies);
             self.note(format_args!(
                 "{id} plans {operation:?}: {:?}",
                 planned.as_ref().err()
             ));
             request.commands = planned.map(|it| it.commands.into()).unwrap_or_default();
+            for command in &request.commands {
+                if let Command::ElectUncleanLeader { partition, broker } = *command {
+                    self.check_best_copy_is_elected(&image, partition, broker);
+                }
+            }
         }
         if let Some(command) = request.commands.front().cloned()
             && self.admit(&command)

@@ -4,7 +4,7 @@
 use clap::ValueEnum;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Image;
-use headwater_core::placement::{LastCopies, Operation, default_replacement};
+use headwater_core::placement::{Copies, LastCopies, LogCopy, Operation, default_replacement};
 use headwater_log::PartitionKey;
 
 use crate::cluster::machine::MachineId;
@@ -89,6 +89,20 @@ impl Simulation {
                 Operation::ElectUncleanLeader { partition, broker }
             }
         })
+    }
+
+    /// Returns the copies that an operation compares, or `None` if a live broker does not respond.
+    pub(super) fn query_copies(&mut self, image: &Image, operation: &Operation) -> Option<Copies> {
+        let mut copies = Copies::default();
+        for key in operation.unclean_partitions(image) {
+            for broker in Copies::brokers_to_query(image) {
+                let id = self.machine_of(broker)?;
+                if let Some(state) = self.serving(id)?.replicas.state(key) {
+                    copies.insert(key, broker, LogCopy::of(&state.view));
+                }
+            }
+        }
+        Some(copies)
     }
 
     /// Picks a leaderless partition and one of its live replicas.

@@ -8,7 +8,7 @@ use headwater_core::limits::RECOVERY_LEADER_EPOCH_GAP;
 use headwater_core::metadata::{
     AdminState, Broker, Command, Image, Partition, Rejected, Topic, TopicConfig, UpdateTopic,
 };
-use headwater_core::placement::{LastCopies, Operation, default_replacement};
+use headwater_core::placement::{Copies, LastCopies, Operation, default_replacement};
 use headwater_core::quorum::{Survivor, Voters};
 use headwater_log::{Disk as _, Log, PartitionKey};
 
@@ -109,13 +109,20 @@ impl Simulation {
 
     fn replace_lost_broker(&mut self, id: MachineId, image: &Image, old: BrokerId) {
         let new = default_replacement(image, old).or_else(|| self.random_broker());
+        let last_copies = if image.last_copies_on(old).is_empty() {
+            LastCopies::Reject
+        } else if self.are_all_disks_live(image) {
+            LastCopies::Abandon
+        } else {
+            LastCopies::Keep
+        };
         let operation = Operation::Replace {
             old,
             new,
-            last_copies: LastCopies::Abandon,
+            last_copies,
         };
         let is_short = matches!(
-            operation.clone().plan(image),
+            operation.clone().plan(image, &Copies::default()),
             Err(Rejected::TooFewBrokersLeft { .. })
         );
         let is_ready = |id: MachineId| {
@@ -126,6 +133,14 @@ impl Simulation {
             return self.add_machine();
         }
         self.submit_operation(id, operation);
+    }
+
+    /// An operator accepts no loss while a broker that may hold the records can still return.
+    fn are_all_disks_live(&self, image: &Image) -> bool {
+        let lost = self.lost_brokers();
+        image
+            .brokers()
+            .all(|broker| !broker.fenced || lost.contains(&broker.id))
     }
 
     fn remedy_partition(
@@ -156,7 +171,11 @@ impl Simulation {
             && !partition.last_known.is_empty()
             && !partition.last_known.keys().any(|it| lost.contains(it))
             && partition.isr.len() + partition.eligible.len() == 0;
-        if partition.leader.is_none() && !has_complete_copy && !is_automatic {
+        if partition.leader.is_none()
+            && !has_complete_copy
+            && !is_automatic
+            && self.are_all_disks_live(image)
+        {
             let live = partition.replicas.iter().filter(|it| !lost.contains(it));
             if let Some(broker) = live.max_by_key(|it| partition.last_known.get(it)).copied() {
                 let partition = key;
@@ -199,7 +218,7 @@ impl Simulation {
         (self.check.amnesiac, self.check.membership_changed_ms) = (None, self.now_ms);
         self.check.voters = Voters::single(broker);
         for (key, _) in image.all_partitions() {
-            self.check.history(key).is_loss_accepted = true;
+            self.check.history(key).accept_loss();
         }
         for other in self.machine_ids().into_iter().filter(|it| *it != id) {
             self.remove_machine(other);

@@ -60,8 +60,8 @@ impl Simulation {
         let is_intact = !history.is_abandoned && history.damaged_on.is_none();
         let end = match isolation {
             Isolation::Uncommitted => history.end,
-            // A replica may hold an open transaction that the history has lost.
-            Isolation::Committed if history.may_have_lost() => Offset::ZERO,
+            // A replica may hold an open transaction that the history lacks.
+            Isolation::Committed if history.may_lose() || history.has_gap => Offset::ZERO,
             Isolation::Committed => history.first_open(Offset::ZERO).unwrap_or(history.end),
         };
         let is_waiting = exists && is_reachable && is_intact && position < end;

@@ -47,15 +47,15 @@ pub(in crate::cluster) struct History {
     /// not record that loss.
     pub(super) may_have_unrecorded_loss: bool,
     /// Whether a leader has continued from a log whose start the history does not reach.
-    has_gap: bool,
+    pub(super) has_gap: bool,
     /// Whether the topic has ever had durability `replicated`.
     pub(super) has_unsynced_commits: bool,
     /// Whether the topic has ever had durability `fsync`.
     pub(in crate::cluster) has_synced_commits: bool,
     /// Oldest first. An election that loses nothing adds none.
     pub(in crate::cluster) losses: Vec<Loss>,
-    /// Whether an operator has ever accepted a loss.
-    pub(in crate::cluster) is_loss_accepted: bool,
+    /// The losses that an operator has accepted, and that have not happened yet.
+    pub(super) accepted_loss_count: u32,
     /// Whether faults beyond the guarantees have left replicas that an operator must sort out. The
     /// checker then ignores the partition.
     pub(in crate::cluster) is_abandoned: bool,
@@ -92,7 +92,9 @@ impl History {
 
     /// Whether committed records may ever have been lost.
     pub(in crate::cluster) fn may_have_lost(&self) -> bool {
-        self.loss_epoch > LeaderEpoch::default() || self.is_loss_accepted || self.is_abandoned
+        self.loss_epoch > LeaderEpoch::default()
+            || self.accepted_loss_count > 0
+            || self.is_abandoned
     }
 
     /// Returns the last batch, unless a loss may have removed it.
@@ -220,7 +222,7 @@ impl History {
             .extend(self.sequences.keys().map(|(id, _)| id));
     }
 
-    fn is_forgotten(&self, batch: &Batch) -> bool {
+    pub(super) fn is_forgotten(&self, batch: &Batch) -> bool {
         let producer = batch.header().producer;
         producer.is_some_and(|it| self.forgotten_producers.contains(&it.id))
     }

@@ -152,7 +152,8 @@ impl Simulation {
         is_recorded: bool,
     ) {
         let history = self.check.history(key);
-        if history.is_loss_accepted && is_recorded {
+        if history.accepted_loss_count > 0 && is_recorded {
+            history.accepted_loss_count -= 1;
             return self.check.counts.count("losses that an operator accepted");
         }
         let from = first.header().base_offset;
@@ -224,6 +225,13 @@ impl Simulation {
                     Some(id),
                     "an intact replica of {key:?} was discarded"
                 );
+            }
+            ReconcileEvent::Quarantined(key, _) => {
+                self.check
+                    .counts
+                    .count("former replicas that were quarantined");
+                let has_loss = self.check.history(key).loss_epoch > LeaderEpoch::default();
+                assert!(has_loss, "{id} quarantines {key:?} without a recorded loss");
             }
             ReconcileEvent::LossPossible(_) => {}
             ReconcileEvent::Conflicts(conflicts) => {

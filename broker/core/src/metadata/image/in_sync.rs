@@ -1,5 +1,6 @@
 //! ISR changes requested by partition leaders.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
@@ -25,9 +26,14 @@ impl Image {
         }
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let (mut changed, mut rejected) = (Vec::new(), Vec::new());
+        let mut confirmed = BTreeSet::new();
         for item in &change.changes {
             match self.validate_isr_change(change.broker, item) {
                 Ok(()) => {
+                    let partition = self.partition(item.partition);
+                    if partition.is_some_and(|partition| partition.gains_target_replica(item)) {
+                        confirmed.insert(item.partition);
+                    }
                     self.apply_isr_change(change.broker, item, &live, durability);
                     changed.push(item.partition);
                 }
@@ -39,7 +45,7 @@ impl Image {
                 .is_some_and(Partition::is_move_caught_up)
         };
         if changed.iter().any(is_move_caught_up) {
-            self.advance_moves();
+            self.confirm_moves(&confirmed);
         }
         Ok(IsrChangeResults { changed, rejected })
     }
@@ -128,6 +134,12 @@ impl Image {
 }
 
 impl Partition {
+    /// Whether a target replica joins the ISR, which it does only right after a fetch.
+    fn gains_target_replica(&self, change: &IsrChange) -> bool {
+        let mut followers = change.in_sync_followers.iter().map(|peer| peer.broker);
+        followers.any(|id| self.moving_to.contains(&id) && !self.isr.contains(&id))
+    }
+
     /// Removes a resigning leader from the ISR. If no in-sync or eligible replica remains,
     /// `follower` becomes the ISR. No data loss is recorded, so no replica truncates records that
     /// it knows to be committed.

@@ -15,6 +15,12 @@ impl Broker {
 }
 
 impl Image {
+    /// Whether the partition exists and has no leader.
+    pub fn is_leaderless(&self, key: PartitionKey) -> bool {
+        self.partition(key)
+            .is_some_and(|partition| partition.leader.is_none())
+    }
+
     /// Returns the leaderless partitions whose only complete copy is on `broker`. Brokers being
     /// replaced do not count as copies.
     pub fn last_copies_on(&self, broker: BrokerId) -> Vec<PartitionKey> {

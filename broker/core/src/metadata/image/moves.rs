@@ -14,7 +14,7 @@ use super::placement::too_many_partitions;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
 use crate::metadata::applied::Applied;
-use crate::metadata::command::{KAFKA_LEVEL, OUTCOMES_LEVEL, SAFETY_LEVEL};
+use crate::metadata::command::{KAFKA_LEVEL, OUTCOMES_LEVEL, RECOVERY_LEVEL, SAFETY_LEVEL};
 use crate::metadata::entities::{Broker, Partition, Topic};
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
 use crate::metadata::rejected::Rejected;
@@ -119,6 +119,32 @@ impl Image {
 
     /// Like [`Image::advance_moves`], after the current command has set move targets in `topics`.
     pub(super) fn start_moves(&mut self, topics: impl IntoIterator<Item = TopicId>) {
+        self.drive_moves(topics, &BTreeSet::new());
+    }
+
+    /// Like [`Image::advance_moves`], after a target replica of each of these partitions has shown
+    /// that its broker runs.
+    pub(super) fn confirm_moves(&mut self, confirmed: &BTreeSet<PartitionKey>) {
+        self.drive_moves([], confirmed);
+    }
+
+    /// Whether a move only waits for a report from one of its target replicas. The ISR lists a dead
+    /// broker until it is fenced, so it is no reason to remove another complete replica.
+    fn awaits_confirmation(&self, partition: &Partition) -> bool {
+        let mut complete = partition.isr.iter().chain(&partition.eligible);
+        let is_awaited = partition.is_move_caught_up()
+            && complete.any(|id| !partition.moving_to.contains(id))
+            && self.feature_level >= OUTCOMES_LEVEL
+            // Older brokers send no such report.
+            && self.supports_feature_level(RECOVERY_LEVEL);
+        planted::substitute(Bug::MoveTrustsStoredIsr, is_awaited, false)
+    }
+
+    fn drive_moves(
+        &mut self,
+        topics: impl IntoIterator<Item = TopicId>,
+        confirmed: &BTreeSet<PartitionKey>,
+    ) {
         let targeted = topics.into_iter().filter_map(|id| self.topic_by_id(id));
         let mut moving: Vec<&Topic> = self.unsettled_topics().chain(targeted).collect();
         // The order decides which moves start first, so commands of older levels depend on it.
@@ -146,6 +172,9 @@ impl Image {
             |partition: &Partition| partition.has_new_replicas() || partition.is_move_caught_up();
         let mut advancing = Vec::new();
         for (topic, key, partition) in moves.into_iter().filter(|it| can_advance(it.2)) {
+            if self.awaits_confirmation(partition) && !confirmed.contains(&key) {
+                continue;
+            }
             let has_capacity = |id| {
                 catching_up
                     .get(&id)
@@ -182,7 +211,8 @@ impl Image {
         let (live, id) = (self.live_brokers(), TopicId(key.topic));
         let topic = self.topic_by_id(id).ok_or(Rejected::TopicNotFound { id })?;
         let given = format!("{}/{}", topic.name, key.index);
-        let allows_current_leader = self.feature_level >= SAFETY_LEVEL;
+        let level = self.feature_level;
+        let allows_current_leader = level >= SAFETY_LEVEL;
         let Some(partition) = self.partition_mut(key) else {
             return Err(invalid(
                 "partition",
@@ -206,12 +236,17 @@ impl Image {
             let allowed = format!("broker {leader} already leads the partition");
             return Err(invalid("partition", &given, &allowed));
         }
-        let is_new = partition.new_replicas().any(|id| id == broker);
-        if !live.contains(broker) || !(is_new || partition.replicas.contains(&broker)) {
+        let is_new = !partition.replicas.contains(&broker);
+        // The metadata does not list former replicas. The planner has checked that this is one.
+        let is_former = is_new && !partition.moving_to.contains(&broker);
+        if !live.contains(broker) || (is_former && level < OUTCOMES_LEVEL) {
             let allowed = format!("name a live broker that holds a replica of {given}");
             return Err(invalid("broker", &broker.to_string(), &allowed));
         }
         partition.change(|partition| {
+            if is_former {
+                partition.set_move_target(partition.target_with_former(broker, &live), level);
+            }
             partition.replicas.extend(is_new.then_some(broker));
             partition.elect_unclean(broker);
         });
@@ -230,6 +265,18 @@ impl Partition {
             self.moving_from.clone_from(&self.replicas);
         }
         self.moving_to = replicas;
+    }
+
+    /// Returns the target replicas after the election of a former replica. It replaces one that is
+    /// down, or else leads only until the others have copied its log.
+    fn target_with_former(&self, former: BrokerId, live: &LiveBrokers) -> Vec<BrokerId> {
+        let mut target = self.final_replicas().to_vec();
+        if live.is_fully_available(former)
+            && let Some(down) = target.iter_mut().find(|id| !live.contains(**id))
+        {
+            *down = former;
+        }
+        target
     }
 
     /// Returns the target replicas that have not been added yet.

@@ -1,5 +1,6 @@
 //! Takes faulty replicas offline and brings them back.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
@@ -37,7 +38,15 @@ impl Image {
         let is_recorded = partition.damaged.contains(&broker);
         if condition == ReplicaHealth::Healthy {
             let clear = is_recorded.then_some(RepairAction::Record);
-            return is_offline.then_some(RepairAction::BringOnline).or(clear);
+            let can_confirm = partition.moving_to.contains(&broker)
+                && partition.leader.is_some()
+                && partition.is_move_caught_up()
+                && self.feature_level >= OUTCOMES_LEVEL;
+            let confirm = can_confirm.then_some(RepairAction::ConfirmMove);
+            return is_offline
+                .then_some(RepairAction::BringOnline)
+                .or(clear)
+                .or(confirm);
         }
         let is_too_old = |level| level < REPAIR_LEVEL;
         if !partition.replicas.contains(&broker)
@@ -97,12 +106,16 @@ impl Image {
         let broker = report.broker.broker;
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let records_damage = self.feature_level >= OUTCOMES_LEVEL;
+        let mut confirmed = BTreeSet::new();
         let mut applied = Applied::NoChange;
         for &(key, condition) in &report.conditions {
             let step = self.next_repair_step(key, broker, condition);
             let Some(step) = step.filter(|step| *step != RepairAction::Discard) else {
                 continue;
             };
+            if step == RepairAction::ConfirmMove {
+                confirmed.insert(key);
+            }
             let topic = self.topic_mut(TopicId(key.topic));
             let topic = Arc::make_mut(topic.expect("the partition exists"));
             let settings = ElectionSettings::of(topic, durability);
@@ -120,11 +133,16 @@ impl Image {
                             partition.elect_other_in_sync_replica(&live)
                         }
                         RepairAction::TakeOffline => {
+                            let leader_epoch = partition.leader_epoch;
                             partition.offline.push(broker);
                             partition.offline.sort();
                             partition.isr.retain(|id| *id != broker);
                             partition.eligible.retain(|id| *id != broker);
                             partition.elect(&live, settings);
+                            // Only a response in a new epoch shows the replica that its leader runs.
+                            if records_damage && partition.leader_epoch == leader_epoch {
+                                partition.leader_epoch.0 += 1;
+                            }
                         }
                         RepairAction::BringOnline => {
                             partition.offline.retain(|id| *id != broker);
@@ -133,10 +151,15 @@ impl Image {
                             partition.leader_epoch.0 +=
                                 planted::substitute(Bug::RepairKeepsEpoch, 1, 0);
                         }
-                        RepairAction::Record | RepairAction::Discard => {}
+                        RepairAction::Record
+                        | RepairAction::ConfirmMove
+                        | RepairAction::Discard => {}
                     }
                 });
             applied = Applied::ReplicasReported;
+        }
+        if !confirmed.is_empty() {
+            self.confirm_moves(&confirmed);
         }
         Ok(applied)
     }

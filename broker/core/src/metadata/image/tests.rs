@@ -21,6 +21,7 @@ mod registrations;
 mod repair;
 mod restore;
 mod safety;
+mod stale_isr;
 mod suggestions;
 mod tier;
 

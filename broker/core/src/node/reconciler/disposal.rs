@@ -7,6 +7,7 @@ use super::Reconciler;
 use super::host::{Conflict, ReconcileEvent, ReplicaHost};
 use super::scan::ScannedReplicas;
 use crate::metadata::{RepairAction, ReplicaHealth};
+use crate::node::PublishedState;
 use crate::replica::{Disposal, LogMatch};
 
 impl Reconciler {
@@ -56,6 +57,7 @@ impl Reconciler {
             match Disposal::decide(partition, self.own_id, published.log_match) {
                 Disposal::Keep => {}
                 Disposal::Delete => self.delete_removed(host, key),
+                Disposal::Quarantine => self.quarantine_removed(host, key),
                 Disposal::Reset => {
                     tracing::warn!(
                         ?key,
@@ -87,7 +89,12 @@ impl Reconciler {
         let mut discarded = Vec::new();
         for (key, condition) in open.chain(unopened) {
             match self.image.next_repair_step(key, self.own_id, condition) {
-                Some(RepairAction::Discard) => discarded.push(key),
+                Some(RepairAction::Discard) => {
+                    let state = replicas.get(&key);
+                    if state.is_some_and(|state| self.has_leader_responded(key, state)) {
+                        discarded.push(key);
+                    }
+                }
                 Some(_) => self.due.conditions.push((key, condition)),
                 None => {}
             }
@@ -100,6 +107,19 @@ impl Reconciler {
         }
     }
 
+    /// The ISR lists a dead leader until it is fenced, so it is no reason to discard a log.
+    fn has_leader_responded(&self, key: PartitionKey, state: &PublishedState) -> bool {
+        let epoch = self
+            .image
+            .partition(key)
+            .map(|partition| partition.leader_epoch);
+        epoch == Some(state.role_epoch)
+            && matches!(
+                state.log_match,
+                LogMatch::Confirmed | LogMatch::MustCopyAgain
+            )
+    }
+
     /// Replaces a replica's log with an empty one. Returns whether the old one is gone.
     fn reopen_empty(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) -> bool {
         self.close(host, vec![key]);
@@ -110,6 +130,15 @@ impl Reconciler {
         }
         self.open(host, &[key], false);
         true
+    }
+
+    fn quarantine_removed(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) {
+        self.removed_replicas.remove(&key);
+        self.close(host, vec![key]);
+        match self.trash.quarantine_replica(key) {
+            Ok(name) => host.report(&self.image, ReconcileEvent::Quarantined(key, name)),
+            Err(error) => tracing::error!(?key, %error, "cannot quarantine a removed replica"),
+        }
     }
 
     fn delete_removed(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) {

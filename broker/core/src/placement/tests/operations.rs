@@ -32,11 +32,11 @@ fn fence(image: &mut Image, broker: BrokerId) {
 
 /// Starts an operation and checks that repeating it moves nothing.
 fn start_operation(image: &mut Image, operation: Operation) -> Plan {
-    let planned = operation.clone().plan(image).unwrap();
+    let planned = operation.clone().plan(image, &Default::default()).unwrap();
     for command in planned.commands {
         apply(image, command);
     }
-    let again = operation.plan(image).unwrap();
+    let again = operation.plan(image, &Default::default()).unwrap();
     assert_eq!((again.commands, again.plan), Default::default());
     planned.plan
 }
@@ -57,7 +57,10 @@ fn gained_and_lost(plan: &Plan, broker: BrokerId) -> (usize, usize) {
 }
 
 fn rejection(image: &Image, operation: Operation) -> String {
-    operation.plan(image).unwrap_err().to_string()
+    operation
+        .plan(image, &Default::default())
+        .unwrap_err()
+        .to_string()
 }
 
 fn replace(new: Option<BrokerId>, accept_loss: bool) -> Operation {
@@ -189,9 +192,13 @@ fn the_last_complete_copy_is_dropped_only_if_loss_is_accepted() {
     let replica_count = |image: &Image| image.broker(THREE).unwrap().replica_count;
     assert!(replica_count(&image) > 0);
     let new = Some(BrokerId(4));
-    let rejected = replace(new, false).plan(&image).unwrap_err();
+    let rejected = replace(new, false)
+        .plan(&image, &Default::default())
+        .unwrap_err();
     assert!(matches!(rejected, Rejected::LastCopy { .. }), "{rejected}");
-    let rejected = Operation::Decommission(THREE).plan(&image).unwrap_err();
+    let rejected = Operation::Decommission(THREE)
+        .plan(&image, &Default::default())
+        .unwrap_err();
     assert!(matches!(rejected, Rejected::LastCopy { .. }), "{rejected}");
     start_operation(&mut image, replace(new, true));
     assert!(image.all_partitions().all(|(_, one)| one.leader.is_some()));

@@ -26,6 +26,16 @@ pub enum LogMatch {
     /// Either a recorded data loss reaches below its local start or into records that it has
     /// compacted, or it has missed tombstones that the leader has removed.
     MustCopyAgain,
+    /// This replica was removed, and the leader lacks some of its records after a recorded loss. No
+    /// truncation is needed, because the log follows the leader no further.
+    HoldsLostRecords,
+}
+
+/// Whether a truncation would remove records that only a recorded loss has left unguarded. The old
+/// commit mark may lag, so all records count.
+pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
+    let from = first_difference(local, diverged).max(local.log.local_start());
+    local.committed.is_reset() && from < local.log.end()
 }
 
 /// Returns the offset to truncate to, or the reason the follower cannot.

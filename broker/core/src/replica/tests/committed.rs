@@ -208,6 +208,27 @@ fn a_removed_replica_is_confirmed_only_by_a_leader_that_holds_its_records() {
 }
 
 #[test]
+fn a_recorded_loss_does_not_truncate_a_removed_replica() {
+    for (mut leader, expected) in [
+        (empty_replica(), LogMatch::HoldsLostRecords),
+        (restarted_replica(), LogMatch::Confirmed),
+    ] {
+        let mut removed = restarted_replica();
+        leader.lead(2, &[]);
+        let leave = Input::Follow {
+            epoch: LeaderEpoch(2),
+            loss_epoch: LeaderEpoch(2),
+            is_leaving: true,
+            is_electable: false,
+        };
+        let fetch = removed.run(leave).0.unwrap();
+        catch_up(&mut leader, &mut removed, fetch);
+        assert_eq!(removed.replica.log_match(), expected);
+        assert_eq!(removed.replica.log().end(), Offset::new(5));
+    }
+}
+
+#[test]
 fn deleting_records_succeeds_when_the_isr_has_stored_the_new_start() {
     let (mut leader, mut follower) = (empty_replica(), empty_replica());
     leader.lead(1, &[FOLLOWER]);

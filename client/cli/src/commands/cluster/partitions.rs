@@ -52,10 +52,10 @@ pub(crate) struct ElectArgs {
     topic: String,
     /// Partition number
     partition: u32,
-    /// Id of a live broker that holds a replica
+    /// Id of a live broker that holds a copy. A live broker with a longer log leads instead
     #[arg(long, value_name = "ID")]
     broker: i32,
-    /// Accept the loss of records that this replica lacks
+    /// Accept the loss of records that no live broker holds
     #[arg(long, required = true)]
     accept_loss: bool,
     #[command(flatten)]
@@ -134,8 +134,9 @@ pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
         partition, broker, ..
     } = args;
     let topic = target.qualify_name(&args.topic);
-    let action =
-        format!("have broker {broker} lead {topic}/{partition} and lose the records that it lacks");
+    let action = format!(
+        "have broker {broker}, or a live one with a longer log, lead {topic}/{partition} and lose the records that it lacks"
+    );
     let elect = async |dry_run| {
         admin
             .elect_leader_with_loss(&topic, partition, broker, dry_run)

@@ -8,7 +8,7 @@ use headwater_broker::protocol::{MemberChange, members_response};
 use headwater_core::ids::{BrokerId, IncarnationId, StorageId, TopicId};
 use headwater_core::metadata::{
     AdminState, AlterIsr, Broker, Command, CreateGroupsTopic, CreateTopic, FEATURE_LEVEL, Image,
-    IsrChange, LostWrites, RegisterBroker, Rejected, TopicConfig,
+    IsrChange, LostWrites, RegisterBroker, Rejected, ReplicaHealth, ReportReplicas, TopicConfig,
 };
 use headwater_core::names::TopicName;
 use headwater_proto::internal::v1::GetMembersResponse;
@@ -85,7 +85,10 @@ impl Quorum {
         let commands = match MemberChange::parse(change, 0).unwrap() {
             MemberChange::Command(command) => vec![*command],
             MemberChange::Operation(operation) => {
-                operation.plan(&self.image).map_err(rejected)?.commands
+                operation
+                    .plan(&self.image, &Default::default())
+                    .map_err(rejected)?
+                    .commands
             }
         };
         commands
@@ -168,6 +171,21 @@ impl Quorum {
             let Some(leader) = partition.leader.filter(|it| live(it).is_some()) else {
                 continue;
             };
+            for broker in partition
+                .moving_to
+                .iter()
+                .filter_map(live)
+                .map(Broker::peer)
+            {
+                if image
+                    .next_repair_step(key, broker.broker, ReplicaHealth::Healthy)
+                    .is_some()
+                {
+                    let conditions = vec![(key, ReplicaHealth::Healthy)];
+                    let report = ReportReplicas { broker, conditions };
+                    self.image.apply(&Command::ReportReplicas(report)).unwrap();
+                }
+            }
             let behind = partition
                 .replicas
                 .iter()

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::node::PublishedState;
 use headwater_log::{Disk as _, Log, PartitionKey};
-use headwater_record::{LeaderEpoch, Offset, StoredRecord};
+use headwater_record::{Offset, StoredRecord};
 
 use crate::cluster::faults::Fault;
 use crate::cluster::machine::MachineId;
@@ -123,15 +123,11 @@ impl Simulation {
             .unwrap_or_default();
         let known: BTreeMap<i64, i32> = active.iter().map(|it| (it.id, it.last_sequence)).collect();
         let (history, mut compared) = (self.check.history(key), BTreeSet::new());
-        if history.loss_epoch > LeaderEpoch::default() {
-            return;
-        }
         for batch in history.batches.values().rev().take(COMPARED_BATCHES) {
             let header = batch.header();
-            if let Some(producer) = header
-                .producer
-                .filter(|it| !header.is_marker() && compared.insert(it.id))
-            {
+            if let Some(producer) = header.producer.filter(|it| {
+                !header.is_marker() && !history.is_forgotten(batch) && compared.insert(it.id)
+            }) {
                 assert_eq!(
                     known.get(&producer.id).copied(),
                     header.last_sequence(),

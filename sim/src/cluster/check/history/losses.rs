@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use headwater_log::LogView;
 use headwater_record::{Batch, Offset};
 
 use super::History;
@@ -13,9 +14,9 @@ pub(in crate::cluster) struct Loss {
 }
 
 impl History {
-    /// Notes that an operator has requested an unclean election.
+    /// Notes that an operator has requested an unclean election. It excuses one loss.
     pub(in crate::cluster) fn accept_loss(&mut self) {
-        self.is_loss_accepted = true;
+        self.accepted_loss_count += 1;
     }
 
     pub(in crate::cluster) fn has_lost(&self) -> bool {
@@ -24,6 +25,15 @@ impl History {
 
     pub(in crate::cluster) fn lost_batches(&self) -> impl Iterator<Item = &Batch> {
         self.losses.iter().flat_map(|loss| &loss.batches)
+    }
+
+    /// Whether a log reaches into lost offsets, and has no record from after the last loss.
+    pub(in crate::cluster) fn may_hold_lost_records(&self, view: &LogView) -> bool {
+        view.last_epoch() < Some(self.loss_epoch)
+            && self
+                .losses
+                .iter()
+                .any(|loss| loss.offsets.start < view.end())
     }
 
     /// Whether a batch or a marker of this producer was lost.

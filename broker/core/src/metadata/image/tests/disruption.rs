@@ -51,7 +51,7 @@ fn the_next_broker_waits_until_the_restarted_one_is_in_sync() {
     propose_isr(&mut image, 2, all).unwrap();
     assert!(image.may_any_broker_stop());
     for command in Operation::ElectPreferredLeaders
-        .plan(&image)
+        .plan(&image, &Default::default())
         .unwrap()
         .commands
     {
@@ -114,7 +114,9 @@ fn a_rack_set_by_command_survives_a_restart() {
 fn a_scale_in_moves_each_replica_once_or_is_rejected_entirely() {
     let mut image = cluster(5);
     create_topic(&mut image, "orders", 1, 10);
-    let scale_in = |from| Operation::ScaleIn((from..=5).map(BrokerId).collect()).plan(&image);
+    let scale_in = |from| {
+        Operation::ScaleIn((from..=5).map(BrokerId).collect()).plan(&image, &Default::default())
+    };
     let moves = scale_in(4).unwrap().plan.moves;
     let mut targets = moves.iter().flat_map(|planned| &planned.after.replicas);
     assert!(
@@ -140,11 +142,15 @@ fn the_second_of_two_lost_disks_has_the_last_copy() {
         new: None,
         last_copies: crate::placement::LastCopies::Reject,
     };
-    for command in replace(1).plan(&image).unwrap().commands {
+    for command in replace(1)
+        .plan(&image, &Default::default())
+        .unwrap()
+        .commands
+    {
         apply_and_round_trip(&mut image, command);
     }
     assert!(matches!(
-        replace(2).plan(&image),
+        replace(2).plan(&image, &Default::default()),
         Err(Rejected::LastCopy { .. })
     ));
 }

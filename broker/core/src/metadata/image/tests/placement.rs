@@ -2,6 +2,7 @@
 
 use super::moves::set_admin_state;
 use super::reassignments::{ids, with_topic};
+use super::repair::confirm_moves;
 use super::*;
 use crate::metadata::command::{LostWrites, SAFETY_LEVEL};
 use crate::metadata::entities::AdminState;
@@ -121,8 +122,10 @@ fn shrinking_removes_out_of_sync_replicas_first_and_never_the_leader() {
     set_isr(&mut image, 0, &[3]);
     set_isr(&mut image, 1, &[2, 3]);
     set_replication_factor(&mut image, 2);
+    confirm_moves(&mut image, 1);
     assert_eq!(replicas(&image), [[1, 3], [1, 2]]);
     set_replication_factor(&mut image, 1);
+    confirm_moves(&mut image, 1);
     assert_eq!(replicas(&image), [[1], [1]]);
     assert_eq!(partitions(&image)[1].isr, [BrokerId(1)]);
     let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replica_count).collect();

@@ -3,6 +3,7 @@
 use super::elections::{
     KEY, fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
 };
+use super::repair::confirm_moves;
 use super::*;
 use crate::metadata::command::{KAFKA_LEVEL, LostWrites, SAFETY_LEVEL};
 use crate::metadata::election::{ElectLeaders, ElectionKind, ElectionOutcome};
@@ -152,6 +153,7 @@ fn a_cancellation_returns_to_the_replicas_before_the_move() {
     );
     assert_eq!(factor_and_min_isr(&image), (3, 2));
     apply(&mut image, &reassign(&[]));
+    confirm_moves(&mut image, 2);
     assert_eq!(reassignment_progress(&image), [ids(&[2]), vec![], vec![]]);
     assert_eq!(factor_and_min_isr(&image), (1, 1));
     assert_eq!(apply(&mut image, &reassign(&[])), Applied::NoChange);
@@ -205,6 +207,7 @@ fn a_move_from_before_the_upgrade_is_listed_and_cancelled() {
 fn the_replication_factor_follows_the_smallest_partition() {
     let mut image = with_topic(&[&[1, 2, 3], &[2, 3, 4]]);
     apply(&mut image, &reassign(&[3]));
+    confirm_moves(&mut image, 3);
     assert_eq!(reassignment_progress(&image), [ids(&[3]), vec![], vec![]]);
     assert_eq!(factor_and_min_isr(&image), (1, 1));
     let even = update(&image, "orders", |it| it.replication_factor = Some(1));

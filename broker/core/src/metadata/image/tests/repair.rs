@@ -25,6 +25,17 @@ pub(super) fn report(image: &mut Image, broker: u32, condition: ReplicaHealth) -
     applied.unwrap() == Applied::ReplicasReported
 }
 
+/// Completes the moves that wait for a report from `broker`.
+pub(super) fn confirm_moves(image: &mut Image, broker: u32) {
+    let conditions = image
+        .all_partitions()
+        .map(|(key, _)| (key, Healthy))
+        .collect();
+    let broker = peer(image, broker);
+    let report = Command::ReportReplicas(ReportReplicas { broker, conditions });
+    assert_eq!(image.apply(&report), Ok(Applied::ReplicasReported));
+}
+
 fn set_isr(image: &mut Image, leader: u32, followers: &[u32]) -> Result<(), IsrChangeRejected> {
     let members: Vec<_> = followers.iter().map(|id| peer(image, *id)).collect();
     let change = isr_change(image, leader, &members);
