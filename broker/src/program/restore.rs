@@ -12,6 +12,8 @@
 
 mod directory;
 mod groups;
+mod holding;
+mod name;
 mod partition;
 mod point_in_time;
 mod protect;
@@ -31,15 +33,19 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_core::ids::{ClusterId, ProducerId};
 use headwater_core::metadata::TierHead;
 use headwater_log::{Disk, highest_producer_id};
+use headwater_tier::lineage::{Lineage, Search};
 use headwater_tier::{CacheLimits, Manifest, Store, Tier, VerifyDepth};
 use uuid::Uuid;
 
 pub(crate) use directory::{check_finished, is_unfinished};
+pub(crate) use holding::report_holds;
+pub(crate) use name::name_cluster;
 pub use release::{ReleaseOptions, release_hold};
 pub use report::{
     HoldReport, LoweredOffset, PartitionReport, ProblemReport, RestoreReport, TopicReport,
     UnreadableObject, VanishedTopic,
 };
+pub(crate) use select::FirstStart;
 
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
 use directory::{Directory, DirectoryState, UnfinishedRestore};
@@ -74,6 +80,8 @@ pub struct RestoreOptions {
     /// Whether to take ownership of the old cluster's objects. The old cluster is fenced, and its
     /// unreferenced objects are deleted later.
     pub adopt: bool,
+    /// Whether the new cluster is a test, which later restores ignore.
+    pub drill: bool,
     /// Leaves out the records appended after this time, in milliseconds since the Unix epoch.
     pub until_ms: Option<i64>,
     /// Whether to read every object and verify its checksums, instead of checking only its
@@ -92,8 +100,8 @@ pub struct RestoreOptions {
 /// The locked, empty data directory of a running broker, which the operator has asked to restore.
 pub struct ManagedTarget {
     pub(super) disk: Arc<dyn Disk>,
-    /// The operator stores this id, so each attempt finds the fence or the holds of the earlier ones.
-    pub(super) new_cluster: Uuid,
+    /// The operator stores the new id, so each attempt finds the fence or the holds of the earlier ones.
+    pub(super) search: Search,
 }
 
 impl RestoreOptions {
@@ -105,6 +113,7 @@ impl RestoreOptions {
             data_dir,
             cluster: None,
             adopt: false,
+            drill: false,
             until_ms: None,
             managed: None,
             checksums: false,
@@ -180,7 +189,7 @@ pub fn restore(options: RestoreOptions) -> LocalBoxFuture<'static, anyhow::Resul
     Box::pin(restore_into(options))
 }
 
-async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> {
+async fn restore_into(mut options: RestoreOptions) -> anyhow::Result<RestoreReport> {
     let url = store::redacted(&options.from);
     ensure!(
         !options.adopt || options.until_ms.is_none(),
@@ -200,16 +209,23 @@ async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> 
     let credentials = options.credentials_dir.as_deref();
     let store = open_store(&options.from, credentials, &options.data_dir).await?;
     let resumed_cluster = unfinished.as_ref().map(|unfinished| unfinished.new_cluster);
-    let resumed_cluster = resumed_cluster.or(options.managed.as_ref().map(|it| it.new_cluster));
+    let resumed_cluster = resumed_cluster.or(options
+        .managed
+        .as_ref()
+        .map(|target| target.search.new_cluster));
     let requested_cluster = unfinished
         .as_ref()
         .map_or(options.cluster, |unfinished| Some(unfinished.cluster));
-    let cluster = select::select_cluster(&store, &url, requested_cluster, resumed_cluster).await?;
     let new_cluster = resumed_cluster.unwrap_or_else(Uuid::new_v4);
+    let new_tier = Tier::new(store.clone(), new_cluster, CACHE);
+    let (cluster, choice) =
+        select::select_cluster(&new_tier, &url, &options, requested_cluster).await?;
+    options.until_ms = choice.until_ms;
     let restore = Restore {
         url,
-        old_tier: Tier::new(store.clone(), cluster, CACHE),
-        new_tier: Tier::new(store, new_cluster, CACHE),
+        old_tier: Tier::new(store, cluster, CACHE),
+        new_tier,
+        lineage: choice.lineage,
         options,
     };
     restore.run().await
@@ -250,6 +266,7 @@ struct Restore {
     old_tier: Tier,
     /// The new cluster's objects.
     new_tier: Tier,
+    lineage: Lineage,
 }
 
 /// The result of scanning the bucket.
@@ -285,6 +302,7 @@ impl Restore {
         let adopted = adopt && scan.first_unreadable().is_none();
         let report = self.report(&scan, adopted, &protected.held_clusters);
         self.stop_if_requested(Step::Manifests)?;
+        self.new_tier.put_lineage(&self.lineage).await?;
         let manifests = self.write_manifests(&scan).await?;
         self.stop_if_requested(Step::Logs)?;
         let heads = manifests
@@ -316,6 +334,7 @@ impl Restore {
             cluster: self.old_tier.cluster(),
             new_cluster: self.new_tier.cluster(),
             adopt: self.options.adopt,
+            drill: self.options.drill,
             until_ms: self.options.until_ms,
             is_managed: self.options.managed.is_some(),
         }

@@ -62,6 +62,11 @@ pub fn groups(cluster: Uuid, partition: u32, number: u64) -> String {
     format!("{}{number:020}", groups_prefix(cluster, partition))
 }
 
+/// Prefix of the numbered versions of a cluster's name and ancestry.
+pub fn lineage_prefix(cluster: Uuid) -> String {
+    format!("{cluster}/lineage/")
+}
+
 /// Key of a cluster's fence.
 pub fn fence(cluster: Uuid) -> String {
     format!("{cluster}/fence")

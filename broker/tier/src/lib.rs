@@ -20,6 +20,7 @@ mod gc;
 mod hold;
 pub mod keys;
 pub mod limits;
+pub mod lineage;
 mod manifest;
 mod members;
 mod object;

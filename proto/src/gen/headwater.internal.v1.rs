@@ -17,6 +17,19 @@ pub struct RestoreClusterRequest {
     /// Whether to take ownership of the old cluster's objects.
     #[prost(bool, tag = "5")]
     pub adopt: bool,
+    /// `namespace/name` of the Cluster. The newest cluster of this name is restored. Brokers before
+    /// feature level 13 ignore this field and the following ones.
+    #[prost(string, tag = "6")]
+    pub name: ::prost::alloc::string::String,
+    /// Whether a bucket without a cluster of this name gives `is_first_start` instead of an error.
+    #[prost(bool, tag = "7")]
+    pub is_optional: bool,
+    /// Whether later restores ignore the new cluster.
+    #[prost(bool, tag = "8")]
+    pub drill: bool,
+    /// The UUIDs of clusters that must not be restored.
+    #[prost(string, repeated, tag = "9")]
+    pub excluded_cluster_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Response for `RestoreCluster`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -33,6 +46,9 @@ pub struct RestoreState {
     /// Set once the restore has finished.
     #[prost(message, optional, tag = "3")]
     pub summary: ::core::option::Option<RestoreSummary>,
+    /// Set if an optional restore has found nothing. The broker waits for `FormCluster`.
+    #[prost(bool, tag = "4")]
+    pub is_first_start: bool,
 }
 /// The result of a restore.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -58,6 +74,33 @@ pub struct RestoreSummary {
     /// The UUIDs of the clusters that delete no objects until their hold is released.
     #[prost(string, repeated, tag = "7")]
     pub held_cluster_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Request for `NameCluster`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NameClusterRequest {
+    /// `namespace/name` of the Cluster.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The restore that has created the cluster, if any. Used only if the tier has no lineage yet.
+    #[prost(message, optional, tag = "2")]
+    pub origin: ::core::option::Option<Origin>,
+}
+/// Response for `NameCluster`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NameClusterResponse {
+    /// Unset if the cluster started empty.
+    #[prost(message, optional, tag = "1")]
+    pub origin: ::core::option::Option<Origin>,
+}
+/// The restore that has created a cluster.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Origin {
+    /// The UUID of the cluster that was restored.
+    #[prost(string, tag = "1")]
+    pub parent_cluster_id: ::prost::alloc::string::String,
+    /// The request. Only the fields that come from `spec.restoreFrom` count.
+    #[prost(message, optional, tag = "2")]
+    pub request: ::core::option::Option<RestoreClusterRequest>,
 }
 /// Request for `PlanRecovery`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -241,6 +284,36 @@ pub mod recovery_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Records the name of this broker's cluster in the tier, for later restores. Idempotent.
+        pub async fn name_cluster(
+            &mut self,
+            request: impl tonic::IntoRequest<super::NameClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::NameClusterResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.RecoveryService/NameCluster",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.internal.v1.RecoveryService",
+                        "NameCluster",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// Returns the effects that `RecoverQuorum` would have. Changes nothing.
         pub async fn plan_recovery(
             &mut self,
@@ -325,6 +398,14 @@ pub mod recovery_service_server {
             request: tonic::Request<super::RestoreClusterRequest>,
         ) -> std::result::Result<
             tonic::Response<super::RestoreClusterResponse>,
+            tonic::Status,
+        >;
+        /// Records the name of this broker's cluster in the tier, for later restores. Idempotent.
+        async fn name_cluster(
+            &self,
+            request: tonic::Request<super::NameClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::NameClusterResponse>,
             tonic::Status,
         >;
         /// Returns the effects that `RecoverQuorum` would have. Changes nothing.
@@ -454,6 +535,51 @@ pub mod recovery_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RestoreClusterSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.RecoveryService/NameCluster" => {
+                    #[allow(non_camel_case_types)]
+                    struct NameClusterSvc<T: RecoveryService>(pub Arc<T>);
+                    impl<
+                        T: RecoveryService,
+                    > tonic::server::UnaryService<super::NameClusterRequest>
+                    for NameClusterSvc<T> {
+                        type Response = super::NameClusterResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::NameClusterRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecoveryService>::name_cluster(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = NameClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

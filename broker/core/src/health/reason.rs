@@ -210,6 +210,10 @@ findings! {
     TierHeld "TIER_HELD" Warning,
         "A restored cluster holds this cluster's objects. Nothing is deleted from the tier.",
         "run `headwater tier release` once the restored cluster no longer needs them";
+    TierHolding "TIER_HOLDING" Warning,
+        "This cluster was restored from another one's objects and holds them. Expired records remain \
+         in those objects.",
+        "run `headwater tier release` once the old cluster is permanently gone, or its records are no longer needed";
     TopicDefaultsDiffer "TOPIC_DEFAULTS_DIFFER" Warning,
         "A broker's `topics.*` settings differ from the cluster's topic defaults, which remain \
          in effect.",

@@ -52,6 +52,8 @@ pub(super) struct UnfinishedRestore {
     pub(super) new_cluster: Uuid,
     /// Whether to adopt the old cluster's objects.
     pub(super) adopt: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) drill: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) until_ms: Option<i64>,
     /// Whether the operator has requested it, and will request it again.
@@ -132,6 +134,7 @@ impl UnfinishedRestore {
     /// Fails unless the new invocation requests the same restore.
     pub(super) fn check_same(&self, url: &str, options: &RestoreOptions) -> anyhow::Result<()> {
         let same = self.from == url
+            && self.drill == options.drill
             && (self.adopt, self.until_ms) == (options.adopt, options.until_ms)
             && options
                 .cluster
@@ -153,12 +156,13 @@ impl UnfinishedRestore {
             ..
         } = self;
         let adopt = if *adopt { " --adopt" } else { "" };
+        let drill = if self.drill { " --drill" } else { "" };
         let until = self
             .until_ms
             .map(|ms| format!(" --until {}", format_timestamp(ms)));
         let (dir, until) = (dir.display(), until.unwrap_or_default());
         format!(
-            "headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}{until}"
+            "headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}{drill}{until}"
         )
     }
 }
@@ -316,6 +320,7 @@ mod tests {
             cluster: Uuid::from_u128(1),
             new_cluster: Uuid::from_u128(2),
             adopt: true,
+            drill: false,
             until_ms: None,
             is_managed: false,
         };

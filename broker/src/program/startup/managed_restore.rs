@@ -3,32 +3,25 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use headwater_core::ids::ClusterId;
 use headwater_log::Disk;
 use headwater_proto::internal::v1::{RestoreState, RestoreSummary};
+use headwater_tier::lineage::Search;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
-use uuid::Uuid;
 
 use crate::config::Settings;
-use crate::program::restore::{self, ManagedTarget, Progress, RestoreOptions, RestoreReport};
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct RestoreRequest {
-    pub(super) new_cluster: ClusterId,
-    pub(super) source_cluster: Option<Uuid>,
-    pub(super) until_ms: Option<i64>,
-    pub(super) adopt: bool,
-}
+use crate::program::restore::{
+    self, FirstStart, ManagedTarget, Progress, RestoreOptions, RestoreReport,
+};
 
 pub(super) struct Restorer {
-    pub(super) requests: mpsc::Receiver<RestoreRequest>,
+    pub(super) requests: mpsc::Receiver<Search>,
     state: watch::Sender<Option<RestoreState>>,
-    last_request: Option<RestoreRequest>,
+    last_request: Option<Search>,
 }
 
 impl Restorer {
-    pub(super) fn new(requests: mpsc::Receiver<RestoreRequest>) -> Restorer {
+    pub(super) fn new(requests: mpsc::Receiver<Search>) -> Restorer {
         Restorer {
             requests,
             state: watch::Sender::new(None),
@@ -46,12 +39,12 @@ impl Restorer {
     /// If the directory is filled in part. The next start empties it.
     pub(super) async fn restore(
         &mut self,
-        request: RestoreRequest,
+        request: Search,
         settings: &Arc<Settings>,
         disk: Arc<dyn Disk>,
     ) -> anyhow::Result<bool> {
         // A repeated request keeps showing the last error.
-        if self.last_request.replace(request) != Some(request) {
+        if self.last_request.replace(request.clone()).as_ref() != Some(&request) {
             self.state.send_replace(Some(RestoreState {
                 progress: "searching the bucket".to_owned(),
                 ..RestoreState::default()
@@ -62,46 +55,46 @@ impl Restorer {
             let options = options(request, &own_settings, disk, state)?;
             Handle::current().block_on(restore::restore(options))
         };
-        let (summary, error) = match tokio::task::spawn_blocking(restoring).await? {
+        let mut state = RestoreState::default();
+        match tokio::task::spawn_blocking(restoring).await? {
             Ok(report) => {
                 tracing::info!(
                     report = serde_json::to_string(&report)?,
                     "restored a cluster from the tier"
                 );
-                (Some(summary(&report)), String::new())
+                state.summary = Some(summary(&report));
             }
+            Err(error) if error.is::<FirstStart>() => state.is_first_start = true,
             Err(error) if restore::is_unfinished(&settings.data_dir) => return Err(error),
             Err(error) => {
-                let error = format!("{error:#}");
-                tracing::warn!(error, "cannot restore a cluster from the tier");
-                (None, error)
+                state.error = format!("{error:#}");
+                tracing::warn!(
+                    error = state.error,
+                    "cannot restore a cluster from the tier"
+                );
             }
-        };
-        let is_restored = summary.is_some();
-        let progress = String::new();
-        self.state.send_replace(Some(RestoreState {
-            progress,
-            error,
-            summary,
-        }));
+        }
+        let is_restored = state.summary.is_some();
+        self.state.send_replace(Some(state));
         Ok(is_restored)
     }
 }
 
 fn options(
-    request: RestoreRequest,
+    request: Search,
     settings: &Settings,
     disk: Arc<dyn Disk>,
     state: watch::Sender<Option<RestoreState>>,
 ) -> anyhow::Result<RestoreOptions> {
     let tier = settings.tier.as_ref().context("tier.url is not set")?;
-    let new_cluster = request.new_cluster.0;
     Ok(RestoreOptions {
         credentials_dir: tier.credentials_dir.clone(),
-        cluster: request.source_cluster,
-        adopt: request.adopt,
-        until_ms: request.until_ms,
-        managed: Some(ManagedTarget { disk, new_cluster }),
+        adopt: request.parameters.adopt,
+        until_ms: request.parameters.until_ms,
+        managed: Some(ManagedTarget {
+            disk,
+            search: request,
+        }),
         progress: Arc::new(move |progress| {
             state.send_modify(|state| {
                 let state = state.get_or_insert_default();

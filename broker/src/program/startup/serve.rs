@@ -20,6 +20,7 @@ use crate::group::{self, Groups};
 use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
 use crate::peer::replication::Leaders;
+use crate::program::restore::report_holds;
 use crate::protocol::grpc::internal::ServingHandles;
 use crate::protocol::{external, grpc, kafka, web};
 use crate::runtime::auth::Audit;
@@ -230,6 +231,8 @@ impl LogsOpen {
         else {
             return;
         };
+        base.process
+            .spawn_until_stop(report_holds(tier.clone(), data.findings.clone()));
         let parts = HostParts {
             tier: tier.clone(),
             registration: data.registration,

@@ -210,6 +210,7 @@ impl ListenersBound {
             restore_requests,
             restart,
             files: Arc::default(),
+            lineage: tokio::sync::OnceCell::new(),
         });
         let (serving, serving_receiver) = watch::channel(None);
         let (metadata, metadata_receiver) = watch::channel(None);
@@ -347,6 +348,7 @@ impl DirectoryLocked {
                 Some(restore) = self.restorer.requests.recv(), if may_form => restore,
             };
             let (settings, disk) = (settings.clone(), self.directory.disk.clone());
+            let new_cluster = ClusterId(restore.new_cluster);
             if self
                 .restorer
                 .restore(restore, &settings, disk.clone())
@@ -354,7 +356,7 @@ impl DirectoryLocked {
             {
                 let read = move || directory::read_identity(&settings, disk);
                 self.directory = tokio::task::spawn_blocking(read).await??;
-                return Ok(BootstrapRequest::Form(restore.new_cluster));
+                return Ok(BootstrapRequest::Form(new_cluster));
             }
         }
     }

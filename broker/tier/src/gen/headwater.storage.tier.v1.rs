@@ -272,3 +272,36 @@ pub struct Owner {
     #[prost(message, repeated, tag = "4")]
     pub peers: ::prost::alloc::vec::Vec<Owner>,
 }
+/// A cluster's name and ancestry. Magic `HWTA`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Lineage {
+    /// `namespace/name` of its Cluster resource. Empty without one.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The cluster that it was restored from.
+    #[prost(bytes = "vec", optional, tag = "2")]
+    pub parent: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    /// The clusters that it takes the place of.
+    #[prost(message, repeated, tag = "3")]
+    pub predecessors: ::prost::alloc::vec::Vec<Predecessor>,
+    /// The remaining fields repeat the request for the restore.
+    #[prost(bytes = "vec", optional, tag = "4")]
+    pub requested_cluster: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+    #[prost(bytes = "vec", repeated, tag = "5")]
+    pub excluded_clusters: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
+    #[prost(int64, optional, tag = "6")]
+    pub until_ms: ::core::option::Option<i64>,
+    #[prost(bool, tag = "7")]
+    pub adopt: bool,
+    #[prost(bool, tag = "8")]
+    pub drill: bool,
+}
+/// A cluster, as its successor found it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Predecessor {
+    #[prost(bytes = "vec", tag = "1")]
+    pub cluster: ::prost::alloc::vec::Vec<u8>,
+    /// The revision of its newest snapshot.
+    #[prost(uint64, optional, tag = "2")]
+    pub revision: ::core::option::Option<u64>,
+}

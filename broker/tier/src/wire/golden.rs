@@ -170,3 +170,21 @@ fn the_objects_of_a_cluster_keep_their_bytes() {
     };
     check("Owner", owner(1, vec![owner(2, Vec::new())]));
 }
+
+#[test]
+fn a_lineage_keeps_its_bytes() {
+    let lineage = Lineage {
+        name: "a/b".to_owned(),
+        parent: Some(id(2)),
+        predecessors: vec![Predecessor {
+            cluster: id(3),
+            revision: Some(3),
+        }],
+        requested_cluster: Some(id(4)),
+        excluded_clusters: vec![id(5)],
+        until_ms: Some(6),
+        adopt: true,
+        drill: true,
+    };
+    check("Lineage", lineage);
+}

@@ -44,7 +44,7 @@ pub(crate) struct Args {
     /// Data directory to create; must be empty or hold an unfinished restore
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
-    /// Cluster to restore, if the tier holds several
+    /// Cluster to restore [default: the only one without a successor]
     #[arg(long, value_name = "UUID")]
     cluster: Option<String>,
     /// Directory with credential files [default: the environment or the machine's role]
@@ -53,6 +53,9 @@ pub(crate) struct Args {
     /// Take ownership of the old cluster's objects and fence that cluster
     #[arg(long)]
     adopt: bool,
+    /// Mark the new cluster as a test, which later restores ignore
+    #[arg(long, conflicts_with = "adopt")]
+    drill: bool,
     /// Leave out the records appended after this time, such as 2026-01-01T12:00:00Z or -2h
     #[arg(long, value_name = "TIME", conflicts_with = "adopt", allow_hyphen_values = true, value_parser = parse_time)]
     until: Option<i64>,
@@ -83,6 +86,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     }
     options.credentials_dir = args.credentials_dir;
     options.adopt = args.adopt;
+    options.drill = args.drill;
     options.until_ms = args.until;
     options.checksums = args.checksums;
     options.dry_run = args.confirm.dry_run;

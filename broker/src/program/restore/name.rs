@@ -1,0 +1,37 @@
+//! Records the name of a running cluster, which may be older than lineages or than its tier.
+
+use anyhow::Context as _;
+use headwater_tier::lineage::Lineage;
+use headwater_tier::{Tier, TierError};
+use uuid::Uuid;
+
+use super::{CACHE, open_store};
+use crate::config::Settings;
+
+/// Gives the cluster the name in `declared`, and returns its lineage. The rest of `declared` counts
+/// only if the bucket has no readable lineage.
+pub(crate) async fn name_cluster(
+    settings: &Settings,
+    cluster: Uuid,
+    declared: Lineage,
+) -> anyhow::Result<Lineage> {
+    let tier = settings.tier.as_ref().context("tier.url is not set")?;
+    let store = open_store(
+        &tier.url,
+        tier.credentials_dir.as_deref(),
+        &settings.data_dir,
+    )
+    .await?;
+    let tier = Tier::new(store, cluster, CACHE);
+    let lineage = match tier.lineage(cluster).await {
+        Ok(Some(stored)) if stored.name == declared.name => return Ok(stored),
+        Ok(Some(stored)) => Lineage {
+            name: declared.name,
+            ..stored
+        },
+        Ok(None) | Err(TierError::Damaged { .. }) => declared,
+        Err(error) => return Err(error.into()),
+    };
+    tier.put_lineage(&lineage).await?;
+    Ok(lineage)
+}
