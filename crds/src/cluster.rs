@@ -124,8 +124,9 @@ pub struct ClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tier: Option<TierSpec>,
 
-    /// Creates the cluster from the objects that another one has left in `spec.tier`, with its topics,
-    /// records, group offsets and users. It has no effect once the cluster is formed.
+    /// Requires a restore from `spec.tier`, and chooses its source. Without it, a new Cluster restores
+    /// the newest cluster of its namespace and name, and starts empty if the bucket has none. Adding
+    /// or changing it after the cluster is formed stalls the Cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore_from: Option<RestoreSpec>,
 
@@ -419,7 +420,7 @@ pub struct ClusterStatus {
     /// once a broker has reached the bucket. From then on, `spec.tier` must refer to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tier: Option<String>,
-    /// The result of `spec.restoreFrom`.
+    /// The result of the restore that has created the cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restore: Option<RestoreStatus>,
     /// The recovery that is possible after a majority of the voters have lost their volumes.

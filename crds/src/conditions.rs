@@ -75,6 +75,8 @@ pub enum Reason {
     Restoring,
     /// The cluster cannot be restored from the tier.
     RestoreFailed,
+    /// `spec.restoreFrom` does not describe how the running cluster was created.
+    RestoreIgnored,
     /// The brokers are moving to volumes of another StorageClass.
     ChangingStorageClass,
     /// The broker version supports only single-broker clusters.

@@ -9,20 +9,23 @@ use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The cluster to restore. `{}` is enough if the bucket holds only one.
+const UUID: &str = r"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$";
+
+/// The cluster to restore. `{}` takes the newest one of this name, or else the only one in the bucket.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
-    validation = Rule::new("!has(self.time) || !has(self.adopt) || !self.adopt").message("spec.restoreFrom cannot have both time and adopt: the later records would be deleted from the bucket")
+    validation = Rule::new("!has(self.time) || !has(self.adopt) || !self.adopt").message("spec.restoreFrom cannot have both time and adopt: the later records would be deleted from the bucket"),
+    validation = Rule::new("!has(self.drill) || !self.drill || !has(self.adopt) || !self.adopt").message("spec.restoreFrom cannot have both drill and adopt: the drill would fence the real cluster")
 )]
 pub struct RestoreSpec {
-    /// `status.clusterId` of the old Cluster. If it is unset and the bucket holds several clusters,
-    /// the status lists them.
+    /// `status.clusterId` of the old Cluster. If this Cluster was restored from it before, the
+    /// newest successor is restored instead.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(regex(pattern = r"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$"))]
+    #[schemars(regex(pattern = UUID))]
     pub cluster_id: Option<String>,
     /// Leaves out the records appended after this time, such as `2026-01-01T12:00:00Z`. Topics,
-    /// settings and users are the newest in any case.
+    /// settings and users are the newest in any case. A later restore does not apply the same time again.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub time: Option<String>,
@@ -31,6 +34,14 @@ pub struct RestoreSpec {
     /// objects stay until `headwater tier release`.
     #[serde(default)]
     pub adopt: bool,
+    /// Marks the new cluster as a test. Later restores ignore it, unless `clusterId` names it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub drill: bool,
+    /// UUIDs of clusters that must not be restored, such as the result of a mistaken restore. Their
+    /// objects stay in the bucket.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 64), inner(regex(pattern = UUID)))]
+    pub exclude: Vec<String>,
 }
 
 /// The result of a restore.

@@ -218,6 +218,12 @@ pub trait Brokers: Send + Sync + 'static {
         endpoint: &BrokerEndpoint,
         request: internal::RestoreClusterRequest,
     ) -> ResponseFuture<()>;
+    /// Records the cluster's name in its tier, and returns the restore that has created it, if any.
+    fn name_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::NameClusterRequest,
+    ) -> ResponseFuture<Option<internal::Origin>>;
     /// Returns the effects of recovering the quorum from this broker.
     fn plan_recovery(
         &self,
@@ -607,6 +613,17 @@ impl Brokers for GrpcBrokers {
                 .restore_cluster(request)
                 .await
                 .map(drop)
+        })
+    }
+
+    fn name_cluster(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::NameClusterRequest,
+    ) -> ResponseFuture<Option<internal::Origin>> {
+        self.call(endpoint, async move |connection| {
+            let mut client = RecoveryServiceClient::new(connection);
+            Ok(client.name_cluster(request).await?.into_inner().origin)
         })
     }
 

@@ -222,7 +222,7 @@ async fn a_missing_bucket_is_corrected_by_another_apply() {
     kube.apply(NAMESPACE, &cluster("found", &wrong_bucket_spec))
         .await
         .unwrap();
-    let reason = Reason::BrokerFailing;
+    let reason = Reason::RestoreFailed;
     let message = kube
         .await_not_ready_with_message::<Cluster>(NAMESPACE, "found", reason, "bucket")
         .await;

@@ -9,8 +9,8 @@ use super::outcome::{Outcome, PinnedImage};
 use super::restart::{self, Step};
 use super::validate::{self, ValidCluster};
 use super::{
-    Error, admission, children, claims, disk, disruption, form, members, observe, progress,
-    recovery, retained, scale, security, upgrade,
+    Error, admission, children, claims, disk, disruption, form, lineage, members, observe,
+    progress, recovery, retained, scale, security, upgrade,
 };
 use crate::apply::{self, Ownership};
 use crate::context::Context;
@@ -127,6 +127,11 @@ async fn enforce(
     {
         outcome.readiness = upgrading;
     }
+    if matches!(outcome.readiness, Readiness::Ready { .. })
+        && let Some(ignored) = lineage::reconcile(context, cluster, observed).await
+    {
+        outcome.readiness = ignored;
+    }
     Ok(Outcome {
         pinned_image: is_pinned.then_some(PinnedImage {
             image: valid.image,
@@ -194,7 +199,7 @@ async fn take_next_step(
     {
         return Ok(Outcome::from_readiness(evict(eviction).await?));
     }
-    if let Some(readiness) = form::reconcile_identity(context, cluster, secret, slots).await? {
+    if let Some(readiness) = form::reconcile_identity(context, cluster, set, secret, slots).await? {
         return Ok(Outcome::from_readiness(readiness));
     }
     if let Some(readiness) = recovery::advance(context, cluster, observed).await {

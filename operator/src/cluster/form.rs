@@ -1,6 +1,7 @@
 //! Executes the decisions of `identity.rs` and maintains the cluster's Secret.
 
 use headwater_crds::{Cluster, Readiness, Reason};
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use kube::api::{Api, Patch, PatchParams, PostParams};
@@ -12,7 +13,7 @@ use super::security::rollout::InternalTls;
 use super::security::rotation;
 use super::slot::Slot;
 use super::validate::ValidCluster;
-use super::{Error, build, identity, restore, status};
+use super::{Error, build, identity, restart, restore, status};
 use crate::brokers::BrokerError;
 use crate::context::Context;
 use crate::{events, secrets};
@@ -43,15 +44,18 @@ pub(super) async fn create_secret(
 pub(super) async fn reconcile_identity(
     context: &Context,
     cluster: &Cluster,
+    set: &StatefulSet,
     secret: &InternalSecret,
     slots: &[Slot],
 ) -> Result<Option<Readiness>, Error> {
-    let Some(Slot {
-        name: pod,
-        broker: Some(broker),
-        endpoint: Some(endpoint),
-        ..
-    }) = identity::select_slot_to_compare(secret, slots)
+    let Some(
+        slot @ Slot {
+            name: pod,
+            broker: Some(broker),
+            endpoint: Some(endpoint),
+            ..
+        },
+    ) = identity::select_slot_to_compare(secret, slots)
     else {
         return Ok(None);
     };
@@ -103,9 +107,14 @@ pub(super) async fn reconcile_identity(
                     ),
                 }));
             };
-            if let Some(spec) = &cluster.spec.restore_from {
-                let restoring = restore::request(context, spec, cluster_id, endpoint, broker);
-                return Ok(Some(restoring.await));
+            // An outdated pod would search the bucket of an earlier spec.
+            if cluster.spec.tier.is_some() && restart::is_updated(set, slot) != Some(true) {
+                return forming(format!("waiting until pod {pod} has the current spec.tier"));
+            }
+            if let Some(restoring) =
+                restore::request(context, cluster, &cluster_id, endpoint, broker).await
+            {
+                return Ok(Some(restoring));
             }
             match context
                 .brokers

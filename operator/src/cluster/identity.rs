@@ -88,7 +88,7 @@ pub(super) fn plan(
             format!(
                 "cluster {} was formed, but the volume of claim {claim} is now empty and its \
                  data is missing. Restore the claim's volume, or delete the Secret \
-                 {secret_name} to start over, from the tier if spec.restoreFrom is set",
+                 {secret_name} to restore from spec.tier or, without one, to start empty",
                 secret_id.as_deref().unwrap_or("of this name")
             ),
         ),

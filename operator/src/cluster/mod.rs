@@ -14,6 +14,7 @@ mod findings;
 mod form;
 mod identity;
 mod immutable;
+mod lineage;
 mod members;
 mod observe;
 mod outcome;

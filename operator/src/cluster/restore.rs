@@ -1,7 +1,9 @@
-//! Forms a cluster from the tier, as `spec.restoreFrom` requests. The first broker does the work.
+//! Forms a cluster from the tier, unless this is its first start. The first broker does the work.
 
+use headwater_core::metadata::RECOVERY_LEVEL;
 use headwater_crds::{Cluster, Readiness, Reason, RestoreSpec, RestoreStatus};
 use headwater_proto::internal::v1::{GetBrokerResponse, RestoreClusterRequest};
+use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
 use crate::brokers::{BrokerEndpoint, BrokerError};
@@ -9,9 +11,8 @@ use crate::context::Context;
 use crate::{events, parse_time};
 
 /// The flags of `headwater restore` that errors mention, and the fields that take their place.
-const FIELDS: [(&str, &str); 4] = [
+const FIELDS: [(&str, &str); 3] = [
     ("with --cluster", "with spec.restoreFrom.clusterId"),
-    ("omit --cluster", "omit spec.restoreFrom.clusterId"),
     ("--adopt", "spec.restoreFrom.adopt"),
     (
         "check --from, which is the old cluster's tier.url",
@@ -27,14 +28,40 @@ pub(super) fn until_ms(spec: &RestoreSpec) -> Result<Option<i64>, String> {
     Ok(time.transpose()?.map(|it| it.as_millisecond()))
 }
 
-/// Asks an empty broker to restore the new cluster `cluster_id`, and reports its progress.
+/// Returns the cluster's name in its tier.
+pub(super) fn name(cluster: &Cluster) -> String {
+    format!(
+        "{}/{}",
+        cluster.namespace().unwrap_or_default(),
+        cluster.name_any()
+    )
+}
+
+/// Returns the part of a request that the resource determines.
+pub(super) fn parameters(cluster: &Cluster) -> Result<RestoreClusterRequest, String> {
+    let spec = cluster.spec.restore_from.clone().unwrap_or_default();
+    Ok(RestoreClusterRequest {
+        name: name(cluster),
+        is_optional: cluster.spec.restore_from.is_none(),
+        until_ms: until_ms(&spec)?,
+        source_cluster_id: spec.cluster_id.unwrap_or_default(),
+        adopt: spec.adopt,
+        drill: spec.drill,
+        excluded_cluster_ids: spec.exclude,
+        ..RestoreClusterRequest::default()
+    })
+}
+
+/// Asks an empty broker to restore the new cluster `cluster_id`, and reports its progress. Returns
+/// `None` once the cluster may start empty.
 pub(super) async fn request(
     context: &Context,
-    spec: &RestoreSpec,
-    cluster_id: String,
+    cluster: &Cluster,
+    cluster_id: &str,
     endpoint: &BrokerEndpoint,
     broker: &GetBrokerResponse,
-) -> Readiness {
+) -> Option<Readiness> {
+    cluster.spec.tier.as_ref()?;
     let failed = |message| Readiness::Stalled {
         reason: Reason::RestoreFailed,
         message,
@@ -46,39 +73,62 @@ pub(super) async fn request(
             broker.node_name
         ),
     };
-    let request = match until_ms(spec) {
-        Err(message) => return failed(message),
-        Ok(until_ms) => RestoreClusterRequest {
-            cluster_id,
+    let request = match parameters(cluster) {
+        Err(message) => return Some(failed(message)),
+        Ok(parameters) => RestoreClusterRequest {
+            cluster_id: cluster_id.to_owned(),
             storage_id: broker.storage_id.clone(),
-            source_cluster_id: spec.cluster_id.clone().unwrap_or_default(),
-            until_ms,
-            adopt: spec.adopt,
+            ..parameters
         },
     };
-    match (
-        context.brokers.restore_cluster(endpoint, request).await,
-        &broker.restore,
-    ) {
-        (Err(BrokerError::Rejected { reason, .. }), _) if reason.is_empty() => failed(format!(
-            "brokers of version {} cannot restore; set a newer spec.version",
-            broker.version
-        )),
-        (Err(error @ BrokerError::Rejected { .. }), _) => failed(error.to_string()),
-        (Err(error), _) => restoring(&error.to_string()),
-        (Ok(()), None) => restoring("starting"),
-        (Ok(()), Some(state)) if state.error.is_empty() => restoring(&state.progress),
-        (Ok(()), Some(state)) => {
-            let error = FIELDS
-                .iter()
-                .fold(state.error.clone(), |text, (flag, field)| {
-                    text.replace(flag, field)
-                });
-            failed(format!(
-                "the restore is retried, and no empty cluster is formed: {error}"
-            ))
+    if broker.feature_level_max < RECOVERY_LEVEL as i32 {
+        let version = &broker.version;
+        if request.is_optional {
+            let note = format!(
+                "brokers of version {version} restore only with spec.restoreFrom, so the cluster starts empty"
+            );
+            events::warning(context, cluster, "TierNotSearched", note).await;
+            return None;
+        }
+        if request.drill || !request.excluded_cluster_ids.is_empty() {
+            return Some(failed(format!(
+                "brokers of version {version} would ignore spec.restoreFrom.drill and exclude; set a newer spec.version"
+            )));
         }
     }
+    if request.is_optional
+        && broker
+            .restore
+            .as_ref()
+            .is_some_and(|state| state.is_first_start)
+    {
+        return None;
+    }
+    Some(
+        match (
+            context.brokers.restore_cluster(endpoint, request).await,
+            &broker.restore,
+        ) {
+            (Err(BrokerError::Rejected { reason, .. }), _) if reason.is_empty() => failed(format!(
+                "brokers of version {} cannot restore; set a newer spec.version",
+                broker.version
+            )),
+            (Err(error @ BrokerError::Rejected { .. }), _) => failed(error.to_string()),
+            (Err(error), _) => restoring(&error.to_string()),
+            (Ok(()), None) => restoring("searching the bucket"),
+            (Ok(()), Some(state)) if state.error.is_empty() => restoring(&state.progress),
+            (Ok(()), Some(state)) => {
+                let error = FIELDS
+                    .iter()
+                    .fold(state.error.clone(), |text, (flag, field)| {
+                        text.replace(flag, field)
+                    });
+                failed(format!(
+                    "the restore is retried, and no empty cluster is formed: {error}"
+                ))
+            }
+        },
+    )
 }
 
 /// Returns the result, which the broker reports until it restarts.

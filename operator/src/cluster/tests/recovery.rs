@@ -106,3 +106,67 @@ async fn a_restore_never_forms_an_empty_cluster_and_regains_the_replicas() {
         assert_eq!(end.cluster().status.unwrap().restore.unwrap().topics, 1);
     }
 }
+
+fn add_tier(mut world: World) -> World {
+    world.patch_spec(json!({"tier": {"backend": "gcs", "bucket": "backup"}}));
+    world
+}
+
+#[tokio::test]
+async fn a_cluster_with_a_tier_starts_empty_only_after_the_bucket_was_searched() {
+    for backup in [None, Some(World::with_topic(1).await.quorum.image)] {
+        let mut world = add_tier(World::with_cluster(1));
+        (world.backup, world.is_bucket_unreachable) = (backup, true);
+        assert_eq!(world.settle().await, "RestoreFailed");
+        assert_eq!(world.members(), "");
+        world.is_bucket_unreachable = false;
+        assert_eq!(world.settle().await, "Ready");
+        assert_eq!(
+            world.cluster().status.unwrap().restore.is_some(),
+            world.backup.is_some()
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_running_cluster_is_named_in_its_tier_and_cannot_be_restored() {
+    let mut world = add_tier(World::ready(1).await);
+    assert_eq!(world.settle().await, "Ready");
+    assert_eq!(world.name_in_bucket.as_deref(), Some("headwater/demo"));
+    world.patch_spec(json!({"restoreFrom": {}}));
+    assert_eq!(world.settle().await, "RestoreIgnored");
+    world.patch_spec(json!({"restoreFrom": null}));
+    assert_eq!(world.settle().await, "Ready");
+}
+
+#[tokio::test]
+async fn a_field_that_the_restore_did_not_have_is_never_ready() {
+    let id = uuid::Uuid::max().to_string();
+    let fields = json!({"clusterId": id, "exclude": [id], "time": "2026-01-01T12:00:00Z", "adopt": true, "drill": true});
+    let mut new = add_tier(World::with_cluster(1));
+    new.backup = Some(World::with_topic(1).await.quorum.image);
+    for (field, value) in fields.as_object().unwrap() {
+        let (mut late, mut timely) = (new.clone(), new.clone());
+        assert_eq!(late.settle().await, "Ready");
+        late.patch_spec(json!({"restoreFrom": {field: value}}));
+        assert_eq!(late.settle().await, "RestoreIgnored");
+        assert!(late.message().contains(field), "{}", late.message());
+
+        timely.patch_spec(json!({"restoreFrom": {field: value}}));
+        assert_eq!(timely.settle().await, "Ready");
+        timely.patch_spec(json!({"restoreFrom": null}));
+        assert_eq!(timely.settle().await == "Ready", field != "drill");
+    }
+}
+
+#[tokio::test]
+async fn older_brokers_start_with_a_warning_and_run_no_drill() {
+    let mut world = add_tier(World::with_cluster(1));
+    world.has_old_brokers = true;
+    world.backup = Some(World::with_topic(1).await.quorum.image);
+    world.patch_spec(json!({"restoreFrom": {"drill": true}}));
+    assert_eq!(world.settle().await, "RestoreFailed");
+    world.patch_spec(json!({"restoreFrom": null}));
+    assert_eq!(world.settle().await, "Ready");
+    assert!(world.warning_reasons.contains("TierNotSearched"));
+}

@@ -49,12 +49,12 @@ async fn the_level_waits_for_the_end_of_a_rollout() {
 #[tokio::test]
 async fn a_level_that_the_brokers_lack_is_reported() {
     let mut world = with_waiting_topics().await;
-    world.patch_spec(json!({"featureLevel": 12}));
+    world.patch_spec(json!({"featureLevel": 14}));
     assert_eq!(world.settle().await, "InvalidSpec");
     let status = world.cluster().status.unwrap();
     let message = &status.conditions[0].message;
     assert!(
-        message.contains("pod demo-0 supports at most 11"),
+        message.contains("pod demo-0 supports at most 13"),
         "{message}"
     );
     assert_eq!(status.feature_level, Some(10));

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use headwater_core::ids::{BrokerId, StorageId};
 use headwater_core::metadata::Image;
 use headwater_crds::{Cluster, ready_reason};
-use headwater_proto::internal::v1::RestoreState;
+use headwater_proto::internal::v1::{Origin, RestoreState};
 use headwater_proto::v1::SecurityChange;
 use serde_json::{Value, json};
 
@@ -41,6 +41,10 @@ pub(super) struct World {
     pub(super) quorum: Quorum,
     /// The metadata in the bucket.
     pub(super) backup: Option<Image>,
+    pub(super) is_bucket_unreachable: bool,
+    /// The name that the running cluster has in the bucket.
+    pub(super) name_in_bucket: Option<String>,
+    origin: Option<Origin>,
     /// The pods whose names still resolve to their predecessors.
     pub(super) stale_names: BTreeSet<String>,
     /// Evicted pods, in order.

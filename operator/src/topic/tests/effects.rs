@@ -59,6 +59,14 @@ impl Brokers for FakeBrokers {
         unexpected_call()
     }
 
+    fn name_cluster(
+        &self,
+        _: &BrokerEndpoint,
+        _: internal::NameClusterRequest,
+    ) -> ResponseFuture<Option<internal::Origin>> {
+        unexpected_call()
+    }
+
     fn plan_recovery(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::PlanRecoveryResponse> {
         unexpected_call()
     }

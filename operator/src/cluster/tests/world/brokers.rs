@@ -3,13 +3,13 @@
 use futures::stream::BoxStream;
 use headwater_core::ids::{ClusterId, IncarnationId, ProducerId, StorageId};
 use headwater_core::metadata::{
-    COMPACTION_LEVEL, Cluster, Command, FormCluster, Image, OPERATOR_LEVEL,
+    COMPACTION_LEVEL, Cluster, Command, FormCluster, Image, OPERATOR_LEVEL, RECOVERY_LEVEL,
 };
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::{
     BrokerState, GetBrokerResponse, GetMembersResponse, HostAddress, JoinClusterRequest,
-    PlanRecoveryResponse, RecoverQuorumRequest, RestoreClusterRequest, RestoreState,
-    RestoreSummary, Voter,
+    NameClusterRequest, Origin, PlanRecoveryResponse, RecoverQuorumRequest, RestoreClusterRequest,
+    RestoreState, RestoreSummary, Voter,
 };
 use headwater_proto::v1;
 use serde_json::{Value, json};
@@ -99,7 +99,7 @@ impl World {
             feature_level_max: if self.has_old_brokers {
                 OPERATOR_LEVEL
             } else {
-                COMPACTION_LEVEL
+                RECOVERY_LEVEL
             } as i32,
             cluster_id: cluster.map(|it| it.id.to_string()).unwrap_or_default(),
             broker_id: self
@@ -222,18 +222,37 @@ impl Brokers for Connection {
         self.call(true, |world| {
             let storage = world.empty_volume(endpoint, &request.storage_id)?;
             let mut state = RestoreState::default();
-            if let Some(backup) = world.backup.clone() {
+            if world.is_bucket_unreachable {
+                "connection refused".clone_into(&mut state.error);
+            } else if let Some(backup) = world.backup.clone() {
+                world.origin = Some(Origin {
+                    request: Some(request.clone()),
+                    ..Origin::default()
+                });
                 state.summary = Some(RestoreSummary {
                     topics: backup.topic_count() as i32,
                     ..RestoreSummary::default()
                 });
                 let cluster = world.new_cluster(request.cluster_id.parse().unwrap(), storage);
                 world.quorum.image = Image::restored(backup, cluster, ProducerId(1));
+            } else if request.is_optional {
+                state.is_first_start = true;
             } else {
                 "the bucket has no cluster".clone_into(&mut state.error);
             }
             world.restore = Some(state);
             Ok(())
+        })
+    }
+
+    fn name_cluster(
+        &self,
+        _: &BrokerEndpoint,
+        request: NameClusterRequest,
+    ) -> ResponseFuture<Option<Origin>> {
+        self.call(false, |world| {
+            world.name_in_bucket = Some(request.name);
+            Ok(world.origin.clone())
         })
     }
 
