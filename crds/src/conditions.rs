@@ -47,6 +47,8 @@ pub enum Reason {
     InvalidConfiguration,
     /// The spec cannot be satisfied.
     InvalidSpec,
+    /// The default of an omitted field would delete records.
+    FieldRequired,
     /// The Secret with the tier's credentials does not exist or lacks a key.
     TierCredentialsMissing,
     /// The cluster ID on the disk differs from the one in the Secret.

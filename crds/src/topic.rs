@@ -147,12 +147,13 @@ pub struct TopicSpec {
 
     /// Determines how the topic loses old records: `delete` (the default) applies `retention`,
     /// `compact` keeps only the latest record of each key, and `compact_and_delete` does both.
-    /// Records that compaction has removed do not come back if the policy is changed again.
+    /// Records that compaction has removed do not come back if the policy is changed again. If a
+    /// default would delete records of an existing topic, the Topic stalls until the field is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cleanup_policy: Option<CleanupPolicy>,
 
     /// The settings of compaction. If unset, the topic keeps the settings that it has, such as
-    /// those from Kafka clients; `{}` resets them to the defaults.
+    /// those from Kafka clients; `{}` resets those whose defaults delete no more records.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub compaction: Option<Compaction>,
 

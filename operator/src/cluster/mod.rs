@@ -17,6 +17,7 @@ mod immutable;
 mod lineage;
 mod members;
 mod observe;
+mod omission;
 mod outcome;
 mod placement;
 mod progress;

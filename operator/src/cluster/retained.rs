@@ -8,12 +8,26 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::dereference::ObservedState;
-use super::{build, security, status};
+use super::{build, omission, security, status};
 use crate::apply;
 use crate::context::Context;
 
 /// Annotation with the [`DeclaredKeys`] of a claim.
 const DECLARED_ANNOTATION: &str = "headwater.dev/declared";
+
+/// Annotation with the last `spec.topicDefaults.retention.time`.
+pub(super) const RETENTION_ANNOTATION: &str = "headwater.dev/default-retention";
+
+/// Returns the values of an annotation on the claims, where a recreated Cluster finds them too.
+pub(super) fn recorded<'a>(
+    observed: &'a ObservedState,
+    annotation: &'a str,
+) -> impl Iterator<Item = &'a String> {
+    let claims = observed
+        .claims()
+        .filter(|claim| claim.metadata.deletion_timestamp.is_none());
+    claims.filter_map(move |claim| claim.annotations().get(annotation))
+}
 
 /// The keys that came from `spec.storage`. Server-side apply cannot track them, because the
 /// StatefulSet controller creates the claim.
@@ -42,6 +56,8 @@ fn claim_patch(cluster: &Cluster, claim: &PersistentVolumeClaim) -> Option<Value
     let desired = build::claim_metadata(cluster);
     let mut annotations = build::retention_annotations();
     annotations.extend(desired.annotations.unwrap_or_default());
+    let retention = omission::default_retention(&cluster.spec);
+    annotations.extend(retention.map(|time| (RETENTION_ANNOTATION.to_owned(), time.clone())));
     let mut metadata = json!({"labels": desired.labels, "annotations": annotations});
     if let Some(previous) = claim.annotations().get(DECLARED_ANNOTATION) {
         let mut keys: DeclaredKeys = serde_json::from_str(previous).unwrap_or_default();

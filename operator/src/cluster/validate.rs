@@ -13,7 +13,7 @@ use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
 use super::security::rollout::{self, PodSecurity};
-use super::{build, immutable, members, restore};
+use super::{build, immutable, members, omission, restore};
 use crate::context::Settings;
 
 /// Default termination grace period, in which a broker transfers leadership, ends its streams and
@@ -110,7 +110,7 @@ pub(super) fn validate(
 ) -> Result<ValidCluster, Readiness> {
     let valid = validate_spec(cluster, observed, settings)?;
     check_tier_secret(cluster, observed, &valid.namespace)?;
-    Ok(valid)
+    omission::rejection(cluster, observed).map_or(Ok(valid), Err)
 }
 
 /// Like [`validate`], but does not check the tier's credentials Secret. Used for a spec that is

@@ -10,7 +10,7 @@ use super::fields::{FieldGroup, SkippedFields};
 use super::plan::{self, Step};
 use super::status::{self, TopicState};
 use super::validate::ValidTopic;
-use super::{effect, replicas};
+use super::{effect, omission, replicas};
 use crate::brokers::BrokerError;
 use crate::context::Context;
 use crate::events;
@@ -37,6 +37,10 @@ pub(super) async fn converge(
         return Err(first.cause.clone());
     }
     let is_deferred = applicable != valid;
+    if let Some(before) = &before {
+        let unsafe_resets = omission::check(&**brokers, &applicable, before).await;
+        applicable.skipped.extend(unsafe_resets.map_err(failed)?);
+    }
     let applied = match apply(context, topic, &applicable, before.as_ref()).await {
         Err(error @ BrokerError::Rejected { .. }) if let Some(before) = &before => {
             let rejected = find_rejected(context, topic, &applicable, before, error).await;

@@ -14,7 +14,7 @@ use crate::events;
 const EVENT_REASON: &str = "RetentionChanges";
 
 /// Formats durations and sizes as in a resource spec.
-const UNITS: Units = Units {
+pub(super) const UNITS: Units = Units {
     time: format_time,
     size: format_quantity,
 };

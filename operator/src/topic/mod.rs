@@ -6,6 +6,7 @@ mod dereference;
 mod effect;
 mod fields;
 mod grants;
+mod omission;
 mod plan;
 mod replicas;
 mod status;
@@ -164,9 +165,9 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
             ..
         } => Action::requeue(RETRY_AFTER),
         _ if matches!(granted, Err(BrokerError::Unreachable(_))) => Action::requeue(RETRY_AFTER),
-        // A full disk or an exceeded limit may clear without triggering an event.
+        // A full disk, an exceeded limit or a topic default may change without triggering an event.
         Readiness::Stalled {
-            reason: Reason::Refused,
+            reason: Reason::Refused | Reason::FieldRequired,
             ..
         } => Action::requeue(REJECTED_RETRY_AFTER),
         _ if !topic.spec.allow.is_empty() => Action::requeue(access::RESYNC_INTERVAL),

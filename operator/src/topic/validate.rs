@@ -23,7 +23,7 @@ pub(super) struct ValidTopic {
     /// The default replication factor for a new topic, based on the Cluster's desired broker count.
     /// Not all of those brokers may have joined yet.
     pub(super) replication_factor_default: i32,
-    /// The complete configuration. Unset fields are reset to their defaults.
+    /// The complete configuration. Unset fields are reset, unless that would delete records.
     pub(super) config: v1::TopicConfig,
     /// Whether the spec has `compaction`. If not, the topic keeps those settings: resetting a
     /// minimum lag that a Kafka client has set would delete records early.

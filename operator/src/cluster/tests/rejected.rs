@@ -101,3 +101,23 @@ async fn a_rejected_configuration_is_not_applied_while_the_only_broker_restarts(
     world.patch_spec(json!({"config": {}}));
     assert_eq!(world.settle().await, "Ready");
 }
+
+#[tokio::test]
+async fn an_omitted_default_retention_deletes_no_records() {
+    let retention = |time: &str| json!({"topicDefaults": {"retention": {"time": time}}});
+    for (time, loses_status) in [("forever", false), ("8d", true)] {
+        let mut world = World::with_cluster(1);
+        world.patch_spec(retention(time));
+        assert_eq!(world.settle().await, "Ready");
+        if loses_status {
+            world.objects.get_mut(CLUSTER).unwrap()["status"] = json!(null);
+        }
+        world.patch_spec(json!({"topicDefaults": null}));
+        assert_eq!(world.settle().await, "FieldRequired");
+        assert!(world.message().contains(time) && world.evicted_pods.is_empty());
+        for spec in [retention("7d"), json!({"topicDefaults": null})] {
+            world.patch_spec(spec);
+            assert_eq!(world.settle().await, "Ready");
+        }
+    }
+}

@@ -26,12 +26,19 @@ fn effective(config: v1::TopicConfig) -> v1::TopicConfig {
         retention_bytes: Some(config.retention_bytes.unwrap_or(-1)),
         local_retention_ms: Some(config.local_retention_ms.unwrap_or(DAY_MS)),
         local_retention_bytes: Some(config.local_retention_bytes.unwrap_or(-1)),
+        cleanup_policy: config
+            .cleanup_policy
+            .or(Some(v1::CleanupPolicy::Delete.into())),
+        min_compaction_lag_ms: config.min_compaction_lag_ms.or(Some(0)),
+        delete_retention_ms: config.delete_retention_ms.or(Some(DAY_MS)),
         ..config
     }
 }
 
-/// A broker with the topic `shop/orders`, which has only default settings.
+/// A broker with the topic `shop/orders`.
+#[derive(Default)]
 struct FakeBrokers {
+    config: v1::TopicConfig,
     log: RequestLog,
     /// The events that had been published when the update was requested.
     events_at_update: Mutex<Option<Vec<[String; 3]>>>,
@@ -145,7 +152,7 @@ impl Brokers for FakeBrokers {
     }
 
     fn topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<v1::Topic>> {
-        respond(Some(FakeBrokers::topic_with(v1::TopicConfig::default())))
+        respond(Some(FakeBrokers::topic_with(self.config)))
     }
 
     fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> ResponseFuture<v1::Topic> {
@@ -212,10 +219,9 @@ impl Brokers for FakeBrokers {
 /// requested.
 async fn events_before_update(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
     let (client, log) = server(Vec::new());
-    let events = Mutex::new(None);
     let brokers = Arc::new(FakeBrokers {
         log,
-        events_at_update: events,
+        ..FakeBrokers::default()
     });
     let settings = Settings {
         namespace: "headwater".to_owned(),
@@ -317,4 +323,65 @@ fn has_tier_follows_the_cluster_spec() {
     let tier = "  tier: {backend: gcs, bucket: logs}\n";
     observed.cluster = ClusterLookup::Present(super::cluster(tier));
     assert!(validate(&topic(spec), &observed).unwrap().has_tier);
+}
+
+#[tokio::test]
+async fn an_omitted_field_deletes_no_records() {
+    let compacted = |section: &str| format!("cleanupPolicy: compact\n  compaction: {section}");
+    for (current, spec, required) in [
+        ("cleanupPolicy: compact", "", Some("cleanupPolicy")),
+        (
+            "cleanupPolicy: compact",
+            "retention: {time: 30d}",
+            Some("cleanupPolicy"),
+        ),
+        ("retention: {time: forever}", "", Some("retention.time")),
+        (
+            "retention: {time: 8d}",
+            "retention: {size: 1Gi}",
+            Some("retention.time"),
+        ),
+        (
+            &compacted("{minLag: 1h}"),
+            &compacted("{}"),
+            Some("compaction.minLag"),
+        ),
+        (
+            &compacted("{deleteRetention: 2d}"),
+            &compacted("{}"),
+            Some("compaction.deleteRetention"),
+        ),
+        ("cleanupPolicy: compact", "cleanupPolicy: delete", None),
+        ("cleanupPolicy: compact_and_delete", "", None),
+        ("retention: {time: forever}", "retention: {time: 1h}", None),
+        ("retention: {time: 1h}", "retention: {size: 1Gi}", None),
+        ("localRetention: {time: forever}", "", None),
+    ] {
+        let [current, spec] =
+            [current, spec].map(|fields| format!("  partitions: 6\n  {fields}\n"));
+        let config = valid(&current).config;
+        let brokers = Arc::new(FakeBrokers {
+            config,
+            ..FakeBrokers::default()
+        });
+        let context = Context::new(
+            server(Vec::new()).0,
+            Settings::default(),
+            brokers,
+            Metrics::default(),
+        );
+        let state = converge(&context, &topic(&spec), valid(&spec))
+            .await
+            .unwrap();
+        let named = state.skipped.first().and_then(|skipped| {
+            skipped
+                .cause
+                .message()
+                .split(' ')
+                .next()?
+                .strip_prefix("spec.")
+        });
+        assert_eq!(named, required, "{current} to {spec}");
+        assert_eq!(state.topic.config == Some(config), required.is_some());
+    }
 }

@@ -1,0 +1,76 @@
+//! Finds the omitted fields whose defaults would delete records. An omission may be an oversight, so
+//! only a value in the spec deletes.
+
+use headwater_crds::{Readiness, Reason};
+use headwater_proto::v1;
+use headwater_settings::{RetentionSettings, Setting, TOPIC_SETTINGS, delete_effect};
+
+use super::effect::UNITS;
+use super::fields::{FieldGroup, SkippedFields};
+use super::plan::{self, Step};
+use super::validate::ValidTopic;
+use crate::brokers::{BrokerError, Brokers};
+
+/// Returns the cleanup settings as skipped, if the reset of one would delete records. Only the
+/// brokers know the defaults, so this takes a dry run.
+pub(super) async fn check(
+    brokers: &dyn Brokers,
+    valid: &ValidTopic,
+    actual: &v1::Topic,
+) -> Result<Option<SkippedFields>, BrokerError> {
+    let Step::Update {
+        desired, mut paths, ..
+    } = plan::plan(valid, Some(actual.clone()))
+    else {
+        return Ok(None);
+    };
+    paths.retain(|path| FieldGroup::of(path) == FieldGroup::Cleanup);
+    let is_reset = |setting: &&Setting| {
+        valid.config.get(setting).is_none() && paths.iter().any(|path| path == setting.path)
+    };
+    let resets: Vec<&Setting> = TOPIC_SETTINGS.iter().filter(is_reset).collect();
+    if resets.is_empty() {
+        return Ok(None);
+    }
+    let skipped = |cause| SkippedFields {
+        group: FieldGroup::Cleanup,
+        cause,
+    };
+    let after = match brokers
+        .dry_run_update_topic(&valid.endpoint, desired, paths)
+        .await
+    {
+        Err(error @ BrokerError::Rejected { .. }) => return Ok(Some(skipped(error.readiness()))),
+        after => after?.effective_config.unwrap_or_default(),
+    };
+    let before = actual.config.unwrap_or_default();
+    let problems: Vec<String> = resets
+        .into_iter()
+        .filter_map(|setting| describe_deletion(setting, &before, &after))
+        .collect();
+    let stalled = Readiness::Stalled {
+        reason: Reason::FieldRequired,
+        message: problems.join(". "),
+    };
+    Ok((!problems.is_empty()).then(|| skipped(stalled)))
+}
+
+/// Compares the update with one that keeps `setting`, so that the specified fields do not count.
+fn describe_deletion(
+    setting: &Setting,
+    before: &v1::TopicConfig,
+    after: &v1::TopicConfig,
+) -> Option<String> {
+    let (current, default) = (before.get(setting)?, after.get(setting)?);
+    let mut kept = *after;
+    kept.set(setting, current).ok()?;
+    let retention = RetentionSettings::from(*after);
+    let drops_tombstones = retention.compaction_lag_ms.is_some()
+        && after.delete_retention_ms < kept.delete_retention_ms;
+    let deletes = drops_tombstones || delete_effect(&kept.into(), &retention, UNITS).is_some();
+    let [current, default] = [current, default].map(|number| setting.form.format(number));
+    deletes.then(|| format!(
+        "spec.{} is not set, and its default would delete records; set it to {current} to keep them, or to {default}",
+        setting.field
+    ))
+}
