@@ -87,6 +87,10 @@ pub enum Reason {
     ClaimTerminating,
     /// A Secret with certificates does not exist, or its certificate is unusable.
     CertificateUnusable,
+    /// The operator lacks the key of the CA that clients trust.
+    CaMissing,
+    /// The cluster's Secret was deleted or changed, and a broker still has the previous one.
+    SecretChanged,
     /// The traffic between the brokers is moving to TLS, or the cluster's secret is being replaced.
     Securing,
 

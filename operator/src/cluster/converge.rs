@@ -104,7 +104,7 @@ async fn enforce(
 ) -> Result<Outcome, Error> {
     let secret = match &observed.secret {
         Some(secret) => secret.clone(),
-        None => form::create_secret(context, cluster, &valid).await?,
+        None => form::create_secret(context, cluster, &valid, observed).await?,
     };
     scale::delete_unused_claims(context, cluster, observed).await?;
     let set = match children::ensure_all(context, cluster, &valid, observed, claim_size).await? {
@@ -212,6 +212,7 @@ async fn take_next_step(
         (None, Step::Hold(readiness)) => readiness.clone(),
         (None, Step::Nothing) => scale_outcome
             .rejected
+            .or_else(|| form::report_changed_secret(cluster, slots))
             .or_else(|| members::report_former_broker_volume(slots, observed))
             .or_else(|| {
                 observe::worst_blocker(slots).map(|blocker| with_quorum_loss(blocker, observed))

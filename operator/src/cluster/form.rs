@@ -1,5 +1,6 @@
 //! Executes the decisions of `identity.rs` and maintains the cluster's Secret.
 
+use headwater_core::reason::Reason as BrokerReason;
 use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Secret;
@@ -8,7 +9,7 @@ use kube::api::{Api, Patch, PatchParams, PostParams};
 use serde_json::json;
 use uuid::Uuid;
 
-use super::dereference::InternalSecret;
+use super::dereference::{InternalSecret, ObservedState};
 use super::security::rollout::InternalTls;
 use super::security::rotation;
 use super::slot::Slot;
@@ -22,6 +23,7 @@ pub(super) async fn create_secret(
     context: &Context,
     cluster: &Cluster,
     valid: &ValidCluster,
+    observed: &ObservedState,
 ) -> Result<InternalSecret, Error> {
     // A secret that never travels in plain text needs no rotation.
     let is_encrypted = valid
@@ -36,7 +38,31 @@ pub(super) async fn create_secret(
     let api: Api<Secret> = Api::namespaced(context.client.clone(), &valid.namespace);
     // Use create, not apply, so that a concurrently created Secret is not overwritten.
     let created = api.create(&PostParams::default(), &object).await?;
+    if !observed.is_stopped() {
+        let note = format!(
+            "the Secret {} was deleted; created it with a new secret",
+            created.name_any()
+        );
+        events::warning(context, cluster, "SecretLost", note).await;
+    }
     Ok(InternalSecret::read(&created))
+}
+
+/// Reports a broker that rejects the Secret's value. The other brokers lose contact with it too.
+pub(super) fn report_changed_secret(cluster: &Cluster, slots: &[Slot]) -> Option<Readiness> {
+    let is_rejection = |error: &BrokerError| error.has_reason(BrokerReason::SecretWrong);
+    let slot = slots
+        .iter()
+        .find(|slot| slot.describe_error.as_ref().is_some_and(is_rejection))?;
+    Some(Readiness::Reconciling {
+        reason: Reason::SecretChanged,
+        message: format!(
+            "the Secret {} was deleted or changed, and pod {} still has the previous secret; \
+             Kubernetes updates the pods within about two minutes, and writes may pause meanwhile",
+            status::secret_name(cluster),
+            slot.name
+        ),
+    })
 }
 
 /// Reconciles the cluster ID between the Secret and the disks. Returns a `Readiness` while they

@@ -18,6 +18,11 @@ const DECLARED_ANNOTATION: &str = "headwater.dev/declared";
 /// Annotation with the last `spec.topicDefaults.retention.time`.
 pub(super) const RETENTION_ANNOTATION: &str = "headwater.dev/default-retention";
 
+/// Annotation with the fingerprints of the first CAs that clients trust, separated by commas.
+pub(super) const CA_ANNOTATION: &str = "headwater.dev/ca";
+/// The operator's own CAs are among the first, and a provided bundle may have hundreds.
+const RECORDED_CAS_MAX: usize = 8;
+
 /// Returns the values of an annotation on the claims, where a recreated Cluster finds them too.
 pub(super) fn recorded<'a>(
     observed: &'a ObservedState,
@@ -52,12 +57,20 @@ impl DeclaredKeys {
 }
 
 /// Returns the merge patch that gives a claim the declared metadata, unless it has it.
-fn claim_patch(cluster: &Cluster, claim: &PersistentVolumeClaim) -> Option<Value> {
+fn claim_patch(
+    cluster: &Cluster,
+    observed: &ObservedState,
+    claim: &PersistentVolumeClaim,
+) -> Option<Value> {
     let desired = build::claim_metadata(cluster);
     let mut annotations = build::retention_annotations();
     annotations.extend(desired.annotations.unwrap_or_default());
     let retention = omission::default_retention(&cluster.spec);
     annotations.extend(retention.map(|time| (RETENTION_ANNOTATION.to_owned(), time.clone())));
+    if let Some(mut trusted) = observed.certificates.published_cas() {
+        trusted.truncate(RECORDED_CAS_MAX);
+        annotations.insert(CA_ANNOTATION.to_owned(), trusted.join(","));
+    }
     let mut metadata = json!({"labels": desired.labels, "annotations": annotations});
     if let Some(previous) = claim.annotations().get(DECLARED_ANNOTATION) {
         let mut keys: DeclaredKeys = serde_json::from_str(previous).unwrap_or_default();
@@ -92,7 +105,7 @@ pub(super) async fn update_claims(
         .claims()
         .filter(|it| it.metadata.deletion_timestamp.is_none())
     {
-        if let Some(patch) = claim_patch(cluster, claim) {
+        if let Some(patch) = claim_patch(cluster, observed, claim) {
             let patched = api
                 .patch(&claim.name_any(), &parameters, &Patch::Merge(patch))
                 .await;

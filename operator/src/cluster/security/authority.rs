@@ -14,12 +14,12 @@ const CERTIFICATE_LIFETIME: Duration = DAY.saturating_mul(365);
 const PUBLISH_NEXT_AT: Duration = DAY.saturating_mul(3 * 365);
 /// Remaining lifetime at which the successor signs, even without the annotation.
 const ACTIVATE_NEXT_AT: Duration = DAY.saturating_mul(366);
-const REPLACE_ANNOTATION: &str = "headwater.dev/replace-ca";
-const ACTIVATE_ANNOTATION: &str = "headwater.dev/activate-ca";
+pub(super) const REPLACE_ANNOTATION: &str = "headwater.dev/replace-ca";
+pub(super) const ACTIVATE_ANNOTATION: &str = "headwater.dev/activate-ca";
 
 #[derive(Clone, PartialEq)]
 pub(super) struct Ca {
-    certificate: Pem,
+    pub(super) certificate: Pem,
     key: Pem,
 }
 

@@ -28,6 +28,11 @@ impl Certificates {
         self.published.as_ref().map(|it| it.ca.text())
     }
 
+    /// Returns the fingerprints of [`Certificates::ca`].
+    pub(in crate::cluster) fn published_cas(&self) -> Option<Vec<String>> {
+        self.published.as_ref()?.ca.fingerprints().ok()
+    }
+
     /// Returns the fingerprints of the operator's CA and of its successor.
     pub(in crate::cluster) fn ca_fingerprints(&self) -> (Option<String>, Option<String>) {
         match self.authority_secret.as_ref().map(Authorities::read) {

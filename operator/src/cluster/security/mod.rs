@@ -3,6 +3,7 @@
 mod authority;
 mod certificates;
 mod declare;
+mod lost_ca;
 mod publish;
 pub(super) mod rollout;
 pub(super) mod rotation;

@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::authority::Authorities;
 use super::certificates::{self, Bundle, Certificates, read_pem};
+use super::lost_ca::{self, PENDING_KEY, Step};
 use super::rollout::InternalTls;
 use crate::cluster::dereference::ObservedState;
 use crate::cluster::{Error, build, children};
@@ -30,6 +31,7 @@ pub(in crate::cluster) fn authority_secret_name(cluster: &str) -> String {
 /// Why the certificates were not published.
 enum Failure {
     Unusable(String),
+    Blocked(Readiness),
     Kubernetes(kube::Error),
 }
 
@@ -75,7 +77,7 @@ pub(in crate::cluster) async fn ensure_certificates(
     );
     let tls = security.tls.clone().unwrap_or_default();
     let result = match next_bundle(context, &api, cluster, &tls, observed).await {
-        Ok(bundle) => {
+        Ok((bundle, blocker)) => {
             let secret = build::owned_secret(
                 cluster,
                 &published_secret_name(&cluster.name_any()),
@@ -86,7 +88,10 @@ pub(in crate::cluster) async fn ensure_certificates(
             {
                 return Ok(Err(readiness));
             }
-            check_mounted_secrets(&api, cluster, &tls).await
+            match blocker {
+                Some(readiness) => Err(Failure::Blocked(readiness)),
+                None => check_mounted_secrets(&api, cluster, &tls).await,
+            }
         }
         Err(failure) => Err(failure),
     };
@@ -96,17 +101,19 @@ pub(in crate::cluster) async fn ensure_certificates(
             reason: Reason::CertificateUnusable,
             message,
         })),
+        Err(Failure::Blocked(readiness)) => Ok(Err(readiness)),
         Err(Failure::Kubernetes(error)) => Err(error.into()),
     }
 }
 
+/// Returns the bundle to publish, and the confirmation that the one after it needs, if any.
 async fn next_bundle(
     context: &Context,
     api: &Api<Secret>,
     cluster: &Cluster,
     tls: &TlsSpec,
     observed: &ObservedState,
-) -> Result<Bundle, Failure> {
+) -> Result<(Bundle, Option<Readiness>), Failure> {
     let (published, now) = (observed.certificates.published.as_ref(), SystemTime::now());
     let desired = if let Some(name) = &tls.secret {
         let bundle = Bundle::read(&get(api, "spec.security.tls.secret", name).await?)?;
@@ -119,7 +126,29 @@ async fn next_bundle(
         })?;
         bundle
     } else {
+        let step = lost_ca::next_step(cluster, observed);
+        if let Step::Stall(readiness) = step {
+            return Err(Failure::Blocked(readiness));
+        }
         let authorities = ensure_authorities(context, api, cluster, observed, now).await?;
+        match (step, published) {
+            (Step::Sign, _) => {}
+            (Step::Activate, _) => set_pending(api, cluster, None).await?,
+            (Step::Stage, _) => {
+                set_pending(api, cluster, authorities.signing.fingerprint()).await?;
+                let (reason, message) = (Reason::Securing, "publishing a new CA".to_owned());
+                return Err(Failure::Blocked(Readiness::Reconciling { reason, message }));
+            }
+            (Step::Publish(readiness), Some(published)) => {
+                let bundle = published
+                    .clone()
+                    .also_trusting(&authorities.signing.certificate)?;
+                return Ok((bundle, Some(readiness)));
+            }
+            (Step::Publish(readiness) | Step::Stall(readiness), _) => {
+                return Err(Failure::Blocked(readiness));
+            }
+        }
         authorities.bundle(published, &certificates::issued_hosts(cluster), now)?
     };
     let slots = observed.slots.iter().filter(|slot| slot.endpoint.is_some());
@@ -129,9 +158,23 @@ async fn next_bundle(
             .is_some_and(|pod| InternalTls::of(&pod.metadata).is_some())
     });
     let brokers: Vec<_> = slots.map(|slot| slot.broker.as_ref()).collect();
-    Ok(certificates::next_bundle(
-        published, desired, &brokers, now,
-    )?)
+    let bundle = certificates::next_bundle(published, desired, &brokers, now)?;
+    Ok((bundle, None))
+}
+
+async fn set_pending(
+    api: &Api<Secret>,
+    cluster: &Cluster,
+    fingerprint: Option<String>,
+) -> kube::Result<()> {
+    let data = secrets::data([(PENDING_KEY, fingerprint.unwrap_or_default())]);
+    let (name, patch) = (
+        authority_secret_name(&cluster.name_any()),
+        Patch::Merge(json!({"data": data})),
+    );
+    api.patch(&name, &PatchParams::default(), &patch)
+        .await
+        .map(drop)
 }
 
 async fn ensure_authorities(

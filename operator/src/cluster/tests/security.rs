@@ -251,13 +251,74 @@ async fn a_provided_certificate_is_checked_and_may_change_its_ca() {
 }
 
 #[tokio::test]
-async fn lost_certificate_secrets_are_recreated() {
+async fn a_lost_certificate_is_issued_again_by_the_same_ca() {
     let mut world = secured(3).await;
-    for name in ["demo-internal-tls", "demo-internal-ca"] {
-        world.objects.remove(&secret_path(name));
+    let ca = status_of(&world).ca;
+    world.objects.remove(&secret_path("demo-internal-tls"));
+    assert_eq!(world.settle().await, "Ready");
+    assert_eq!(status_of(&world).ca, ca);
+}
+
+/// Sets the annotation of the command in the status.
+fn confirm(world: &mut World) {
+    let message = message(world);
+    let (_, argument) = message.split('`').nth(1).unwrap().rsplit_once(' ').unwrap();
+    let (key, value) = argument.split_once('=').unwrap();
+    annotate(world, key, Some(value.to_owned()));
+}
+
+#[tokio::test]
+async fn no_accident_replaces_the_ca_without_two_confirmations() {
+    let mut deleted = secured(3).await;
+    let (mut swapped, mut omitted) = (deleted.clone(), deleted.clone());
+    deleted.objects.remove(&secret_path("demo-internal-ca"));
+    let (_, other) = Authority::generate(SystemTime::now()).unwrap();
+    put_secret(
+        &mut swapped,
+        "demo-internal-ca",
+        &[("ca.crt", &other.certificate), ("ca.key", &other.key)],
+    );
+    provide(
+        &mut omitted,
+        &["demo.headwater.svc", "*.demo-brokers.headwater.svc"],
+    );
+    omitted.patch_spec(json!({"security": {"tls": {"secret": "provided"}}}));
+    assert_eq!(omitted.settle().await, "Ready");
+    omitted.patch_spec(json!({"security": {"tls": null}}));
+
+    for mut world in [deleted, swapped, omitted] {
+        let before = certificate(&world);
+        for cas in [1, 2] {
+            assert_eq!(world.settle().await, "CaMissing");
+            assert_eq!((ca_count(&world), &certificate(&world)), (cas, &before));
+            confirm(&mut world);
+        }
         assert_eq!(world.settle().await, "Ready");
         assert_eq!(ca_count(&world), 1);
+        assert_ne!(certificate(&world), before);
     }
+}
+
+#[tokio::test]
+async fn a_restored_ca_ends_the_stall() {
+    let mut world = secured(1).await;
+    let (path, before) = (secret_path("demo-internal-ca"), certificate(&world));
+    let backup = world.objects.remove(&path).unwrap();
+    assert_eq!(world.settle().await, "CaMissing");
+    world.objects.insert(path, backup);
+    assert_eq!(world.settle().await, "Ready");
+    assert_eq!(certificate(&world), before);
+}
+
+#[tokio::test]
+async fn a_lost_internal_secret_is_reported_as_such() {
+    let mut world = World::ready(1).await;
+    world.objects.remove(&secret_path("demo-internal"));
+    world.has_slow_kubelets = true;
+    assert_eq!(world.settle().await, "SecretChanged");
+    assert!(world.warning_reasons.contains("SecretLost"));
+    world.has_slow_kubelets = false;
+    assert_eq!(world.settle().await, "Ready");
 }
 
 #[test]

@@ -60,6 +60,8 @@ pub(super) struct World {
     pub(super) is_login_required: bool,
     /// The security changes, by owner.
     pub(super) declared: BTreeMap<String, Vec<SecurityChange>>,
+    /// Whether running pods see no changes of Secrets.
+    pub(super) has_slow_kubelets: bool,
     /// The Secrets as each pod last saw them.
     mounted: BTreeMap<String, security::Mounted>,
     /// The volumes that belong to the cluster, including those of brokers that are still joining.

@@ -101,7 +101,10 @@ impl World {
                     merge_deeply(self.objects.get_mut(&path).unwrap(), &body);
                 }
                 if body["data"].is_object() {
-                    self.objects.get_mut(&path).unwrap()["data"] = body["data"].clone();
+                    merge(
+                        &mut self.objects.get_mut(&path).unwrap()["data"],
+                        body["data"].clone(),
+                    );
                 }
                 for (key, text) in body["stringData"].as_object().into_iter().flatten() {
                     let bytes = ByteString(text.as_str().unwrap().into());

@@ -72,7 +72,7 @@ impl World {
 
     /// A new pod sees the current Secrets. Of the others, one per round catches up.
     pub(super) fn run_kubelets(&mut self) {
-        let (mut old, mut has_synced) = (std::mem::take(&mut self.mounted), false);
+        let (mut old, mut has_synced) = (std::mem::take(&mut self.mounted), self.has_slow_kubelets);
         for pod in (0..10).map(|ordinal| format!("demo-{ordinal}")) {
             let Some(new) = self.mount(&pod) else {
                 continue;
@@ -121,10 +121,14 @@ impl World {
             .trust
             .as_ref()
             .is_none_or(|it| server.is_trusted_by(&it.ca, &it.name));
+        if !is_trusted {
+            return Err(BrokerError::Unreachable("unknown CA".to_owned()));
+        }
+        let (reason, message) = ("SECRET_WRONG".to_owned(), String::new());
         let is_accepted = server.secrets.contains(&endpoint.secret);
-        (is_trusted && is_accepted)
+        is_accepted
             .then_some(())
-            .ok_or(BrokerError::Unreachable("wrong credentials".to_owned()))
+            .ok_or(BrokerError::Rejected { reason, message })
     }
 
     pub(super) fn describe_security(&self, pod: &str) -> GetBrokerResponse {
