@@ -61,6 +61,8 @@ pub enum Reason {
     ResizingClaim,
     /// An object with the same name exists and has a different owner.
     NameTaken,
+    /// The operator's Role in the Cluster's namespace is missing.
+    NamespaceForbidden,
     /// Brokers are joining or leaving.
     Scaling,
     /// The remaining brokers cannot take over the partitions of the brokers to be removed.

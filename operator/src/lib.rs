@@ -182,6 +182,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
     let background_tasks = async {
         tokio::select! {
             _ = join3(trigger_loop, remove_finalizers, access::revoke_forever(&context)) => {}
+            () = cluster::report_forbidden_namespaces(&context) => {}
             () = wait_for_stop(stopped) => {}
         }
     };

@@ -14,9 +14,6 @@ rules:
   - apiGroups: [headwater.dev]
     resources: [clusters]
     verbs: [watch]
-  - apiGroups: [headwater.dev]
-    resources: [clusters/status]
-    verbs: [patch]
   # For owner references that block the deletion of the owner.
   - apiGroups: [headwater.dev]
     resources: [clusters/finalizers, users/finalizers]

@@ -1,5 +1,5 @@
 {{- if .Values.rbac.create }}
-# Cluster-wide permissions: watch Topics, Users and ConsumerGroups and update their status, and remove the finalizers of Clusters,
+# Cluster-wide permissions: watch Topics, Users and ConsumerGroups and update their status. Also write the status and finalizers of Clusters,
 # even after the namespaced Role was deleted with its namespace or by a change of clusterNamespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -20,7 +20,7 @@ rules:
     resources: [consumergroups]
     verbs: [get, list, watch]
   - apiGroups: [headwater.dev]
-    resources: [topics/status, users/status, consumergroups/status]
+    resources: [clusters/status, topics/status, users/status, consumergroups/status]
     verbs: [patch]
   - apiGroups: [events.k8s.io]
     resources: [events]

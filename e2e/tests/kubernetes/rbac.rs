@@ -52,7 +52,7 @@ const ALLOWED: &[Permission] = &[
     ("watch", "clusters", "headwater.dev", OWN_NAMESPACE),
     ("get list", "nodes", "", ALL_NAMESPACES),
     ("get", "persistentvolumes", "", ALL_NAMESPACES),
-    ("patch", "clusters/status", "headwater.dev", OWN_NAMESPACE),
+    ("patch", "clusters/status", "headwater.dev", ALL_NAMESPACES),
     (
         "get create patch delete",
         "statefulsets",
@@ -122,7 +122,6 @@ const DENIED: &[Permission] = &[
         "headwater.dev",
         ALL_NAMESPACES,
     ),
-    ("patch", "clusters/status", "headwater.dev", OTHER_NAMESPACE),
     // Brokers are restarted only by eviction.
     ("get create patch update delete", "pods", "", OWN_NAMESPACE),
     ("create", "pods/exec", "", OWN_NAMESPACE),

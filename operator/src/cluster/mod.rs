@@ -19,6 +19,7 @@ mod members;
 mod observe;
 mod omission;
 mod outcome;
+mod permissions;
 mod placement;
 mod progress;
 mod recovery;
@@ -56,6 +57,7 @@ use tokio::sync::watch;
 
 pub(crate) use self::build::digest;
 use self::dereference::ObservedState;
+pub(crate) use self::permissions::report_forbidden_namespaces;
 use self::volume::StrandedVolume;
 use crate::context::{Context, scoped_api};
 use crate::directory::QuorumState;
@@ -144,9 +146,12 @@ async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Actio
     if let Err(error) = &result {
         let namespace = cluster.namespace().unwrap_or_default();
         let api = Api::namespaced(context.client.clone(), &namespace);
-        let new_status = status::with_readiness(&cluster, &Readiness::error(error));
-        let status_update =
-            apply::update_status(&api, &*cluster, cluster.status.as_ref(), &new_status);
+        let status_update = async {
+            let forbidden = permissions::check(&context, &namespace).await;
+            let readiness = forbidden.unwrap_or_else(|| Readiness::error(error));
+            let new_status = status::with_readiness(&cluster, &readiness);
+            apply::update_status(&api, &*cluster, cluster.status.as_ref(), &new_status).await
+        };
         // If the status update fails too, the error is still logged.
         drop(tokio::time::timeout(RETRY_AFTER, status_update).await);
     }

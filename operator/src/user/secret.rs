@@ -141,7 +141,7 @@ fn failed(user: &User, error: &kube::Error) -> Readiness {
             reason: Reason::SecretForbidden,
             message: format!(
                 "the operator may not use Secrets in namespace {}; add it to userNamespaces in the \
-                 chart's values ({})",
+                 chart's values, or repeat helm upgrade if the namespace was recreated ({})",
                 user.namespace().unwrap_or_default(),
                 status.message
             ),
