@@ -83,7 +83,8 @@ pub struct ConsumerGroupSpec {
     pub cluster_ref: ClusterRef,
 
     /// Name of the group in this resource's namespace. Defaults to the resource's name. In the
-    /// Cluster's own namespace, this is also the `group.id` of Kafka clients.
+    /// Cluster's own namespace, this is also the `group.id` of Kafka clients. In another one, the
+    /// default is the `group.id` `NAMESPACE.NAME` if only that group exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub group_name: Option<String>,

@@ -2,6 +2,7 @@
 //! publish no changes of groups, so it polls them.
 
 mod reset;
+mod resolve;
 mod status;
 #[cfg(test)]
 mod tests;
@@ -114,7 +115,9 @@ async fn reconcile_once(cached: &ConsumerGroup, context: &Context) -> kube::Resu
         _ => {}
     }
     let now = Time(Timestamp::now());
-    let outcome = match validate(group, &cluster, &brokers) {
+    let resolved =
+        async { resolve::resolve(context, group, validate(group, &cluster, &brokers)?).await };
+    let outcome = match resolved.await {
         Ok(target) => converge(context, group, &target, &now).await,
         Err(readiness) => Outcome {
             readiness,
@@ -205,7 +208,9 @@ async fn converge(
             let is_expired = applied.is_none() && reset::is_due(group);
             let note = is_expired
                 .then_some("; spec.reset was not applied, because its deadline has passed");
-            let message = status::summary(&name, observed) + note.unwrap_or_default();
+            let message = status::summary(&name, observed)
+                + note.unwrap_or_default()
+                + &resolve::hint(group, target, observed).unwrap_or_default();
             Readiness::Ready { message }
         }
     };

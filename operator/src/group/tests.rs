@@ -72,6 +72,30 @@ fn a_resource_reaches_only_the_groups_of_its_namespace() {
 }
 
 #[test]
+fn only_a_tenants_group_has_a_kafka_counterpart() {
+    for (namespace, spec, expected) in [
+        ("shop", json!({}), Some("headwater/shop.billing")),
+        (
+            "shop",
+            json!({"groupName": "shop.x"}),
+            Some("headwater/shop.x"),
+        ),
+        (
+            "shop",
+            json!({"groupName": "bank.x"}),
+            Some("headwater/shop.bank.x"),
+        ),
+        ("shop", json!({"kafkaGroupId": "shop.x"}), None),
+        ("headwater", json!({}), None),
+    ] {
+        let group = group(namespace, spec);
+        let kafka = resolve::kafka_counterpart(&group, &target(&group).unwrap());
+        let name = kafka.map(|kafka| format!("{}/{}", kafka.namespace, kafka.name));
+        assert_eq!(name.as_deref(), expected);
+    }
+}
+
+#[test]
 fn a_reset_reaches_other_namespaces_only_where_the_group_has_offsets() {
     let topics = |topics: Value, lags: &[Option<(i64, i64)>]| {
         let reset = json!({"to": "earliest", "topics": topics, "deadline": ""});
