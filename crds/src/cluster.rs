@@ -394,6 +394,9 @@ pub struct ClusterStatus {
     /// PEM certificates of the CAs that clients must trust.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<String>,
+    /// `ca.crt` of `spec.external.tlsSecret`. The Secrets of Users include it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub external_ca: Option<String>,
     /// Fingerprint of the operator's CA that signs the brokers' certificate. To replace that CA, set
     /// the annotation `headwater.dev/replace-ca` to this value.
     #[serde(skip_serializing_if = "Option::is_none")]

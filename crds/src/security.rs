@@ -203,7 +203,7 @@ pub struct ExternalSpec {
     )]
     pub address: String,
     /// Secret with a `tls.crt` and `tls.key` for this address, such as those of a public CA. Defaults
-    /// to the brokers' certificate.
+    /// to the brokers' certificate. Its `ca.crt`, if any, is added to the Secrets of Users.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub tls_secret: Option<String>,

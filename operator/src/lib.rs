@@ -165,7 +165,7 @@ async fn run_while_leader(
 }
 
 async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) {
-    let (mut triggers, triggered_topics) = Triggers::new(context.clone());
+    let (mut triggers, triggered_topics, triggered_users) = Triggers::new(context.clone());
     let namespaces = context.settings.cluster_namespaces.iter();
     let watches: Vec<_> = namespaces
         .map(|namespace| triggers.watch(namespace))
@@ -176,7 +176,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
         .map(|watch| cluster::run(context.clone(), watch, stopped.clone()));
     let clusters = join_all(clusters);
     let topics = topic::run(context.clone(), triggered_topics, stopped.clone());
-    let users = user::run(context.clone(), stopped.clone());
+    let users = user::run(context.clone(), triggered_users, stopped.clone());
     let groups = group::run(context.clone(), stopped.clone());
     let remove_finalizers = finalizers::remove_in_unmanaged_namespaces(&context);
     let background_tasks = async {

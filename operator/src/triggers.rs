@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
 use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
-use headwater_crds::{Cluster, Topic};
+use headwater_crds::{Cluster, Topic, User};
 use headwater_proto::v1;
 use kube::ResourceExt as _;
 use kube::api::Api;
@@ -33,32 +33,42 @@ pub(crate) struct ClusterWatch {
     pub(crate) triggered: UnboundedReceiver<ObjectRef<Cluster>>,
 }
 
-/// Triggers reconciliations in both controllers.
+/// Triggers reconciliations in the controllers of Clusters, Topics and Users.
 #[derive(Clone)]
 pub(crate) struct Triggers {
     context: Arc<Context>,
     topics: UnboundedSender<ObjectRef<Topic>>,
+    users: UnboundedSender<ObjectRef<User>>,
     /// Keyed by namespace.
     clusters: HashMap<String, UnboundedSender<ObjectRef<Cluster>>>,
 }
 
 impl Triggers {
-    /// Returns the triggers and the receiver of Topics to reconcile.
-    pub(crate) fn new(context: Arc<Context>) -> (Triggers, UnboundedReceiver<ObjectRef<Topic>>) {
-        let (topics, woken) = unbounded();
+    /// Returns the triggers and the receivers of Topics and Users to reconcile.
+    pub(crate) fn new(
+        context: Arc<Context>,
+    ) -> (
+        Triggers,
+        UnboundedReceiver<ObjectRef<Topic>>,
+        UnboundedReceiver<ObjectRef<User>>,
+    ) {
+        let (topics, triggered_topics) = unbounded();
+        let (users, triggered_users) = unbounded();
         let clusters = HashMap::new();
         (
             Triggers {
                 context,
                 topics,
+                users,
                 clusters,
             },
-            woken,
+            triggered_topics,
+            triggered_users,
         )
     }
 
     /// Starts watching the Clusters of a namespace. A change to a Cluster's spec triggers a
-    /// reconciliation of its Topics.
+    /// reconciliation of its Topics and Users.
     pub(crate) fn watch(&mut self, namespace: &str) -> ClusterWatch {
         let api: Api<Cluster> = scoped_api(&self.context.client, namespace);
         let (store, writer) = store();
@@ -98,6 +108,7 @@ impl Triggers {
                 // object.
                 triggers.trigger_cluster(key);
                 triggers.trigger_topics(key, |_| true);
+                triggers.trigger_users(key);
                 triggers.context.access_changed.notify_one();
             }
             previous_versions = current_versions;
@@ -124,6 +135,7 @@ impl Triggers {
             self.context.access_changed.notify_one();
             for cluster in clusters {
                 self.trigger_topics(&cluster, |_| true);
+                self.trigger_users(&cluster);
                 let task = tasks.spawn(self.clone().watch_metadata(cluster.clone()));
                 if let Some(old) = watch_tasks.insert(cluster, task) {
                     old.abort();
@@ -167,6 +179,20 @@ impl Triggers {
         let scope = self.context.settings.scope_of(namespace);
         if let Some(clusters) = scope.and_then(|scope| self.clusters.get(scope)) {
             drop(clusters.unbounded_send(ObjectRef::new(name).within(namespace)));
+        }
+    }
+
+    fn trigger_users(&self, (namespace, name): &ClusterKey) {
+        for user in self
+            .context
+            .users
+            .get()
+            .map(Store::state)
+            .unwrap_or_default()
+        {
+            if user.cluster() == (namespace, name) {
+                drop(self.users.unbounded_send(ObjectRef::from_obj(&*user)));
+            }
         }
     }
 

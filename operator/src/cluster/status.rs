@@ -115,6 +115,7 @@ pub(super) fn status(
         findings,
         login: observed.login.or(old.login),
         ca: observed.certificates.ca().map(str::to_owned),
+        external_ca: observed.certificates.external_ca.clone(),
         ca_fingerprint,
         next_ca_fingerprint,
     }

@@ -26,6 +26,12 @@ pub(super) fn files(
         format!("{cluster}.{cluster_namespace}.svc"),
         user.principal(),
     );
+    let status = valid.cluster.status.as_ref();
+    let external_ca = status.and_then(|status| status.external_ca.as_deref());
+    let ca = valid.ca.to_owned()
+        + external_ca
+            .filter(|ca| !valid.ca.contains(ca))
+            .unwrap_or_default();
     let bootstrap = format!("{host}:9092");
     let mechanism = password.map_or("OAUTHBEARER", |_| "SCRAM-SHA-512");
     let common = format!(
@@ -33,7 +39,7 @@ pub(super) fn files(
     );
     let mut java = format!(
         "{common}ssl.truststore.type=PEM\nssl.truststore.certificates={}\n",
-        escape_property(valid.ca)
+        escape_property(&ca)
     );
     let mut librdkafka = format!("{common}ssl.ca.location={MOUNT_PATH}/ca.crt\n");
     let mut files = BTreeMap::new();
@@ -68,7 +74,7 @@ pub(super) fn files(
     });
     let contexts = json!({"current": cluster, "contexts": [context]});
     files.extend([
-        ("ca.crt", valid.ca.to_owned()),
+        ("ca.crt", ca),
         ("bootstrap-servers", bootstrap),
         ("client.properties", java),
         ("librdkafka.properties", librdkafka),

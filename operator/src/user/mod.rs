@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
+use futures::channel::mpsc::UnboundedReceiver;
 use headwater_crds::{Readiness, Reason, User, UserStatus, set_conditions};
 use headwater_proto::v1::SecurityChange;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -17,6 +18,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::Api;
 use kube::runtime::controller::{Action, Config, Controller};
+use kube::runtime::reflector::ObjectRef;
 use tokio::sync::watch;
 
 use crate::access::{self, Declarer as _, PASSWORD_OWNER_SUFFIX, RESYNC_INTERVAL, changes};
@@ -30,10 +32,15 @@ const WAIT_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// Runs the controller until stopped.
-pub(crate) async fn run(context: Arc<Context>, stopped: watch::Receiver<bool>) {
+pub(crate) async fn run(
+    context: Arc<Context>,
+    triggered: UnboundedReceiver<ObjectRef<User>>,
+    stopped: watch::Receiver<bool>,
+) {
     let (store, changes) = access::watch(context.clone(), |context| &context.users);
     Controller::for_stream(changes, store)
         .with_config(Config::default().concurrency(CONCURRENCY))
+        .reconcile_on(triggered)
         .graceful_shutdown_on(wait_for_stop(stopped))
         .run(reconcile, error_policy, context)
         .for_each(async |outcome| {

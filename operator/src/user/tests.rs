@@ -215,3 +215,17 @@ async fn a_service_account_has_no_password() {
     assert!(!files.contains_key("password") && files["context.yaml"].contains("token_file"));
     assert!(files["client.properties"].contains("sasl.mechanism=OAUTHBEARER"));
 }
+
+#[test]
+fn a_user_also_trusts_the_ca_of_the_external_address() {
+    let (mut cluster, endpoint) = (cluster(json!({})), endpoint(true));
+    cluster.status.get_or_insert_default().external_ca = Some("external\n".to_owned());
+    let valid = validate::ValidUser {
+        cluster: &cluster,
+        endpoint: &endpoint,
+        ca: "own\n",
+    };
+    let files = configuration::files(&user(json!({})), &valid, None);
+    assert_eq!(files["ca.crt"], "own\nexternal\n");
+    assert!(files["client.properties"].contains(r"certificates=own\nexternal\n"));
+}

@@ -12,6 +12,7 @@ use kube::ResourceExt as _;
 use super::authority::Authorities;
 use crate::secrets;
 
+const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----\n";
 const PEM_END: &str = "-----END CERTIFICATE-----\n";
 
 /// The observed Secrets of the operator.
@@ -20,6 +21,8 @@ pub(in crate::cluster) struct Certificates {
     /// The bundle that the brokers mount. `None` if it is missing or damaged.
     pub(super) published: Option<Bundle>,
     pub(in crate::cluster) authority_secret: Option<Secret>,
+    /// PEM certificates from `spec.external.tlsSecret`.
+    pub(in crate::cluster) external_ca: Option<String>,
 }
 
 impl Certificates {
@@ -56,6 +59,14 @@ pub(super) struct Bundle {
 pub(super) fn read_pem(secret: &Secret, key: &str) -> Result<Pem, TlsError> {
     let origin = format!("key {key} of Secret {}", secret.name_any());
     Pem::new(origin, secrets::bytes(secret, key).unwrap_or_default())
+}
+
+/// Drops everything else, such as a key in the same file.
+pub(super) fn only_certificates(pem: &Pem) -> String {
+    let blocks = pem.text().split_inclusive(PEM_END);
+    blocks
+        .filter_map(|block| block.get(block.rfind(PEM_BEGIN)?..))
+        .collect()
 }
 
 impl Bundle {

@@ -58,6 +58,27 @@ pub(in crate::cluster) async fn read_certificates(
     Ok(Certificates {
         published: published.and_then(|it| Bundle::read(&it).ok()),
         authority_secret,
+        external_ca: read_external_ca(api, cluster).await?,
+    })
+}
+
+async fn read_external_ca(api: &Api<Secret>, cluster: &Cluster) -> kube::Result<Option<String>> {
+    let external = cluster.spec.external.as_ref();
+    let Some(name) = external.and_then(|external| external.tls_secret.as_ref()) else {
+        return Ok(None);
+    };
+    Ok(match api.get_opt(name).await? {
+        Some(secret) => {
+            let ca = read_pem(&secret, "ca.crt")
+                .ok()
+                .filter(|ca| ca.fingerprints().is_ok());
+            ca.map(|ca| certificates::only_certificates(&ca))
+        }
+        // The brokers still present the certificate that they have mounted.
+        None => cluster
+            .status
+            .as_ref()
+            .and_then(|status| status.external_ca.clone()),
     })
 }
 
