@@ -159,15 +159,9 @@ pub struct ClusterSpec {
     /// Additional broker settings as keys and values, such as `limits.connections_max`. See the
     /// broker configuration reference. Changing them restarts the brokers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX))]
-    #[x_kube(
-        validation = Rule::new("!self.exists(k, k in ['data_dir', 'form', 'node_name', 'default_namespace', 'shutdown_grace', 'shutdown_delay'] || k.startsWith('listen.') || k.startsWith('internal.'))").message("spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself"),
-        validation = Rule::new("!self.exists(k, k.startsWith('tls.') || k == 'security.login')").message("spec.config cannot set tls.* or security.login: they are derived from spec.security"),
-        validation = Rule::new("!self.exists(k, k in ['join', 'rack'])").message("spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node"),
-        validation = Rule::new("!self.exists(k, k in ['tier.url', 'tier.credentials_dir'])").message("spec.config cannot set tier.url or tier.credentials_dir: they are derived from \
-             spec.tier"),
-        validation = Rule::new("!self.exists(k, k in ['topics.partitions', 'topics.retention_time', 'topics.retention_bytes', 'topics.durability', 'topics.compression', 'topics.message_bytes_max', 'topics.tiering', 'topics.local_retention_time', 'topics.local_retention_bytes'])").message("spec.config cannot set what spec.topicDefaults has a field for: partitions, retention, durability, compression, maxMessageBytes, tiering, localRetention")
-    )]
+    // No schema type covers booleans, numbers and strings, and CEL rules cannot read a map without
+    // one. The operator therefore checks the keys.
+    #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX, "additionalProperties" = {"x-kubernetes-preserve-unknown-fields": true}))]
     pub config: BTreeMap<String, ConfigText>,
 
     /// Determines whether the data is deleted with this resource. `Retain` keeps the volume claims

@@ -49,7 +49,7 @@ pub use security::{
 };
 pub use settings::{
     CleanupPolicy, Compaction, Compression, DeletionPolicy, Durability, LocalRetention, Retention,
-    TimestampType, specified_settings,
+    TimestampType, reserved_setting, specified_settings,
 };
 pub use tier::{CredentialsSecret, TierBackend, TierSpec, bucket_of};
 pub use topic::{

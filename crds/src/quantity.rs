@@ -5,6 +5,7 @@ use std::fmt;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
 
 /// A Kubernetes quantity such as `500m`, `2` or `10Gi`. A plain number may be written without
 /// quotes; it is kept as text.
@@ -73,7 +74,11 @@ pub struct ConfigText(pub String);
 
 impl<'de> Deserialize<'de> for ConfigText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ConfigText, D::Error> {
-        number_or_text(deserializer).map(ConfigText)
+        // An error would break the watch of all resources. The broker rejects a wrong value.
+        Ok(ConfigText(match Value::deserialize(deserializer)? {
+            Value::String(text) => text,
+            other => other.to_string(),
+        }))
     }
 }
 

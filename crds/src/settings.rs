@@ -154,6 +154,34 @@ pub fn specified_settings(spec: &impl Serialize) -> Vec<(&'static Setting, Strin
     TOPIC_SETTINGS.iter().filter_map(specified_value).collect()
 }
 
+/// Returns the reason why a Cluster's `spec.config` cannot have `key`, if there is one.
+pub fn reserved_setting(key: &str) -> Option<&'static str> {
+    let (section, name) = key.split_once('.').unwrap_or((key, ""));
+    Some(match (section, name) {
+        (
+            "data_dir" | "form" | "node_name" | "default_namespace" | "shutdown_grace"
+            | "shutdown_delay" | "listen" | "internal" | "join",
+            _,
+        ) => "the operator sets it",
+        ("rack", _) => "the operator takes it from the zone of the node",
+        ("tls", _) | ("security", "login") => "it is derived from spec.security",
+        ("tier", "url" | "credentials_dir") => "it is derived from spec.tier",
+        (
+            "topics",
+            "partitions"
+            | "retention_time"
+            | "retention_bytes"
+            | "durability"
+            | "compression"
+            | "message_bytes_max"
+            | "tiering"
+            | "local_retention_time"
+            | "local_retention_bytes",
+        ) => "spec.topicDefaults has a field for it",
+        _ => return None,
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use headwater_settings::Form;

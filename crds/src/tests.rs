@@ -48,7 +48,7 @@ fn every_field_has_a_description() {
 }
 
 #[test]
-fn every_topic_setting_has_a_field_and_is_rejected_in_the_cluster_config() {
+fn every_topic_setting_has_a_field_and_is_reserved_in_the_cluster_config() {
     let fields_of = |definition| {
         let schema = schema(definition);
         let mut found = Vec::new();
@@ -68,7 +68,7 @@ fn every_topic_setting_has_a_field_and_is_rejected_in_the_cluster_config() {
         }
         if let Some(key) = setting.key {
             let has_field = cluster.contains_key(&format!(".spec.topicDefaults.{field}"));
-            let is_rejected = cluster[".spec.config"].contains(&format!("'{key}'"));
+            let is_rejected = reserved_setting(key).is_some();
             assert_eq!(has_field, is_rejected, "{key} in spec.config of a Cluster");
         }
     }

@@ -25,7 +25,7 @@ const CLUSTERS: &[(&str, &str, Expected)] = &[
     (
         "own-rack",
         "{replicas: 3, storage: {size: 1Gi}, config: {rack: a}}",
-        Rejected("spec.config cannot set join or rack"),
+        Reported(Reason::InvalidSpec, "spec.config cannot set rack"),
     ),
     ("no-disk", "{}", Rejected("spec.storage: Required value")),
     (
@@ -46,12 +46,15 @@ const CLUSTERS: &[(&str, &str, Expected)] = &[
     (
         "own-data-dir",
         "{storage: {size: 1Gi}, config: {data_dir: /elsewhere}}",
-        Rejected("spec.config cannot set data_dir"),
+        Reported(Reason::InvalidSpec, "spec.config cannot set data_dir"),
     ),
     (
         "twice",
         "{storage: {size: 1Gi}, config: {topics.partitions: 3}}",
-        Rejected("spec.config cannot set what spec.topicDefaults has a field for"),
+        Reported(
+            Reason::InvalidSpec,
+            "spec.config cannot set topics.partitions",
+        ),
     ),
     (
         "no-bucket",
@@ -86,7 +89,7 @@ const CLUSTERS: &[(&str, &str, Expected)] = &[
     (
         "own-tier",
         "{storage: {size: 1Gi}, config: {tier.url: \"s3://logs\"}}",
-        Rejected("spec.config cannot set tier.url or tier.credentials_dir"),
+        Reported(Reason::InvalidSpec, "spec.config cannot set tier.url"),
     ),
     (
         "1st",

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use headwater_crds::{
     Cluster, IpFamily, IpFamilyPolicy, Quantity, Readiness, Reason, ResourcesSpec, ServiceSpec,
-    specified_settings,
+    reserved_setting, specified_settings,
 };
 use headwater_settings::Form;
 use k8s_openapi::api::core::v1::VolumeMount;
@@ -504,6 +504,9 @@ fn render_configuration(
         }
     }
     for (key, text) in &spec.config {
+        if let Some(reason) = reserved_setting(key) {
+            return Err(format!("spec.config cannot set {key}: {reason}; remove it"));
+        }
         keys.insert(key, text.0.clone());
     }
     let yaml = serde_yaml::to_string(&keys).map_err(|error| format!("spec.config: {error}"))?;

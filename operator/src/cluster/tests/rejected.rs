@@ -121,3 +121,26 @@ async fn an_omitted_default_retention_deletes_no_records() {
         }
     }
 }
+
+#[tokio::test]
+async fn settings_need_no_quotes_and_cannot_replace_those_of_the_operator() {
+    let mut world = World::with_cluster(1);
+    world.patch_spec(json!({"config": {"topics.auto_create": true}}));
+    assert_eq!(world.settle().await, "Ready");
+    assert_eq!(world.cluster().spec.config["topics.auto_create"].0, "true");
+    for key in [
+        "data_dir",
+        "listen.client",
+        "internal.tls",
+        "tls.ca_file",
+        "security.login",
+        "join",
+        "tier.url",
+        "topics.retention_time",
+    ] {
+        let mut world = world.clone();
+        world.patch_spec(json!({"config": {key: "x"}}));
+        assert_eq!(world.settle().await, "InvalidSpec");
+        assert!(world.message().contains(key) && world.evicted_pods.is_empty());
+    }
+}
