@@ -68,23 +68,12 @@ spec:
             properties:
               config:
                 additionalProperties:
-                  x-kubernetes-int-or-string: true
+                  x-kubernetes-preserve-unknown-fields: true
                 description: |-
                   Additional broker settings as keys and values, such as `limits.connections_max`. See the
                   broker configuration reference. Changing them restarts the brokers.
                 maxProperties: 64
                 type: object
-                x-kubernetes-validations:
-                - message: 'spec.config cannot set data_dir, form, node_name, default_namespace, shutdown_grace, shutdown_delay, listen.* or internal.*: the operator sets them itself'
-                  rule: '!self.exists(k, k in [''data_dir'', ''form'', ''node_name'', ''default_namespace'', ''shutdown_grace'', ''shutdown_delay''] || k.startsWith(''listen.'') || k.startsWith(''internal.''))'
-                - message: 'spec.config cannot set tls.* or security.login: they are derived from spec.security'
-                  rule: '!self.exists(k, k.startsWith(''tls.'') || k == ''security.login'')'
-                - message: 'spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node'
-                  rule: '!self.exists(k, k in [''join'', ''rack''])'
-                - message: 'spec.config cannot set tier.url or tier.credentials_dir: they are derived from spec.tier'
-                  rule: '!self.exists(k, k in [''tier.url'', ''tier.credentials_dir''])'
-                - message: 'spec.config cannot set what spec.topicDefaults has a field for: partitions, retention, durability, compression, maxMessageBytes, tiering, localRetention'
-                  rule: '!self.exists(k, k in [''topics.partitions'', ''topics.retention_time'', ''topics.retention_bytes'', ''topics.durability'', ''topics.compression'', ''topics.message_bytes_max'', ''topics.tiering'', ''topics.local_retention_time'', ''topics.local_retention_bytes''])'
               deletionPolicy:
                 default: Retain
                 description: |-
@@ -114,7 +103,7 @@ spec:
                   tlsSecret:
                     description: |-
                       Secret with a `tls.crt` and `tls.key` for this address, such as those of a public CA. Defaults
-                      to the brokers' certificate.
+                      to the brokers' certificate. Its `ca.crt`, if any, is added to the Secrets of Users.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -1470,8 +1459,9 @@ spec:
                 type: object
               restoreFrom:
                 description: |-
-                  Creates the cluster from the objects that another one has left in `spec.tier`, with its topics,
-                  records, group offsets and users. It has no effect once the cluster is formed.
+                  Requires a restore from `spec.tier`, and chooses its source. Without it, a new Cluster restores
+                  the newest cluster of its namespace and name, and starts empty if the bucket has none. Adding
+                  or changing it after the cluster is formed stalls the Cluster.
                 nullable: true
                 properties:
                   adopt:
@@ -1483,15 +1473,27 @@ spec:
                     type: boolean
                   clusterId:
                     description: |-
-                      `status.clusterId` of the old Cluster. If it is unset and the bucket holds several clusters,
-                      the status lists them.
+                      `status.clusterId` of the old Cluster. If this Cluster was restored from it before, the
+                      newest successor is restored instead.
                     nullable: true
                     pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
                     type: string
+                  drill:
+                    description: Marks the new cluster as a test. Later restores ignore it, unless `clusterId` names it.
+                    type: boolean
+                  exclude:
+                    description: |-
+                      UUIDs of clusters that must not be restored, such as the result of a mistaken restore. Their
+                      objects stay in the bucket.
+                    items:
+                      pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
+                      type: string
+                    maxItems: 64
+                    type: array
                   time:
                     description: |-
                       Leaves out the records appended after this time, such as `2026-01-01T12:00:00Z`. Topics,
-                      settings and users are the newest in any case.
+                      settings and users are the newest in any case. A later restore does not apply the same time again.
                     format: date-time
                     nullable: true
                     type: string
@@ -1499,6 +1501,8 @@ spec:
                 x-kubernetes-validations:
                 - message: 'spec.restoreFrom cannot have both time and adopt: the later records would be deleted from the bucket'
                   rule: '!has(self.time) || !has(self.adopt) || !self.adopt'
+                - message: 'spec.restoreFrom cannot have both drill and adopt: the drill would fence the real cluster'
+                  rule: '!has(self.drill) || !self.drill || !has(self.adopt) || !self.adopt'
               security:
                 description: |-
                   Turns on TLS, logins and permissions; `{}` is enough. Without it, any client that can reach the
@@ -2207,6 +2211,10 @@ spec:
                 format: int32
                 nullable: true
                 type: integer
+              externalCa:
+                description: '`ca.crt` of `spec.external.tlsSecret`. The Secrets of Users include it.'
+                nullable: true
+                type: string
               featureLevel:
                 description: The cluster's feature level. Unset until the brokers run a version that supports level 11.
                 format: int32
@@ -2366,7 +2374,7 @@ spec:
                 format: int32
                 type: integer
               restore:
-                description: The result of `spec.restoreFrom`.
+                description: The result of the restore that has created the cluster.
                 nullable: true
                 properties:
                   clusterId:

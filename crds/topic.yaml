@@ -116,7 +116,7 @@ spec:
               compaction:
                 description: |-
                   The settings of compaction. If unset, the topic keeps the settings that it has, such as
-                  those from Kafka clients; `{}` resets them to the defaults.
+                  those from Kafka clients; `{}` resets those whose defaults delete no more records.
                 nullable: true
                 properties:
                   deleteRetention:

@@ -86,7 +86,8 @@ spec:
               groupName:
                 description: |-
                   Name of the group in this resource's namespace. Defaults to the resource's name. In the
-                  Cluster's own namespace, this is also the `group.id` of Kafka clients.
+                  Cluster's own namespace, this is also the `group.id` of Kafka clients. In another one, the
+                  default is the `group.id` `NAMESPACE.NAME` if only that group exists.
                 maxLength: 1024
                 minLength: 1
                 nullable: true
