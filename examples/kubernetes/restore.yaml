@@ -1,5 +1,5 @@
-# A cluster that restores itself from its bucket, with topics, group offsets and users. To declare it for
-# the first time, leave out `restoreFrom`. The Secret tier-key is the one of tier.yaml.
+# A cluster that restores itself from its bucket, with topics, group offsets and users. It starts empty only
+# if the bucket has no cluster of this namespace and name. The Secret tier-key is the one of tier.yaml.
 apiVersion: headwater.dev/v1alpha1
 kind: Cluster
 metadata:
@@ -18,4 +18,3 @@ spec:
       name: tier-key
     # A restore lacks at most the records of this last period.
     recoveryPoint: 1m
-  restoreFrom: {}
