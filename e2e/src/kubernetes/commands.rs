@@ -56,6 +56,13 @@ pub fn kubectl(arguments: &[&str]) -> CommandOutput {
     run(Command::new("kubectl").args(arguments))
 }
 
+/// Runs a script with bash in `directory`, up to its first failing command.
+pub fn shell(directory: &Path, script: &str) -> CommandOutput {
+    run(Command::new("bash")
+        .args(["-euo", "pipefail", "-c", script])
+        .current_dir(directory))
+}
+
 /// Runs `helm`.
 pub fn helm(arguments: &[&str]) -> CommandOutput {
     run(Command::new("helm").args(arguments))

@@ -41,7 +41,7 @@ use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 pub use self::admission::AdmissionPolicy;
 pub use self::apply::Rejection;
 pub use self::brokers::uid;
-pub use self::commands::{CommandOutput, headwater, helm, kubectl};
+pub use self::commands::{CommandOutput, headwater, helm, kubectl, shell};
 pub use self::conditions::HasConditions;
 pub use self::forward::PortForward;
 pub use self::metrics::Counters;

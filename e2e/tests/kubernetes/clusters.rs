@@ -341,3 +341,23 @@ async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
     assert_ne!(kube.cluster_id("lost").await, id);
     discard(&kube, "lost").await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn a_boolean_setting_needs_no_quotes() {
+    let kube = Kubernetes::start_shared().await;
+    kube.start_cluster(
+        "unquoted",
+        "{storage: {size: 1Gi}, config: {topics.auto_create: true}}",
+    )
+    .await;
+    let map: k8s_openapi::api::core::v1::ConfigMap = kube.get(NAMESPACE, "unquoted").await;
+    let files = map.data.unwrap();
+    assert!(
+        files
+            .values()
+            .any(|file| file.contains("topics.auto_create: 'true'")),
+        "{files:?}"
+    );
+    kube.discard_cluster("unquoted").await;
+}

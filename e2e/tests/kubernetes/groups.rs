@@ -4,7 +4,7 @@ use headwater_crds::{ConsumerGroup, LAG_OBJECTIVE_MET, Reason, Topic, condition}
 use headwater_e2e::kubernetes::{
     HasConditions as _, Kubernetes, NAMESPACE, SHARED_CLUSTER, consumer_group, produce, topic,
 };
-use headwater_e2e::{Process, Program};
+use headwater_e2e::{Process, Program, headwater};
 use serde_json::json;
 
 use crate::multi_broker::{MultiBroker, PARTITIONS};
@@ -116,4 +116,52 @@ async fn an_objective_in_time_covers_the_partitions_of_all_brokers() {
     await_lag(&kube, 60, "True").await;
     kube.delete::<ConsumerGroup>(NAMESPACE, NAME).await;
     fixture.discard().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn a_tenants_reset_reaches_the_group_that_exists() {
+    let kube = Kubernetes::start_shared().await;
+    kube.start_cluster("landlord", "{storage: {size: 1Gi}, topicNamespaces: ['*']}")
+        .await;
+    let forward = kube.forward("landlord").await;
+    kube.with_namespace("tenant", async |shop: &str| {
+        let mut spec = json!({"clusterRef": {"name": "landlord", "namespace": NAMESPACE}});
+        kube.apply(shop, &topic("orders", &spec.to_string()))
+            .await
+            .unwrap();
+        kube.await_ready::<Topic>(shop, "orders").await;
+        let orders = format!("{shop}/orders");
+        produce(&forward.client().await, &orders, 1, 10).await;
+        let consume = |group: &str| {
+            let arguments = [
+                "consume", &orders, "--group", group, "--from", "begin", "--max", "10",
+            ];
+            let output = headwater(&forward.endpoint(), &arguments);
+            assert!(output.status.success(), "{output:?}");
+        };
+        // The group of a Kafka client with the `group.id` that a User's grant allows.
+        consume(&format!("{NAMESPACE}/{shop}.{NAME}"));
+        spec["reset"] =
+            json!({"to": "earliest", "topics": ["orders"], "deadline": "2999-01-01T00:00:00Z"});
+        kube.apply(shop, &consumer_group(NAME, &spec.to_string()))
+            .await
+            .unwrap();
+        let group: ConsumerGroup = kube.await_ready(shop, NAME).await;
+        assert_eq!(
+            group.status.unwrap().reset.unwrap().offsets,
+            [format!("{orders}/0 from 10 to 0")]
+        );
+
+        consume(&format!("{shop}/{NAME}"));
+        kube.await_not_ready_with_message::<ConsumerGroup>(
+            shop,
+            NAME,
+            Reason::InvalidSpec,
+            "spec.kafkaGroupId",
+        )
+        .await;
+    })
+    .await;
+    kube.discard_cluster("landlord").await;
 }

@@ -14,6 +14,7 @@ mod getting_started;
 mod groups;
 mod long;
 mod multi_broker;
+mod omissions;
 mod operator_crashes;
 mod order_shop;
 mod other_namespaces;

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use headwater_client::{Client, ClientConfig};
 use headwater_crds::{Cluster, Login, Reason, Topic, User};
 use headwater_e2e::kubernetes::{
     ApiOutage, CommandOutput, Kubernetes, NAMESPACE, cluster, expect_intact, headwater, kubectl,
-    produce, topic, user,
+    produce, shell, topic, user,
 };
-use headwater_e2e::{Tool, require};
+use headwater_e2e::{Program, Tool, require};
 use k8s_openapi::api::core::v1::{Secret, Service};
 use serde_json::json;
 use tempfile::TempDir;
@@ -377,4 +377,69 @@ async fn a_running_cluster_is_closed_and_keeps_its_records() {
     expect_intact(&Client::connect(config).await.unwrap(), "ledger", &history).await;
     kube.delete::<Topic>(NAMESPACE, "ledger").await;
     kube.discard_cluster("closing").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn a_user_verifies_an_external_certificate_of_another_ca() {
+    let kube = Kubernetes::start_shared().await;
+    let (address, directory) = (node_address(30655), tempfile::tempdir().unwrap());
+    let script = format!(
+        "'{}' tls generate --dir . {}
+         kubectl create secret generic corporate-tls -n {NAMESPACE} --from-file=ca.crt,tls.crt,tls.key",
+        Program::Cli.path().display(),
+        address.rsplit_once(':').unwrap().0
+    );
+    shell(directory.path(), &script).expect_success();
+    let external = json!({"type": "NodePort", "address": address, "tlsSecret": "corporate-tls"});
+    let spec = json!({"storage": {"size": "1Gi"}, "security": {}, "external": external});
+    kube.start_cluster("corporate", &spec.to_string()).await;
+    kube.apply(
+        NAMESPACE,
+        &user("remote", "{clusterRef: {name: corporate}, allow: []}"),
+    )
+    .await
+    .unwrap();
+    let remote = Credentials::of(&kube, NAMESPACE, "remote").await;
+    let is_routed = async || tokio::net::TcpStream::connect(&address).await.ok();
+    kube.eventually("the node port is open", is_routed).await;
+    remote.with_password(&["user", "whoami"]).expect_success();
+    kube.delete::<User>(NAMESPACE, "remote").await;
+    kube.discard_cluster("corporate").await;
+    kube.delete::<Secret>(NAMESPACE, "corporate-tls").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn a_user_reports_its_deleted_cluster_before_the_next_resync() {
+    let kube = Kubernetes::start_shared().await;
+    kube.start_cluster("fleeting", "{storage: {size: 1Gi}, security: {}}")
+        .await;
+    kube.apply(
+        NAMESPACE,
+        &user("orphan", "{clusterRef: {name: fleeting}, allow: []}"),
+    )
+    .await
+    .unwrap();
+    kube.await_ready::<User>(NAMESPACE, "orphan").await;
+    // The User's own status triggers one more reconciliation, which ends before that of a later User.
+    kube.apply(
+        NAMESPACE,
+        &user("later", "{clusterRef: {name: fleeting}, allow: []}"),
+    )
+    .await
+    .unwrap();
+    kube.await_ready::<User>(NAMESPACE, "later").await;
+    kube.discard_cluster("fleeting").await;
+    let deleted = Instant::now();
+    kube.await_not_ready::<User>(NAMESPACE, "orphan", Reason::ClusterNotFound)
+        .await;
+    assert!(
+        deleted.elapsed() < Duration::from_secs(30),
+        "{:?}",
+        deleted.elapsed()
+    );
+    for name in ["orphan", "later"] {
+        kube.delete::<User>(NAMESPACE, name).await;
+    }
 }

@@ -12,6 +12,7 @@ mod flights;
 mod full_disk;
 mod harness;
 mod kills;
+mod lineage;
 mod outage;
 mod recovery_point;
 mod restore;

@@ -4,33 +4,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use headwater_client::{Client, ClientConfig, ProducerConfig, ProducerRecord};
-use headwater_crds::{Cluster, Topic};
-use headwater_e2e::kubernetes::{Kubernetes, ObjectStorage, kubectl, topic, user};
-use headwater_e2e::read_all;
-use serde_json::{Value, json};
+use headwater_crds::{Cluster, Reason, Topic};
+use headwater_e2e::kubernetes::{
+    Kubernetes, NAMESPACE, ObjectStorage, cluster, helm, kubectl, produce, topic, user,
+};
+use headwater_e2e::{read_all, repository};
+use serde_json::json;
 
+use super::guide::{Guide, await_tiered, example};
 use crate::security::{Credentials, node_address};
 
-const EXAMPLE: &str = include_str!("../../../../examples/kubernetes/restore.yaml");
 const RECOVERY_POINT: Duration = Duration::from_secs(20);
 const CONSUMED: usize = 100;
 /// With one record in 20 ms, this takes longer than the recovery point.
 const RECORDS_BEFORE_DISASTER: usize = 1_300;
 
 /// Returns the example with the test's bucket, and the other resources of the namespace.
-fn manifest(storage: &ObjectStorage, namespace: &str, restores: bool) -> String {
-    let mut cluster: Value = serde_yaml::from_str(EXAMPLE).unwrap();
+fn manifest(storage: &ObjectStorage, namespace: &str) -> String {
+    let mut cluster = example(storage, "e2e/drill", RECOVERY_POINT.as_secs());
     let spec = &mut cluster["spec"];
-    spec["tier"] = serde_yaml::from_str(&storage.tier("e2e/drill", "tier-key")).unwrap();
-    spec["tier"]["recoveryPoint"] = json!(format!("{}s", RECOVERY_POINT.as_secs()));
-    spec["storage"]["size"] = json!("1Gi");
     spec["external"] = json!({"type": "NodePort", "address": node_address(30654)});
     spec["security"]["allow"] =
         json!([{"principal": format!("{namespace}/admin"), "role": "admin"}]);
-    if !restores {
-        spec.as_object_mut().unwrap().remove("restoreFrom");
-    }
-    format!("{}\n---\n{cluster}\n", storage.secret("tier-key"))
+    format!("---\n{cluster}\n")
+        + &topic("orders", "{clusterRef: {name: shop}, partitions: 3}")
         + &user("admin", "{clusterRef: {name: shop}, allow: []}")
 }
 
@@ -88,64 +85,191 @@ async fn produce_until_down(
     acknowledged
 }
 
+/// Starts to delete a namespace, and gives its brokers no time to upload.
+fn destroy(namespace: &str) {
+    kubectl(&["delete", "namespace", namespace, "--wait=false"]).expect_success();
+    kubectl(&[
+        "delete",
+        "pods",
+        "--all",
+        "-n",
+        namespace,
+        "--force",
+        "--grace-period=0",
+    ]);
+}
+
+/// Follows the guide once the namespace is gone, and returns the id of the new cluster.
+async fn restore(kube: &Kubernetes, guide: &Guide, namespace: &str, lost_id: &str) -> String {
+    kube.delete_namespace(namespace).await;
+    let start = Instant::now();
+    let output = guide.run("Restore");
+    eprintln!("restored in {:.1?}", start.elapsed());
+    assert!(output.contains(lost_id), "{output}");
+    let status = kube.get::<Cluster>(namespace, "shop").await.status.unwrap();
+    let report = status.restore.unwrap();
+    assert_eq!(report.cluster_id, lost_id);
+    assert_eq!(
+        (report.topics, report.groups, report.damaged_objects),
+        (1, 1, 0)
+    );
+    kube.await_ready::<Topic>(namespace, "orders").await;
+    status.cluster_id.unwrap()
+}
+
+fn manage(kube: &Kubernetes, namespace: &str) {
+    kube.upgrade(&[
+        "--set",
+        &format!("clusterNamespaces={{{NAMESPACE},{namespace}}}"),
+    ])
+    .expect_success();
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
-async fn a_deleted_namespace_is_restored_by_one_manifest_and_its_group_continues() {
+async fn the_guide_restores_a_namespace_that_is_lost_twice() {
     let kube = Kubernetes::start().await;
     let storage = kube.start_object_storage().await;
-    kube.upgrade(&["--set", "clusterNamespaces={*}"])
-        .expect_success();
     let password = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(password.path(), "a password that is in no Secret").unwrap();
     let password = password.path().to_str().unwrap();
     kube.with_namespace("drill", async |namespace: &str| {
-        let declared = |restores| manifest(&storage, namespace, restores);
-        let orders = topic("orders", "{clusterRef: {name: shop}, partitions: 3}");
-        kube.apply(namespace, &(declared(false) + &orders)).await.unwrap();
+        manage(&kube, namespace);
+        let (guide, manifest) = (Guide::new(namespace), manifest(&storage, namespace));
+        guide.save_manifest(&manifest);
+        kube.apply(namespace, &storage.secret("tier-key"))
+            .await
+            .unwrap();
+        kube.apply(namespace, &manifest).await.unwrap();
         kube.await_ready::<Topic>(namespace, "orders").await;
-        kube.await_ready::<Cluster>(namespace, "shop").await;
+        let first: Cluster = kube.await_ready(namespace, "shop").await;
+        let first = first.status.unwrap().cluster_id.unwrap();
+        // Its CA and its password must work until the end.
         let admin = Credentials::of(&kube, namespace, "admin").await;
-        admin.with_password(&["user", "create", "billing", "--new-password-file", password]).expect_success();
-        admin.with_password(&["user", "allow", "billing", "--role", "admin", "--topic", "orders", "--group", "billing"]).expect_success();
+        admin
+            .with_password(&["user", "create", "billing", "--new-password-file", password])
+            .expect_success();
+        admin
+            .with_password(&[
+                "user", "allow", "billing", "--role", "admin", "--topic", "orders", "--group",
+                "billing",
+            ])
+            .expect_success();
+        guide.run("Prepare");
 
         let (mut consumed, mut disaster) = (Vec::new(), None);
-        let acknowledged = produce_until_down(&connect(&admin, password).await, |number| match number {
-            CONSUMED => consumed = consume(&admin, password, CONSUMED),
-            RECORDS_BEFORE_DISASTER => {
-                let namespace = namespace.to_owned();
-                disaster = Some(std::thread::spawn(move || {
-                    kubectl(&["delete", "namespace", &namespace, "--wait=false"]).expect_success();
-                    kubectl(&["delete", "pods", "--all", "-n", &namespace, "--force", "--grace-period=0"]);
-                }));
-            }
-            _ => {}
-        })
-        .await;
+        let acknowledged =
+            produce_until_down(&connect(&admin, password).await, |number| match number {
+                CONSUMED => consumed = consume(&admin, password, CONSUMED),
+                RECORDS_BEFORE_DISASTER => {
+                    let namespace = namespace.to_owned();
+                    disaster = Some(std::thread::spawn(move || destroy(&namespace)));
+                }
+                _ => {}
+            })
+            .await;
         disaster.unwrap().join().unwrap();
-        kube.delete_namespace(namespace).await;
-
-        kube.create_namespace(namespace).await;
-        let start = Instant::now();
-        kube.apply(namespace, &declared(true)).await.unwrap();
-        let restored: Cluster = kube.await_ready(namespace, "shop").await;
-        let took = start.elapsed();
-        let report = restored.status.unwrap().restore.unwrap();
-        assert_eq!((report.topics, report.groups, report.damaged_objects), (1, 1, 0));
-        let admin = Credentials::of(&kube, namespace, "admin").await;
+        let second = restore(&kube, &guide, namespace, &first).await;
         let client = connect(&admin, password).await;
         let partitions = client.admin().list_partitions("orders").await.unwrap();
-        assert!(partitions.iter().all(|it| it.in_sync_replicas.len() == 3), "{partitions:#?}");
+        assert!(
+            partitions
+                .iter()
+                .all(|partition| partition.in_sync_replicas.len() == 3),
+            "{partitions:#?}"
+        );
 
-        let number = |record: headwater_client::ConsumerRecord| String::from_utf8_lossy(&record.value.unwrap()).parse().unwrap();
-        let stored: BTreeSet<usize> = read_all(&client, "orders").await.into_iter().map(number).collect();
-        let lost: Vec<&Instant> = acknowledged.iter().filter(|(it, _)| !stored.contains(it)).map(|it| it.1).collect();
-        let period = lost.first().map_or(Duration::ZERO, |first| *acknowledged.values().last().unwrap() - **first);
-        eprintln!("ready after {took:.1?}; lost {} of {} records, the last {period:.1?}; recovery point {RECOVERY_POINT:?}", lost.len(), acknowledged.len());
+        let number = |record: headwater_client::ConsumerRecord| {
+            String::from_utf8_lossy(&record.value.unwrap())
+                .parse()
+                .unwrap()
+        };
+        let stored: BTreeSet<usize> = read_all(&client, "orders")
+            .await
+            .into_iter()
+            .map(number)
+            .collect();
+        let lost: Vec<&Instant> = acknowledged
+            .iter()
+            .filter(|(number, _)| !stored.contains(number))
+            .map(|(_, time)| time)
+            .collect();
+        let period = lost.first().map_or(Duration::ZERO, |first| {
+            *acknowledged.values().last().unwrap() - **first
+        });
+        eprintln!(
+            "lost {} of {} records, the last {period:.1?}; recovery point {RECOVERY_POINT:?}",
+            lost.len(),
+            acknowledged.len()
+        );
         assert!(period <= RECOVERY_POINT);
         consumed.extend(consume(&admin, password, stored.len() - CONSUMED));
         assert_eq!(BTreeSet::from_iter(consumed), stored);
+
+        produce(&client, "orders", 3, 100).await;
+        await_tiered(&kube, &client, "orders", stored.len() + 100).await;
+        let before = contents(&client).await;
+        destroy(namespace);
+        restore(&kube, &guide, namespace, &second).await;
+        assert_eq!(contents(&connect(&admin, password).await).await, before);
+        let restored = Credentials::of(&kube, namespace, "admin").await;
+        for key in ["password", "ca.crt"] {
+            assert_eq!(
+                std::fs::read(restored.path(key)).unwrap(),
+                std::fs::read(admin.path(key)).unwrap(),
+                "{key}"
+            );
+        }
+        admin.with_password(&["topic", "list"]).expect_success();
+        destroy(namespace);
     })
     .await;
     kube.upgrade(&[]).expect_success();
     kube.discard_object_storage().await;
+}
+
+async fn contents(client: &Client) -> BTreeSet<String> {
+    let records = read_all(client, "orders").await;
+    records
+        .iter()
+        .map(|record| format!("{:?}", (record.partition, record.offset, &record.value)))
+        .collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes and `cargo xtask image`"]
+async fn a_cluster_in_a_recreated_namespace_asks_for_the_operators_role() {
+    let kube = Kubernetes::start().await;
+    kube.with_namespace("role", async |namespace: &str| {
+        manage(&kube, namespace);
+        kube.delete_namespace(namespace).await;
+        kube.create_namespace(namespace).await;
+        // The next operator has no watch from the time of the Role.
+        kube.kill_operator().await;
+        kube.apply(namespace, &cluster("shop", "{storage: {size: 1Gi}}"))
+            .await
+            .unwrap();
+        let remedy = "helm upgrade with --reuse-values";
+        kube.await_not_ready_with_message::<Cluster>(
+            namespace,
+            "shop",
+            Reason::NamespaceForbidden,
+            remedy,
+        )
+        .await;
+        let chart = repository().join("charts/headwater").display().to_string();
+        helm(&[
+            "upgrade",
+            "headwater",
+            &chart,
+            "-n",
+            NAMESPACE,
+            "--reuse-values",
+        ])
+        .expect_success();
+        kube.await_ready::<Cluster>(namespace, "shop").await;
+        destroy(namespace);
+    })
+    .await;
+    kube.upgrade(&[]).expect_success();
 }
