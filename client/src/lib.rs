@@ -97,7 +97,7 @@
 //!         println!("{}/{}: {:?}", record.partition, record.offset, record.value);
 //!     }
 //! }
-//! consumer.close().await?; // other members take over immediately
+//! consumer.close().await?; // commits the last batch; after a failure, call `abort`
 //! # Ok(())
 //! # }
 //! ```

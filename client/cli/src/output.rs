@@ -1,7 +1,10 @@
 //! Command output on stdout: tables for people, JSON and YAML for programs.
 
-use std::io::Write;
+use std::fs::File;
+use std::io::{ErrorKind, Write};
 use std::os::fd::AsFd as _;
+use std::os::unix::fs::FileTypeExt as _;
+use std::time::Duration;
 
 use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
 use serde::Serialize;
@@ -9,6 +12,9 @@ use tokio::io::Interest;
 use tokio::net::unix::pipe;
 
 use crate::failure::{Failure, Outcome};
+
+/// No event reports that a pipe has become empty.
+const PIPE_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -77,10 +83,40 @@ pub(crate) async fn stdout_closed() -> Failure {
         Err(_) => false,
     };
     if closed {
-        std::io::Error::from(std::io::ErrorKind::BrokenPipe).into()
+        std::io::Error::from(ErrorKind::BrokenPipe).into()
     } else {
         std::future::pending().await
     }
+}
+
+/// Waits until the flushed output is durable in a file, or has been read from a pipe. A successful
+/// write proves neither.
+pub(crate) async fn stdout_delivered() -> Outcome {
+    let stdout = File::from(std::io::stdout().as_fd().try_clone_to_owned()?);
+    let kind = stdout.metadata()?.file_type();
+    if kind.is_file() {
+        return match stdout.sync_data() {
+            // The file system cannot sync.
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    ErrorKind::InvalidInput | ErrorKind::Unsupported
+                ) =>
+            {
+                Ok(())
+            }
+            synced => Ok(synced?),
+        };
+    }
+    let has_unread = || rustix::io::ioctl_fionread(&stdout).is_ok_and(|bytes| bytes > 0);
+    while kind.is_fifo() && has_unread() {
+        if let Ok(closed) = tokio::time::timeout(PIPE_POLL_INTERVAL, stdout_closed()).await
+            && has_unread()
+        {
+            return Err(closed);
+        }
+    }
+    Ok(())
 }
 
 fn unprintable(error: impl std::error::Error) -> Failure {

@@ -147,6 +147,7 @@ impl GroupBuilder {
         let consumer = GroupConsumer {
             shared,
             batch_epoch: 0,
+            uses_marks: false,
         };
         let admin = self.client.admin();
         // Discover the other brokers, so that the coordinator can be found again if this one fails.

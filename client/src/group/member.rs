@@ -279,12 +279,16 @@ impl Member {
     /// Marks all records below `next_offset` as processed. If the batch in progress is from this
     /// partition, it is no longer marked as processed automatically.
     pub(super) fn mark_processed(&mut self, partition: &GroupPartition, next_offset: u64) {
-        if matches!(&self.in_progress, Some(InProgress::Batch(taken, _)) if taken == partition) {
-            self.in_progress = None;
-        }
+        self.forget_batch_of(partition);
         if let Some(owned) = self.partitions.get_mut(partition) {
             owned.processed_offset = next_offset;
         }
+    }
+
+    /// Keeps the partition's batch in progress from counting as processed.
+    fn forget_batch_of(&mut self, partition: &GroupPartition) {
+        self.in_progress
+            .take_if(|item| matches!(item, InProgress::Batch(taken, _) if taken == partition));
     }
 
     pub(super) fn begin_commit(&mut self) {
@@ -314,8 +318,9 @@ impl Member {
             )));
             return;
         };
-        owned.is_stopped = true;
+        (owned.is_stopped, owned.seek) = (true, Some(position));
         let is_remote = owned.remote.is_some();
+        self.forget_batch_of(&partition);
         self.drop_queued(|item| *item == partition);
         if is_remote {
             self.start_remote(&partition, position)
@@ -465,7 +470,7 @@ impl Member {
                 let Some(owned) = self.partitions.get_mut(&partition) else {
                     return Ok(());
                 };
-                owned.is_stopped = false;
+                (owned.is_stopped, owned.seek) = (false, None);
                 match response.error {
                     Some(error) => self.seek_error = Some(error.into()),
                     None => {
@@ -483,6 +488,9 @@ impl Member {
     fn on_assignment(&mut self, assignment: v1::ConsumeAssignment) {
         let is_first_on_stream = !std::mem::replace(&mut self.has_assignment, true);
         self.assigned_epoch = assignment.epoch;
+        if is_first_on_stream {
+            self.seeks.clear();
+        }
         let mut added = Vec::new();
         let mut assigned = BTreeSet::new();
         for entry in assignment.partitions {
@@ -497,10 +505,7 @@ impl Member {
                 !is_first_on_stream || owned.cursor.position == offset
             });
             if !is_kept {
-                if matches!(&self.in_progress, Some(InProgress::Batch(taken, _)) if *taken == partition)
-                {
-                    self.in_progress = None;
-                }
+                self.forget_batch_of(&partition);
                 let topic = partition.topic.clone();
                 let cursor =
                     PartitionCursor::new(topic.clone(), topic, partition.partition, offset);
@@ -519,6 +524,9 @@ impl Member {
             let start = entry.start.and_then(Position::from_wire);
             if entry.leader_address.is_none() {
                 owned.remote = None;
+                let seek = owned.seek.filter(|_| is_first_on_stream);
+                self.seeks
+                    .extend(seek.map(|position| (partition.clone(), position)));
             } else if is_first_on_stream || !is_kept || owned.remote.is_none() {
                 let command_id = None;
                 owned.remote = Some(RemoteFetch { command_id, start });

@@ -56,8 +56,12 @@ pub struct GroupPartition {
 /// closes. After a crash, the records since the last commit are delivered again, so delivery is at
 /// least once.
 ///
-/// Dropping the consumer leaves the group in the background. Use [`close`](GroupConsumer::close) to
-/// wait for that.
+/// # Failed batches
+///
+/// [`next_batch`](GroupConsumer::next_batch), [`commit`](GroupConsumer::commit) and
+/// [`close`](GroupConsumer::close) declare the last batch processed. If its processing has failed,
+/// call [`abort`](GroupConsumer::abort) instead, or [`seek`](GroupConsumer::seek) back to retry.
+/// Dropping the consumer, as `?` and a panic do, aborts in the background.
 ///
 /// # Examples
 ///
@@ -80,6 +84,8 @@ pub struct GroupConsumer {
     shared: Arc<Shared>,
     /// The assignment epoch under which the last batch was read.
     batch_epoch: i64,
+    /// Whether the application has ever called `mark`.
+    uses_marks: bool,
 }
 
 impl GroupConsumer {
@@ -138,8 +144,10 @@ impl GroupConsumer {
     /// Marks a record, and all earlier records of its partition, as processed.
     ///
     /// After this call, the later records of the same batch no longer count as processed
-    /// automatically. Mark them as you process them.
+    /// automatically. Mark them as you process them. From then on,
+    /// [`close`](GroupConsumer::close) commits only the marked records of the last batch.
     pub fn mark(&mut self, record: &ConsumerRecord) {
+        self.uses_marks = true;
         let partition = GroupPartition {
             topic: Arc::clone(&record.topic),
             partition: record.partition,
@@ -165,7 +173,7 @@ impl GroupConsumer {
     }
 
     /// Moves one of this member's partitions to a new position. `topic` must be the full name,
-    /// `namespace/name`.
+    /// `namespace/name`. The next commit stores that position, so a seek to a failed record retries it.
     ///
     /// # Errors
     ///
@@ -208,7 +216,7 @@ impl GroupConsumer {
     }
 
     /// Commits the processed offsets, including the last batch, and leaves the group, so that other
-    /// members take over immediately.
+    /// members take over immediately. After a failure, call [`abort`](GroupConsumer::abort) instead.
     ///
     /// With [`auto_commit`](GroupBuilder::auto_commit) disabled, call
     /// [`commit`](GroupConsumer::commit) first.
@@ -219,9 +227,23 @@ impl GroupConsumer {
     /// session timeout.
     pub async fn close(self) -> Result<(), Error> {
         self.shared.update(|member| {
-            member.finish_current();
+            // A batch without a mark may have failed at its first record.
+            if !self.uses_marks {
+                member.finish_current();
+            }
             member.leave();
         });
+        self.shared.wait(|member| member.poll_leave()).await
+    }
+
+    /// Like [`close`](GroupConsumer::close), but the last batch does not count as processed. The
+    /// group receives its records again, except for those that were [marked](GroupConsumer::mark).
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`close`](GroupConsumer::close).
+    pub async fn abort(self) -> Result<(), Error> {
+        self.shared.update(|member| member.leave());
         self.shared.wait(|member| member.poll_leave()).await
     }
 }

@@ -17,6 +17,8 @@ pub(super) struct AssignedPartition {
     /// Whether incoming data is discarded. Set while a seek is pending and after a decoding error,
     /// and cleared by the seek response.
     pub(super) is_stopped: bool,
+    /// The target of the pending seek, which a new stream or reader must repeat.
+    pub(super) seek: Option<Position>,
     /// Set if the partition's leader is not the coordinator's broker, so that its records must be
     /// fetched separately.
     pub(super) remote: Option<RemoteFetch>,
@@ -41,6 +43,7 @@ impl AssignedPartition {
             cursor,
             is_revoked: false,
             is_stopped: false,
+            seek: None,
             remote: None,
         }
     }

@@ -24,7 +24,7 @@ impl Member {
         self.commands.push(ReaderCommand::Read {
             id: self.last_command_id,
             partition: partition.clone(),
-            position,
+            position: owned.seek.unwrap_or(position),
         });
     }
 
@@ -90,7 +90,10 @@ impl Member {
         match event {
             ReadEvent::Started(offset) => {
                 owned.cursor.position = offset;
-                owned.processed_offset = offset;
+                // Otherwise the reader has only resumed, possibly after a batch in progress.
+                if owned.seek.take().is_some() || remote.start.is_some() {
+                    owned.processed_offset = offset;
+                }
                 owned.is_stopped = false;
                 if remote.start.take().is_some() {
                     // Commit the resolved start offset. Otherwise a member that takes over before
@@ -101,7 +104,7 @@ impl Member {
             }
             ReadEvent::Batch(batch) => self.queue.push_back(Queued::RemoteBatch(batch)),
             ReadEvent::Failed(error) if owned.is_stopped => {
-                owned.is_stopped = false;
+                (owned.is_stopped, owned.seek) = (false, None);
                 self.seek_error = Some(error);
             }
             ReadEvent::Failed(error) => self.queue.push_back(Queued::Failed(error)),

@@ -1,6 +1,8 @@
 //! Tests of the member state machine without a broker: the requests it sends in response to each
 //! message.
 
+mod failures;
+
 use std::time::Duration;
 
 use bytes::Bytes;
