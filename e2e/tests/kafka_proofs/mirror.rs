@@ -3,13 +3,13 @@
 
 use std::path::Path;
 
-use headwater_e2e::repository;
+use headwater_e2e::{ApacheKafka, repository};
 
 use crate::job::{
     Job, QUICK_JVM, create_topics, java, kcat, lines, properties, start_kafka_tool, topic_settings,
     try_kcat,
 };
-use crate::servers::{Apache, Headwater};
+use crate::servers::{Apache, Headwater, ThreeBrokers};
 
 /// Checkpoints every second and syncs offsets for every record, so that the group's offset is
 /// translated exactly.
@@ -62,7 +62,8 @@ fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
     assert_eq!(consume(old), lines(0..100));
 
     let directory = tempfile::tempdir().unwrap();
-    let mut mirror = start_mirror(directory.path(), old, new, EAGER_SYNC_SETTINGS);
+    let trial = documented_settings().replace("factor = 3", "factor = 1") + EAGER_SYNC_SETTINGS;
+    let mut mirror = start_mirror(directory.path(), old, new, &trial);
     mirror.wait_until("the group arrives", |_| {
         headwater.committed_offset_sum("billing") == 100
     });
@@ -77,9 +78,12 @@ fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn topics_arrive_with_their_records_and_settings() {
     crate::require_installed();
-    let apache = Apache::start(QUICK_JVM);
-    let headwater = Headwater::start(&["topics.auto_create=true"]);
-    let (old, new) = (&apache.bootstrap, &headwater.bootstrap);
+    let apache = ApacheKafka::start(3, QUICK_JVM, "");
+    let headwater = ThreeBrokers::start(&["topics.auto_create=true"]);
+    let (old, new) = (
+        &format!("127.0.0.1:{}", apache.ports()[0]),
+        &headwater.bootstrap,
+    );
     let topics = SETTINGS.map(|setting| format!("orders-{}", setting.split('=').next().unwrap()));
     let definitions = topics
         .iter()
@@ -92,7 +96,7 @@ fn topics_arrive_with_their_records_and_settings() {
     }
 
     let directory = tempfile::tempdir().unwrap();
-    let mut mirror = start_mirror(directory.path(), old, new, "");
+    let mut mirror = start_mirror(directory.path(), old, new, &documented_settings());
     for topic in &topics {
         let read = format!("-C -e -X allow.auto.create.topics=false -t {topic}");
         mirror.wait_until(&format!("{topic} arrives"), |_| {
@@ -106,21 +110,35 @@ fn topics_arrive_with_their_records_and_settings() {
     });
     assert_eq!(source.len(), SETTINGS.len());
     assert_eq!(mirrored, source);
+
+    // This includes MirrorMaker's own topics.
+    let listed = headwater.brokers[0].run("cluster partitions -o json");
+    let listed: serde_json::Value = serde_json::from_str(&listed).unwrap();
+    let partitions = listed["partitions"].as_array().unwrap();
+    assert!(partitions.len() > topics.len());
+    for partition in partitions {
+        assert_eq!(
+            partition["replicas"].as_array().unwrap().len(),
+            3,
+            "{partition}"
+        );
+    }
 }
 
-/// Starts MirrorMaker 2 with the configuration file from `docs/clients.md`, plus the settings in
-/// `more`.
-fn start_mirror(directory: &Path, old: &str, new: &str, more: &str) -> Job {
+fn documented_settings() -> String {
     let page = std::fs::read_to_string(repository().join("docs/clients.md")).unwrap();
-    let documented = page
+    let file = page
         .split("```")
-        .find_map(|it| it.strip_prefix("properties"));
+        .find_map(|block| block.strip_prefix("properties"));
+    file.expect("the page has the file").to_owned()
+}
+
+fn start_mirror(directory: &Path, old: &str, new: &str, settings: &str) -> Job {
     // The last value of a property wins.
     let settings = format!(
-        "{}{more}
+        "{settings}
          kafka.bootstrap.servers = {old}
-         headwater.bootstrap.servers = {new}",
-        documented.expect("the page has the file")
+         headwater.bootstrap.servers = {new}"
     );
     let mut command = java(QUICK_JVM, "org.apache.kafka.connect.mirror.MirrorMaker");
     Job::start(command.arg(properties(directory, &settings)), "")
