@@ -19,6 +19,7 @@ mod postgres;
 mod process;
 mod program;
 mod relay;
+pub mod remedy;
 mod require;
 mod small_disk;
 mod versitygw;

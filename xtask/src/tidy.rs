@@ -6,6 +6,7 @@ mod layers;
 mod layout;
 mod leftovers;
 mod reasons;
+mod remedies;
 mod wording;
 
 use std::fs;

@@ -1,5 +1,6 @@
 //! Health findings: problems, their causes and their remedies.
 
+mod offline_commands;
 mod resolve;
 mod transactions;
 
@@ -13,6 +14,7 @@ use headwater_core::names::TopicName;
 use headwater_core::node::ClockAnomaly;
 use headwater_log::PartitionKey;
 use headwater_settings::format_size;
+use headwater_tier::limits::DAMAGED_PASS_RETRY_MS;
 use headwater_tier::{CompactionStatus, Damage, TierStatusSnapshot};
 
 use super::Broker;
@@ -29,12 +31,16 @@ use crate::tier::BrokerTier;
 /// finding. Further holds are only visible in the bucket.
 const HOLD_FINDINGS_MAX: usize = 10;
 
-fn stuck_compaction(partition: String, status: CompactionStatus) -> Option<Finding> {
+fn stuck_compaction(topic: &str, index: u32, status: CompactionStatus) -> Option<Finding> {
     let (message, remedy) = match status.error {
         Some(error) => (
             format!("passes over the tier keep failing: {error}"),
-            "check the object store; run `headwater tier verify`, and restore the objects that it \
-             names or delete the records up to their end",
+            format!(
+                "check the object store; run `headwater tier verify {topic}`, and restore the objects \
+                 that it names or delete the records up to their end. The pass is repeated within \
+                 {} minutes, or when the leader restarts",
+                DAMAGED_PASS_RETRY_MS / 60_000
+            ),
         ),
         None => (
             format!(
@@ -43,9 +49,11 @@ fn stuck_compaction(partition: String, status: CompactionStatus) -> Option<Findi
                 status.first_unreadable?
             ),
             "raise the broker's memory limit. Deleting the records up to the end of the batch's \
-             segment also deletes the keys that have no later record",
+             segment also deletes the keys that have no later record"
+                .to_owned(),
         ),
     };
+    let partition = format!("{topic}/{index}");
     Some(Finding::new(Reason::CompactionStuck, partition, message).with_remedy(remedy))
 }
 
@@ -101,7 +109,14 @@ impl Broker {
             findings.extend(tls.findings(self.clock.now().wall_ms));
         }
         findings.extend(self.security_findings());
-        findings.extend(self.cluster_findings());
+        findings.extend(
+            self.cluster_findings()
+                .into_iter()
+                .map(|finding| match finding.reason {
+                    Reason::QuorumLost => finding.with_arguments(self.recovery_arguments()),
+                    _ => finding,
+                }),
+        );
         findings.extend(self.cleanup_finding());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.groups.findings());
@@ -229,12 +244,11 @@ impl Broker {
                  topics remain, {} objects so far",
                 hold.holder, status.garbage_objects
             );
-            let remedy = format!(
-                "once that cluster is no longer needed: headwater tier release --from '{}' \
-                 --cluster {cluster} --holder {}",
-                tier.url, hold.holder
-            );
-            findings.push(tier_finding(Reason::TierHeld, message).with_remedy(remedy));
+            let (cluster, holder) = (cluster.to_string(), hold.holder.to_string());
+            let held = tier_finding(Reason::TierHeld, message)
+                .with_arguments(self.tier_arguments("--from"))
+                .with_arguments(["--cluster", &cluster, "--holder", &holder]);
+            findings.push(held);
         }
         if let Some(cause) = &status.unusable_reason {
             let message = format!("nothing is uploaded: {cause}");
@@ -261,16 +275,16 @@ impl Broker {
             findings.push(tier_finding(Reason::TierBacklog, message));
         }
         let image = self.image();
-        let partition_name = |key: &PartitionKey| {
+        let topic_name = |key: &PartitionKey| {
             let topic = image.topic_by_id(TopicId(key.topic));
-            let name = topic.map_or_else(|| key.topic.to_string(), |topic| topic.name.to_string());
-            format!("{name}/{}", key.index)
+            topic.map_or_else(|| key.topic.to_string(), |topic| topic.name.to_string())
         };
         if let Some(missed) = status.missed_recovery_point {
             let message = format!(
-                "the tier lacks a change of {} from {} s ago, but tier.recovery_point is {} s; \
+                "the tier lacks a change of {}/{} from {} s ago, but tier.recovery_point is {} s; \
                  overdue partitions on this broker: {}",
-                partition_name(&missed.oldest),
+                topic_name(&missed.oldest),
+                missed.oldest.index,
                 elapsed_since(missed.since_ms).as_secs(),
                 tier.settings.recovery_point.unwrap_or_default().as_secs(),
                 missed.partition_count
@@ -278,26 +292,33 @@ impl Broker {
             findings.push(tier_finding(Reason::RecoveryPointMissed, message));
         }
         let stuck = tier.state.stuck_compactions().into_iter();
-        findings.extend(stuck.filter_map(|(key, it)| stuck_compaction(partition_name(&key), it)));
+        findings
+            .extend(stuck.filter_map(|(key, status)| {
+                stuck_compaction(&topic_name(&key), key.index, status)
+            }));
         // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.
         for (key, cause) in &status.blocked {
             let has_in_sync_follower = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
+            let (topic, index) = (topic_name(key), key.index);
             let remedy = match cause.damage {
                 None => continue,
-                Some(Damage::Object) => {
-                    "run `headwater tier verify`, and restore the objects that it names"
-                }
-                Some(Damage::Segment) if has_in_sync_follower => {
-                    "check the disk; run `headwater broker drain` on this broker, so that another replica uploads"
-                }
-                Some(Damage::Segment) => {
-                    "check the disk; if the segment is damaged, save its readable records, then run `headwater topic delete-records` up to its end"
-                }
+                Some(Damage::Object) => format!(
+                    "run `headwater tier verify {topic}`, and restore the objects that it names"
+                ),
+                Some(Damage::Segment { .. }) if has_in_sync_follower => format!(
+                    "check the disk; run `headwater broker drain {}`, so that another replica uploads",
+                    self.identity.broker_id
+                ),
+                Some(Damage::Segment { end }) => format!(
+                    "check the disk; if the segment is damaged, save the readable records below \
+                     offset {end}, including those in the tier, then delete them all with \
+                     `headwater topic delete-records {topic} --partition {index} --before {end}`"
+                ),
             };
             findings.push(
                 Finding::new(
                     Reason::TierUploadBlocked,
-                    partition_name(key),
+                    format!("{topic}/{index}"),
                     format!("uploads of this partition are blocked: {}", cause.reason),
                 )
                 .with_remedy(remedy),

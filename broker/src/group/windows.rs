@@ -174,7 +174,8 @@ impl GroupStats {
             _ => format!("has been falling behind for {} minutes", 2 * minutes),
         };
         let message = format!("{problem} in {name}, where the lag is {lag} records");
-        Some(Finding::new(reason, key.as_str(), message))
+        let group = (reason == FindingReason::GroupStuck).then_some(key.as_str());
+        Some(Finding::new(reason, key.as_str(), message).with_arguments(group))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Turns the reconciler's events into findings.
 
 use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::Image;
+use headwater_core::metadata::{Image, Partition};
 use headwater_core::node::{Conflict, ReconcileEvent};
 use headwater_log::{Log, PartitionKey, RecoveryReport};
 
@@ -54,7 +54,7 @@ pub(super) fn raise(findings: &Findings, image: &Image, own_id: BrokerId, event:
         ReconcileEvent::Conflicts(conflicts) => {
             let conflicts: Vec<Finding> = conflicts
                 .iter()
-                .map(|it| conflict_finding(it, subject(it.key), own_id))
+                .map(|conflict| conflict_finding(image, conflict, &topic(conflict.key), own_id))
                 .collect();
             let reasons = [
                 FindingReason::TruncationRefused,
@@ -66,19 +66,30 @@ pub(super) fn raise(findings: &Findings, image: &Image, own_id: BrokerId, event:
     }
 }
 
-fn conflict_finding(conflict: &Conflict, subject: String, own_id: BrokerId) -> Finding {
-    let reason = if conflict.is_removed {
-        FindingReason::RemovedReplicaKept
-    } else {
-        FindingReason::TruncationRefused
-    };
+fn conflict_finding(image: &Image, conflict: &Conflict, topic: &str, own_id: BrokerId) -> Finding {
+    let index = conflict.key.index.to_string();
+    let subject = format!("{topic}/{index}");
     let message = format!(
         "broker {own_id} holds the committed records {} to {} in {}, and the leader does not",
         conflict.from,
         conflict.committed.get() - 1,
         Log::dir(conflict.key).display()
     );
-    Finding::new(reason, subject, message)
+    if !conflict.is_removed {
+        return Finding::new(FindingReason::TruncationRefused, subject, message);
+    }
+    // A move keeps the number of replicas, so this broker takes the place of the last one.
+    let current = image.partition(conflict.key).map(Partition::final_replicas);
+    let current = current.unwrap_or_default();
+    let others = current.iter().filter(|id| **id != own_id);
+    let target = [&own_id].into_iter().chain(others).take(current.len());
+    let target: Vec<String> = target.map(ToString::to_string).collect();
+    Finding::new(FindingReason::RemovedReplicaKept, subject, message).with_arguments([
+        topic,
+        &index,
+        "--to",
+        &target.join(","),
+    ])
 }
 
 fn raise_for_recovery(findings: &Findings, topic: &str, partition: u32, report: &RecoveryReport) {

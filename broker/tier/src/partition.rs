@@ -123,8 +123,8 @@ pub struct Failure {
 /// The damage that blocks a partition's uploads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Damage {
-    /// A local segment cannot be read.
-    Segment,
+    /// The local segment that ends at this offset cannot be read.
+    Segment { end: Offset },
     /// An object is missing or altered.
     Object,
 }
@@ -516,6 +516,11 @@ impl Partition {
                 // later ones, so that they are planned again.
                 self.uploads.split_off(&job.start);
                 self.record_failure(&error, now, jitter);
+                if let (TierError::Local(_), Some(failure)) = (&error, &mut self.last_error) {
+                    failure.damage = Some(Damage::Segment {
+                        end: job.end_offset,
+                    });
+                }
             }
         }
     }
@@ -630,7 +635,6 @@ impl Partition {
         let failure = Failure {
             reason: error.to_string(),
             damage: match error {
-                TierError::Local(_) => Some(Damage::Segment),
                 TierError::DataLoss { .. }
                 | TierError::Damaged { .. }
                 | TierError::Unverified { .. } => Some(Damage::Object),

@@ -63,6 +63,19 @@ impl Login {
         *self == Login::default()
     }
 
+    /// Returns each flag with its value.
+    pub(crate) fn flags(&self) -> [(&'static str, Option<String>); 6] {
+        let text = |file: &Option<PathBuf>| file.as_ref().map(|path| path.display().to_string());
+        [
+            ("--user", self.user.clone()),
+            ("--password-file", text(&self.password_file)),
+            ("--token-file", text(&self.token_file)),
+            ("--client-cert", text(&self.client_cert)),
+            ("--client-key", text(&self.client_key)),
+            ("--secret-file", text(&self.secret_file)),
+        ]
+    }
+
     pub(crate) fn uses_secret(&self) -> bool {
         self.secret_file.is_some()
     }

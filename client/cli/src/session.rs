@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use headwater_client::{Admin, Client, ClientConfig, Error};
+use headwater_settings::shell_word;
 
 use crate::contexts::{Contexts, Selection, Target};
 use crate::failure::{Failure, Outcome};
@@ -81,6 +82,27 @@ impl Session {
             contexts => contexts.unwrap_or_default(),
         };
         Target::resolve(&self.flags, &env, &contexts)
+    }
+
+    /// Adds this command's connection flags to each command in a remedy, which would otherwise act
+    /// on the default cluster.
+    pub(crate) fn with_connection_flags(&self, remedy: &str) -> String {
+        let ca_file = self.flags.ca_file.as_ref();
+        let cluster = [
+            ("--endpoint", self.flags.endpoint.clone()),
+            ("--context", self.flags.context.clone()),
+            ("--ca-file", ca_file.map(|path| path.display().to_string())),
+        ];
+        let flags: String = cluster
+            .into_iter()
+            .chain(self.flags.login.flags())
+            .filter_map(|(flag, value)| Some(format!(" {flag} {}", shell_word(&value?))))
+            .collect();
+        let complete = |part: &str| {
+            let is_command = part.starts_with("headwater ");
+            part.to_owned() + if is_command { &flags } else { "" }
+        };
+        Vec::from_iter(remedy.split('`').map(complete)).join("`")
     }
 
     /// Returns the value of `--namespace`, ignoring the environment and the context. Used by

@@ -4,7 +4,7 @@ use headwater_e2e::{Broker, headwater};
 use headwater_wait::observe;
 use serde_json::json;
 
-use crate::fixture::{WAIT, health, json, run, start, wait_until_live};
+use crate::fixture::{WAIT, health, json, run, start};
 use crate::no_loss::{consume, copy, partition, produce, wait_for_isr};
 
 fn assert_nothing_is_lost(brokers: &[Broker], records: usize) {
@@ -147,21 +147,6 @@ fn a_lost_quorum_does_not_count_as_a_blocked_upload() {
         let status = json(survivor, "tier status t");
         status["partitions"][0]["tier_end_offset"].as_u64() >= Some(200)
     });
-}
-
-#[test]
-#[ignore = "needs three broker processes, and is slow"]
-fn remedy_for_a_dead_leaving_broker_names_the_next_step() {
-    let (mut brokers, _secret) = start(3, &[]);
-    run(&brokers[0], "topic create t --partitions 1");
-    brokers[2].kill();
-    wait_until_live(&brokers[0], 2);
-    run(&brokers[0], "broker replace 3 --yes");
-    let report = health(&brokers[0]);
-    assert!(
-        report.contains("then run `headwater broker replace 3 --wait`"),
-        "{report}"
-    );
 }
 
 mod long {

@@ -1,5 +1,6 @@
 //! Clusters with custom settings, driven by the command line.
 
+use headwater_e2e::remedy::Remedies;
 use headwater_e2e::{Broker, BrokerOptions, headwater, start_cluster};
 use headwater_wait::{Wait, observe};
 use serde_json::Value;
@@ -41,6 +42,10 @@ pub(crate) fn json(broker: &Broker, line: &str) -> Value {
 pub(crate) fn health(broker: &Broker) -> String {
     let output = headwater(&broker.endpoint(), &["cluster", "health", "-o", "json"]);
     String::from_utf8(output.stdout).unwrap()
+}
+
+pub(crate) fn remedies(broker: &Broker) -> Remedies {
+    Remedies::new(broker.endpoint())
 }
 
 pub(crate) fn restart(broker: &mut Broker) {

@@ -31,6 +31,7 @@ mod quorum;
 mod reader;
 mod recovery;
 mod rejections;
+mod remedies;
 mod replicas;
 mod reports;
 mod sessions;

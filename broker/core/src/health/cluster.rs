@@ -5,13 +5,16 @@ use std::collections::BTreeSet;
 use headwater_log::PartitionKey;
 
 use super::finding::TOPICS_NAMED_MAX;
-use super::{Finding, FindingReason as Reason, Severity};
+use super::{Finding, FindingReason as Reason, Severity, remedies};
 use crate::ids::{BrokerId, PartitionIdx};
 use crate::metadata::{
     AdminState, Broker as BrokerRecord, COMPACTION_LEVEL, Image, Partition, Topic,
 };
 use crate::peer::in_quorum;
 use crate::quorum::Status;
+
+/// The fewest replicas that keep two in sync while a broker is down.
+const RECOMMENDED_REPLICAS: usize = 3;
 
 /// One broker's view of the cluster.
 pub struct ClusterView<'a> {
@@ -45,10 +48,16 @@ pub fn cluster_findings(view: &ClusterView) -> Vec<Finding> {
         findings.push(Finding::new(Reason::QuorumLost, "quorum", message));
     }
     findings.extend(divergence_finding(view));
-    findings.extend(image.brokers().filter(|it| it.fenced).map(fenced_finding));
+    findings.extend(
+        image
+            .brokers()
+            .filter(|it| it.fenced)
+            .map(|broker| fenced_finding(image, broker)),
+    );
     findings.extend(image.brokers().filter_map(impaired_finding));
     findings.extend(image.brokers().filter_map(|it| drained_finding(image, it)));
     findings.extend(unverified_leader_finding(view));
+    findings.extend(unreplicated_finding(image));
     findings.extend(under_min_isr_finding(image));
     findings.extend(replication_findings(image));
     findings
@@ -89,19 +98,25 @@ fn unverified_leader_finding(view: &ClusterView) -> Option<Finding> {
         "that broker {own_id} cannot serve until {} can confirm its log",
         format_brokers(&affected.eligible)
     );
-    Some(affected.finding(Reason::LeaderUnverified, &fault))
+    let remedy = remedies::for_unverified_leader(image, &affected.eligible)?;
+    Some(
+        affected
+            .finding(Reason::LeaderUnverified, &fault)
+            .with_remedy(remedy),
+    )
 }
 
 fn is_down(image: &Image, id: BrokerId) -> bool {
     image.broker(id).is_none_or(|broker| broker.fenced)
 }
 
-fn fenced_finding(broker: &BrokerRecord) -> Finding {
+fn fenced_finding(image: &Image, broker: &BrokerRecord) -> Finding {
     let message = format!(
         "broker {} is down, unreachable or still starting, and leads no partitions",
         broker.id
     );
     Finding::new(Reason::BrokerFenced, &broker.node_name, message)
+        .with_remedy(remedies::for_fenced_broker(image, broker.id))
 }
 
 fn impaired_finding(broker: &BrokerRecord) -> Option<Finding> {
@@ -125,7 +140,10 @@ fn drained_finding(image: &Image, broker: &BrokerRecord) -> Option<Finding> {
     let finding = |message| Finding::new(Reason::BrokerDrained, &broker.node_name, message);
     match broker.admin_state {
         AdminState::Active => None,
-        AdminState::Drained => Some(finding(format!("broker {id} is drained"))),
+        AdminState::Drained => {
+            let remedy = format!("run `headwater broker undrain {id}` to return it to service");
+            Some(finding(format!("broker {id} is drained")).with_remedy(remedy))
+        }
         AdminState::Leaving => {
             let mut partitions = image.all_partitions();
             let is_needed = partitions.any(|(_, it)| it.final_replicas().contains(id));
@@ -135,9 +153,7 @@ fn drained_finding(image: &Image, broker: &BrokerRecord) -> Option<Finding> {
                     "start it again, because partitions without a leader wait for it; see NO_LEADER"
                         .to_owned()
                 }
-                (true, true) => format!(
-                    "start a broker with an empty data directory, then run `headwater broker replace {id} --wait`"
-                ),
+                (true, true) => remedies::replace_broker(image, *id, false),
                 (true, false) => "wait until its replicas are rebuilt on other brokers".to_owned(),
                 (false, true) => format!(
                     "run `headwater broker decommission {id}` again, because not all of its replicas are moving"
@@ -175,17 +191,22 @@ fn replication_findings(image: &Image) -> impl Iterator<Item = Finding> {
     });
     let remaining_brokers = image.remaining_brokers().count();
     // The groups topic gains replicas automatically.
-    let under_replicated = AffectedPartitions::find(image, |topic, _, partition| {
+    let lacks_replicas = |topic: &Topic, partition: &Partition| {
         let factor = topic.replication_factor as usize;
         image.groups_topic() != Some(topic.id)
             && partition.final_replicas().len() < factor
             && factor <= remaining_brokers
+    };
+    let under_replicated = AffectedPartitions::find(image, |topic, _, partition| {
+        lacks_replicas(topic, partition)
     });
     let leaderless = AffectedPartitions::find(image, |_, _, partition| partition.leader.is_none());
     let findings = [
         leaderless.map(|affected| {
             let fault = "without a leader, which can be neither written nor read";
-            affected.finding(Reason::NoLeader, fault)
+            affected
+                .finding(Reason::NoLeader, fault)
+                .with_remedy(remedies::for_leaderless_partitions(image))
         }),
         lagging.map(|affected| {
             let finding =
@@ -195,12 +216,37 @@ fn replication_findings(image: &Image) -> impl Iterator<Item = Finding> {
         under_replicated.map(|affected| {
             let fault = "with fewer replicas than their topic's replication factor";
             let finding = affected.finding(Reason::ReplicasBehind, fault);
-            finding.with_remedy(
-                "run `headwater topic edit TOPIC --replication-factor N` with the topic's factor",
-            )
+            let topics = image.topics().filter(|topic| {
+                let mut partitions = topic.partitions.iter();
+                partitions.any(|partition| lacks_replicas(topic, partition))
+            });
+            let factors = topics.map(|topic| (topic, topic.replication_factor));
+            finding.with_remedy(remedies::set_replication_factors(factors))
         }),
     ];
     findings.into_iter().flatten()
+}
+
+/// Raised only while enough brokers accept replicas for the remedy to work.
+fn unreplicated_finding(image: &Image) -> Option<Finding> {
+    let hosts = image.brokers().filter(|broker| broker.accepts_replicas());
+    let factor = hosts.take(RECOMMENDED_REPLICAS).count() as u32;
+    let topics = || image.topics().filter(|topic| topic.replication_factor == 1);
+    let count = topics().count();
+    (count > 0 && factor > 1).then(|| {
+        let names = topics()
+            .take(TOPICS_NAMED_MAX)
+            .map(|topic| topic.name.as_str());
+        let message =
+            format!("topics with one replica, which a single broker's failure stops: {count}");
+        let edits = remedies::set_replication_factors(topics().map(|topic| (topic, factor)));
+        Finding::new(
+            Reason::TopicUnreplicated,
+            Vec::from_iter(names).join(", "),
+            message,
+        )
+        .with_remedy(format!("unless that is intended, {edits}"))
+    })
 }
 
 /// The partitions affected by one fault.
@@ -258,8 +304,7 @@ impl<'a> AffectedPartitions<'a> {
                 .to_owned();
         }
         format!(
-            "wait for {} to catch up; otherwise check the disks, and the network to the leaders ({}). If a leader is at \
-             fault, `headwater broker drain` moves its partitions",
+            "wait for {} to catch up; otherwise check the disks, and the network to the leaders ({})",
             format_brokers(&live),
             format_brokers(&self.leaders)
         )

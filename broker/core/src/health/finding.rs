@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use headwater_record::Offset;
+use headwater_settings::shell_word;
 
 use super::FindingReason;
 use crate::ids::BrokerId;
@@ -51,12 +52,29 @@ impl Finding {
         }
     }
 
-    /// Overrides the default remedy.
+    /// Overrides the default remedy, which must name the same commands: only those have a test.
     pub fn with_remedy(self, remedy: impl Into<String>) -> Finding {
-        Finding {
-            remedy: remedy.into(),
-            ..self
+        let remedy = remedy.into();
+        let is_declared = |command: &str| {
+            commands(self.reason.remedy()).any(|declared| command.starts_with(declared))
+        };
+        debug_assert!(
+            commands(&remedy).all(is_declared),
+            "the default remedy of {} lacks a command of: {remedy}",
+            self.reason.name()
+        );
+        Finding { remedy, ..self }
+    }
+
+    /// Appends arguments to the remedy's last command, quoted for a shell.
+    pub fn with_arguments(mut self, arguments: impl IntoIterator<Item: AsRef<str>>) -> Finding {
+        for argument in arguments {
+            if let Some(end) = self.remedy.rfind('`') {
+                self.remedy
+                    .insert_str(end, &format!(" {}", shell_word(argument.as_ref())));
+            }
         }
+        self
     }
 
     /// Adapts a finding about lost writes to a multi-broker cluster, where only partitions without
@@ -115,7 +133,14 @@ impl Finding {
                 "records {range} cannot be read from the tier: object {object} is missing or altered"
             ),
         )
+        .with_arguments([topic])
     }
+}
+
+fn commands(remedy: &str) -> impl Iterator<Item = &str> {
+    remedy
+        .split('`')
+        .filter(|part| part.starts_with("headwater "))
 }
 
 fn format_range(range: &Range<Offset>) -> String {

@@ -3,6 +3,7 @@
 mod cluster;
 mod finding;
 mod reason;
+mod remedies;
 mod report;
 mod summary;
 

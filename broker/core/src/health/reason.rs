@@ -29,7 +29,8 @@ macro_rules! findings {
                 match self { $(FindingReason::$reason => $description,)* }
             }
 
-            /// The default remedy.
+            /// The default remedy. It names each command that a finding of this kind may print, in
+            /// backticks. The finding adds the arguments.
             pub fn remedy(self) -> &'static str {
                 match self { $(FindingReason::$reason => $remedy,)* }
             }
@@ -52,11 +53,11 @@ findings! {
         "repair or restore the named file, then restart the broker";
     QuorumLost "QUORUM_LOST" Critical,
         "The broker is not in contact with a leader of the metadata quorum. Its writes and metadata changes stop.",
-        "restart any brokers that are down; if they run, check the network between the internal listeners. If a majority of the disks is lost for good, see `headwater quorum recover`";
+        "restart any brokers that are down; if they run, check the network between the internal listeners. If a majority of the disks is lost for good, choose a survivor as docs/operations/quorum-recovery.md describes. To choose this broker, stop it and run `headwater quorum recover` on its machine";
     MetadataDiverged "METADATA_DIVERGED" Critical,
         "The broker's metadata differed from the quorum leader's. It deletes nothing until the \
          leader's snapshot has replaced it, and the finding is then a warning.",
-        "report this bug with the broker's log; a restart clears the warning. If no broker can lead the quorum, see `headwater quorum recover`";
+        "report this bug with the broker's log; a restart clears the warning. If no broker can lead the quorum, see QUORUM_LOST";
     BrokerIsolated "BROKER_ISOLATED" Critical,
         "A broker is running but cannot reach the metadata quorum, while other brokers can. It \
          accepts no writes.",
@@ -67,7 +68,7 @@ findings! {
         "check that it runs, and that other brokers can reach its internal listener";
     NoLeader "NO_LEADER" Critical,
         "All brokers with a complete copy of a partition are down.",
-        "restart the brokers that hold its replicas; only if their disks are lost, run `headwater cluster elect-leader`, which can lose records";
+        "restart the brokers that hold its replicas; only if their disks are lost, run `headwater cluster elect-leader`, or `headwater broker replace` if no replica is left. Both can lose records";
     LeaderUnverified "LEADER_UNVERIFIED" Critical,
         "A restarted leader serves no reads until another complete replica has confirmed its log, and all of those are down.",
         "start one of those brokers; if their disks are lost, run `headwater broker replace` \
@@ -86,13 +87,17 @@ findings! {
          automatically";
     BrokerDrained "BROKER_DRAINED" Info,
         "A broker is drained or being decommissioned.",
-        "run `headwater broker undrain` to return it to service";
+        "run `headwater broker undrain` to return it to service; `headwater broker decommission` or `headwater broker replace` continues a removal that has stopped";
     BrokerRetired "BROKER_RETIRED" Warning,
         "This broker was decommissioned.",
         "stop it; it can join again with an empty data directory";
     ReplicasBehind "REPLICAS_BEHIND" Warning,
         "A partition is under-replicated.",
-        "wait for the replica to catch up; otherwise check its broker's disk and network";
+        "wait for the replica to catch up; otherwise check its broker's disk and network. After a restore or a recovery, `headwater topic edit` adds the missing replicas";
+    TopicUnreplicated "TOPIC_UNREPLICATED" Info,
+        "Topics have one replica in a cluster of several brokers. They are unavailable while that \
+         broker is down, and lose records with its disk.",
+        "unless that is intended, raise their replication factor with `headwater topic edit`";
     DataLoss "DATA_LOSS" Critical,
         "Records that were synced can no longer be read.",
         "check the disk and bring all replicas in sync, which repairs it; without an intact \
@@ -103,10 +108,10 @@ findings! {
          the error clears this finding";
     CompactionStuck "COMPACTION_STUCK" Warning,
         "A compacted partition keeps replaced records or old tombstones.",
-        "remove the cause that the message names; compaction then continues";
+        "remove the cause that the message names; compaction then continues. `headwater tier verify` names damaged objects";
     StableOffsetStalled "STABLE_OFFSET_STALLED" Warning,
         "A transaction has been open for long, so readers of committed records wait.",
-        "find it with `headwater transaction list`; fix its producer, or run `headwater transaction abort`";
+        "fix its producer, or discard its records with `headwater transaction abort`";
     TruncationRefused "TRUNCATION_REFUSED" Critical,
         "A replica holds committed records that its leader lacks. It keeps them and stays out of the ISR.",
         "copy the named directory, then choose one history as docs/operations/cluster.md describes";
@@ -121,7 +126,7 @@ findings! {
         "use durability `fsync` to prevent this";
     JournalDamaged "JOURNAL_DAMAGED" Critical,
         "Journal frames are unreadable. Partitions without another replica may lack records. If there are none, it is a warning until the replicas are in sync.",
-        "check the disk; `headwater topic describe` lists damaged partitions";
+        "check the disk; DATA_LOSS names the damaged partitions";
     StorageRolledBack "STORAGE_ROLLED_BACK" Critical,
         "The data directory is an old copy. Partitions without another replica lack newer records. If there are none, it is a warning until the replicas are in sync.",
         "restore the newest copy; never run two copies of one directory";
@@ -136,8 +141,7 @@ findings! {
         "check the disk";
     LogStartLost "LOG_START_LOST" Warning,
         "The recorded log start of a partition could not be read. Deleted records may reappear.",
-        "check the disk; repeat an earlier `headwater topic delete-records` only if its records \
-         reappear";
+        "check the disk; if records that you deleted reappear, delete them again; a restart clears this finding";
     LogCut "LOG_CUT" Info,
         "An incomplete, unacknowledged batch was truncated from a log.",
         "none; expected after a crash or power loss";
@@ -146,7 +150,7 @@ findings! {
         "none; expected after a crash or power loss";
     MetadataDamaged "METADATA_DAMAGED" Warning,
         "A broker's quorum log or vote was damaged. It keeps its partitions and fetches the metadata from the others.",
-        "check the disk, and restart the broker to clear this finding; if the others have no majority, run `headwater quorum recover` on one of them; without other brokers, restore a copy of the data directory or run `headwater restore`";
+        "check the disk, and restart the broker to clear this finding; if the others have no majority, see their finding QUORUM_LOST; without other brokers, see docs/operations/disaster-recovery.md";
     WasPoisoned "WAS_POISONED" Warning,
         "An fsync failed in an earlier run. The log was read again from the disk.",
         "check the disk and its kernel log";
@@ -168,10 +172,10 @@ findings! {
         "correct the named file before the broker restarts";
     OpenToAll "OPEN_TO_ALL" Info,
         "The cluster does not require a login, and the broker listens beyond loopback.",
-        "set spec.security on the Cluster, or see `headwater security --help`";
+        "set spec.security on the Cluster, or require logins as docs/operations/security.md describes";
     LoginReopened "LOGIN_REOPENED" Warning,
         "The cluster required a login, and no longer does. The audit log says who changed it.",
-        "set spec.security.login to Required, or run `headwater security login required`";
+        "set spec.security.login to Required, or log in as an administrator and run `headwater security login required`";
     IssuerKeysStale "ISSUER_KEYS_STALE" Warning,
         "An issuer's keys cannot be fetched. Tokens that are signed with a newer key are rejected.",
         "check that the brokers reach the issuer's URL; for Kubernetes' own issuer, check the operator";
@@ -193,9 +197,9 @@ findings! {
         "check that the store responds, and that no transaction stays open in the named partition; otherwise raise tier.upload_concurrency or tier.recovery_point";
     TierUploadBlocked "TIER_UPLOAD_BLOCKED" Critical,
         "One partition cannot be uploaded.",
-        "restore a damaged object; for a damaged segment, let another replica lead. Only if \
-         there is none, save the segment's readable records and run `headwater topic \
-         delete-records`";
+        "restore the objects that `headwater tier verify` names; for a damaged segment, let another \
+         replica lead with `headwater broker drain`. Only if there is none, save the readable \
+         records and run `headwater topic delete-records`";
     TierObjectLost "TIER_OBJECT_LOST" Critical,
         "An object of the tier is missing or altered. Its records cannot be read.",
         "restore the object from a bucket version or a backup, then run `headwater tier verify`";

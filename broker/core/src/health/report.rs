@@ -16,6 +16,7 @@ const FROM_METADATA: &[Reason] = &[
     Reason::BrokerFenced,
     Reason::BrokerDrained,
     Reason::ReplicasBehind,
+    Reason::TopicUnreplicated,
 ];
 
 /// A [`Finding`] in a report.

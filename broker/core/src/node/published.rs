@@ -16,6 +16,8 @@ pub struct PublishedState {
     pub stable_end: Offset,
     /// Whether the log remembers any transaction.
     pub has_transactions: bool,
+    /// The producer id of the open transaction that holds back `stable_end`.
+    pub blocking_producer: Option<i64>,
     /// All records below this offset are synced to the disk.
     pub synced_end: Offset,
     /// The epoch in which this broker leads; `None` if it does not.
@@ -52,6 +54,12 @@ impl PublishedState {
             high_watermark: replica.high_watermark(),
             stable_end: replica.stable_end(),
             has_transactions: !log.transactions().is_empty(),
+            blocking_producer: log
+                .transactions()
+                .oldest_first()
+                .next()
+                .filter(|open| open.first_offset <= replica.stable_end())
+                .map(|open| open.producer_id),
             synced_end: log.synced_end(),
             leading_epoch: role.leading_epoch(),
             serving_epoch: replica.leader_epoch(),

@@ -31,7 +31,11 @@ impl Broker {
                 state.high_watermark
             );
             let subject = format!("{topic}/{}", handle.key.index);
-            Some(Finding::new(FindingReason::StableOffsetStalled, subject, message))
+            let finding = Finding::new(FindingReason::StableOffsetStalled, subject, message);
+            Some(match state.blocking_producer {
+                Some(producer) => finding.with_arguments(["--producer-id", &producer.to_string()]),
+                None => finding.with_remedy("its marker waits for the replicas; see TOO_FEW_IN_SYNC"),
+            })
         });
         stalled.take(FINDINGS_MAX).collect()
     }

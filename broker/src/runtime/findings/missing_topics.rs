@@ -54,6 +54,7 @@ fn finding(name: &TopicName) -> Finding {
         "a Kafka client requested topic {name}, which does not exist and is not created because topics.auto_create is false"
     );
     Finding::new(FindingReason::TopicMissing, name.to_string(), message)
+        .with_arguments([name.as_str()])
 }
 
 #[cfg(test)]

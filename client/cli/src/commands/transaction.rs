@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use headwater_client::Error;
 use headwater_client::types::{TransactionDescription, TransactionState};
+use headwater_client::{Admin, Error};
 use jiff::Timestamp;
 use serde::Serialize;
 
 use crate::commands::listing::ListArgs;
-use crate::failure::{Failure, Outcome};
+use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
 use crate::units::{format_age, format_duration, pluralize};
@@ -36,7 +36,11 @@ pub(crate) enum Command {
     /// Abort an open transaction in all its partitions
     Abort {
         /// The transactional id, `name` or `namespace/name`
-        id: String,
+        #[arg(required_unless_present = "producer_id")]
+        id: Option<String>,
+        /// Select the transaction by its producer id instead
+        #[arg(long, value_name = "N", conflicts_with = "id")]
+        producer_id: Option<i64>,
         /// Skip confirmation
         #[arg(short, long)]
         yes: bool,
@@ -65,9 +69,16 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let described = described.map_err(|error| failure("describe", &id, &error))?;
             print(output.output, &TransactionView::from(described))
         }
-        Command::Abort { id, yes } => {
+        Command::Abort {
+            id,
+            producer_id,
+            yes,
+        } => {
             let (admin, target) = session.admin("abort a transaction").await?;
-            let id = target.qualify_name(&id);
+            let id = match producer_id {
+                Some(producer_id) => transactional_id_of(&admin, producer_id).await?,
+                None => target.qualify_name(&id.unwrap_or_default()),
+            };
             let described = admin.describe_transaction(&id).await;
             let view =
                 TransactionView::from(described.map_err(|error| failure("abort", &id, &error))?);
@@ -96,6 +107,21 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             Ok(())
         }
     }
+}
+
+async fn transactional_id_of(admin: &Admin, producer_id: i64) -> Outcome<String> {
+    let open = admin.list_transactions(None, false).await;
+    let open = open.map_err(|error| Failure::from_client("list transactions", &error))?;
+    let found = open
+        .into_iter()
+        .map(TransactionView::from)
+        .find(|transaction| transaction.producer_id == producer_id);
+    let found = found.ok_or_else(|| {
+        Failure::new(format!("producer {producer_id} has no open transaction"))
+            .why("it has ended, or you may not describe it")
+            .exit(Exit::NotFound)
+    })?;
+    Ok(found.transactional_id)
 }
 
 fn failure(action: &str, id: &str, error: &Error) -> Failure {

@@ -63,13 +63,16 @@ fn an_old_topic_keeps_every_record_until_the_cluster_is_upgraded() {
 
     let plan: Value =
         serde_json::from_str(&broker.run("cluster upgrade --dry-run -o json")).unwrap();
-    assert_eq!(plan["target_level"], 12);
+    assert_eq!(plan["target_level"], 13);
     let kept = &plan["compacted_topics"][0];
     assert_eq!(kept["name"], "default/kept");
     assert!(kept["local_bytes"].as_u64() > Some(8_000), "{plan}");
     let unconfirmed = headwater(&broker.endpoint(), &["cluster", "upgrade"]);
     assert!(!unconfirmed.status.success(), "{unconfirmed:?}");
-    assert!(broker.run("cluster upgrade --yes").contains("no way back"));
+    let remedies = crate::fixture::remedies(&broker);
+    let upgrade = remedies.printed("TOPIC_NOT_COMPACTED", "cluster upgrade");
+    assert!(upgrade.run(0).contains("no way back"));
+    upgrade.wait_until_cleared();
 
     let key_count = table.lines().count();
     assert!(key_count <= OLD_RECORDS + KEYS);
@@ -80,6 +83,6 @@ fn an_old_topic_keeps_every_record_until_the_cluster_is_upgraded() {
     assert!(
         broker
             .run("cluster upgrade")
-            .contains("already at feature level 12")
+            .contains("already at feature level 13")
     );
 }

@@ -19,6 +19,9 @@ pub(super) async fn run(args: OutputArgs, session: &Session) -> Outcome {
         .await
         .map_err(|error| Failure::from_client(action, &error))?;
     let coverage = coverage.with_unanswered(std::mem::take(&mut health.unanswered));
+    for finding in &mut health.findings {
+        finding.remedy = session.with_connection_flags(&finding.remedy);
+    }
     let mut health = HealthView::from(health);
     if !coverage.is_complete() {
         health.status = health.status.max(Status::Degraded);

@@ -1,0 +1,103 @@
+//! A restored cluster deletes nothing by itself until cleanup resumes.
+
+use std::fs;
+
+use headwater_e2e::{Broker, BrokerOptions, headwater};
+use headwater_wait::observe;
+use jiff::{SignedDuration, Timestamp};
+
+use super::tier::{fill, start_with_tier, wait_for_file, wait_for_offset};
+use crate::fixture::{WAIT, health, remedies, restart};
+
+const RECORDS: usize = 200;
+/// One topic for each code path that deletes records.
+const TOPICS: [(&str, &str); 4] = [
+    ("disk-retention", "--tiering false --retention 1s"),
+    ("tier-retention", "--retention 1s"),
+    (
+        "disk-compaction",
+        "--tiering false --cleanup-policy compact",
+    ),
+    ("tier-compaction", "--cleanup-policy compact"),
+];
+
+/// Returns `None` if retention overtakes the read.
+fn record_count(broker: &Broker, topic: &str) -> Option<usize> {
+    let read = headwater(&broker.endpoint(), &["consume", topic]);
+    let count = String::from_utf8_lossy(&read.stdout).lines().count();
+    read.status.success().then_some(count)
+}
+
+fn end_of_pause(broker: &Broker) -> Timestamp {
+    WAIT.until_blocking("the finding states an end", || {
+        let report = health(broker);
+        report
+            .split_once("paused until ")?
+            .1
+            .split('"')
+            .next()?
+            .parse::<Timestamp>()
+            .ok()
+    })
+}
+
+#[test]
+#[ignore = "needs a broker process, and is slow"]
+fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
+    let ((mut old, tier), scratch) = (start_with_tier(), tempfile::tempdir().unwrap());
+    let small = "--partitions 1 --segment-bytes 64KiB";
+    old.run(&format!("topic create t {small} --local-retention 2s"));
+    wait_for_file(tier.path(), "/topic-");
+    wait_for_file(tier.path(), "/metadata/");
+    old.stop();
+    let (data_dir, input) = (scratch.path().join("data"), scratch.path().join("input"));
+    old.run(&format!(
+        "restore --from {} --data-dir {}",
+        old.setting("tier.url"),
+        data_dir.display()
+    ));
+    let started = Timestamp::now() - SignedDuration::from_secs(1);
+    let mut broker = Broker::start_with(BrokerOptions {
+        data_dir: Some(data_dir),
+        ..old.options().clone()
+    });
+
+    fs::write(&input, format!("key={:01000}\n", 0).repeat(RECORDS)).unwrap();
+    for (topic, flags) in TOPICS {
+        broker.run(&format!("topic create {topic} {small} {flags}"));
+        let file = input.display();
+        broker.run(&format!(
+            "produce {topic} --key-separator = --batch-size 8KiB --file {file}"
+        ));
+    }
+    // Local copies are still dropped. That takes longer here than the topics' retention.
+    let assert_all_kept = |broker: &Broker, local_start| {
+        fill(broker);
+        wait_for_offset(broker, "local_start_offset", local_start);
+        assert_eq!(
+            TOPICS.map(|(topic, _)| record_count(broker, topic)),
+            [Some(RECORDS); 4]
+        );
+    };
+    assert_all_kept(&broker, 100);
+    let end = end_of_pause(&broker);
+    let start = end - SignedDuration::from_hours(24);
+    assert!((started..Timestamp::now()).contains(&start), "{end}");
+    broker.run("cluster resume-cleanup --dry-run");
+    restart(&mut broker);
+    assert_all_kept(&broker, 300);
+    assert_eq!(end_of_pause(&broker), end);
+    broker.run("topic delete-records t --before 390 --yes");
+    assert_eq!(record_count(&broker, "t"), Some(10));
+
+    remedies(&broker).apply("CLEANUP_PAUSED", "cluster resume-cleanup");
+    assert!(broker.log().contains("ResumeCleanup"), "it is audited");
+    for (topic, _) in TOPICS {
+        WAIT.until_blocking(&format!("{topic} shrinks"), || {
+            observe(record_count(&broker, topic), |count| {
+                count.is_some_and(|count| count < RECORDS)
+            })
+        });
+    }
+    remedies(&broker).apply("TIER_HOLDING", "tier release");
+}
