@@ -98,6 +98,7 @@ pub(crate) async fn run(
     let managed = || watcher::Config::default().labels(build::MANAGED_SELECTOR);
     Controller::for_stream(clusters.changes, clusters.store)
         .with_config(Config::default().concurrency(CONCURRENCY))
+        .trigger_backoff(permissions::WatchBackoff)
         .owns(scoped_api::<StatefulSet>(client, namespace), managed())
         .owns(scoped_api::<Service>(client, namespace), managed())
         .owns(scoped_api::<ConfigMap>(client, namespace), managed())

@@ -6,12 +6,30 @@ use std::time::Duration;
 use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, ListParams};
+use kube::runtime::utils::Backoff;
 
 use super::status;
 use crate::apply;
 use crate::context::{ALL_NAMESPACES, Context};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+const WATCH_RETRY_AFTER: Duration = Duration::from_secs(2);
+
+/// A constant delay after a watch error. The watches of a namespace share one backoff, so the default
+/// of up to a minute per error would delay a restore long after the Role has returned.
+pub(super) struct WatchBackoff;
+
+impl Iterator for WatchBackoff {
+    type Item = Duration;
+
+    fn next(&mut self) -> Option<Duration> {
+        Some(WATCH_RETRY_AFTER)
+    }
+}
+
+impl Backoff for WatchBackoff {
+    fn reset(&mut self) {}
+}
 
 /// Returns a `Readiness` if the Role is missing. It tries a read, because quotas and admission rules
 /// reject writes with the same status code.
