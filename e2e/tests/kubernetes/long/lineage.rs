@@ -109,3 +109,26 @@ async fn a_cluster_id_and_a_time_apply_once_and_a_drill_is_no_successor() {
     assert_eq!(Some(restored.cluster_id), third);
     shop.discard().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
+async fn a_cluster_that_is_older_than_its_tier_is_found_by_its_name() {
+    let shop = Shop::new("e2e/named-later").await;
+    let kube = &shop.kube;
+    kube.start_cluster("shop", "{storage: {size: 1Gi}}").await;
+    let sales = topic("sales", "{clusterRef: {name: shop}}");
+    kube.apply(NAMESPACE, &sales).await.unwrap();
+    kube.await_ready::<Topic>(NAMESPACE, "sales").await;
+    kube.start_cluster("shop", &shop.cluster["spec"].to_string())
+        .await;
+    let forward = kube.forward("shop").await;
+    let client = forward.client().await;
+    produce(&client, "sales", 1, 100).await;
+    await_tiered(kube, &client, "sales", 100).await;
+    kube.patch::<Cluster>(NAMESPACE, "shop", json!({"spec": {"restoreFrom": {}}}))
+        .await;
+    kube.await_not_ready::<Cluster>(NAMESPACE, "shop", Reason::RestoreIgnored)
+        .await;
+    shop.replace(None, 100).await;
+    shop.discard().await;
+}
