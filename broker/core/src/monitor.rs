@@ -1,6 +1,5 @@
 //! A broker's self-check. It reports an [`Impairment`] when the broker cannot take writes. Once the
 //! broker is healthy again, it reclaims leadership of the partitions that prefer this broker.
-//! It also schedules and ends a [pause of cleanup](crate::metadata::CleanupPause).
 //!
 //! ```text
 //!  healthy ── fault ──▶ impaired ── probes pass ──▶ recovering ── back-off ──▶ healthy
@@ -58,10 +57,6 @@ impl FollowerLags {
 pub struct Observation {
     /// Monotonic time.
     pub now_ms: u64,
-    /// Unix milliseconds.
-    pub wall_ms: i64,
-    /// See [`ClockAnomaly`](crate::node::ClockAnomaly).
-    pub wall_clock_suspect: bool,
     /// Whether the broker's session with the quorum has expired.
     pub session_expired: bool,
     /// See [`Session::confirmed_ms`](crate::node::Session::confirmed_ms).
@@ -151,14 +146,6 @@ impl Monitor {
     /// Returns the command to propose, if any. Later steps return the same command until its effect
     /// is visible in the metadata.
     pub fn step(&mut self, image: &Image, observation: &Observation) -> Option<Command> {
-        self.check_broker(image, observation).or_else(|| {
-            let due =
-                image.due_cleanup_command(observation.wall_ms, observation.wall_clock_suspect);
-            due.filter(|_| !observation.session_expired)
-        })
-    }
-
-    fn check_broker(&mut self, image: &Image, observation: &Observation) -> Option<Command> {
         let local = image.broker(self.registration.broker)?;
         let is_standalone = image.brokers().nth(1).is_none();
         if image.feature_level() < SAFETY_LEVEL || (is_standalone && local.impairment.is_none()) {

@@ -1,5 +1,6 @@
 //! Starts a broker from its settings, in stages, and shuts it down cleanly.
 
+mod cleanup;
 mod compaction;
 mod data;
 mod defaults;

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
 use crate::peer::replication::probe;
-use crate::runtime::clock::{Clock, format_timestamp};
+use crate::runtime::clock::Clock;
 use crate::runtime::limits::{MONITOR_INTERVAL, PROBE_TIMEOUT};
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::message::Message;
@@ -73,9 +73,7 @@ pub(super) async fn run(parts: MonitorParts) {
         let started = disk_probe.as_ref().map(|(started, _)| started);
         observation.disk_probe_age_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
         storage.set_stalled(observation.is_disk_stalled());
-        let now = clock.now();
-        (observation.now_ms, observation.wall_ms) = (now.monotonic_ms, now.wall_ms);
-        observation.wall_clock_suspect = clock.is_suspect();
+        observation.now_ms = clock.now().monotonic_ms;
         observation.session_confirmed_ms = session.confirmed_ms();
         observation.session_expired = session.is_expired(observation.now_ms);
         observation.disk_full = storage.is_full();
@@ -123,11 +121,6 @@ async fn propose(metadata: &MetadataHandle, command: Command) {
                  partitions where possible")
         }
         Command::SetImpairment { .. } => tracing::info!("this broker may lead again"),
-        Command::ScheduleCleanup { time_ms } => {
-            let until = format_timestamp(time_ms);
-            tracing::warn!(until, "cleanup is paused after a restore or a recovery");
-        }
-        Command::ResumeCleanup => tracing::info!("the pause of cleanup has ended"),
         _ => tracing::info!("this broker leads its preferred partitions again"),
     }
 }

@@ -54,6 +54,10 @@ impl LogsOpen {
             .clone()
             .map(|peers| Arc::new(Forwarding::new(peers, self.data.image_source())));
         self.start_peer_tasks(&memory);
+        let (metadata, clock) = (self.data.metadata.clone(), self.data.clock.clone());
+        self.base
+            .process
+            .spawn_until_stop(super::cleanup::end_pause_when_due(metadata, clock));
         self.start_coordinators(&groups, &memory);
         let leaders = Arc::new(self.leaders(&memory));
         let (base, data) = (&self.base, &self.data);

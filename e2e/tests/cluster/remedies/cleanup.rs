@@ -84,6 +84,7 @@ fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
     let start = end - SignedDuration::from_hours(24);
     assert!((started..Timestamp::now()).contains(&start), "{end}");
     broker.run("cluster resume-cleanup --dry-run");
+    broker.set("security.audit_log=stderr");
     restart(&mut broker);
     assert_all_kept(&broker, 300);
     assert_eq!(end_of_pause(&broker), end);

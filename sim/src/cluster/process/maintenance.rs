@@ -180,8 +180,6 @@ impl Simulation {
         let serving = process.serving.as_mut().expect("the logs are open");
         let mut observation = Observation {
             now_ms,
-            wall_ms: process.clock.now().wall_ms,
-            wall_clock_suspect: process.clock.is_suspect(),
             session_expired: process.session.is_expired(now_ms),
             session_confirmed_ms: process.session.confirmed_ms(),
             disk_full: serving.storage.is_full(),
@@ -196,7 +194,10 @@ impl Simulation {
         for threads in &serving.replicas.shards {
             observation.followers.merge(threads.shard.follower_lags());
         }
-        if let Some(command) = serving.maintenance.monitor.step(&image, &observation) {
+        let cleanup =
+            image.due_cleanup_command(process.clock.now().wall_ms, process.clock.is_suspect());
+        let command = serving.maintenance.monitor.step(&image, &observation);
+        if let Some(command) = command.or(cleanup.filter(|_| !observation.session_expired)) {
             serving.maintenance.is_monitor_waiting = true;
             self.propose(id, command, Caller::Monitor);
         }

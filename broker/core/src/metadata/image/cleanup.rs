@@ -31,11 +31,7 @@ impl Image {
     }
 
     /// Returns the command that schedules or ends the pause, if one is due.
-    pub(crate) fn due_cleanup_command(
-        &self,
-        wall_ms: i64,
-        wall_clock_suspect: bool,
-    ) -> Option<Command> {
+    pub fn due_cleanup_command(&self, wall_ms: i64, wall_clock_suspect: bool) -> Option<Command> {
         match self.cleanup_pause?.end_time_ms {
             None => Some(Command::ScheduleCleanup {
                 time_ms: wall_ms.saturating_add_unsigned(CLEANUP_PAUSE_MS),
