@@ -211,6 +211,10 @@ pub enum Bug {
     RewriteForgetsTransactions,
     /// Markers are sent before the decision is committed.
     MarkersBeforeDecision,
+    /// A transaction whose marker was lost becomes a part of its producer's next one.
+    LostMarkerIgnored,
+    /// A coordinator continues with its producer ids and members after its log has lost records.
+    CoordinatorIgnoresLoss,
     /// A Kafka consumer's new epoch releases its revoked partitions.
     ConsumerEpochReleases,
     /// A partition that was granted and revoked between two heartbeats waits for a report.

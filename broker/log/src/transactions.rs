@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 
-use headwater_record::{BatchHeader, Marker, Offset};
+use headwater_record::{BatchHeader, LeaderEpoch, Marker, Offset};
 
 use crate::Log;
 use crate::files::FieldReader;
@@ -274,6 +274,11 @@ fn put_producers(
 impl Log {
     pub fn transactions(&self) -> &Transactions {
         &self.producers.transactions
+    }
+
+    /// Returns the leader epoch of the batch at `offset`, if the log has that batch or remembers it.
+    pub fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
+        self.epochs.at(offset).filter(|_| offset < self.end)
     }
 
     /// Returns the last stable offset: all transactions that start below it have a marker below

@@ -420,7 +420,9 @@ impl Broker {
                 }
                 Ok(start)
             }
-            Ok(Outcome::Appended { .. }) => unreachable!("delete-records appends nothing"),
+            Ok(Outcome::Appended { .. } | Outcome::Marked { .. }) => {
+                unreachable!("delete-records appends nothing")
+            }
             Err(rejection) => Err(BrokerError::Rejected {
                 topic: partition.topic.to_string(),
                 partition: partition.partition,

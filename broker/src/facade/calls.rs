@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use headwater_core::group;
 use headwater_core::ids::PartitionIdx;
-use headwater_core::replica::{Append, Input};
+use headwater_core::replica::{Append, Input, Outcome};
 use headwater_core::transaction::limits::CALL_TIMEOUT_MS;
 use headwater_core::transaction::{
-    Call, CallResult, CallTarget, Decision, Request, Response, TransactionError,
+    Call, CallResult, CallTarget, Decision, Receipt, Request, Response, TransactionError,
 };
 use headwater_log::PartitionKey;
 use tokio::sync::oneshot;
@@ -48,7 +48,9 @@ impl Broker {
                 CallTarget::Coordinator(partition, request) => {
                     self.call_coordinator(&principal, partition, request).await
                 }
-                CallTarget::Marker(key, decision) => self.send_marker(key, decision).await,
+                CallTarget::Marker(key, decision, previous) => {
+                    self.send_marker(key, decision, previous).await
+                }
             }
         };
         let result = timeout(Duration::from_millis(CALL_TIMEOUT_MS), result).await;
@@ -83,39 +85,50 @@ impl Broker {
         &self,
         key: PartitionKey,
         decision: Decision,
+        previous: Option<Receipt>,
     ) -> Result<Response, TransactionError> {
         // This broker may not know yet of a partition that another has added to the transaction.
         if self.image().partition(key).is_none()
             && self.metadata.confirm_image().await
             && self.image().partition(key).is_none()
         {
-            return Ok(Response::Done);
+            return Ok(Response::Marked(None));
         }
         let leader = self
             .image()
             .partition(key)
             .and_then(|partition| partition.leader);
-        let is_committed = match (leader, &self.forwarding) {
-            (Some(leader), _) if leader == self.id() => self.append_marker(key, decision).await,
-            (Some(leader), Some(forwarding)) => {
-                forwarding.write_marker(leader, key, decision).await
+        let receipt = match (leader, &self.forwarding) {
+            (Some(leader), _) if leader == self.id() => {
+                self.append_marker(key, decision, previous).await
             }
-            _ => false,
+            (Some(leader), Some(forwarding)) => {
+                forwarding
+                    .write_marker(leader, key, decision, previous)
+                    .await
+            }
+            _ => Err(TransactionError::Unavailable),
         };
-        is_committed
-            .then_some(Response::Done)
-            .ok_or(TransactionError::Unavailable)
+        receipt.map(Response::Marked)
     }
 
-    /// Appends a marker to a local partition, and returns whether it is committed. It takes no memory
+    /// Appends a marker to a local partition, and succeeds once it is committed. It takes no memory
     /// from a budget, because the batches that hold that memory may be waiting for it.
-    pub(super) async fn append_marker(&self, key: PartitionKey, decision: Decision) -> bool {
+    pub(super) async fn append_marker(
+        &self,
+        key: PartitionKey,
+        decision: Decision,
+        previous: Option<Receipt>,
+    ) -> Result<Option<Receipt>, TransactionError> {
         let Some(handle) = self.registry.get(key) else {
-            return false;
+            return Err(TransactionError::Unavailable);
         };
-        let (append, (sender, outcome)) = (Append::marker(&decision), oneshot::channel());
+        let (append, (sender, outcome)) = (Append::marker(&decision, previous), oneshot::channel());
         self.storage.charge(append.batch.bytes().len());
         handle.append(append, ReplyTo::new(ReplyRoute::Call(sender), None));
-        matches!(outcome.await, Ok(Ok(_)))
+        match outcome.await {
+            Ok(Ok(Outcome::Marked { receipt, .. })) => Ok(receipt),
+            _ => Err(TransactionError::Unavailable),
+        }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use headwater_core::group::{Rejection, Response};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::OrderStream;
-use headwater_core::transaction::Decision;
+use headwater_core::transaction::{Decision, Receipt, TransactionError};
 use headwater_log::PartitionKey;
 use headwater_record::Batch;
 use tokio::sync::OwnedSemaphorePermit;
@@ -54,8 +54,13 @@ impl ForwardHandler for Broker {
         Broker::close_stream(self, stream, keys);
     }
 
-    async fn append_marker(&self, key: PartitionKey, decision: Decision) -> bool {
-        Broker::append_marker(self, key, decision).await
+    async fn append_marker(
+        &self,
+        key: PartitionKey,
+        decision: Decision,
+        previous: Option<Receipt>,
+    ) -> Result<Option<Receipt>, TransactionError> {
+        Broker::append_marker(self, key, decision, previous).await
     }
 
     async fn call_coordinator(

@@ -91,7 +91,7 @@ impl Broker {
             participants,
         };
         match self.transaction_request(principal, &id, request).await? {
-            Response::Enrolled(serial) => Ok(serial),
+            Response::Enrolled(serial, _) => Ok(serial),
             other => unreachable!("unexpected response to an enrolment: {other:?}"),
         }
     }

@@ -2467,6 +2467,31 @@ pub struct TransactionDecision {
     #[prost(enumeration = "TransactionOutcome", tag = "3")]
     pub outcome: i32,
 }
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BatchPosition {
+    #[prost(uint32, tag = "1")]
+    pub leader_epoch: u32,
+    #[prost(uint64, tag = "2")]
+    pub offset: u64,
+}
+/// Offsets of one leader epoch at which all batches of a producer are committed.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CommitRun {
+    #[prost(uint64, tag = "1")]
+    pub first_offset: u64,
+    #[prost(message, optional, tag = "2")]
+    pub last: ::core::option::Option<BatchPosition>,
+}
+/// A producer's last marker in a partition. Brokers before version 0.2.0 neither send nor read it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkerReceipt {
+    #[prost(message, optional, tag = "1")]
+    pub marker: ::core::option::Option<BatchPosition>,
+    #[prost(uint64, tag = "2")]
+    pub serial: u64,
+    #[prost(message, optional, tag = "3")]
+    pub commits: ::core::option::Option<CommitRun>,
+}
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TransactionRef {
     #[prost(string, tag = "1")]
@@ -2596,7 +2621,10 @@ pub mod transaction_request {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactionResponse {
-    #[prost(oneof = "transaction_response::Kind", tags = "1, 2, 3, 4, 5")]
+    /// Only with `enrolled`, `owned` and `marked`.
+    #[prost(message, optional, tag = "6")]
+    pub receipt: ::core::option::Option<MarkerReceipt>,
+    #[prost(oneof = "transaction_response::Kind", tags = "1, 2, 3, 4, 5, 7")]
     pub kind: ::core::option::Option<transaction_response::Kind>,
 }
 /// Nested message and enum types in `TransactionResponse`.
@@ -2619,6 +2647,8 @@ pub mod transaction_response {
         Owned(bool),
         #[prost(message, tag = "5")]
         Transactions(Transactions),
+        #[prost(message, tag = "7")]
+        Marked(super::Empty),
     }
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2801,7 +2831,7 @@ pub mod append_result {
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AppendSuccess {
-    #[prost(oneof = "append_success::Kind", tags = "1, 2")]
+    #[prost(oneof = "append_success::Kind", tags = "1, 2, 3")]
     pub kind: ::core::option::Option<append_success::Kind>,
 }
 /// Nested message and enum types in `AppendSuccess`.
@@ -2817,6 +2847,13 @@ pub mod append_success {
         #[prost(bool, tag = "3")]
         pub has_append_time: bool,
     }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Marked {
+        #[prost(uint64, tag = "1")]
+        pub offset: u64,
+        #[prost(message, optional, tag = "2")]
+        pub receipt: ::core::option::Option<super::MarkerReceipt>,
+    }
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Kind {
         #[prost(message, tag = "1")]
@@ -2824,6 +2861,8 @@ pub mod append_success {
         /// The log start offset after a deletion of records.
         #[prost(uint64, tag = "2")]
         LogStartOffset(u64),
+        #[prost(message, tag = "3")]
+        Marked(Marked),
     }
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4038,6 +4077,9 @@ pub struct WriteMarkerRequest {
     /// The contents of the marker.
     #[prost(message, optional, tag = "2")]
     pub decision: ::core::option::Option<TransactionDecision>,
+    /// The receipt of the producer's previous marker in the partition.
+    #[prost(message, optional, tag = "3")]
+    pub previous: ::core::option::Option<MarkerReceipt>,
 }
 /// The result of a marker.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4045,6 +4087,9 @@ pub struct WriteMarkerResponse {
     /// If false, the marker must be sent again.
     #[prost(bool, tag = "1")]
     pub is_committed: bool,
+    /// The coordinator stores it.
+    #[prost(message, optional, tag = "2")]
+    pub receipt: ::core::option::Option<MarkerReceipt>,
 }
 /// Generated client implementations.
 pub mod forward_service_client {

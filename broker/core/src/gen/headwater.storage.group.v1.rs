@@ -31,6 +31,9 @@ pub struct OffsetBackup {
 /// One change. Transactional ids and groups have the form `namespace/name`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactionRecord {
+    /// Only with `barrier`, so that brokers before version 0.2.0 skip the record.
+    #[prost(message, optional, tag = "7")]
+    pub receipts: ::core::option::Option<MarkerReceipts>,
     #[prost(oneof = "transaction_record::Body", tags = "1, 2, 3, 4, 5, 6")]
     pub body: ::core::option::Option<transaction_record::Body>,
 }
@@ -150,6 +153,42 @@ pub struct OffsetsEnded {
     /// Milliseconds since the Unix epoch.
     #[prost(int64, tag = "3")]
     pub time_ms: i64,
+}
+/// Replaces a producer's receipts from the listed partitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MarkerReceipts {
+    #[prost(int64, tag = "1")]
+    pub producer_id: i64,
+    #[prost(message, repeated, tag = "2")]
+    pub receipts: ::prost::alloc::vec::Vec<MarkerReceipt>,
+}
+/// The position and serial of a producer's last marker in a partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MarkerReceipt {
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+    #[prost(uint32, tag = "3")]
+    pub leader_epoch: u32,
+    #[prost(uint64, tag = "4")]
+    pub offset: u64,
+    #[prost(uint64, tag = "5")]
+    pub serial: u64,
+    /// The producer's latest consecutive commits.
+    #[prost(message, optional, tag = "6")]
+    pub commits: ::core::option::Option<CommitRun>,
+}
+/// Offsets of one leader epoch at which all batches of the producer are committed.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CommitRun {
+    #[prost(uint32, tag = "1")]
+    pub leader_epoch: u32,
+    #[prost(uint64, tag = "2")]
+    pub first_offset: u64,
+    /// Inclusive.
+    #[prost(uint64, tag = "3")]
+    pub last_offset: u64,
 }
 /// One change of a group or a transaction. It holds whole values, so the last record about an item wins.
 #[derive(Clone, PartialEq, ::prost::Message)]

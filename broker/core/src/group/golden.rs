@@ -18,7 +18,8 @@ use crate::golden::check;
 use crate::ids::PartitionIdx;
 use crate::metadata::testing::{name, topic_id};
 use crate::transaction::{
-    Decision, Participant, Phase, Producer, Serial, TransactionOutcome, TransactionalId,
+    CommitRun, Decision, Participant, Phase, Position, Producer, Receipt, Serial,
+    TransactionOutcome, TransactionalId,
 };
 
 fn group() -> GroupKey {
@@ -158,6 +159,18 @@ fn records_of_transactions_keep_their_bytes() {
             written_at: Offset::new(41),
         })
     };
+    let position = |epoch, offset| Position {
+        epoch: LeaderEpoch(epoch),
+        offset: Offset::new(offset),
+    };
+    let receipt = Receipt {
+        marker: position(5, 90),
+        serial,
+        commits: Some(CommitRun {
+            first_offset: Offset::new(60),
+            last: position(4, 80),
+        }),
+    };
     let changes = [
         state(Phase::Idle {
             last: Some(TransactionOutcome::Abort),
@@ -189,6 +202,7 @@ fn records_of_transactions_keep_their_bytes() {
             time_ms: 1_700_000_000_000,
         },
         Change::Barrier,
+        Change::Receipts(7, vec![(partition(3), receipt)]),
     ];
     check(
         "group.Record-transactions",

@@ -74,6 +74,8 @@ impl Coordinator {
     /// Returns the log size that triggers a rewrite.
     fn log_bytes_max(&self) -> u64 {
         self.config.rewrite_threshold_bytes
-            + 3 * (self.groups.bytes() + self.transactions.bytes()) as u64
+            + 3 * (self.groups.bytes()
+                + self.transactions.bytes()
+                + self.transactions.receipt_bytes()) as u64
     }
 }

@@ -16,6 +16,7 @@ mod lease;
 mod marker;
 mod order;
 mod orphans;
+mod receipts;
 mod resignation;
 mod waiting;
 
@@ -256,7 +257,7 @@ impl Leader {
         self.apply_retention(local, context, outputs);
         self.expire_enrolments(local, context, outputs);
         self.owner_checks
-            .tick(&local.log, context.now.monotonic_ms, outputs);
+            .tick(&local.log, self.epoch, context.now.monotonic_ms, outputs);
     }
 
     pub(super) fn awaits_transactions(&self, local: &LocalLog) -> bool {
@@ -271,8 +272,8 @@ impl Leader {
         outputs: &mut Vec<Output>,
     ) {
         self.on_enrolled(local, context, result, outputs);
-        if let Some(abort) = self.owner_checks.on_result(&local.log, result, outputs) {
-            self.append(local, context, abort, outputs);
+        if let Some(marker) = self.owner_checks.on_result(&local.log, result, outputs) {
+            self.append(local, context, marker, outputs);
         }
     }
 

@@ -8,7 +8,7 @@ use super::fetch::{Diverged, Fetch, FetchedRecords};
 use super::tier::UncleanElection;
 use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
-use crate::transaction::{Call, CallResult, Decision, TransactionError, TransactionRef};
+use crate::transaction::{Call, CallResult, Decision, Receipt, TransactionError, TransactionRef};
 
 /// Identifies a pending request. The driver creates tickets; a replica only returns them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -63,11 +63,11 @@ pub enum DuplicateMatch {
 pub enum TransactionRole {
     /// The batch has records of this transaction.
     Records(TransactionRef),
-    /// The batch is a coordinator's marker.
-    Marker,
-    /// The batch aborts a transaction that no coordinator owns, unless that has since grown beyond
+    /// The batch is a coordinator's marker. The receipt is that of the previous one.
+    Marker(Option<Receipt>),
+    /// The batch ends a transaction that no coordinator owns, unless that has since grown beyond
     /// this offset.
-    OrphanMarker(Offset),
+    OrphanMarker(Offset, Option<Receipt>),
 }
 
 /// A verified batch to be appended.
@@ -91,7 +91,7 @@ pub struct Append {
 
 impl Append {
     /// Builds the append of a transaction's marker.
-    pub fn marker(decision: &Decision) -> Append {
+    pub fn marker(decision: &Decision, previous: Option<Receipt>) -> Append {
         Append {
             ticket: Ticket(0),
             // The leader sets the time.
@@ -101,7 +101,7 @@ impl Append {
             order: None,
             duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
-            transaction: Some(TransactionRole::Marker),
+            transaction: Some(TransactionRole::Marker(previous)),
         }
     }
 }
@@ -270,6 +270,11 @@ pub enum Outcome {
     },
     /// The log start is durable on all in-sync replicas.
     StartMoved(Offset),
+    /// The marker is stored at `offset`. A repeated one has no receipt if the first is already deleted.
+    Marked {
+        offset: Offset,
+        receipt: Option<Receipt>,
+    },
 }
 
 /// The reason a request was rejected. Nothing was changed, except possibly after

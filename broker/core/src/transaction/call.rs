@@ -2,16 +2,16 @@
 
 use headwater_log::PartitionKey;
 
-use super::{Decision, Request, Response, TransactionError};
+use super::{Decision, Receipt, Request, Response, TransactionError};
 use crate::ids::PartitionIdx;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum CallTarget {
     /// The coordinator of a partition of the groups topic.
     Coordinator(PartitionIdx, Request),
-    /// The leader of a partition, which appends the marker. The response is [`Response::Done`] once
-    /// it is committed, or if the topic was deleted.
-    Marker(PartitionKey, Decision),
+    /// The leader of a partition, which appends the marker. The response is [`Response::Marked`] once
+    /// it is committed, or if the topic was deleted. The receipt is that of the previous marker.
+    Marker(PartitionKey, Decision, Option<Receipt>),
 }
 
 /// A call may be lost, delayed or executed twice. Its sender repeats it or gives up after

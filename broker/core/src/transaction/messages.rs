@@ -3,7 +3,7 @@
 use headwater_log::PartitionKey;
 use headwater_record::{Marker, TransactionOutcome};
 
-use super::TransactionalId;
+use super::{Receipt, TransactionalId};
 use crate::ids::PartitionIdx;
 
 /// One instance of a transactional producer.
@@ -22,7 +22,8 @@ impl Producer {
 }
 
 /// Identifies a transaction: the offset of the record that opened it in its coordinator's log. It
-/// increases with each transaction of a producer, also across coordinators.
+/// increases with each transaction of a producer id, also across coordinators. A loss in that log
+/// retires its producer ids.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Serial(pub u64);
 
@@ -129,9 +130,13 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Response {
     Producer(Producer),
-    Enrolled(Serial),
+    /// With the producer's receipt from the request's first participant.
+    Enrolled(Serial, Option<Receipt>),
     Done,
-    Owned(bool),
+    /// With the producer's receipt from the participant.
+    Owned(bool, Option<Receipt>),
+    /// Brokers before version 0.2.0 issue no receipt.
+    Marked(Option<Receipt>),
     Transactions(Vec<Description>),
 }
 

@@ -8,6 +8,7 @@ mod error;
 mod id;
 pub mod limits;
 mod messages;
+mod receipt;
 
 pub use call::{Call, CallResult, CallTarget};
 pub use error::TransactionError;
@@ -17,3 +18,4 @@ pub use messages::{
     Decision, Description, EndProtocol, Participant, Phase, Producer, Request, Response, Serial,
     TransactionRef,
 };
+pub use receipt::{CommitRun, Position, Receipt};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_core::group::{GroupKey, Input, Rejection, Request, Response};
 use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::replica::Ticket;
-use headwater_core::transaction::{self, Decision};
+use headwater_core::transaction::{self, Decision, Receipt, TransactionError};
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::forward_service_client::ForwardServiceClient;
@@ -98,24 +98,30 @@ impl Forwarding {
         }
     }
 
-    /// Sends a marker to the partition's leader. Returns whether it is committed.
+    /// Sends a marker to the partition's leader. Succeeds once it is committed.
     pub async fn write_marker(
         &self,
         leader: BrokerId,
         key: PartitionKey,
         decision: Decision,
-    ) -> bool {
+        previous: Option<Receipt>,
+    ) -> Result<Option<Receipt>, TransactionError> {
         let request = v1::WriteMarkerRequest {
             partition: key.into_proto(),
             decision: decision.into_proto(),
+            previous: previous.into_proto(),
         };
         let Ok(channel) = self.channel(leader) else {
-            return false;
+            return Err(TransactionError::Unavailable);
         };
         let response = ForwardServiceClient::new(channel)
             .write_marker(request)
             .await;
-        response.is_ok_and(|response| response.into_inner().is_committed)
+        let response = response.ok().map(tonic::Response::into_inner);
+        response
+            .filter(|response| response.is_committed)
+            .and_then(|response| Option::from_proto(response.receipt).ok())
+            .ok_or(TransactionError::Unavailable)
     }
 }
 

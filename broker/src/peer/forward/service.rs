@@ -9,7 +9,7 @@ use headwater_core::ids::PartitionIdx;
 use headwater_core::peer::AppendReceiver;
 use headwater_core::reason::Reason;
 use headwater_core::replica::{OrderStream, Rejection};
-use headwater_core::transaction::Decision;
+use headwater_core::transaction::{Decision, Receipt, TransactionError};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
@@ -58,7 +58,12 @@ pub(crate) trait ForwardHandler: Send + Sync {
     fn close_stream(&self, stream: OrderStream, keys: BTreeSet<PartitionKey>);
 
     /// Returns whether the marker is committed.
-    async fn append_marker(&self, key: PartitionKey, decision: Decision) -> bool;
+    async fn append_marker(
+        &self,
+        key: PartitionKey,
+        decision: Decision,
+        previous: Option<Receipt>,
+    ) -> Result<Option<Receipt>, TransactionError>;
 
     /// `partition` is a partition of the groups topic.
     async fn call_coordinator(
@@ -174,8 +179,12 @@ impl ForwardServer {
         let request: v1::WriteMarkerRequest = requests.message().await?.unwrap_or_default();
         let key = PartitionKey::from_proto(request.partition).map_err(malformed)?;
         let decision = Decision::from_proto(request.decision).map_err(malformed)?;
-        let is_committed = self.broker.append_marker(key, decision).await;
-        Ok(v1::WriteMarkerResponse { is_committed })
+        let previous = Option::from_proto(request.previous).map_err(malformed)?;
+        let result = self.broker.append_marker(key, decision, previous).await;
+        Ok(v1::WriteMarkerResponse {
+            is_committed: result.is_ok(),
+            receipt: result.ok().flatten().into_proto(),
+        })
     }
 
     async fn serve_coordinator_request(

@@ -127,7 +127,9 @@ pub(super) fn ack(produced: &ProduceResult, hide_offsets: bool) -> v1::Partition
                 error: None,
             }
         }
-        Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
+        Ok(Outcome::StartMoved(_) | Outcome::Marked { .. }) => {
+            unreachable!("the request appends records")
+        }
         Err(error) => failed(error),
     }
 }

@@ -301,7 +301,9 @@ async fn await_outcome(broker: &Broker, pending: PendingAppend) -> PartitionProd
                 .map_or(-1, |bounds| bounds.log_start.to_i64()),
             ..Default::default()
         },
-        Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
+        Ok(Outcome::StartMoved(_) | Outcome::Marked { .. }) => {
+            unreachable!("the request appends records")
+        }
         Err(error) => rejected(index, super::error::record_failure(broker, &error)),
     }
 }

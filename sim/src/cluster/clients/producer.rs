@@ -335,7 +335,7 @@ impl Simulation {
     ) -> Result<Offset, Rejection> {
         let result = result.map(|outcome| match outcome {
             Outcome::Appended { appended, .. } => appended.base_offset,
-            Outcome::StartMoved(_) => panic!("an append has moved the log start"),
+            other => panic!("an append of records returns {other:?}"),
         });
         if let Ok(offset) = result {
             self.check_append(id, request, offset);

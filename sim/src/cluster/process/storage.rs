@@ -174,7 +174,7 @@ impl Simulation {
                 self.push_to_coordinator(id, partition, DriverInput::Appended(result.map(drop)))
             }
             Reply::GroupLogStart => {}
-            Reply::Marker(requester) => self.on_marker_appended(id, *requester, result.is_ok()),
+            Reply::Marker(requester) => self.on_marker_appended(id, *requester, result.ok()),
             Reply::Produce(request) => {
                 let result = self.on_appended(id, &request, result);
                 self.respond_to_producer(id, request, result);

@@ -363,7 +363,7 @@ impl Simulation {
             },
             Ok(group::Response::Partitions(results)) if results.iter().all(Result::is_ok) => {}
             Ok(group::Response::Partitions(_)) => return self.retry_step(index),
-            Ok(group::Response::Transaction(Response::Enrolled(serial))) => {
+            Ok(group::Response::Transaction(Response::Enrolled(serial, _))) => {
                 instance.connection = instance
                     .connection
                     .map(|(broker, _)| (broker, Some(serial)));

@@ -7,9 +7,9 @@ use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::Image;
 use headwater_core::peer::Destination;
-use headwater_core::replica::{self, Append};
+use headwater_core::replica::{self, Append, Outcome};
 use headwater_core::transaction::{
-    Call, CallResult, CallTarget, Decision, EndProtocol, Request, Response, Serial,
+    Call, CallResult, CallTarget, Decision, EndProtocol, Receipt, Request, Response, Serial,
     TransactionError,
 };
 use headwater_log::PartitionKey;
@@ -22,13 +22,16 @@ use crate::cluster::process::{ProcessId, Reply};
 use crate::cluster::simulation::Simulation;
 
 const UNAVAILABLE: Result<group::Response, Rejection> = Err(Rejection::NotCoordinator);
-const DONE: Result<group::Response, Rejection> = Ok(group::Response::Transaction(Response::Done));
+
+fn marked(receipt: Option<Receipt>) -> group::Response {
+    group::Response::Transaction(Response::Marked(receipt))
+}
 
 #[derive(Clone, Debug)]
 pub(super) enum Target {
     Coordinator(PartitionIdx, Request),
     Group(GroupKey, group::Request),
-    Marker(PartitionKey, Decision),
+    Marker(PartitionKey, Decision, Option<Receipt>),
 }
 
 impl Target {
@@ -38,7 +41,7 @@ impl Target {
             Target::Group(key, _) => {
                 group::coordinator_of(image, key.partition(GROUPS_TOPIC_PARTITIONS))
             }
-            Target::Marker(key, _) => image.partition(*key)?.leader,
+            Target::Marker(key, ..) => image.partition(*key)?.leader,
         }
     }
 }
@@ -107,11 +110,11 @@ impl Simulation {
     ) -> Option<()> {
         let target = match call.target.clone() {
             CallTarget::Coordinator(partition, request) => Target::Coordinator(partition, request),
-            CallTarget::Marker(key, decision) => Target::Marker(key, decision),
+            CallTarget::Marker(key, decision, previous) => Target::Marker(key, decision, previous),
         };
         if let (
             CallOrigin::Coordinator(partition),
-            Target::Marker(_, decision) | Target::Coordinator(_, Request::EndOffsets(decision)),
+            Target::Marker(_, decision, _) | Target::Coordinator(_, Request::EndOffsets(decision)),
         ) = (origin, &target)
         {
             self.check_decision(partition, *decision);
@@ -138,8 +141,8 @@ impl Simulation {
         };
         match (server, &rpc.target) {
             (Some(server), _) => self.send(id, server, Message::Rpc(Box::new(rpc))),
-            (None, Target::Marker(key, _)) if is_deleted(*key) => {
-                self.respond_to_rpc(id, rpc.requester, DONE)
+            (None, Target::Marker(key, ..)) if is_deleted(*key) => {
+                self.respond_to_rpc(id, rpc.requester, Ok(marked(None)))
             }
             (None, _) => self.respond_to_rpc(id, rpc.requester, UNAVAILABLE),
         }
@@ -175,10 +178,10 @@ impl Simulation {
                 };
                 self.submit_to_coordinator(id, partition, requester, input);
             }
-            Target::Marker(key, decision) => {
+            Target::Marker(key, decision, previous) => {
                 let (serving, append) = (
                     self.serving(id).expect("the broker serves"),
-                    Append::marker(&decision),
+                    Append::marker(&decision, previous),
                 );
                 serving.storage.charge(append.batch.bytes().len());
                 let reply = Reply::Marker(Box::new(requester));
@@ -193,7 +196,7 @@ impl Simulation {
             return false;
         };
         let is_ready = match target {
-            Target::Marker(key, _) => {
+            Target::Marker(key, ..) => {
                 matches!(self.route(id, *key, true), Some(Destination::Local))
             }
             Target::Coordinator(_, Request::Init { id: name, .. }) => {
@@ -236,9 +239,13 @@ impl Simulation {
         &mut self,
         id: MachineId,
         requester: Requester,
-        is_committed: bool,
+        outcome: Option<Outcome>,
     ) {
-        self.respond_to_rpc(id, requester, if is_committed { DONE } else { UNAVAILABLE });
+        let result = match outcome {
+            Some(Outcome::Marked { receipt, .. }) => Ok(marked(receipt)),
+            _ => UNAVAILABLE,
+        };
+        self.respond_to_rpc(id, requester, result);
     }
 
     pub(in crate::cluster) fn respond_to_rpc(
@@ -263,7 +270,7 @@ impl Simulation {
         }
         if let Ok(group::Response::Transaction(response)) = &result {
             self.observe_response(&requester, response);
-            if let (Requester::OffsetCommit(attempt, offset), Response::Enrolled(serial)) =
+            if let (Requester::OffsetCommit(attempt, offset), Response::Enrolled(serial, _)) =
                 (&requester, response)
             {
                 let rpc = self.offset_commit(*attempt, *serial, offset.clone());
@@ -288,13 +295,16 @@ impl Simulation {
             (Requester::Administrator, _) => {
                 counts.count("transactions: aborts by an administrator")
             }
-            (_, Response::Owned(true)) => counts.count("transactions: owners that were found"),
+            (_, Response::Owned(true, _)) => counts.count("transactions: owners that were found"),
             (Requester::Broker(_, _, call), Response::Done) => {
                 if let CallTarget::Coordinator(_, Request::EndOffsets(it)) = &call.target {
                     ledger.ended_offsets.insert((it.producer.id, it.serial));
                 }
             }
-            (Requester::Broker(_, CallOrigin::Replica(key), call), Response::Enrolled(serial)) => {
+            (
+                Requester::Broker(_, CallOrigin::Replica(key), call),
+                Response::Enrolled(serial, _),
+            ) => {
                 if let CallTarget::Coordinator(_, Request::Enrol { producer, .. }) = &call.target {
                     ledger.record_enrolment(producer.id, *key, *serial);
                 }

@@ -1,5 +1,7 @@
 //! The coordinator's part in transactions.
 
+use headwater_record::{LeaderEpoch, Offset};
+
 use crate::group::testing::{Consumer, Harness, join, key, offset, partition, settle};
 use crate::group::{
     self, CommitInTransaction, Enrolled, GroupConfig, Input, Progress, Rejection, TransactionMember,
@@ -24,6 +26,18 @@ fn harness() -> Harness {
 
 fn at_epoch(epoch: i16) -> Producer {
     Producer { id: 7, epoch }
+}
+
+fn receipt(serial: Serial) -> Receipt {
+    let marker = Position {
+        epoch: LeaderEpoch(1),
+        offset: Offset::new(9),
+    };
+    Receipt {
+        marker,
+        serial,
+        commits: None,
+    }
 }
 
 fn init(current: Option<Producer>) -> Request {
@@ -81,9 +95,9 @@ impl Harness {
         let mut decisions = Vec::new();
         for call in std::mem::take(&mut self.calls) {
             let result = match call.target.clone() {
-                CallTarget::Marker(_, decision) => {
+                CallTarget::Marker(_, decision, _) => {
                     decisions.push(decision);
-                    Ok(Response::Done)
+                    Ok(Response::Marked(Some(receipt(decision.serial))))
                 }
                 CallTarget::Coordinator(_, request) => {
                     let ticket = self.submit(request);
@@ -113,7 +127,7 @@ impl Harness {
 
     fn serial(&mut self, producer: Producer, participant: Participant) -> Serial {
         match self.call(enrol(producer, true, participant)) {
-            Ok(Response::Enrolled(serial)) => serial,
+            Ok(Response::Enrolled(serial, _)) => serial,
             other => panic!("{other:?}"),
         }
     }

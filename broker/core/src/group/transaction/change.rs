@@ -7,7 +7,7 @@ use headwater_record::Offset;
 
 use crate::group::key::GroupKey;
 use crate::group::state::CommittedOffset;
-use crate::transaction::{Participant, Phase, Producer, Serial, TransactionalId};
+use crate::transaction::{Participant, Phase, Producer, Receipt, Serial, TransactionalId};
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::group) enum Change {
@@ -27,6 +27,8 @@ pub(in crate::group) enum Change {
         time_ms: i64,
     },
     Barrier,
+    /// The new receipts of a producer id.
+    Receipts(i64, Vec<(PartitionKey, Receipt)>),
 }
 
 /// The stored state of a transactional id.

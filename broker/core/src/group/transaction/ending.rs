@@ -2,18 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
 
 use super::change::{Change, IdState};
 use crate::group::coordinator::Coordinator;
+use crate::group::limits::OFFSETS_PER_RECORD_MAX;
 use crate::group::messages::Output;
 use crate::replica::Ticket;
 use crate::transaction::limits::{
-    CALL_TIMEOUT_MS, EXPIRATIONS_PER_STEP_MAX, ID_RETENTION_MS, MARKER_RETRY_MS,
+    CALL_TIMEOUT_MS, EXPIRATIONS_PER_STEP_MAX, ID_RETENTION_MS, MARKER_RETRY_MS, MEMORY_DIVISOR,
 };
 use crate::transaction::{
-    Call, CallResult, CallTarget, Decision, Participant, Phase, Request, Response, TransactionalId,
+    Call, CallResult, CallTarget, Decision, Participant, Phase, Receipt, Request, Response,
+    TransactionalId,
 };
 
 /// The volatile state of an open or ending transaction. All times are monotonic.
@@ -23,6 +26,8 @@ pub(super) struct Progress {
     deadline_ms: u64,
     /// The participants that lack their marker, each with the time of the next attempt.
     pub(super) unmarked: BTreeMap<Participant, u64>,
+    /// The receipts of the other participants.
+    receipts: Vec<(PartitionKey, Receipt)>,
     /// The requests that wait for the markers, each with its deadline.
     waiting: Vec<(Ticket, Request, u64)>,
 }
@@ -149,7 +154,13 @@ impl Coordinator {
         {
             *due_ms = now_ms + CALL_TIMEOUT_MS;
             let target = match *participant {
-                Participant::Partition(key) => CallTarget::Marker(key, decision),
+                Participant::Partition(key) => {
+                    let previous = self
+                        .transactions
+                        .receipts
+                        .get(decision.producer.id, *participant);
+                    CallTarget::Marker(key, decision, previous)
+                }
                 Participant::Offsets(partition) => {
                     CallTarget::Coordinator(partition, Request::EndOffsets(decision))
                 }
@@ -189,19 +200,25 @@ impl Coordinator {
             participants: BTreeSet::new(),
             ..*state
         };
+        for receipts in progress.receipts.chunks(OFFSETS_PER_RECORD_MAX) {
+            self.write_transaction(Change::Receipts(decision.producer.id, receipts.to_vec()));
+        }
+        self.transactions
+            .receipts
+            .evict(self.config.state_bytes_max / MEMORY_DIVISOR);
         self.set_state(id, state);
-        // No response waits for this record. If it is lost, the markers are only sent again.
+        // No response waits for these records. If they are lost, the markers are only sent again.
         self.transactions.ids.set_written_end(id, decided_end);
     }
 
     pub(in crate::group) fn on_call_completed(&mut self, CallResult { call, result }: CallResult) {
         let (participant, decision) = match call.target {
-            CallTarget::Marker(key, decision) => (Participant::Partition(key), decision),
+            CallTarget::Marker(key, decision, _) => (Participant::Partition(key), decision),
             CallTarget::Coordinator(partition, Request::EndOffsets(decision)) => {
                 (Participant::Offsets(partition), decision)
             }
             CallTarget::Coordinator(_, Request::FindOwner { producer_id, .. })
-                if result == Ok(Response::Owned(false)) =>
+                if matches!(result, Ok(Response::Owned(false, _))) =>
             {
                 return self.on_offsets_disowned(producer_id, call.sent_ms);
             }
@@ -223,8 +240,13 @@ impl Coordinator {
             return;
         };
         let retry_ms = self.context.now.monotonic_ms + MARKER_RETRY_MS;
-        if result.is_ok() {
-            progress.unmarked.remove(&participant);
+        if let Ok(response) = result {
+            if progress.unmarked.remove(&participant).is_some()
+                && let (Participant::Partition(key), Response::Marked(Some(receipt))) =
+                    (participant, response)
+            {
+                progress.receipts.push((key, receipt));
+            }
             if progress.unmarked.is_empty() {
                 self.set_deadline(&id, |_| 0);
             }

@@ -7,6 +7,7 @@ mod ending;
 mod ids;
 mod offsets;
 mod pending;
+mod receipts;
 mod record;
 mod requests;
 
@@ -22,6 +23,7 @@ use self::ending::Progress;
 use self::ids::TransactionalIds;
 pub use self::offsets::{CommitInTransaction, TransactionMember};
 use self::pending::PendingOffsets;
+use self::receipts::Receipts;
 pub(super) use self::record::{decode, encode};
 use super::coordinator::Coordinator;
 use crate::transaction::TransactionalId;
@@ -31,6 +33,7 @@ use crate::transaction::TransactionalId;
 pub(super) struct Transactions {
     ids: TransactionalIds,
     pub(super) offsets: PendingOffsets,
+    receipts: Receipts,
 }
 
 /// The state that a restart loses.
@@ -61,17 +64,26 @@ impl Transactions {
                 time_ms,
             } => self.offsets.end(producer_id, serial, time_ms),
             Change::Barrier => {}
+            Change::Receipts(producer_id, receipts) => self.receipts.set(producer_id, receipts),
         }
     }
 
     /// Returns the changes that recreate the state.
     pub(super) fn changes(&self) -> impl Iterator<Item = Change> {
-        self.ids.changes().chain(self.offsets.changes())
+        self.ids
+            .changes()
+            .chain(self.offsets.changes())
+            .chain(self.receipts.changes())
     }
 
-    /// Approximate memory use. The encoded form is smaller.
+    /// Approximate memory use, without the receipts. The encoded form is smaller.
     pub(super) fn bytes(&self) -> usize {
         self.ids.bytes() + self.offsets.bytes()
+    }
+
+    /// Receipts have a limit of their own, so that they never cause the rejection of a request.
+    pub(super) fn receipt_bytes(&self) -> usize {
+        self.receipts.bytes()
     }
 }
 

@@ -12,7 +12,8 @@ use crate::metadata::WireError;
 use crate::pb::group as pb;
 use crate::pb::group::transaction_record::Body;
 use crate::transaction::{
-    Decision, Participant, Phase, Producer, Serial, TransactionOutcome, TransactionalId,
+    CommitRun, Decision, Participant, Phase, Position, Producer, Receipt, Serial,
+    TransactionOutcome, TransactionalId,
 };
 
 /// Encodes a change as a record value.
@@ -44,9 +45,19 @@ pub(in crate::group) fn encode(change: &Change) -> Vec<u8> {
             serial,
             time_ms,
         }),
-        Change::Barrier => Body::Barrier(true),
+        Change::Barrier | Change::Receipts(..) => Body::Barrier(true),
     };
-    let record = pb::TransactionRecord { body: Some(body) };
+    let receipts = match change {
+        Change::Receipts(producer_id, receipts) => Some(pb::MarkerReceipts {
+            producer_id: *producer_id,
+            receipts: receipts.iter().map(receipt_message).collect(),
+        }),
+        _ => None,
+    };
+    let record = pb::TransactionRecord {
+        body: Some(body),
+        receipts,
+    };
     envelope(String::new(), pb::record::Body::Transaction(record))
 }
 
@@ -81,6 +92,21 @@ fn participant_message(participant: &Participant) -> pb::TransactionParticipant 
     pb::TransactionParticipant { topic, partition }
 }
 
+fn receipt_message((key, receipt): &(PartitionKey, Receipt)) -> pb::MarkerReceipt {
+    pb::MarkerReceipt {
+        topic: key.topic.as_bytes().to_vec(),
+        partition: key.index,
+        leader_epoch: receipt.marker.epoch.0,
+        offset: receipt.marker.offset.get(),
+        serial: receipt.serial.0,
+        commits: receipt.commits.map(|run| pb::CommitRun {
+            leader_epoch: run.last.epoch.0,
+            first_offset: run.first_offset.get(),
+            last_offset: run.last.offset.get(),
+        }),
+    }
+}
+
 fn offset_message((key, pending): &(PartitionKey, Option<PendingOffset>)) -> pb::PendingOffset {
     let cancelled = pb::PendingOffset {
         topic: key.topic.as_bytes().to_vec(),
@@ -101,6 +127,13 @@ fn offset_message((key, pending): &(PartitionKey, Option<PendingOffset>)) -> pb:
 }
 
 pub(in crate::group) fn decode(record: pb::TransactionRecord) -> Result<Change, WireError> {
+    if let Some(message) = record.receipts {
+        let receipts = message.receipts.iter().map(read_receipt);
+        return Ok(Change::Receipts(
+            message.producer_id,
+            receipts.collect::<Result<_, _>>()?,
+        ));
+    }
     Ok(
         match record
             .body
@@ -139,6 +172,23 @@ pub(in crate::group) fn decode(record: pb::TransactionRecord) -> Result<Change, 
             Body::Barrier(_) => Change::Barrier,
         },
     )
+}
+
+fn read_receipt(message: &pb::MarkerReceipt) -> Result<(PartitionKey, Receipt), WireError> {
+    let key = topic_id(&message.topic)?.partition(PartitionIdx(message.partition));
+    let position = |epoch, offset| Position {
+        epoch: LeaderEpoch(epoch),
+        offset: Offset::new(offset),
+    };
+    let receipt = Receipt {
+        marker: position(message.leader_epoch, message.offset),
+        serial: Serial(message.serial),
+        commits: message.commits.map(|run| CommitRun {
+            first_offset: Offset::new(run.first_offset),
+            last: position(run.leader_epoch, run.last_offset),
+        }),
+    };
+    Ok((key, receipt))
 }
 
 fn read_id(text: &str) -> Result<TransactionalId, WireError> {

@@ -134,7 +134,10 @@ impl Coordinator {
                     self.check_storage()?;
                     self.write_transaction(Change::Barrier);
                 }
-                Response::Owned(is_owned)
+                Response::Owned(
+                    is_owned,
+                    self.transactions.receipts.get(producer_id, participant),
+                )
             }
             Request::EndOffsets(decision) => {
                 self.check_storage()?;
@@ -213,13 +216,16 @@ impl Coordinator {
     ) -> Result<Attempt, Rejection> {
         let state = self.producer_state(id)?;
         state.check_producer(producer)?;
+        let receipt = participants
+            .first()
+            .and_then(|first| self.transactions.receipts.get(producer.id, *first));
         let missing = participants
             .iter()
             .filter(|it| !state.participants.contains(it));
         let missing: Vec<Participant> = missing.copied().collect();
         let open = match state.phase {
             Phase::Open(serial) if missing.is_empty() => {
-                return Ok(Attempt::Done(Response::Enrolled(serial)));
+                return Ok(Attempt::Done(Response::Enrolled(serial, receipt)));
             }
             _ if !adds || producer.epoch > EPOCH_MAX => {
                 return Err(TransactionError::NotEnrolled.into());
@@ -246,7 +252,7 @@ impl Coordinator {
             };
             self.set_state(id, state);
         }
-        Ok(Attempt::Done(Response::Enrolled(serial)))
+        Ok(Attempt::Done(Response::Enrolled(serial, receipt)))
     }
 
     fn end(

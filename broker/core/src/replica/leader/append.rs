@@ -6,7 +6,7 @@ use headwater_record::Batch;
 use super::Leader;
 use super::age::{check_age, check_ahead};
 use super::duplicate::{check_resume, duplicate_of, match_retry};
-use super::enrolment::{Enrolment, check_transaction};
+use super::enrolment::{Enrolment, check_transaction, claim};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::local::LocalLog;
 use crate::replica::messages::{
@@ -51,7 +51,10 @@ impl Leader {
             return;
         }
         if enrolment.is_none() {
-            let Some(ready) = self.enrolments.defer(local, context, append, outputs) else {
+            let Some(ready) = self
+                .enrolments
+                .defer(local, self.epoch, context, append, outputs)
+            else {
                 return;
             };
             append = ready;
@@ -113,13 +116,18 @@ impl Leader {
         {
             return Err(Rejection::OrderBroken);
         }
-        if let Some(TransactionRole::Marker | TransactionRole::OrphanMarker(_)) = append.transaction
+        if let Some(
+            TransactionRole::Marker(previous) | TransactionRole::OrphanMarker(_, previous),
+        ) = append.transaction
         {
-            return self.append_marker(local, context, append, outputs);
+            return self.append_marker(local, context, append, previous, outputs);
         }
         check_batch(local, append)?;
         // This precedes the sequence check, so that all waiting batches get the same error.
-        enrolment.transpose().map_err(Rejection::Transaction)?;
+        let enrolled = enrolment.transpose().map_err(Rejection::Transaction)?;
+        if let Some(((_, receipt), (_, producer))) = enrolled.zip(claim(append)) {
+            self.replace_lost_marker(local, context, producer, receipt, outputs)?;
+        }
         let transient_error = self.transient_error(local, context, append);
         match self.check_sequence(local, context, append) {
             Ok(None) => {}
@@ -133,7 +141,7 @@ impl Leader {
                 if transient_error.is_some() => {}
             Err(rejection) => return Err(rejection),
         }
-        check_transaction(local, append, enrolment)?;
+        check_transaction(local, self.epoch, append, enrolment)?;
         // The timestamps are checked after the duplicate check, because a batch that is already
         // stored may be outside the limits by the time it is retried.
         let (has_append_time, now_ms) = (local.config.stamps_append_time, context.now.wall_ms);

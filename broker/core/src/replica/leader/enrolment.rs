@@ -7,18 +7,20 @@ use std::collections::btree_map::Entry;
 use headwater_log::ProducerCheck;
 use headwater_log::limits::OPEN_TRANSACTIONS_MAX;
 use headwater_log::planted::{self, Bug};
+use headwater_record::LeaderEpoch;
 
 use super::Leader;
+use super::receipts::is_inherited;
 use crate::replica::local::LocalLog;
 use crate::replica::messages::{Append, Output, Rejection, StepContext, TransactionRole};
 use crate::transaction::limits::CALL_TIMEOUT_MS;
 use crate::transaction::{
-    Call, CallResult, CallTarget, Participant, Producer, Request, Response, Serial,
+    Call, CallResult, CallTarget, Participant, Producer, Receipt, Request, Response, Serial,
     TransactionError, TransactionRef,
 };
 
 /// The coordinator's response. It is valid only within the step that receives it.
-pub(super) type Enrolment = Result<Serial, TransactionError>;
+pub(super) type Enrolment = Result<(Serial, Option<Receipt>), TransactionError>;
 
 /// The batches that wait for an enrolment, by producer id. Their memory reservations bound them.
 #[derive(Debug, Default)]
@@ -46,6 +48,7 @@ impl Enrolments {
     pub(super) fn defer(
         &mut self,
         local: &LocalLog,
+        epoch: LeaderEpoch,
         context: &StepContext,
         append: Append,
         outputs: &mut Vec<Output>,
@@ -61,7 +64,7 @@ impl Enrolments {
             local.log.check_producer(&append.batch, context.now),
             ProducerCheck::Fresh | ProducerCheck::Unknown { .. }
         );
-        if !is_new || is_open(local, producer) {
+        if !is_new || is_enrolled(local, epoch, producer) {
             return Some(append);
         }
         let request = Request::Enrol {
@@ -81,7 +84,7 @@ impl Enrolments {
 }
 
 /// Returns the transaction and the producer that a batch of records claims.
-fn claim(append: &Append) -> Option<(&TransactionRef, Producer)> {
+pub(super) fn claim(append: &Append) -> Option<(&TransactionRef, Producer)> {
     let Some(TransactionRole::Records(transaction)) = &append.transaction else {
         return None;
     };
@@ -96,15 +99,19 @@ fn claim(append: &Append) -> Option<(&TransactionRef, Producer)> {
     ))
 }
 
-fn is_open(local: &LocalLog, producer: Producer) -> bool {
+/// An inherited transaction enrols again, because the batch may belong to the next one.
+fn is_enrolled(local: &LocalLog, epoch: LeaderEpoch, producer: Producer) -> bool {
     let open = local.log.transactions().open(producer.id);
-    let is_open = open.is_some_and(|it| it.producer_epoch == producer.epoch);
+    let is_open = open.is_some_and(|open| {
+        open.producer_epoch == producer.epoch && !is_inherited(&local.log, open, epoch)
+    });
     planted::substitute(Bug::NoEnrolment, is_open, true)
 }
 
 /// Checks that a new batch fits its producer's transaction, if it has one.
 pub(super) fn check_transaction(
     local: &LocalLog,
+    epoch: LeaderEpoch,
     append: &Append,
     enrolment: Option<Enrolment>,
 ) -> Result<(), Rejection> {
@@ -115,11 +122,11 @@ pub(super) fn check_transaction(
             Err(Rejection::Transaction(TransactionError::InvalidState))
         });
     };
-    if is_open(local, producer) {
+    if is_enrolled(local, epoch, producer) {
         return Ok(());
     }
-    let serial = enrolment.unwrap_or(Err(TransactionError::Unavailable));
-    let serial = serial.map_err(Rejection::Transaction)?;
+    let enrolment = enrolment.unwrap_or(Err(TransactionError::Unavailable));
+    let (serial, _) = enrolment.map_err(Rejection::Transaction)?;
     // The marker has overtaken the response, or a deposed coordinator has responded.
     let has_ended = state
         .last_marker(producer.id)
@@ -127,7 +134,7 @@ pub(super) fn check_transaction(
     if planted::substitute(Bug::EnrolmentSerialIgnored, has_ended, false) {
         return Err(Rejection::Transaction(TransactionError::NotEnrolled));
     }
-    if state.open_count() >= OPEN_TRANSACTIONS_MAX {
+    if state.open(producer.id).is_none() && state.open_count() >= OPEN_TRANSACTIONS_MAX {
         return Err(Rejection::TooManyProducers {
             max: OPEN_TRANSACTIONS_MAX,
         });
@@ -161,7 +168,7 @@ impl Leader {
             return;
         }
         let enrolment = match result {
-            Ok(Response::Enrolled(serial)) => Ok(*serial),
+            Ok(Response::Enrolled(serial, receipt)) => Ok((*serial, *receipt)),
             Ok(_) => Err(TransactionError::Unavailable),
             Err(error) => Err(*error),
         };

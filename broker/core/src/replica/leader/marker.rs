@@ -1,79 +1,140 @@
 //! Appends the markers that end transactions.
 
-use headwater_log::AppendedBatch;
-use headwater_log::planted::{self, Bug};
-use headwater_record::{Marker, TransactionOutcome};
+use std::ops::Range;
 
-use super::Leader;
-use super::duplicate::duplicate_of;
+use headwater_log::Log;
+use headwater_log::planted::{self, Bug};
+use headwater_record::{Marker, Offset, TransactionOutcome};
+
+use super::{Leader, receipts};
 use crate::replica::local::LocalLog;
 use crate::replica::messages::{Append, Outcome, Output, Rejection, StepContext, TransactionRole};
-use crate::transaction::TransactionError;
+use crate::transaction::{Producer, Receipt, Serial, TransactionError};
 
 impl Leader {
     /// Writes a marker once per serial, even on a full disk and for a transaction without batches
     /// here. A repeated one completes when the first is committed.
     pub(super) fn append_marker(
-        &mut self,
+        &self,
         local: &mut LocalLog,
         context: &StepContext,
         append: &Append,
+        previous: Option<Receipt>,
         outputs: &mut Vec<Output>,
     ) -> Result<Outcome, Rejection> {
         let marker = append.batch.marker().ok_or(Rejection::ControlBatch)?;
-        let (id, state) = (marker.producer_id, local.log.transactions());
-        let open = state.open(id);
-        // Intact replicas believe the offsets in a marker, so they must not be derived from damage.
-        let unreplayed = local
-            .log
-            .unreplayed()
-            .filter(|_| self.aged_ends.has_replicas());
-        if let Some(range) = &unreplayed
-            && marker.outcome == TransactionOutcome::Abort
-            && state.last_marker(id).is_none_or(|it| it.offset < range.end)
-        {
-            return Err(Rejection::Transaction(TransactionError::Unavailable));
-        }
-        if let Some(TransactionRole::OrphanMarker(last_offset)) = append.transaction {
-            if open.is_none_or(|it| it.last_offset != last_offset) {
+        let id = marker.producer_id;
+        if let Some(TransactionRole::OrphanMarker(last_offset, _)) = append.transaction {
+            let open = local.log.transactions().open(id);
+            if open.is_none_or(|open| open.last_offset != last_offset) {
                 return Err(Rejection::Transaction(TransactionError::InvalidState));
             }
-            tracing::warn!(key = ?local.log.key(), producer_id = id, "aborting a transaction that no coordinator owns; its marker was lost");
-        } else if let Some(last) = state.last_marker(id)
+            return self.write_replacement(local, context, marker, previous, outputs);
+        }
+        if marker.outcome == TransactionOutcome::Abort {
+            self.check_replayed(&local.log, id)?;
+        }
+        // A marker's epoch is at most one above that of its batches.
+        let producer = Producer {
+            id,
+            epoch: marker.producer_epoch - 1,
+        };
+        self.replace_lost_marker(local, context, producer, previous, outputs)?;
+        if let Some(last) = local.log.transactions().last_marker(id)
             && planted::substitute(
                 Bug::MarkerSerialIgnored,
                 last.serial >= marker.serial,
                 false,
             )
         {
-            let appended = AppendedBatch {
-                base_offset: last.offset,
-                last_offset: last.offset,
-                append_time_ms: context.now.wall_ms,
-            };
-            return Ok(duplicate_of(appended, false));
+            return Ok(Outcome::Marked {
+                offset: last.offset,
+                receipt: receipts::reissue(&local.log, last.offset, Serial(last.serial), previous),
+            });
         }
+        self.write_marker(local, context, marker, previous, outputs)
+    }
+
+    /// Ends the producer's earlier transaction if its marker was lost, so that it does not take the
+    /// outcome of the next one.
+    pub(super) fn replace_lost_marker(
+        &self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        producer: Producer,
+        receipt: Option<Receipt>,
+        outputs: &mut Vec<Output>,
+    ) -> Result<(), Rejection> {
+        if let Some(decision) = receipts::lost_marker(&local.log, producer, receipt) {
+            self.write_replacement(local, context, decision.marker(), receipt, outputs)?;
+        }
+        Ok(())
+    }
+
+    fn write_replacement(
+        &self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        marker: Marker,
+        receipt: Option<Receipt>,
+        outputs: &mut Vec<Output>,
+    ) -> Result<Outcome, Rejection> {
+        // The marker is not lost: a successor has written it.
+        if receipt.is_some_and(|receipt| receipt.marker.epoch > self.epoch) {
+            return Err(Rejection::NotLeader);
+        }
+        let Marker {
+            producer_id,
+            outcome,
+            ..
+        } = marker;
+        self.check_replayed(&local.log, producer_id)?;
+        tracing::warn!(key = ?local.log.key(), producer_id, ?outcome, "ending a transaction whose marker was lost");
+        self.write_marker(local, context, marker, receipt, outputs)
+    }
+
+    /// Intact replicas believe the offsets in a marker, so they must not be derived from damage.
+    fn unreplayed(&self, log: &Log) -> Option<Range<Offset>> {
+        log.unreplayed().filter(|_| self.aged_ends.has_replicas())
+    }
+
+    /// Fails if the producer's transaction may have started or ended in damaged batches.
+    fn check_replayed(&self, log: &Log, producer_id: i64) -> Result<(), Rejection> {
+        let last = log.transactions().last_marker(producer_id);
+        match self.unreplayed(log) {
+            Some(range) if last.is_none_or(|last| last.offset < range.end) => {
+                Err(Rejection::Transaction(TransactionError::Unavailable))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn write_marker(
+        &self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        marker: Marker,
+        previous: Option<Receipt>,
+        outputs: &mut Vec<Output>,
+    ) -> Result<Outcome, Rejection> {
+        let (id, log) = (marker.producer_id, &local.log);
+        let state = log.transactions();
         let marker = Marker {
-            first_offset: open.map(|it| it.first_offset),
+            first_offset: state
+                .open(id)
+                .map(|open| receipts::first_offset(log, open, previous)),
             oldest_open: state
                 .oldest_first()
-                .find(|it| it.producer_id != id)
-                .map(|it| it.first_offset)
+                .find(|open| open.producer_id != id)
+                .map(|open| open.first_offset)
                 .into_iter()
-                .chain(unreplayed.map(|it| it.start))
+                .chain(self.unreplayed(log).map(|range| range.start))
                 .min(),
             ..marker
         };
-        let appended = self.write(
-            local,
-            context,
-            &marker.to_batch(context.now.wall_ms),
-            outputs,
-        )?;
-        Ok(Outcome::Appended {
-            appended,
-            duplicate: false,
-            has_append_time: false,
-        })
+        let receipt = Some(receipts::issue(log, self.epoch, &marker, previous));
+        let batch = marker.to_batch(context.now.wall_ms);
+        let offset = self.write(local, context, &batch, outputs)?.base_offset;
+        Ok(Outcome::Marked { offset, receipt })
     }
 }

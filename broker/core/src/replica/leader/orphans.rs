@@ -1,27 +1,30 @@
-//! Aborts open transactions that no coordinator owns. They exist only after a loss of committed
+//! Ends open transactions that no coordinator owns. They exist only after a loss of committed
 //! records, which has removed a marker or a coordinator's state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_log::{Log, OpenTransaction};
-use headwater_record::Offset;
+use headwater_record::{LeaderEpoch, Offset};
 
+use super::receipts::{is_inherited, lost_marker};
 use crate::ids::PartitionIdx;
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
 use crate::replica::messages::{Append, Output, Ticket, TransactionRole};
-use crate::transaction::limits::{OWNER_CHECK_MS, OWNER_CHECKS_MAX};
+use crate::transaction::limits::{INHERITED_CHECK_MS, OWNER_CHECK_MS, OWNER_CHECKS_MAX};
 use crate::transaction::{
-    Call, CallResult, CallTarget, Decision, Participant, Producer, Request, Response, Serial,
-    TransactionOutcome,
+    Call, CallResult, CallTarget, Decision, Participant, Producer, Receipt, Request, Response,
+    Serial, TransactionOutcome,
 };
 
-/// No request waits for the abort, and drivers never reach this ticket.
+/// No request waits for the marker, and drivers never reach this ticket.
 const NO_TICKET: Ticket = Ticket(u64::MAX);
 
 #[derive(Debug, Default)]
 pub(super) struct OwnerChecks {
     /// The monotonic time and the log end at the start of the current round.
     round: Option<(u64, Offset)>,
+    /// The length of the previous round.
+    interval_ms: u64,
     checks: BTreeMap<i64, Check>,
 }
 
@@ -63,15 +66,27 @@ impl Check {
 
 impl OwnerChecks {
     /// Checks the transactions that have been open for a whole round.
-    pub(super) fn tick(&mut self, log: &Log, now_ms: u64, outputs: &mut Vec<Output>) {
-        if log.transactions().open_count() == 0 {
+    pub(super) fn tick(
+        &mut self,
+        log: &Log,
+        epoch: LeaderEpoch,
+        now_ms: u64,
+        outputs: &mut Vec<Output>,
+    ) {
+        let Some(oldest) = log.transactions().oldest_first().next() else {
             *self = OwnerChecks::default();
             return;
-        }
+        };
+        let interval_ms = if is_inherited(log, oldest, epoch) {
+            (2 * self.interval_ms).clamp(INHERITED_CHECK_MS, OWNER_CHECK_MS)
+        } else {
+            OWNER_CHECK_MS
+        };
         let (since_ms, end) = *self.round.get_or_insert((now_ms, log.end()));
-        if now_ms < since_ms + OWNER_CHECK_MS {
+        if now_ms < since_ms + interval_ms {
             return;
         }
+        self.interval_ms = interval_ms;
         let old = log
             .transactions()
             .oldest_first()
@@ -86,7 +101,8 @@ impl OwnerChecks {
         self.round = Some((now_ms, log.end()));
     }
 
-    /// Returns the abort to append, once all coordinators have disowned a transaction.
+    /// Returns the marker to append, once a receipt shows that a transaction has ended, or all
+    /// coordinators have disowned it.
     pub(super) fn on_result(
         &mut self,
         log: &Log,
@@ -105,31 +121,41 @@ impl OwnerChecks {
             return None;
         };
         let check = self.checks.get_mut(&producer_id)?;
+        let Ok(Response::Owned(is_owned, receipt)) = *result else {
+            return None;
+        };
+        let open = check.transaction;
+        let producer = Producer {
+            id: producer_id,
+            epoch: open.producer_epoch,
+        };
+        if let Some(decision) = lost_marker(log, producer, receipt) {
+            return Some(orphan_marker(&open, &decision, receipt));
+        }
         let is_current = self
             .round
             .is_some_and(|(since_ms, _)| since_ms == call.sent_ms);
-        let is_disowned =
-            is_current && check.confirms == confirms && *result == Ok(Response::Owned(false));
+        let is_disowned = is_current && check.confirms == confirms && !is_owned;
         if !is_disowned || !check.awaited.remove(&partition) || !check.awaited.is_empty() {
             return None;
         }
-        let open = check.transaction;
         if !confirms {
             *check = Check::start(log, open, true, call.sent_ms, outputs);
             return None;
         }
         let decision = Decision {
-            producer: Producer {
-                id: producer_id,
-                epoch: open.producer_epoch,
-            },
+            producer,
             serial: Serial(0),
             outcome: TransactionOutcome::Abort,
         };
-        Some(Append {
-            ticket: NO_TICKET,
-            transaction: Some(TransactionRole::OrphanMarker(open.last_offset)),
-            ..Append::marker(&decision)
-        })
+        Some(orphan_marker(&open, &decision, None))
+    }
+}
+
+fn orphan_marker(open: &OpenTransaction, decision: &Decision, receipt: Option<Receipt>) -> Append {
+    Append {
+        ticket: NO_TICKET,
+        transaction: Some(TransactionRole::OrphanMarker(open.last_offset, receipt)),
+        ..Append::marker(decision, None)
     }
 }

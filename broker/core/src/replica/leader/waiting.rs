@@ -62,6 +62,7 @@ impl WaitingAppends {
     ) {
         let required_end = match &result {
             Ok(Outcome::Appended { appended, .. }) => appended.last_offset.plus(1),
+            Ok(Outcome::Marked { offset, .. }) => offset.plus(1),
             Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
             Err(_) => Offset::ZERO,
         };

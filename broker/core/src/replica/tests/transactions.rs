@@ -21,11 +21,14 @@ fn transactional(harness: &mut Harness, epoch: i16, base_sequence: i32) -> Appen
 }
 
 fn marker(epoch: i16, serial: u64) -> Append {
-    Append::marker(&Decision {
-        producer: Producer { id: 7, epoch },
-        serial: Serial(serial),
-        outcome: TransactionOutcome::Commit,
-    })
+    Append::marker(
+        &Decision {
+            producer: Producer { id: 7, epoch },
+            serial: Serial(serial),
+            outcome: TransactionOutcome::Commit,
+        },
+        None,
+    )
 }
 
 fn calls(outputs: Vec<Output>) -> Vec<Call> {
@@ -65,7 +68,7 @@ fn begin(harness: &mut Harness, base_sequence: i32) -> Call {
 
 fn open(harness: &mut Harness, base_sequence: i32, serial: u64) {
     let call = begin(harness, base_sequence);
-    harness.step([completed(call, Response::Enrolled(Serial(serial)))]);
+    harness.step([completed(call, Response::Enrolled(Serial(serial), None))]);
     assert_eq!(errors(harness.sync()), [None]);
 }
 
@@ -76,7 +79,7 @@ fn batches_wait_for_one_enrolment_and_are_unstable_until_their_marker_is_committ
     let second = transactional(&mut harness, 0, 1);
     assert_eq!(calls(harness.step([Input::Append(second)])), []);
     assert_eq!(harness.replica.log().end(), Offset::new(1));
-    harness.step([completed(call, Response::Enrolled(Serial(5)))]);
+    harness.step([completed(call, Response::Enrolled(Serial(5), None))]);
     assert_eq!(errors(harness.sync()), [None, None]);
     harness.storage_full = true;
     assert!(harness.append(marker(1, 5)).is_empty());
@@ -111,7 +114,7 @@ fn a_marker_that_overtakes_the_enrolment_rejects_the_batch() {
     let mut harness = leader();
     let call = begin(&mut harness, 0);
     harness.append(marker(0, 5));
-    harness.step([completed(call, Response::Enrolled(Serial(5)))]);
+    harness.step([completed(call, Response::Enrolled(Serial(5), None))]);
     let rejected = Rejection::Transaction(TransactionError::NotEnrolled);
     assert_eq!(errors(harness.sync()), [None, Some(rejected)]);
     assert_eq!(harness.replica.log().transactions().open_count(), 0);
@@ -124,10 +127,8 @@ fn neither_a_late_marker_nor_a_plain_batch_enters_the_next_transaction() {
     harness.append(marker(0, 5));
     harness.sync();
     open(&mut harness, 1, 6);
-    assert_eq!(
-        appended_range(&harness.append(marker(0, 5))[0].1),
-        (2, 2, true)
-    );
+    let (_, repeated) = harness.append(marker(0, 5)).remove(0);
+    assert!(matches!(repeated, Ok(Outcome::Marked { offset, .. }) if offset.get() == 2));
     let plain = harness.request(batch_of(
         1,
         Some(ProducerIdentity {
@@ -155,7 +156,7 @@ fn an_enrolment_times_out_and_its_late_result_is_ignored() {
         [Some(unavailable)]
     );
     begin(&mut harness, 0);
-    harness.step([completed(late, Response::Enrolled(Serial(5)))]);
+    harness.step([completed(late, Response::Enrolled(Serial(5), None))]);
     assert_eq!(harness.replica.log().end(), Offset::new(1));
 }
 
@@ -169,13 +170,13 @@ fn a_transaction_is_aborted_only_after_all_coordinators_have_confirmed_that_they
         harness.now.monotonic_ms += OWNER_CHECK_MS;
         let first = calls(harness.step([Input::Tick])).into_iter();
         let confirming =
-            calls(harness.step(first.map(|call| completed(call, Response::Owned(false)))));
+            calls(harness.step(first.map(|call| completed(call, Response::Owned(false, None)))));
         assert_eq!(confirming.len(), 16);
         if grows {
             let append = transactional(&mut harness, 0, 1);
             harness.append(append);
         }
-        let result = |(n, call)| completed(call, Response::Owned(n < owned_count));
+        let result = |(n, call)| completed(call, Response::Owned(n < owned_count, None));
         harness.step(confirming.into_iter().enumerate().map(result));
         harness.sync();
         assert_eq!(harness.replica.stable_end() == Offset::new(3), is_aborted);
@@ -212,11 +213,14 @@ fn a_leader_that_has_replayed_damage_writes_no_abort_for_other_replicas() {
         }]);
         let damaged = Offset::new(1)..Offset::new(2);
         assert_eq!(harness.replica.log().unreplayed(), Some(damaged));
-        harness.append(Append::marker(&Decision {
-            producer: Producer { id: 7, epoch: 0 },
-            serial: Serial(5),
-            outcome: TransactionOutcome::Abort,
-        }));
+        harness.append(Append::marker(
+            &Decision {
+                producer: Producer { id: 7, epoch: 0 },
+                serial: Serial(5),
+                outcome: TransactionOutcome::Abort,
+            },
+            None,
+        ));
         assert_eq!(harness.end(), 3 + u64::from(is_written));
     }
 }

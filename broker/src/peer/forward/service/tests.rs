@@ -40,8 +40,13 @@ impl ForwardHandler for EmptyBroker {
         self.0.send(stream).unwrap();
     }
 
-    async fn append_marker(&self, _: PartitionKey, _: Decision) -> bool {
-        false
+    async fn append_marker(
+        &self,
+        _: PartitionKey,
+        _: Decision,
+        _: Option<Receipt>,
+    ) -> Result<Option<Receipt>, TransactionError> {
+        Err(TransactionError::Unavailable)
     }
 
     async fn call_coordinator(

@@ -134,7 +134,7 @@ async fn append(call: &Call, topic: &str, partition: Option<i32>, record: Record
         .swap_remove(0);
     let offset = match produced.result? {
         Outcome::Appended { appended, .. } => appended.base_offset.get(),
-        Outcome::StartMoved(start) => start.get(),
+        Outcome::StartMoved(offset) | Outcome::Marked { offset, .. } => offset.get(),
     };
     if call.may(
         Action::Read,

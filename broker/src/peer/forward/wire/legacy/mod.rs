@@ -177,6 +177,7 @@ macro_rules! embedded {
 }
 
 embedded! {
+    transaction::Receipt => MarkerReceipt,
     transaction::Request => TransactionRequest,
     transaction::Response => TransactionResponse,
     transaction::TransactionError => TransactionError,

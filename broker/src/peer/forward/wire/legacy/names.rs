@@ -58,6 +58,7 @@ tagged!(Outcome {
         "has_append_time" => has_append_time: bool,
     },
     "StartMoved" => StartMoved(value: Offset),
+    "Marked" => Marked { "offset" => offset: Offset, "receipt" => receipt: Option<transaction::Receipt> },
 });
 
 tagged!(replica::Rejection {

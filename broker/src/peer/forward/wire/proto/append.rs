@@ -41,6 +41,7 @@ oneof!(Outcome => AppendSuccess in append_success {
     Appended { appended: batch, duplicate, has_append_time }
         => Appended(Appended { batch, duplicate, has_append_time }),
     StartMoved(offset) => LogStartOffset(offset),
+    Marked { offset, receipt } => Marked(Marked { offset, receipt }),
 });
 
 message!(headwater_log::AppendedBatch => AppendedBatch {

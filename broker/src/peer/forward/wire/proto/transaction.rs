@@ -1,9 +1,10 @@
 //! The table for `transaction.proto`.
 
 use headwater_core::transaction::{
-    Decision, Description, EndProtocol, Participant, Phase, Producer, Request, Response,
-    TransactionError, TransactionOutcome, TransactionRef,
+    CommitRun, Decision, Description, EndProtocol, Participant, Phase, Position, Producer, Receipt,
+    Request, Response, Serial, TransactionError, TransactionOutcome, TransactionRef,
 };
+use headwater_proto::internal::v1::transaction_response::{Kind as ResponseKind, Transactions};
 use headwater_proto::internal::v1::{self, Empty};
 
 use super::Proto;
@@ -51,13 +52,52 @@ oneof!(Request => TransactionRequest in transaction_request {
     EndOffsets(decision) => EndOffsets(decision),
 });
 
-oneof!(Response => TransactionResponse in transaction_response {
-    Producer(producer) => Producer(producer),
-    Enrolled(serial) => Enrolled(serial),
-    Done => Done(Empty {}),
-    Owned(is_owned) => Owned(is_owned),
-    Transactions(transactions) => Transactions(Transactions { transactions }),
-});
+message!(Position => BatchPosition { epoch => leader_epoch, offset => offset });
+
+message!(CommitRun => CommitRun { first_offset => first_offset, last => last });
+
+message!(Receipt => MarkerReceipt { marker => marker, serial => serial, commits => commits });
+
+// The receipt is outside the `oneof`, so that older brokers ignore it.
+impl Proto<v1::TransactionResponse> for Response {
+    fn into_proto(self) -> v1::TransactionResponse {
+        let (kind, receipt) = match self {
+            Response::Producer(producer) => (ResponseKind::Producer(producer.into_proto()), None),
+            Response::Enrolled(serial, receipt) => (ResponseKind::Enrolled(serial.0), receipt),
+            Response::Done => (ResponseKind::Done(Empty {}), None),
+            Response::Owned(is_owned, receipt) => (ResponseKind::Owned(is_owned), receipt),
+            Response::Marked(receipt) => (ResponseKind::Marked(Empty {}), receipt),
+            Response::Transactions(list) => {
+                let transactions = list.into_proto();
+                (
+                    ResponseKind::Transactions(Transactions { transactions }),
+                    None,
+                )
+            }
+        };
+        v1::TransactionResponse {
+            kind: Some(kind),
+            receipt: receipt.into_proto(),
+        }
+    }
+
+    fn from_proto(proto: v1::TransactionResponse) -> Result<Self, DecodeError> {
+        let receipt = Proto::from_proto(proto.receipt)?;
+        let kind = proto
+            .kind
+            .ok_or(DecodeError::Missing("TransactionResponse"))?;
+        Ok(match kind {
+            ResponseKind::Producer(producer) => Response::Producer(Proto::from_proto(producer)?),
+            ResponseKind::Enrolled(serial) => Response::Enrolled(Serial(serial), receipt),
+            ResponseKind::Done(_) => Response::Done,
+            ResponseKind::Owned(is_owned) => Response::Owned(is_owned, receipt),
+            ResponseKind::Marked(_) => Response::Marked(receipt),
+            ResponseKind::Transactions(list) => {
+                Response::Transactions(Proto::from_proto(list.transactions)?)
+            }
+        })
+    }
+}
 
 oneof!(Phase => TransactionPhase in transaction_phase {
     Idle { last } => Idle(Idle { last }),

@@ -1,0 +1,65 @@
+//! The receipt of each producer's last marker in each partition.
+
+use std::collections::BTreeMap;
+
+use headwater_log::PartitionKey;
+
+use super::change::Change;
+use crate::transaction::{Participant, Receipt};
+
+/// An upper bound on the memory of one receipt.
+const RECEIPT_BYTES: usize = 256;
+
+/// A producer id and a partition.
+type Key = (i64, PartitionKey);
+
+#[derive(Debug, Default)]
+pub(super) struct Receipts {
+    /// Each receipt with its key in `by_age`.
+    entries: BTreeMap<Key, (u64, Receipt)>,
+    by_age: BTreeMap<u64, Key>,
+}
+
+impl Receipts {
+    pub(super) fn set(&mut self, producer_id: i64, receipts: Vec<(PartitionKey, Receipt)>) {
+        for (partition, receipt) in receipts {
+            let key = (producer_id, partition);
+            let number = self.by_age.last_key_value().map_or(0, |(last, _)| last + 1);
+            self.by_age.insert(number, key);
+            if let Some((replaced, _)) = self.entries.insert(key, (number, receipt)) {
+                self.by_age.remove(&replaced);
+            }
+        }
+    }
+
+    pub(super) fn get(&self, producer_id: i64, participant: Participant) -> Option<Receipt> {
+        let Participant::Partition(partition) = participant else {
+            return None;
+        };
+        let (_, receipt) = self.entries.get(&(producer_id, partition))?;
+        Some(*receipt)
+    }
+
+    /// Forgets the oldest receipts. This needs no record: a replay only remembers more.
+    pub(super) fn evict(&mut self, bytes_max: usize) {
+        while self.bytes() > bytes_max
+            && let Some((_, key)) = self.by_age.pop_first()
+        {
+            self.entries.remove(&key);
+        }
+    }
+
+    /// Oldest first, so that a replay keeps the order.
+    pub(super) fn changes(&self) -> impl Iterator<Item = Change> {
+        self.by_age
+            .values()
+            .filter_map(|&(producer_id, partition)| {
+                let receipt = self.get(producer_id, Participant::Partition(partition))?;
+                Some(Change::Receipts(producer_id, vec![(partition, receipt)]))
+            })
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.entries.len() * RECEIPT_BYTES
+    }
+}

@@ -1,0 +1,131 @@
+//! Issues the receipts for markers, and compares returned ones with the log.
+
+use headwater_log::planted::{self, Bug};
+use headwater_log::{Log, OpenTransaction};
+use headwater_record::{LeaderEpoch, Marker, Offset};
+
+use crate::transaction::{
+    CommitRun, Decision, Position, Producer, Receipt, Serial, TransactionOutcome,
+};
+
+fn position(log: &Log, offset: Offset) -> Option<Position> {
+    let epoch = log.epoch_at(offset)?;
+    Some(Position { epoch, offset })
+}
+
+/// Whether the log has the receipt's marker, though perhaps damaged.
+fn has_marker(log: &Log, receipt: &Receipt) -> bool {
+    position(log, receipt.marker.offset) == Some(receipt.marker)
+}
+
+/// Whether the transaction has no batch of this leader epoch. Only then can its marker be lost.
+pub(super) fn is_inherited(log: &Log, open: &OpenTransaction, epoch: LeaderEpoch) -> bool {
+    log.epoch_at(open.last_offset) != Some(epoch)
+}
+
+/// Returns the replacement for a marker that the log lacks. All transactions with a lower epoch than
+/// `producer`'s are known to have ended.
+pub(super) fn lost_marker(
+    log: &Log,
+    producer: Producer,
+    receipt: Option<Receipt>,
+) -> Option<Decision> {
+    let state = log.transactions();
+    let (epoch, serial, outcome) = if let Some(open) = state.open(producer.id) {
+        let recorded = receipt.and_then(|receipt| {
+            let outcome = receipt.outcome_of(position(log, open.last_offset)?)?;
+            Some((receipt.serial, outcome))
+        });
+        let is_fenced = open.producer_epoch < producer.epoch;
+        let (serial, outcome) =
+            recorded.or(is_fenced.then_some((Serial(0), TransactionOutcome::Abort)))?;
+        (open.producer_epoch, serial, outcome)
+    } else {
+        // The batches are lost too. The serial keeps a late marker from ending the next transaction.
+        let last = state.last_marker(producer.id);
+        let lost = receipt.filter(|receipt| {
+            last.is_none_or(|last| last.serial < receipt.serial.0)
+                && receipt.marker.offset >= log.local_start()
+                && !has_marker(log, receipt)
+        })?;
+        (0, lost.serial, TransactionOutcome::Abort)
+    };
+    let decision = Decision {
+        producer: Producer { epoch, ..producer },
+        serial,
+        outcome,
+    };
+    planted::substitute(Bug::LostMarkerIgnored, Some(decision), None)
+}
+
+/// Returns the offset from which the producer's next marker applies. A replay across a damaged marker
+/// leaves the batches before it open, but they keep the outcome that the abort index has.
+pub(super) fn first_offset(log: &Log, open: &OpenTransaction, previous: Option<Receipt>) -> Offset {
+    let stored = previous.filter(|receipt| has_marker(log, receipt));
+    stored.map_or(open.first_offset, |receipt| {
+        open.first_offset.max(receipt.marker.offset)
+    })
+}
+
+/// Returns the receipt for a marker that is about to be appended in leader epoch `epoch`.
+pub(super) fn issue(
+    log: &Log,
+    epoch: LeaderEpoch,
+    marker: &Marker,
+    previous: Option<Receipt>,
+) -> Receipt {
+    let at = Position {
+        epoch,
+        offset: log.end(),
+    };
+    let commits = match marker.outcome {
+        TransactionOutcome::Commit => run_after_commit(log, marker.producer_id, at, previous),
+        TransactionOutcome::Abort => None,
+    };
+    Receipt {
+        marker: at,
+        serial: Serial(marker.serial),
+        commits: commits.or(previous.and_then(|receipt| receipt.commits)),
+    }
+}
+
+/// Extends the previous run if it ends at the producer's last marker, or else starts one.
+fn run_after_commit(
+    log: &Log,
+    producer_id: i64,
+    marker: Position,
+    previous: Option<Receipt>,
+) -> Option<CommitRun> {
+    let state = log.transactions();
+    let open = state.open(producer_id);
+    let last_batch = open.and_then(|open| position(log, open.last_offset));
+    // An earlier leader may have appended other batches after the last one that this log has from it.
+    let last = last_batch
+        .filter(|batch| batch.epoch != marker.epoch)
+        .unwrap_or(marker);
+    let last_marker = state
+        .last_marker(producer_id)
+        .and_then(|last| position(log, last.offset));
+    let adjacent = previous
+        .and_then(|receipt| receipt.commits.filter(|run| run.last == receipt.marker))
+        .filter(|run| Some(run.last) == last_marker);
+    let first_offset = match adjacent {
+        Some(run) => run.first_offset,
+        None => first_offset(log, open?, previous),
+    };
+    Some(CommitRun { first_offset, last })
+}
+
+/// Returns the receipt for a repeated marker, whose first copy is at `offset`.
+pub(super) fn reissue(
+    log: &Log,
+    offset: Offset,
+    serial: Serial,
+    previous: Option<Receipt>,
+) -> Option<Receipt> {
+    Some(Receipt {
+        marker: position(log, offset)?,
+        serial,
+        commits: previous.and_then(|receipt| receipt.commits),
+    })
+}

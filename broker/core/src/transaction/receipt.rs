@@ -1,0 +1,46 @@
+//! Receipts for markers. A partition's leader issues one for each marker, and the coordinator returns
+//! it with the producer's next transaction. A leader thus notices a marker that its log has lost.
+
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::{Serial, TransactionOutcome};
+
+/// Identifies a batch, also after a loss has given its offset to another one. Later batches are greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Position {
+    pub epoch: LeaderEpoch,
+    pub offset: Offset,
+}
+
+/// Offsets of one leader epoch at which all batches of a producer are committed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct CommitRun {
+    pub first_offset: Offset,
+    /// Inclusive.
+    pub last: Position,
+}
+
+/// Describes a producer's last marker in a partition. It stays true when it is outdated.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Receipt {
+    pub marker: Position,
+    pub serial: Serial,
+    /// The producer's latest consecutive commits.
+    pub commits: Option<CommitRun>,
+}
+
+impl Receipt {
+    /// Returns the outcome of the producer's batch at `batch`, if that precedes the marker. An outcome
+    /// that is no longer known counts as an abort.
+    pub fn outcome_of(&self, batch: Position) -> Option<TransactionOutcome> {
+        let is_committed = self.commits.is_some_and(|run| {
+            run.last.epoch == batch.epoch
+                && (run.first_offset..=run.last.offset).contains(&batch.offset)
+        });
+        (batch < self.marker).then_some(if is_committed {
+            TransactionOutcome::Commit
+        } else {
+            TransactionOutcome::Abort
+        })
+    }
+}
