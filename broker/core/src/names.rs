@@ -125,9 +125,12 @@ name! {
 }
 
 impl TopicName {
+    /// The name of the groups topic, which [`TopicName::parse`] rejects.
+    pub const GROUPS: &str = "headwater/__headwater_groups";
+
     /// The name of the groups topic. No user input parses to this name.
     pub(crate) fn groups_topic() -> TopicName {
-        TopicName(Arc::from("headwater/__headwater_groups"))
+        TopicName(Arc::from(TopicName::GROUPS))
     }
 
     /// Returns the name under which Kafka clients, which have no namespaces, see the topic.

@@ -236,6 +236,12 @@ impl LogView {
         !self.0.shared.damaged().is_empty()
     }
 
+    /// Returns the end of the known damage, or 0.
+    pub fn damage_end(&self) -> Offset {
+        let ends = self.damaged().into_iter().map(|range| range.end);
+        ends.max().unwrap_or_default()
+    }
+
     /// Returns the last leader epoch, or `None` if nothing was ever written.
     pub fn last_epoch(&self) -> Option<LeaderEpoch> {
         self.0.epochs.last()

@@ -6,7 +6,7 @@ use headwater_core::peer::{Destination, Router};
 use headwater_log::PartitionKey;
 
 use super::{Broker, CLIENT_LISTENER};
-use crate::runtime::auth::{Action, Principal};
+use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::{Isolation, PartitionRef};
 use crate::storage::partition::route::{RemotePartition, Route};
@@ -129,6 +129,22 @@ impl Broker {
     ) -> Result<PartitionKey, BrokerError> {
         let image = self.image();
         key_of(self.topic(&image, principal, action, topic)?, partition)
+    }
+
+    /// Looks up a partition whose replicas or leader are to change, also one of the groups topic. These
+    /// belong to the cluster, so no permission on the topic is needed.
+    pub(crate) fn administered_partition(
+        &self,
+        principal: &Principal,
+        topic: &str,
+        partition: i32,
+    ) -> Result<PartitionKey, BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        let image = self.image();
+        match image.groups_topic().and_then(|id| image.topic_by_id(id)) {
+            Some(groups) if groups.name.as_str() == topic => key_of(groups, partition),
+            _ => self.partition_key(&Principal::local(), Action::Describe, topic, partition),
+        }
     }
 
     /// The keys of all partitions of a topic.

@@ -8,8 +8,9 @@ use std::time::Duration;
 use headwater_core::group::limits::TICK_MS;
 use headwater_core::group::{
     self, Driver, DriverContext, DriverInput, DriverOutput, Input, Rejection, Replay,
-    ReplicaStatus, Response, Topology,
+    ReplayContext, ReplicaStatus, Response, Topology,
 };
+use headwater_core::health::Finding;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::{Append, StepContext, Ticket};
 use headwater_core::transaction::CallResult;
@@ -202,6 +203,9 @@ impl DriverTask {
             led_epoch,
             has_fenced_replica: group::has_fenced_replica(&image, self.partition),
             replica: status,
+            damage_end: replica
+                .as_ref()
+                .map_or(Offset::ZERO, |replica| replica.published.view.damage_end()),
             is_restoring: self.groups.is_restoring.load(Ordering::Acquire),
         };
         (context, replica)
@@ -209,8 +213,14 @@ impl DriverTask {
 
     async fn load(&mut self, replica: &ServingReplica) {
         let view = replica.published.view.clone();
-        let replay = spawn_blocking(move || Replay::load(&view)).await;
+        let metadata = &self.parts.metadata;
+        let context = ReplayContext::new(&metadata.image(), metadata.own_id(), self.partition);
+        let replay = spawn_blocking(move || Replay::load(&view, context)).await;
         let replay = replay.expect("reading does not panic");
+        if let Some(range) = replay.as_ref().ok().and_then(Replay::skipped) {
+            let finding = Finding::group_records_lost(self.partition.0, &range);
+            self.parts.findings.add(finding);
+        }
         let loaded = DriverInput::Loaded(replay, self.topology());
         self.inputs.push(loaded);
     }

@@ -10,6 +10,7 @@ use headwater_record::Offset;
 use crate::metadata::MetadataHandle;
 use crate::peer::forward::Forwarding;
 use crate::runtime::clock::Clock;
+use crate::runtime::findings::Findings;
 use crate::runtime::memory::PeerBudget;
 use crate::runtime::metrics::GroupMetrics;
 use crate::storage::calls::CallQueue;
@@ -29,6 +30,7 @@ pub(crate) struct CoordinatorParts {
     /// Memory budget for batches that are appended but not yet committed.
     pub(crate) append_memory: PeerBudget,
     pub(crate) calls: Arc<CallQueue>,
+    pub(crate) findings: Findings,
 }
 
 /// Dependencies of the task that measures the groups' lag and backs up their offsets.

@@ -73,6 +73,10 @@ pub struct Coordinator {
     /// the coordinator was unavailable.
     pub(super) sessions_start_ms: u64,
     pub(super) rewrite: Option<Rewrite>,
+    /// The end of the log's last damaged batch, or 0.
+    pub(super) damage_end: Offset,
+    /// The start of this coordinator's last completed rewrite, or 0.
+    pub(super) rewritten_from: Offset,
     /// Context of the current step.
     pub(super) context: StepContext,
     pub(super) memory: MemoryContext,
@@ -114,9 +118,12 @@ impl Coordinator {
             timers: BTreeSet::new(),
             sessions_start_ms: context.now.monotonic_ms,
             rewrite: None,
+            damage_end: Offset::ZERO,
+            rewritten_from: Offset::ZERO,
             context: *context,
             memory: MemoryContext::default(),
         };
+        coordinator.recover_from(&replay.loss);
         coordinator.restore_classic();
         coordinator.schedule_all_timers();
         coordinator.resume_transactions();

@@ -45,6 +45,7 @@ mod golden;
 mod key;
 pub mod limits;
 mod lookup;
+mod loss;
 mod members;
 mod memory;
 mod messages;
@@ -78,6 +79,7 @@ pub use lookup::{
     Lookup, Route, coordinator_of, has_fenced_replica, led_epoch, look_up, look_up_transaction,
     partition_key,
 };
+pub use loss::ReplayContext;
 pub use memory::MemoryContext;
 pub use messages::{
     Assignment, Caller, Input, Join, Output, Progress, Rejection, Request, Response,

@@ -19,16 +19,19 @@ use super::state::Change;
 use super::transaction;
 
 impl Coordinator {
-    /// Rewrites some groups if the log is too long. `log_bytes` is the log size before this step.
+    /// Rewrites some groups if the log is too long or damaged. `log_bytes` is the log size before
+    /// this step.
     pub(super) fn rewrite(&mut self, log_bytes: u64) {
         if self.context.storage_full {
             return;
         }
         let start = self.outbox.end_batch();
         let written_bytes = self.outbox.log_bytes() - log_bytes;
+        let is_due =
+            self.outbox.log_bytes() > self.log_bytes_max() || self.damage_end > self.rewritten_from;
         let mut rewrite = match self.rewrite.take() {
             Some(rewrite) => rewrite,
-            None if self.outbox.log_bytes() > self.log_bytes_max() => Rewrite {
+            None if is_due => Rewrite {
                 start,
                 log_bytes_before: self.outbox.log_bytes(),
                 last_group: None,
@@ -66,6 +69,7 @@ impl Coordinator {
         } else {
             self.outbox.end()
         };
+        self.rewritten_from = rewrite.start;
         self.outbox.subtract_log_bytes(rewrite.log_bytes_before);
         self.outbox
             .release_after(end, Output::AdvanceLogStart(rewrite.start));

@@ -8,6 +8,7 @@ use headwater_settings::shell_word;
 use super::FindingReason;
 use crate::ids::BrokerId;
 use crate::metadata::{Image, Partition};
+use crate::names::TopicName;
 
 /// Maximum number of topics that a finding names.
 pub(super) const TOPICS_NAMED_MAX: usize = 8;
@@ -111,10 +112,28 @@ impl Finding {
 
     /// A finding for unreadable records below the sync mark.
     pub fn damage(topic: &str, partition: u32, range: &Range<Offset>) -> Finding {
-        Finding::new(
+        let finding = Finding::new(
             FindingReason::DataLoss,
             format!("{topic}/{partition}"),
             format!("records {} cannot be read", format_range(range)),
+        );
+        if topic == TopicName::GROUPS {
+            return finding.with_remedy(
+                "check the disk and bring all replicas in sync; the partition then repairs itself",
+            );
+        }
+        finding
+    }
+
+    /// A finding for damaged records that a group coordinator has skipped.
+    pub fn group_records_lost(partition: u32, range: &Range<Offset>) -> Finding {
+        Finding::new(
+            FindingReason::GroupRecordsLost,
+            format!("{}/{partition}", TopicName::GROUPS),
+            format!(
+                "the coordinator has skipped damage in records {}; all other commits apply",
+                format_range(range)
+            ),
         )
     }
 

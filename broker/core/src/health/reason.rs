@@ -102,6 +102,10 @@ findings! {
         "Records that were synced can no longer be read.",
         "check the disk and bring all replicas in sync, which repairs it; without an intact \
          replica, consumers get DATA_LOSS for this range and can resume after it";
+    GroupRecordsLost "GROUP_RECORDS_LOST" Warning,
+        "A partition of the groups topic was damaged and had no intact replica. Its coordinator \
+         continues without those records, so a group may resume at an earlier commit, or without one.",
+        "check the disk and the groups' offsets; restart the broker to clear this finding";
     SegmentUnreadable "SEGMENT_UNREADABLE" Critical,
         "The scrub got an I/O error from a segment file.",
         "check the disk; if it is failing, move the partition or replace the broker; a pass without \

@@ -1,5 +1,7 @@
 //! Detects stored findings whose cause no longer exists.
 
+use headwater_core::group;
+use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Image;
 use headwater_core::names::TopicName;
 
@@ -27,12 +29,26 @@ impl Broker {
                     .all_partitions()
                     .all(|(_, it)| !it.replicas.contains(&own_id) || it.isr.contains(&own_id))
             }
+            Reason::DataLoss if self.is_intact_groups_partition(&image, &finding.subject) => true,
             Reason::DataLoss
             | Reason::SegmentUnreadable
             | Reason::TierObjectLost
             | Reason::PartitionOffline => is_deleted(&image, &finding.subject),
             _ => false,
         }
+    }
+
+    /// A coordinator's rewrite removes the damage from all replicas of its partition.
+    fn is_intact_groups_partition(&self, image: &Image, subject: &str) -> bool {
+        let Some((TopicName::GROUPS, index)) = subject.rsplit_once('/') else {
+            return false;
+        };
+        let key = index
+            .parse()
+            .ok()
+            .and_then(|index| group::partition_key(image, PartitionIdx(index)));
+        let state = key.and_then(|key| self.registry.get(key)?.published());
+        state.is_some_and(|state| !state.view.is_damaged())
     }
 }
 

@@ -152,6 +152,7 @@ impl LogsOpen {
             session: data.session.clone(),
             clock: data.clock.clone(),
             state_memory: memory.groups.clone(),
+            findings: data.findings.clone(),
             append_memory: memory.peers.clone(),
             calls: data.replication.calls.clone(),
         };

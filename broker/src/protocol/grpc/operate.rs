@@ -3,12 +3,11 @@
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::{Broker, COMPACTION_LEVEL, FEATURE_LEVEL, Image, ReplicaMove};
 use headwater_core::placement::{LastCopies, Operation, Plan, PlannedMove, default_replacement};
-use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use tonic::Request;
 
 use super::{Service, convert};
-use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 
 impl Service {
@@ -74,24 +73,15 @@ impl Service {
             .iter()
             .map(|id| parse_broker_id("replicas", *id));
         let operation = Operation::Move(ReplicaMove {
-            partition: self.partition(&principal, &request.topic, request.partition)?,
+            partition: self.broker.administered_partition(
+                &principal,
+                &request.topic,
+                request.partition,
+            )?,
             replicas: replicas.collect::<Result<_, _>>()?,
         });
         let plan = self.operate(&principal, operation, request.validate_only);
         Ok(v1::MovePartitionResponse { plan: plan.await? })
-    }
-
-    fn partition(
-        &self,
-        principal: &Principal,
-        topic: &str,
-        partition: i32,
-    ) -> Result<PartitionKey, BrokerError> {
-        // Replicas and leaders belong to the cluster, so no permission on the topic is needed.
-        self.broker
-            .authorize(principal, Action::Alter, Resource::Cluster)?;
-        self.broker
-            .partition_key(&Principal::local(), Action::Describe, topic, partition)
     }
 
     pub(super) async fn elect(
@@ -105,7 +95,11 @@ impl Service {
             return Err(BrokerError::invalid("accept_loss", message));
         }
         let operation = Operation::ElectUncleanLeader {
-            partition: self.partition(&principal, &request.topic, request.partition)?,
+            partition: self.broker.administered_partition(
+                &principal,
+                &request.topic,
+                request.partition,
+            )?,
             broker: parse_broker_id("broker_id", request.broker_id)?,
         };
         let plan = self.operate(&principal, operation, request.validate_only);

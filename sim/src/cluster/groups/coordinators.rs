@@ -264,6 +264,10 @@ impl Simulation {
             led_epoch: group::led_epoch(image, serving.registration.broker, partition),
             has_fenced_replica: group::has_fenced_replica(image, partition),
             replica,
+            damage_end: state
+                .as_ref()
+                .map(|state| state.view.damage_end())
+                .unwrap_or_default(),
             is_restoring: false,
         };
         Some((context, state))
@@ -304,7 +308,10 @@ impl Simulation {
             let key = || key.expect("the replica exists");
             match output {
                 DriverOutput::Load => {
-                    let replay = Replay::load(&state.as_ref().expect("the replica serves").view);
+                    let context =
+                        group::ReplayContext::new(&image, serving.registration.broker, partition);
+                    let replay =
+                        Replay::load(&state.as_ref().expect("the replica serves").view, context);
                     if let Err(group::LoadError::Replay(error)) = &replay {
                         panic!("{broker} cannot replay {partition:?}: {error}");
                     }

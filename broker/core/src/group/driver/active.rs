@@ -51,6 +51,7 @@ impl ActiveCoordinator {
             stored_bytes: self.memory.stored_bytes(),
             is_restoring: context.is_restoring,
         });
+        self.coordinator.damage_end = context.damage_end;
         // A fenced predecessor serves its old offsets until its lease ends. A job outside the group
         // could resume there and repeat a transaction, so its offsets must not advance until then.
         let may_have_rival = context.has_fenced_replica

@@ -17,6 +17,8 @@ pub struct DriverContext {
     /// From [`has_fenced_replica`](crate::group::has_fenced_replica).
     pub has_fenced_replica: bool,
     pub replica: ReplicaStatus,
+    /// From [`LogView::damage_end`](headwater_log::LogView::damage_end). A rewrite removes the damage.
+    pub damage_end: Offset,
     /// See [`MemoryContext::is_restoring`](crate::group::MemoryContext::is_restoring).
     pub is_restoring: bool,
 }

@@ -27,6 +27,7 @@ impl Fixture {
                 led_epoch: None,
                 has_fenced_replica: false,
                 replica: ReplicaStatus::NotServing,
+                damage_end: Offset::ZERO,
                 is_restoring: false,
             },
         }

@@ -68,6 +68,10 @@ impl Transactions {
         }
     }
 
+    pub(super) fn ids(&self) -> impl Iterator<Item = &TransactionalId> {
+        self.ids.after(None).map(|(id, _)| id)
+    }
+
     /// Returns the changes that recreate the state.
     pub(super) fn changes(&self) -> impl Iterator<Item = Change> {
         self.ids

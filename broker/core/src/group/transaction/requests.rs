@@ -380,6 +380,23 @@ impl Coordinator {
         self.set_state(id, state);
     }
 
+    /// Aborts an open transaction and uses up the producer's epochs. That fences all its instances,
+    /// and the next one gets a producer id that no participant has seen.
+    pub(in crate::group) fn retire_producer(&mut self, id: &TransactionalId) {
+        let Some(mut state) = self.transactions.ids.state(id).cloned() else {
+            return;
+        };
+        if let Phase::Open(serial) = state.phase {
+            state.phase = Phase::Ending(Decision {
+                producer: fenced(state.producer),
+                serial,
+                outcome: TransactionOutcome::Abort,
+            });
+        }
+        (state.producer.epoch, state.previous) = (EPOCH_MAX + 1, None);
+        self.set_state(id, state);
+    }
+
     /// Makes space for a new id by forgetting idle ones, if necessary.
     fn admit_id(&mut self, bytes: usize) -> Result<(), TransactionError> {
         let idle_since_ms = self.context.now.wall_ms.saturating_sub(ID_IDLE_MS_MIN);

@@ -286,7 +286,8 @@ impl Partition {
     pub(super) fn elect_other_in_sync_replica(&mut self, live: &LiveBrokers) {
         let others = self.isr.iter().copied();
         let candidates = others.filter(|id| Some(*id) != self.leader && live.contains(*id));
-        if let Some(other) = candidates.min_by_key(|id| live.rank(*id)) {
+        if let Some(other) = candidates.min_by_key(|id| (self.damaged.contains(id), live.rank(*id)))
+        {
             self.set_leader(Some(other));
         }
     }

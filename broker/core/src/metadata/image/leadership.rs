@@ -83,6 +83,7 @@ impl Partition {
         };
         self.leader != Some(broker)
             && self.preferred_leader(live) == Some(broker)
+            && !self.damaged.contains(&broker)
             && self.moving_to.is_empty()
             && self.isr.len() >= min_in_sync as usize
             && !self.replicas.iter().any(is_catching_up)

@@ -82,8 +82,14 @@ impl Image {
         let any_catching_up =
             out_of_sync.any(|id| is_healthy(*id) && count_usable_peers(&[*id]) > 0);
         let can_yield = partition.leader == Some(broker) && in_sync_peer_count > 0;
+        // A coordinator replays its whole log, so one damaged batch would stop all its groups.
+        let blocks_groups = self.groups_topic() == Some(TopicId(key.topic))
+            && has_intact_peer
+            && self.feature_level >= OUTCOMES_LEVEL;
         match (is_offline, has_enough_in_sync_peers) {
-            (false, false) if can_yield && any_catching_up => Some(RepairAction::YieldLeadership),
+            (false, false) if can_yield && (any_catching_up || blocks_groups) => {
+                Some(RepairAction::YieldLeadership)
+            }
             (false, false) => (!is_recorded && self.feature_level >= OUTCOMES_LEVEL)
                 .then_some(RepairAction::Record),
             (false, true) => Some(RepairAction::TakeOffline),
