@@ -110,7 +110,7 @@ impl Replay {
     }
 
     /// Continues at `end`.
-    pub(super) fn skip_damage(&mut self, end: Offset) {
+    fn skip_damage(&mut self, end: Offset) {
         self.mark_loss();
         self.loss.damage.get_or_insert(self.end..end).end = end;
         self.end = end;

@@ -241,7 +241,10 @@ impl Harness {
 
     /// Simulates a crash and a takeover by a new coordinator.
     pub(super) fn restart(&mut self) {
-        let replay = self.replay(self.log_start);
+        self.restart_from(self.replay(self.log_start));
+    }
+
+    pub(super) fn restart_from(&mut self, replay: Replay) {
         self.coordinator =
             Coordinator::new(self.config, replay, self.topology.clone(), &self.context);
         self.committed = Offset::ZERO;

@@ -1,10 +1,9 @@
 //! The only member of a classic consumer group. It sends Kafka protocol requests directly, because
 //! a client library would hide error codes.
 
-use std::io;
 use std::net::Ipv4Addr;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use kafka_protocol::messages::offset_commit_request::{
@@ -13,15 +12,15 @@ use kafka_protocol::messages::offset_commit_request::{
 use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
 use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use kafka_protocol::messages::{
-    ApiKey, GroupId, HeartbeatRequest, JoinGroupRequest, OffsetCommitRequest, OffsetFetchRequest,
-    RequestHeader, ResponseHeader, SyncGroupRequest, TopicName,
+    GroupId, HeartbeatRequest, JoinGroupRequest, OffsetCommitRequest, OffsetFetchRequest,
+    SyncGroupRequest, TopicName,
 };
-use kafka_protocol::protocol::{Decodable as _, Encodable as _, Request, StrBytes};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use kafka_protocol::protocol::StrBytes;
 use tokio::net::TcpStream;
 
 use super::forwarded::TOPIC;
 use crate::admin::fleet::TIMEOUT;
+use crate::kafka::call;
 
 pub(super) struct ClassicMember {
     port: u16,
@@ -118,34 +117,4 @@ impl ClassicMember {
             Some(error) => panic!("{api} of {:?}: {error}", self.group),
         }
     }
-}
-
-/// Sends one request and returns its response. Fails if the broker closes the connection.
-async fn call<R: Request>(
-    stream: &mut TcpStream,
-    version: i16,
-    request: &R,
-) -> Result<R::Response, String> {
-    let api = ApiKey::try_from(R::KEY).unwrap();
-    let header = RequestHeader::default()
-        .with_request_api_key(R::KEY)
-        .with_request_api_version(version);
-    let mut frame = BytesMut::zeroed(4);
-    header
-        .encode(&mut frame, api.request_header_version(version))
-        .unwrap();
-    request.encode(&mut frame, version).unwrap();
-    let length = frame.len() as u32 - 4;
-    frame[..4].copy_from_slice(&length.to_be_bytes());
-    let exchange = async {
-        stream.write_all(&frame).await?;
-        let mut response = vec![0; stream.read_u32().await? as usize];
-        stream.read_exact(&mut response).await?;
-        io::Result::Ok(Bytes::from(response))
-    };
-    let mut response = exchange
-        .await
-        .map_err(|error| format!("{api:?}: {error}"))?;
-    ResponseHeader::decode(&mut response, api.response_header_version(version)).unwrap();
-    Ok(R::Response::decode(&mut response, version).unwrap())
 }

@@ -462,3 +462,47 @@ fn idle_ids_make_space_for_new_ones_and_expire() {
     harness.advance(ID_RETENTION_MS as u64);
     assert_eq!(harness.coordinator.memory_bytes(), 0);
 }
+
+#[test]
+fn a_successor_returns_the_receipt_of_a_partitions_last_marker() {
+    let mut harness = harness();
+    let producer = harness.producer(init(None));
+    let stored = Some(receipt(harness.serial(producer, orders(0))));
+    harness.producer(end(producer, Commit, V1));
+    harness.restart();
+    for (participant, expected) in [(orders(0), stored), (orders(1), None)] {
+        let enrolled = harness.call(enrol(producer, true, participant));
+        assert!(matches!(enrolled, Ok(Response::Enrolled(_, receipt)) if receipt == expected));
+    }
+    harness.submit(end(producer, Abort, V1));
+    assert!(
+        matches!(harness.calls[0].target, CallTarget::Marker(.., receipt) if receipt == stored)
+    );
+}
+
+#[test]
+fn a_loss_retires_the_producer_id_and_keeps_a_decision() {
+    for outcome in [Abort, Commit] {
+        let mut harness = harness();
+        let producer = harness.producer(init(None));
+        harness.serial(producer, orders(0));
+        if outcome == Commit {
+            harness.submit(end(producer, Commit, V1));
+            harness.calls.clear();
+        }
+        let mut replay = harness.replay(Offset::ZERO);
+        replay.mark_loss();
+        harness.restart_from(replay);
+        assert_eq!(harness.complete_calls()[0].outcome, outcome);
+        for request in [enrol(producer, true, orders(0)), init(Some(producer))] {
+            assert_eq!(harness.call(request), Err(TransactionError::Fenced));
+        }
+        let new = Request::Init {
+            id: id("till"),
+            timeout_ms: 10_000,
+            current: None,
+            fresh_id: 8,
+        };
+        assert_eq!(harness.producer(new), Producer { id: 8, epoch: 0 });
+    }
+}

@@ -63,3 +63,32 @@ impl Receipts {
         self.entries.len() * RECEIPT_BYTES
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use headwater_record::{LeaderEpoch, Offset};
+
+    use super::*;
+    use crate::group::testing::partition;
+    use crate::transaction::{Position, Serial};
+
+    #[test]
+    fn the_least_recently_replaced_receipt_is_evicted() {
+        let marker = Position {
+            epoch: LeaderEpoch(1),
+            offset: Offset::ZERO,
+        };
+        let receipt = Receipt {
+            marker,
+            serial: Serial(1),
+            commits: None,
+        };
+        let (mut receipts, stored) = (Receipts::default(), vec![(partition(1, 0), receipt)]);
+        for producer_id in [1, 2, 3, 1] {
+            receipts.set(producer_id, stored.clone());
+        }
+        receipts.evict(2 * RECEIPT_BYTES);
+        let kept = [3, 1].map(|producer_id| Change::Receipts(producer_id, stored.clone()));
+        assert_eq!(Vec::from_iter(receipts.changes()), kept);
+    }
+}

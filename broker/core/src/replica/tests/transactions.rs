@@ -1,7 +1,8 @@
 //! A leader's part in transactions.
 
 use super::*;
-use crate::transaction::limits::{CALL_TIMEOUT_MS, OWNER_CHECK_MS};
+use crate::transaction::TransactionOutcome::{Abort, Commit};
+use crate::transaction::limits::{CALL_TIMEOUT_MS, INHERITED_CHECK_MS, OWNER_CHECK_MS};
 use crate::transaction::*;
 
 fn transactional(harness: &mut Harness, epoch: i16, base_sequence: i32) -> Append {
@@ -25,7 +26,7 @@ fn marker(epoch: i16, serial: u64) -> Append {
         &Decision {
             producer: Producer { id: 7, epoch },
             serial: Serial(serial),
-            outcome: TransactionOutcome::Commit,
+            outcome: Commit,
         },
         None,
     )
@@ -217,10 +218,148 @@ fn a_leader_that_has_replayed_damage_writes_no_abort_for_other_replicas() {
             &Decision {
                 producer: Producer { id: 7, epoch: 0 },
                 serial: Serial(5),
-                outcome: TransactionOutcome::Abort,
+                outcome: Abort,
             },
             None,
         ));
         assert_eq!(harness.end(), 3 + u64::from(is_written));
     }
+}
+
+fn lead(harness: &mut Harness, epoch: u32) {
+    harness.step([Input::Lead {
+        unclean: None,
+        successors: None,
+        epoch: LeaderEpoch(epoch),
+        partition_epoch: 0,
+        in_sync: Vec::new(),
+        followers: Vec::new(),
+        absent: Vec::new(),
+    }]);
+    let plain = harness.request(batch_of(1, None));
+    harness.append(plain);
+    harness.sync();
+}
+
+fn end(
+    harness: &mut Harness,
+    serial: u64,
+    outcome: TransactionOutcome,
+    previous: Option<Receipt>,
+) -> Option<Receipt> {
+    let (producer, serial) = (Producer { id: 7, epoch: 0 }, Serial(serial));
+    harness.append(Append::marker(
+        &Decision {
+            producer,
+            serial,
+            outcome,
+        },
+        previous,
+    ));
+    match harness.sync().remove(0).1 {
+        Ok(Outcome::Marked { receipt, .. }) => receipt,
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Returns the receipt of another replica that has had these transactions, with serials from 1.
+fn receipt_after(outcomes: &[TransactionOutcome]) -> Option<Receipt> {
+    let (mut harness, mut receipt) = (leader(), None);
+    for (serial, outcome) in (1..).zip(outcomes) {
+        open(&mut harness, serial as i32 - 1, serial);
+        receipt = end(&mut harness, serial, *outcome, receipt);
+    }
+    receipt
+}
+
+/// A new leader with an open transaction at offset 1.
+fn successor() -> Harness {
+    let mut harness = leader();
+    open(&mut harness, 0, 1);
+    lead(&mut harness, 5);
+    harness
+}
+
+/// Returns the outcome and first offset of each marker.
+fn markers(harness: &Harness) -> Vec<(TransactionOutcome, Option<u64>)> {
+    let slice = harness
+        .replica
+        .log()
+        .view()
+        .read(Offset::ZERO, Offset::MAX, 1 << 20);
+    headwater_record::batches(slice.unwrap().bytes)
+        .filter_map(|batch| batch.unwrap().marker())
+        .map(|marker| (marker.outcome, marker.first_offset.map(Offset::get)))
+        .collect()
+}
+
+#[test]
+fn a_lost_marker_is_replaced_at_the_next_batch_marker_or_owner_check() {
+    for (lost, outcome) in [
+        (&[Abort][..], Abort),
+        (&[Commit], Commit),
+        (&[Abort, Commit], Abort),
+        (&[Commit, Commit, Commit, Abort], Commit),
+        // The receipt has only the latest commits.
+        (&[Commit, Abort, Commit], Abort),
+    ] {
+        let (receipt, replaced) = (receipt_after(lost), (outcome, Some(1)));
+        let mut harness = successor();
+        let call = begin(&mut harness, 1);
+        harness.step([completed(call, Response::Enrolled(Serial(9), receipt))]);
+        assert_eq!(errors(harness.sync()), [None]);
+        end(&mut harness, 9, Commit, receipt);
+        assert_eq!(markers(&harness), [replaced, (Commit, Some(4))], "{lost:?}");
+
+        let mut harness = successor();
+        end(&mut harness, 9, Commit, receipt);
+        assert_eq!(markers(&harness), [replaced, (Commit, None)], "{lost:?}");
+
+        let mut harness = successor();
+        harness.step([Input::Tick]);
+        harness.now.monotonic_ms += INHERITED_CHECK_MS;
+        let call = calls(harness.step([Input::Tick])).remove(0);
+        harness.step([completed(call, Response::Owned(false, receipt))]);
+        assert_eq!(markers(&harness), [replaced], "{lost:?}");
+    }
+}
+
+#[test]
+fn a_transaction_continues_under_a_new_leader_that_has_lost_nothing() {
+    let mut harness = leader();
+    open(&mut harness, 0, 1);
+    let receipt = end(&mut harness, 1, Abort, None);
+    open(&mut harness, 1, 2);
+    lead(&mut harness, 5);
+    let call = begin(&mut harness, 2);
+    harness.step([completed(call, Response::Enrolled(Serial(2), receipt))]);
+    harness.sync();
+    end(&mut harness, 2, Commit, receipt);
+    assert_eq!(markers(&harness), [(Abort, Some(1)), (Commit, Some(3))]);
+}
+
+#[test]
+fn without_a_receipt_a_new_producer_epoch_aborts_the_open_transaction() {
+    let mut harness = successor();
+    let append = transactional(&mut harness, 1, 0);
+    let call = calls(harness.step([Input::Append(append)])).remove(0);
+    harness.step([completed(call, Response::Enrolled(Serial(9), None))]);
+    assert_eq!(markers(&harness), [(Abort, Some(1))]);
+
+    let mut harness = successor();
+    harness.append(marker(2, 9));
+    assert_eq!(markers(&harness), [(Abort, Some(1)), (Commit, None)]);
+}
+
+#[test]
+fn a_late_copy_of_a_lost_marker_does_not_end_the_next_transaction() {
+    let mut harness = leader();
+    lead(&mut harness, 5);
+    let call = begin(&mut harness, 0);
+    harness.step([completed(
+        call,
+        Response::Enrolled(Serial(9), receipt_after(&[Commit])),
+    )]);
+    harness.append(marker(0, 1));
+    assert_eq!(markers(&harness), [(Abort, None)]);
 }

@@ -6,11 +6,13 @@ use super::elections::{fence, unfence};
 use super::moves::set_admin_state;
 use super::reassignments::{apply, ids};
 use super::*;
+use crate::group::ReplayContext;
 use crate::ids::PartitionIdx;
 use crate::metadata::command::{CreateGroupsTopic, OUTCOMES_LEVEL};
 use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::testing::level_2;
+use crate::metadata::repair::{ReplicaHealth, ReportReplicas};
+use crate::metadata::testing::{level_2, peer};
 use crate::metadata::topic_config::{CleanupPolicy, Durability, EffectiveConfig};
 
 const ID: u128 = 77;
@@ -249,4 +251,24 @@ fn no_replica_stays_eligible_once_the_groups_topic_needs_only_one_in_sync() {
     fence(&mut image, 1);
     let key = topic_id(ID).partition(PartitionIdx(0));
     assert_eq!(image.partition(key).unwrap().leader, None);
+}
+
+#[test]
+fn a_damaged_coordinator_yields_to_an_intact_replica_and_the_last_one_skips_the_damage() {
+    let mut image = cluster_with_groups_topic(3);
+    let key = topic_id(ID).partition(PartitionIdx(0));
+    let replicas = image.partition(key).unwrap().replicas.clone();
+    fence(&mut image, replicas[2].0);
+    for (broker, is_last_copy) in [(replicas[0], false), (replicas[1], true)] {
+        let context = ReplayContext::new(&image, broker, PartitionIdx(0));
+        assert_eq!(context.is_last_copy, is_last_copy);
+        let report = ReportReplicas {
+            broker: peer(&image, broker.0),
+            conditions: vec![(key, ReplicaHealth::Damaged)],
+        };
+        image.apply(&Command::ReportReplicas(report)).unwrap();
+        let reclaim = Command::ReclaimLeadership(peer(&image, replicas[0].0));
+        image.apply(&reclaim).unwrap();
+        assert_eq!(image.partition(key).unwrap().leader, Some(replicas[1]));
+    }
 }
