@@ -130,4 +130,6 @@ pub const TRANSACTION_BUGS: &[(&str, Bug)] = &[
         Bug::RewriteForgetsTransactions,
     ),
     ("markers-before-decision", Bug::MarkersBeforeDecision),
+    ("lost-marker-ignored", Bug::LostMarkerIgnored),
+    ("coordinator-ignores-loss", Bug::CoordinatorIgnoresLoss),
 ];

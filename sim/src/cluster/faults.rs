@@ -143,7 +143,7 @@ impl Simulation {
     }
 
     /// Returns whether the fault has taken effect.
-    fn inject(&mut self, fault: Fault, victim: MachineId, until_ms: u64) -> bool {
+    pub(super) fn inject(&mut self, fault: Fault, victim: MachineId, until_ms: u64) -> bool {
         let (now_ms, process) = (self.now_ms, self.process(victim).map(|it| it.id));
         let mut others = self.machine_ids();
         others.retain(|id| *id != victim);

@@ -5,6 +5,7 @@ mod compaction;
 mod operations;
 mod remedies;
 mod security;
+mod stale_election;
 mod topics;
 
 use std::collections::VecDeque;
@@ -38,6 +39,8 @@ pub(super) enum Action {
     RecoverQuorum,
     /// Only in scenarios with compaction.
     ChangeCompaction,
+    /// Only in scenarios with transactions.
+    ElectStaleReplica,
 }
 
 impl Action {
@@ -116,6 +119,7 @@ impl Simulation {
                     self.submit_operation(id, operation);
                 }
             }
+            Action::ElectStaleReplica => _ = self.elect_stale_replica(id),
             Action::AddBroker => self.add_broker(),
             Action::DeleteRecords => _ = key.and_then(|key| self.delete_records(key)),
             Action::RecoverQuorum => self.recover_quorum(id),

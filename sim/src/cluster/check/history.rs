@@ -90,13 +90,6 @@ impl History {
         self.loss_epoch > self.started_epoch || self.may_have_unrecorded_loss
     }
 
-    /// Whether committed records may ever have been lost.
-    pub(in crate::cluster) fn may_have_lost(&self) -> bool {
-        self.loss_epoch > LeaderEpoch::default()
-            || self.accepted_loss_count > 0
-            || self.is_abandoned
-    }
-
     /// Returns the last batch, unless a loss may have removed it.
     pub(super) fn last_guaranteed_batch(&self) -> Option<Batch> {
         let last = self.batches.values().next_back();
@@ -197,7 +190,7 @@ impl History {
             self.batches.clear();
         }
         self.compaction.truncate(lost, self.end);
-        self.transactions = TransactionHistory::default();
+        self.transactions.reset();
         self.batches.clone().values().for_each(|it| self.apply(it));
         self.transactions.changes.clear();
         let kept_end = if self.batches.is_empty() {

@@ -29,8 +29,7 @@ impl Simulation {
         state: &PublishedState,
     ) {
         let history = self.check.history(key);
-        let from = state.view.log_start().max(history.compaction.loss_end);
-        if let Some(open) = history.first_open(from) {
+        if let Some(open) = history.first_open(state.view.log_start()) {
             let end = state.stable_end;
             assert!(
                 end <= open || history.damaged_on == Some(id) || history.is_abandoned,

@@ -51,9 +51,9 @@ pub(super) struct GroupCheck {
     initial_partitions: BTreeMap<TopicId, u32>,
     /// The time at which each member's last request reached a broker.
     last_request_ms: BTreeMap<MemberId, u64>,
-    /// Set once the cluster has given up committed records of the group's log, which voids all
-    /// safety guarantees.
-    has_lost_records: bool,
+    /// The number of losses in the group's log. Epochs repeat after one, so they no longer order the
+    /// owners of a partition.
+    loss_count: usize,
 }
 
 impl GroupCheck {
@@ -62,12 +62,17 @@ impl GroupCheck {
         self.sequence
     }
 
-    pub(super) fn allow_loss(&mut self) {
-        self.has_lost_records = true;
+    /// Takes the committed end of the group's log, and the first offset of each of its losses.
+    pub(super) fn observe_log(&mut self, end: Offset, losses: impl Iterator<Item = Offset>) {
+        for start in losses.skip(self.loss_count) {
+            self.loss_count += 1;
+            self.offsets.forget_from(start);
+        }
+        self.offsets.log_end = end;
     }
 
     pub(super) fn has_lost_records(&self) -> bool {
-        self.has_lost_records
+        self.loss_count > 0
     }
 
     /// Returns the offset of the last acknowledged commit.
@@ -91,12 +96,22 @@ impl GroupCheck {
     /// Checks a response at the moment at which the broker sends it. `topology` is the newest.
     pub(super) fn on_response(&mut self, exchange: &Exchange<'_>, topology: &Topology) -> Sequence {
         let now = self.next_sequence();
-        if self.has_lost_records {
+        self.offsets.on_response(exchange, now);
+        let exists = |key: &PartitionKey| topology.name(TopicId(key.topic)).is_some();
+        if let Ok(Response::Offsets(offsets)) = exchange.result {
+            for (partition, progress) in offsets.iter().filter(|it| exists(&it.0)) {
+                let committed = match progress {
+                    Progress::Committed(committed) => Some(committed),
+                    Progress::NoOffset | Progress::NewPartition | Progress::Pending => None,
+                };
+                self.offsets
+                    .check_read(*partition, committed, exchange.arrived);
+            }
+        }
+        if self.has_lost_records() {
             return now;
         }
-        self.offsets.on_response(exchange, now);
         self.generations.on_response(exchange, now);
-        let exists = |key: &PartitionKey| topology.name(TopicId(key.topic)).is_some();
         match (exchange.request, exchange.result) {
             (
                 Request::Heartbeat(caller)
@@ -136,16 +151,6 @@ impl GroupCheck {
                     .kafka_session(&caller.member, caller.generation.0);
                 self.ownership.check_accepted(&session, exchange.arrived);
             }
-            (_, Ok(Response::Offsets(offsets))) => {
-                for (partition, progress) in offsets.iter().filter(|it| exists(&it.0)) {
-                    let committed = match progress {
-                        Progress::Committed(committed) => Some(committed),
-                        Progress::NoOffset | Progress::NewPartition | Progress::Pending => None,
-                    };
-                    self.offsets
-                        .check_read(*partition, committed, exchange.arrived);
-                }
-            }
             _ => {}
         }
         now
@@ -161,7 +166,7 @@ impl GroupCheck {
         available_ms: std::ops::Range<u64>,
     ) {
         for (partition, committed) in &group.offsets {
-            if !self.has_lost_records && topology.name(TopicId(partition.topic)).is_some() {
+            if topology.name(TopicId(partition.topic)).is_some() {
                 self.offsets
                     .check_read(*partition, Some(committed), arrived);
             }
@@ -189,7 +194,7 @@ impl GroupCheck {
 
     /// Records that a member reads a partition under an assignment.
     pub(super) fn acquire(&mut self, partition: PartitionKey, reader: &Reader) {
-        if !self.has_lost_records {
+        if !self.has_lost_records() {
             self.ownership.acquire(partition, reader);
         }
     }
@@ -209,7 +214,7 @@ impl GroupCheck {
         let first = if is_added { Offset::ZERO } else { start };
         let consumed = *self.consumed.entry(partition).or_insert(first);
         assert!(
-            start <= consumed || self.offsets.is_edited() || self.has_lost_records,
+            start <= consumed || self.offsets.is_edited() || self.has_lost_records(),
             "records {consumed} to {start} of {partition:?} are skipped"
         );
     }

@@ -22,10 +22,10 @@ impl Simulation {
             self.groups.topology = Arc::new(Topology::from_image(&image));
         }
         for group in &mut self.groups.groups {
-            if let Some(key) = group::partition_key(&image, group.partition())
-                && self.check.history(key).may_have_lost()
-            {
-                group.check.allow_loss();
+            if let Some(key) = group::partition_key(&image, group.partition()) {
+                let history = self.check.history(key);
+                let starts = history.losses.iter().map(|loss| loss.offsets.start);
+                group.check.observe_log(history.end, starts);
             }
         }
     }

@@ -32,9 +32,7 @@ impl Simulation {
             return;
         };
         let partition = image.partition(key).expect("the groups topic exists");
-        let is_exempt = group.check.has_lost_records()
-            || self.check.history(key).damaged_on.is_some()
-            || self.awaits_other_replica(key);
+        let is_exempt = self.awaits_other_replica(key);
         let probe = &mut self.groups.probe;
         if is_exempt || probe.replicas != partition.replicas {
             (probe.progress_ms, probe.replicas) = (self.now_ms, partition.replicas.clone());

@@ -15,7 +15,7 @@ impl Simulation {
 
     /// Each partition must have one reader, which has read and committed all records.
     fn check_group_recovered(&self, group: &Group) -> Result<(), String> {
-        if group.consumers.is_empty() || group.check.has_lost_records() {
+        if group.consumers.is_empty() {
             return Ok(());
         }
         let (key, summary) = (&group.key, &group.summary);

@@ -2,6 +2,7 @@
 
 use super::{MessageFaults, Scenario};
 use crate::cluster::admin::{Action, CommandKind};
+use crate::cluster::faults::Fault;
 use crate::rng::Rng;
 
 /// The seeds from this one on have transactions. Those below draw nothing for them.
@@ -10,6 +11,8 @@ pub const FIRST_TRANSACTION_SEED: u64 = 3_000_001;
 /// Each multiple of this number has no faults of brokers, messages or the tier. It is odd, so half of
 /// these seeds have a tier.
 const HEALTHY_SEED_INTERVAL: u64 = 9;
+/// One in this many seeds has [`Scenario::with_losses`].
+const LOSS_SEED_INTERVAL: u64 = 7;
 
 /// Chances are per mille.
 #[derive(Clone, Copy, Debug)]
@@ -27,6 +30,20 @@ pub(in crate::cluster) struct TransactionScenario {
 }
 
 impl Scenario {
+    /// Lets stale replicas take over. With the usual parameters, an election rarely loses a marker, and
+    /// never a coordinator's records.
+    fn with_losses(self) -> Scenario {
+        Scenario {
+            broker_count: 5,
+            replication_factor_max: 3,
+            faults: vec![Fault::ConnectionReset],
+            has_triggered_faults: false,
+            actions: vec![Action::ElectStaleReplica],
+            action_interval_ms_max: 1_000,
+            ..self
+        }
+    }
+
     pub(super) fn with_transactions(mut self, seed: u64, rng: &mut Rng) -> Scenario {
         self.has_racks = rng.below(2) == 0;
         if let Some(compaction) = &mut self.compaction {
@@ -48,6 +65,9 @@ impl Scenario {
             has_long_transaction: rng.below(10) == 0,
             exhausts_epochs: rng.below(12) == 0,
         };
+        if seed.is_multiple_of(LOSS_SEED_INTERVAL) {
+            self = self.with_losses();
+        }
         self.is_healthy = seed.is_multiple_of(HEALTHY_SEED_INTERVAL);
         if self.is_healthy {
             (self.faults, self.actions) = (Vec::new(), Vec::new());

@@ -1,7 +1,8 @@
 //! Every transaction has one outcome: for its producer, in each partition and in its group.
 //!
-//! A transaction is exempt if its coordinator's log may have lost records, or if version 1 of the
-//! protocol cannot tell a late request from a current one.
+//! A committed transaction may be aborted in a partition that has lost its marker, and anywhere if its
+//! coordinator has lost the decision. No loss lets a transaction commit without its producer's request.
+//! A transaction is exempt only if version 1 of the protocol cannot tell a late request from a current one.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -26,7 +27,6 @@ const ORPHAN_SERIAL: u64 = 0;
 #[derive(Debug)]
 pub(super) struct Transaction {
     job: usize,
-    coordinator: PartitionIdx,
     pub(super) producer: Producer,
     /// The offsets of the job's input.
     pub(super) copied: Option<Range<Offset>>,
@@ -35,18 +35,29 @@ pub(super) struct Transaction {
     /// Whether the producer has asked for a commit. All its batches are then acknowledged.
     pub(super) may_commit: bool,
     outcome: Option<TransactionOutcome>,
+    records: CoordinatorRecords,
+}
+
+/// Locates some records in the history of a coordinator's log.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::cluster) struct CoordinatorRecords {
+    partition: PartitionIdx,
+    /// The number of losses that precede the records.
+    earlier_losses: usize,
+    /// The committed end once the last of the records was known to be committed.
+    end: Offset,
 }
 
 impl Transaction {
     pub(super) fn new(
         job: usize,
-        coordinator: PartitionIdx,
+        records: CoordinatorRecords,
         producer: Producer,
         copied: Option<Range<Offset>>,
     ) -> Transaction {
         Transaction {
             job,
-            coordinator,
+            records,
             producer,
             copied,
             offsets_serial: None,
@@ -65,9 +76,9 @@ pub(super) struct Ledger {
     /// For a producer id and epoch, the first transaction that has had a late request.
     exempt_after: BTreeMap<(i64, i16), usize>,
     /// The outcome in the markers that coordinators have sent, by producer id and serial.
-    decisions: BTreeMap<(i64, Serial), TransactionOutcome>,
+    decisions: BTreeMap<(i64, Serial), (TransactionOutcome, CoordinatorRecords)>,
     /// The producer ids and serials whose marker a group has confirmed.
-    pub(super) ended_offsets: BTreeSet<(i64, Serial)>,
+    pub(super) ended_offsets: BTreeMap<(i64, Serial), CoordinatorRecords>,
     /// The highest serial that a partition's leader has received for a producer id.
     enrolments: BTreeMap<(i64, PartitionKey), Serial>,
 }
@@ -87,39 +98,63 @@ impl Ledger {
 }
 
 impl Simulation {
-    fn may_coordinator_have_lost(&mut self, partition: PartitionIdx) -> bool {
+    /// Locates the records that a coordinator has committed so far.
+    pub(super) fn committed_records(&mut self, partition: PartitionIdx) -> CoordinatorRecords {
         let key = group::partition_key(&self.check.image, partition);
-        key.is_some_and(|key| self.check.history(key).may_have_lost())
+        let history = key.map(|key| &*self.check.history(key));
+        CoordinatorRecords {
+            partition,
+            earlier_losses: history.map_or(0, |history| history.losses.len()),
+            end: history.map_or(Offset::ZERO, |history| history.end),
+        }
     }
 
-    fn is_exempt(&mut self, number: usize) -> bool {
+    /// Locates the records that a coordinator writes from now on.
+    pub(super) fn future_records(&mut self, partition: PartitionIdx) -> CoordinatorRecords {
+        CoordinatorRecords {
+            end: Offset::MAX,
+            ..self.committed_records(partition)
+        }
+    }
+
+    fn may_be_lost(&mut self, records: CoordinatorRecords) -> bool {
+        group::partition_key(&self.check.image, records.partition).is_some_and(|key| {
+            let history = self.check.history(key);
+            let mut later = history.losses.iter().skip(records.earlier_losses);
+            history.is_abandoned || later.any(|loss| loss.offsets.start < records.end)
+        })
+    }
+
+    fn may_have_lost_decision(&mut self, number: usize) -> bool {
+        self.may_be_lost(self.transactions.ledger.transactions[number].records)
+    }
+
+    fn follows_late_request(&self, number: usize) -> bool {
         let ledger = &self.transactions.ledger;
-        let Transaction {
-            producer,
-            coordinator,
-            ..
-        } = ledger.transactions[number];
-        let first = ledger.exempt_after.get(&(producer.id, producer.epoch));
-        first.is_some_and(|first| *first < number) || self.may_coordinator_have_lost(coordinator)
+        let Producer { id, epoch } = ledger.transactions[number].producer;
+        let first = ledger.exempt_after.get(&(id, epoch));
+        first.is_some_and(|first| *first < number)
     }
 
     /// Checks that all markers of a serial agree, whichever coordinator sends them.
     pub(super) fn check_decision(&mut self, coordinator: PartitionIdx, decision: Decision) {
+        let new = (decision.outcome, self.committed_records(coordinator));
         let decisions = &mut self.transactions.ledger.decisions;
-        let earlier = decisions.insert((decision.producer.id, decision.serial), decision.outcome);
+        let (outcome, records) = *decisions
+            .entry((decision.producer.id, decision.serial))
+            .or_insert(new);
         assert!(
-            earlier.is_none_or(|it| it == decision.outcome)
-                || self.may_coordinator_have_lost(coordinator),
+            outcome == decision.outcome || self.may_be_lost(records),
             "{decision:?} contradicts an earlier marker"
         );
     }
 
     /// Fails unless the coordinator may have forgotten the marker of the offsets that it has accepted.
-    pub(super) fn check_late_offsets(&mut self, coordinator: PartitionIdx) {
+    pub(super) fn check_late_offsets(&mut self, marker: CoordinatorRecords) {
         assert!(
-            self.may_coordinator_have_lost(coordinator)
-                || self.scenario.faults.contains(&Fault::ClockJump),
-            "{coordinator:?} accepts offsets of a transaction that has ended, so they hang"
+            self.may_be_lost(marker) || self.scenario.faults.contains(&Fault::ClockJump),
+            "{:?} accepts offsets of a transaction that has ended, so they hang",
+            marker.partition
         );
     }
 
@@ -130,14 +165,24 @@ impl Simulation {
         outcome: TransactionOutcome,
         witness: &str,
     ) {
-        let is_exempt = self.is_exempt(number);
+        let is_exempt = self.follows_late_request(number);
+        let may_differ = self.may_have_lost_decision(number);
+        let coordinator = self.transactions.ledger.transactions[number]
+            .records
+            .partition;
+        let committed_end = self.committed_records(coordinator).end;
         let transaction = &mut self.transactions.ledger.transactions[number];
         let is_possible = transaction.may_commit || outcome == TransactionOutcome::Abort;
         assert!(
-            is_exempt || (is_possible && transaction.outcome.is_none_or(|it| it == outcome)),
+            is_exempt
+                || (is_possible
+                    && (may_differ || transaction.outcome.is_none_or(|first| first == outcome))),
             "transaction {number} has the outcome {outcome:?} for {witness}: {transaction:?}"
         );
         if transaction.outcome.replace(outcome).is_none() {
+            if !may_differ && !is_exempt {
+                transaction.records.end = committed_end;
+            }
             self.check.counts.count(match outcome {
                 _ if is_exempt => "transactions: exempt",
                 TransactionOutcome::Commit => "transactions: committed",
@@ -169,35 +214,42 @@ impl Simulation {
         }
     }
 
-    /// Whether a loss may have removed the batch's marker, or its transaction at the coordinator.
-    fn may_be_orphan(&mut self, key: PartitionKey, batch: BatchId) -> bool {
-        let ledger = &self.transactions.ledger;
-        let coordinator = ledger.transactions[ledger.owners[&batch]].coordinator;
-        self.check.history(key).may_have_lost() || self.may_coordinator_have_lost(coordinator)
-    }
-
     /// Checks that a coordinator owes the partition a marker for the batch.
     fn check_enrolled(&mut self, key: PartitionKey, batch: BatchId, last_serial: u64) {
         let ledger = &self.transactions.ledger;
         let producer = ledger.transactions[ledger.owners[&batch]].producer;
         let enrolled = ledger.enrolments.get(&(producer.id, key)).copied();
         assert!(
-            enrolled > Some(Serial(last_serial)) || self.may_be_orphan(key, batch),
+            enrolled > Some(Serial(last_serial)),
             "{batch:?} hangs in {key:?}: its enrolment is {enrolled:?}, and serial {last_serial} has ended"
         );
     }
 
     fn check_marker(&mut self, key: PartitionKey, marker: &Marker, batch: BatchId) {
-        if self.may_be_orphan(key, batch) {
-            return;
+        let number = self.transactions.ledger.owners[&batch];
+        if self
+            .check
+            .history(key)
+            .may_have_lost_marker(batch, marker.producer_id)
+        {
+            self.check
+                .counts
+                .count("transactions: batches that have lost their marker");
+            if marker.outcome == TransactionOutcome::Abort {
+                return;
+            }
+        }
+        let is_unfenced = self.transactions.ledger.unfenced.contains(&batch);
+        let mut records = self.transactions.ledger.transactions[number].records;
+        if is_unfenced {
+            records.end = Offset::MAX;
         }
         assert!(
-            marker.serial != ORPHAN_SERIAL,
+            marker.serial != ORPHAN_SERIAL || self.may_be_lost(records),
             "{batch:?} is aborted as an orphan in {key:?}, without a loss"
         );
-        let ledger = &self.transactions.ledger;
-        if !ledger.unfenced.contains(&batch) {
-            self.check_outcome(ledger.owners[&batch], marker.outcome, &format!("{key:?}"));
+        if !is_unfenced {
+            self.check_outcome(number, marker.outcome, &format!("{key:?}"));
         }
     }
 
@@ -213,8 +265,16 @@ impl Simulation {
                 .filter(|(_, it)| it.job == job)
                 .map(|(number, _)| number)
                 .collect();
-            if self.may_coordinator_have_lost(source.group.partition(GROUPS_TOPIC_PARTITIONS))
-                || numbers.iter().any(|it| self.is_exempt(*it))
+            // A job repeats or skips the input of a lost commit, which shifts all its later copies.
+            let offsets = CoordinatorRecords {
+                partition: source.group.partition(GROUPS_TOPIC_PARTITIONS),
+                earlier_losses: 0,
+                end: Offset::MAX,
+            };
+            if self.may_be_lost(offsets)
+                || numbers.iter().any(|number| {
+                    self.follows_late_request(*number) || self.may_have_lost_decision(*number)
+                })
             {
                 self.check.counts.count("transactions: exempt copies");
                 continue;
@@ -242,7 +302,7 @@ impl Simulation {
             let serial = transaction
                 .offsets_serial
                 .map(|it| (transaction.producer.id, it));
-            if let Some(&outcome) = serial.and_then(|it| ledger.decisions.get(&it)) {
+            if let Some(&(outcome, _)) = serial.and_then(|it| ledger.decisions.get(&it)) {
                 self.check_outcome(number, outcome, "its group");
             }
             let transaction = &self.transactions.ledger.transactions[number];

@@ -137,8 +137,9 @@ impl Simulation {
         } else {
             TransactionOutcome::Commit
         }));
+        let records = self.future_records(self.transactions.instances[index].id.partition());
         let instance = &mut self.transactions.instances[index];
-        let transaction = Transaction::new(instance.job, instance.id.partition(), producer, copied);
+        let transaction = Transaction::new(instance.job, records, producer, copied);
         self.transactions.ledger.transactions.push(transaction);
         (instance.steps, instance.transaction) = (steps.into(), Some(number));
     }

@@ -14,6 +14,7 @@ use headwater_core::transaction::{
 };
 use headwater_log::PartitionKey;
 
+use super::ledger::CoordinatorRecords;
 use super::{Transactions, Version};
 use crate::cluster::clients;
 use crate::cluster::machine::MachineId;
@@ -70,8 +71,8 @@ pub(in crate::cluster) enum Requester {
     /// The enrolment of an offset commit. The broker then stores the offset, also if the producer has
     /// moved on.
     OffsetCommit(Attempt, CommittedOffset),
-    /// Offsets that have reached this coordinator after their marker.
-    LateOffsets(Attempt, PartitionIdx),
+    /// Offsets that have reached their coordinator after this marker.
+    LateOffsets(Attempt, CoordinatorRecords),
     Broker(ProcessId, CallOrigin, Call),
 }
 
@@ -164,10 +165,12 @@ impl Simulation {
                 let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
                 let ended = &self.transactions.ledger.ended_offsets;
                 let requester = match (&request, requester) {
-                    (group::Request::CommitInTransaction(it), Requester::Producer(attempt))
-                        if ended.contains(&(it.transaction.producer_id, it.transaction.serial)) =>
-                    {
-                        Requester::LateOffsets(attempt, partition)
+                    (group::Request::CommitInTransaction(it), Requester::Producer(attempt)) => {
+                        let marker =
+                            ended.get(&(it.transaction.producer_id, it.transaction.serial));
+                        marker.map_or(Requester::Producer(attempt), |marker| {
+                            Requester::LateOffsets(attempt, *marker)
+                        })
                     }
                     (_, requester) => requester,
                 };
@@ -262,11 +265,11 @@ impl Simulation {
             Rejection::Transaction(error) => error,
             _ => TransactionError::Unavailable,
         });
-        if let (Requester::LateOffsets(_, coordinator), Ok(group::Response::Partitions(results))) =
+        if let (Requester::LateOffsets(_, marker), Ok(group::Response::Partitions(results))) =
             (&requester, &result)
             && results.iter().any(Result::is_ok)
         {
-            self.check_late_offsets(*coordinator);
+            self.check_late_offsets(*marker);
         }
         if let Ok(group::Response::Transaction(response)) = &result {
             self.observe_response(&requester, response);
@@ -297,8 +300,10 @@ impl Simulation {
             }
             (_, Response::Owned(true, _)) => counts.count("transactions: owners that were found"),
             (Requester::Broker(_, _, call), Response::Done) => {
-                if let CallTarget::Coordinator(_, Request::EndOffsets(it)) = &call.target {
-                    ledger.ended_offsets.insert((it.producer.id, it.serial));
+                if let CallTarget::Coordinator(partition, Request::EndOffsets(it)) = &call.target {
+                    let marker = self.committed_records(*partition);
+                    let ended = &mut self.transactions.ledger.ended_offsets;
+                    ended.insert((it.producer.id, it.serial), marker);
                 }
             }
             (

@@ -35,12 +35,4 @@ impl History {
                 .iter()
                 .any(|loss| loss.offsets.start < view.end())
     }
-
-    /// Whether a batch or a marker of this producer was lost.
-    pub(in crate::cluster) fn has_lost_batch_of(&self, producer_id: i64) -> bool {
-        let mut producers = self
-            .lost_batches()
-            .filter_map(|batch| batch.header().producer);
-        self.is_abandoned || producers.any(|producer| producer.id == producer_id)
-    }
 }

@@ -1,6 +1,6 @@
 //! The transactions in a partition's committed records.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use headwater_core::node::PublishedState;
@@ -57,9 +57,21 @@ pub(in crate::cluster) struct TransactionHistory {
     open: BTreeMap<i64, Vec<Offset>>,
     /// The outcomes of the other transactional batches, by base offset.
     outcomes: BTreeMap<Offset, TransactionOutcome>,
+    /// The outcomes of all markers so far. Compaction or an upload may have applied a lost one.
+    marked: BTreeSet<(BatchId, TransactionOutcome)>,
     last_serials: BTreeMap<i64, u64>,
     /// Not yet compared with the clients' view.
     pub(in crate::cluster) changes: Vec<TransactionChange>,
+}
+
+impl TransactionHistory {
+    /// Forgets the state that follows from the batches, so that they can be applied again.
+    pub(super) fn reset(&mut self) {
+        *self = TransactionHistory {
+            marked: std::mem::take(&mut self.marked),
+            ..TransactionHistory::default()
+        };
+    }
 }
 
 impl History {
@@ -72,7 +84,9 @@ impl History {
             for offset in offsets {
                 let ended = &self.batches[&offset];
                 state.outcomes.insert(offset, marker.outcome);
-                ids.push(BatchId::of(ended));
+                let id = BatchId::of(ended);
+                state.marked.insert((id, marker.outcome));
+                ids.push(id);
                 if marker.outcome == TransactionOutcome::Commit {
                     self.compaction.add(ended);
                 }
@@ -94,18 +108,39 @@ impl History {
         }
     }
 
-    /// Returns the first batch from `from` on whose transaction is open.
+    /// Returns the first batch from `from` on whose transaction has never had a marker.
     pub(in crate::cluster) fn first_open(&self, from: Offset) -> Option<Offset> {
         let offsets = self.transactions.open.values().flatten().copied();
-        offsets.filter(|it| *it >= from).min()
+        let is_unmarked = |offset: &Offset| {
+            let outcomes = [TransactionOutcome::Abort, TransactionOutcome::Commit];
+            !outcomes
+                .iter()
+                .any(|outcome| self.may_have(&self.batches[offset], *outcome))
+        };
+        offsets
+            .filter(|offset| *offset >= from)
+            .filter(is_unmarked)
+            .min()
     }
 
-    /// Whether the transaction of a batch may have this outcome. A loss may have removed its first
-    /// marker.
+    /// Whether the batch precedes a loss of its producer's markers, one of which may have been its own.
+    pub(in crate::cluster) fn may_have_lost_marker(
+        &self,
+        batch: BatchId,
+        producer_id: i64,
+    ) -> bool {
+        let offset = self.offsets.get(&batch);
+        let mut lost = self.lost_batches().filter_map(Batch::marker);
+        offset.is_some_and(|offset| *offset < self.compaction.loss_end)
+            && lost.any(|marker| marker.producer_id == producer_id)
+    }
+
+    /// Whether a marker has given the batch this outcome, even if that marker is lost.
     fn may_have(&self, batch: &Batch, outcome: TransactionOutcome) -> bool {
-        let offset = batch.header().base_offset;
-        let is_unknown = offset < self.compaction.loss_end || self.is_abandoned;
-        is_unknown || self.transactions.outcomes.get(&offset) == Some(&outcome)
+        let state = &self.transactions;
+        state.outcomes.get(&batch.header().base_offset) == Some(&outcome)
+            || self.is_abandoned
+            || (self.has_lost() && state.marked.contains(&(BatchId::of(batch), outcome)))
     }
 
     /// Whether the record belongs to a transaction that is open or aborted.

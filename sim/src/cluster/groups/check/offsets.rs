@@ -63,16 +63,16 @@ impl Write {
 #[derive(Debug, Default)]
 struct History {
     writes: BTreeMap<Sequence, Write>,
-    /// The time of each acknowledgement and its write's number. Both ascend.
-    acknowledged: Vec<(Sequence, Sequence)>,
+    /// The time of each acknowledgement, its write's number, and the committed end of the log. All ascend.
+    acknowledged: Vec<(Sequence, Sequence, Offset)>,
 }
 
 impl History {
     /// Returns whether no later write was acknowledged before.
-    fn acknowledge(&mut self, number: Sequence, now: Sequence) -> bool {
+    fn acknowledge(&mut self, number: Sequence, now: Sequence, log_end: Offset) -> bool {
         let is_latest = self.acknowledged.last().is_none_or(|it| it.1 < number);
         if is_latest {
-            self.acknowledged.push((now, number));
+            self.acknowledged.push((now, number, log_end));
         }
         is_latest
     }
@@ -86,9 +86,20 @@ pub(super) struct OffsetCheck {
     group_deletions: BTreeMap<Sequence, Write>,
     /// The number of resets and deletions that may have taken effect.
     edits: usize,
+    /// The committed end of the coordinator's log.
+    pub(super) log_end: Offset,
 }
 
 impl OffsetCheck {
+    /// Withdraws the acknowledgements of the writes that a loss from `start` on may have removed.
+    pub(super) fn forget_from(&mut self, start: Offset) {
+        for history in self.histories.values_mut() {
+            history
+                .acknowledged
+                .retain(|(.., log_end)| *log_end <= start);
+        }
+    }
+
     /// Whether an operator may have moved an offset, so that members may skip or repeat records.
     pub(super) fn is_edited(&self) -> bool {
         self.edits > 0
@@ -143,7 +154,7 @@ impl OffsetCheck {
             write.responded = Some(now);
             match result {
                 Ok(()) => {
-                    let is_latest = history.acknowledge(number, now);
+                    let is_latest = history.acknowledge(number, now, self.log_end);
                     assert!(
                         !is_latest || is_edited || offset >= previous,
                         "commit {number} moves {partition:?} back from {previous:?} to {offset:?}"
@@ -166,7 +177,7 @@ impl OffsetCheck {
         match exchange.result {
             Ok(_) => {
                 for history in self.histories.values_mut() {
-                    history.acknowledge(number, now);
+                    history.acknowledge(number, now, self.log_end);
                 }
             }
             Err(Rejection::NotCoordinator) => {}
