@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
+use headwater_e2e::remedy::Remedies;
 use headwater_e2e::{Broker, BrokerOptions, headwater};
 use headwater_record::partition_for_key;
 use headwater_wait::observe;
@@ -167,14 +168,8 @@ async fn new_producers_work_after_the_printed_election_for_a_groups_partition() 
     brokers[2].kill();
     brokers[3].kill();
     brokers[4].restart();
-    let elect =
-        "cluster elect-leader headwater/__headwater_groups 0 --broker 5 --accept-loss --yes";
-    WAIT.until_blocking("the election", || {
-        observe(
-            headwater(&brokers[0].endpoint(), &Vec::from_iter(elect.split(' '))),
-            |output| output.status.success(),
-        )
-    });
+    wait_until_live(&brokers[0], 3);
+    Remedies::new(brokers[0].endpoint()).apply("NO_LEADER", "cluster elect-leader");
     brokers[3].restart();
 
     assert_eq!(committed(&brokers[0], &group), 1);
