@@ -57,7 +57,9 @@ impl Simulation {
             let served = entry.start.max(start).max(offsets.start)..entry.end.min(offsets.end);
             let object = world.bucket.get(&entry.object_key(key));
             if let Some(object) = object.filter(|_| !served.is_empty()) {
-                let bytes = object.bytes.slice(..entry.segment_bytes as usize);
+                // The last phase of a run truncates objects.
+                let length = object.bytes.len().min(entry.segment_bytes as usize);
+                let bytes = object.bytes.slice(..length);
                 let stored = batches(bytes).flatten().flat_map(|it| records_of(&it));
                 records.extend(stored.filter(|it| served.contains(&it.offset)));
             }
