@@ -8,22 +8,25 @@ use headwater_e2e::{Broker, BrokerOptions, Versitygw, headwater};
 use headwater_wait::{Wait, observe};
 use serde_json::Value;
 
-use crate::harness::{Credentials, bucket_settings, lock_shared};
+use crate::harness::{Credentials, bucket_settings, files, lock_shared};
 
 const RECOVERY_POINT: Duration = Duration::from_secs(10);
 const WITHIN_RECOVERY_POINT: Wait = Wait::up_to(RECOVERY_POINT).every_ms(200);
 const WAIT: Wait = Wait::seconds(60).every_ms(200);
 
-fn start(tier: &[String]) -> Broker {
-    let recovery_point = format!("tier.recovery_point={}s", RECOVERY_POINT.as_secs());
+fn start(tier: &[String], recovery_point: Duration) -> Broker {
+    let recovery_point = format!("tier.recovery_point={}s", recovery_point.as_secs());
     Broker::start_with(BrokerOptions {
         settings: [tier, &[recovery_point]].concat(),
         ..BrokerOptions::default()
     })
 }
 
-fn start_on(directory: &Path) -> Broker {
-    start(&[format!("tier.url=fs://{}", directory.display())])
+fn start_on(directory: &Path, recovery_point: Duration) -> Broker {
+    start(
+        &[format!("tier.url=fs://{}", directory.display())],
+        recovery_point,
+    )
 }
 
 fn produce(broker: &Broker, partition: usize) {
@@ -44,11 +47,11 @@ fn status(broker: &Broker, partition: usize) -> Value {
 async fn restarts_do_not_postpone_an_upload() {
     let _guard = lock_shared().await;
     let tier = tempfile::tempdir().unwrap();
-    let mut broker = start_on(tier.path());
+    let mut broker = start_on(tier.path(), 3 * RECOVERY_POINT);
     broker.run("topic create t --partitions 1");
     produce(&broker, 0);
     // No process lives as long as a segment takes to roll.
-    let lifetime = Wait::up_to(RECOVERY_POINT * 2 / 5).every_ms(200);
+    let lifetime = Wait::seconds(4).every_ms(200);
     WAIT.until_blocking("an upload between restarts", || {
         broker.kill();
         broker.restart();
@@ -65,7 +68,7 @@ async fn idle_partitions_meet_the_recovery_point() {
     const PARTITIONS: usize = 8;
     let _guard = lock_shared().await;
     let tier = tempfile::tempdir().unwrap();
-    let broker = &start_on(tier.path());
+    let broker = &start_on(tier.path(), RECOVERY_POINT);
     broker.run(&format!("topic create t --partitions {PARTITIONS}"));
     std::thread::scope(|scope| {
         for partition in 0..PARTITIONS {
@@ -89,16 +92,30 @@ async fn idle_partitions_meet_the_recovery_point() {
 async fn a_deletion_of_records_meets_the_recovery_point() {
     let _guard = lock_shared().await;
     let tier = tempfile::tempdir().unwrap();
-    let broker = start_on(tier.path());
+    let mut broker = start_on(tier.path(), RECOVERY_POINT);
     broker.run("topic create t --partitions 1");
     produce(&broker, 0);
     WAIT.until_blocking("an upload", || status(&broker, 0)["tier_end_offset"] == 2);
+    let manifests = || {
+        let mut paths = files(tier.path());
+        paths.retain(|path| path.to_string_lossy().contains("manifest"));
+        paths
+    };
+    let before = manifests();
     broker.run("topic delete-records t --partition 0 --before 1 --yes");
-    WITHIN_RECOVERY_POINT.until_blocking("the tier starts at offset 1", || {
-        observe(status(&broker, 0), |status| {
-            status["tier_start_offset"] == 1
-        })
+    WITHIN_RECOVERY_POINT.until_blocking("a new manifest", || manifests() != before);
+    broker.stop();
+
+    let scratch = tempfile::tempdir().unwrap();
+    let data_dir = scratch.path().join("restored");
+    let (from, to) = (tier.path().display(), data_dir.display());
+    broker.run(&format!("restore --from fs://{from} --data-dir {to}"));
+    let restored = Broker::start_with(BrokerOptions {
+        data_dir: Some(data_dir),
+        settings: vec![format!("tier.url=fs://{from}")],
+        ..BrokerOptions::default()
     });
+    assert_eq!(restored.run("consume t"), "two\n");
 }
 
 #[tokio::test]
@@ -107,7 +124,10 @@ async fn a_store_that_hangs_is_reported_as_a_missed_recovery_point() {
     let _guard = lock_shared().await;
     let server = Versitygw::start();
     let credentials = Credentials::new(server.root_account());
-    let broker = start(&bucket_settings(&server.url("hangs"), &credentials));
+    let broker = start(
+        &bucket_settings(&server.url("hangs"), &credentials),
+        RECOVERY_POINT,
+    );
     let signal = |name: &str| {
         let status = Command::new("kill")
             .args([name, &server.pid().to_string()])
