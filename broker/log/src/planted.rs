@@ -10,6 +10,14 @@
 pub enum Bug {
     /// Local copies are deleted as soon as their segment is eligible for upload.
     DropBeforeHead,
+    /// A restored cluster has no topic defaults.
+    RestoreDropsDefaults,
+    /// A quorum recovery takes only manifests from the bucket.
+    RecoveryIgnoresBucket,
+    /// A restore takes the newest offsets, even if their output is lost.
+    RestoreTakesNewestOffsets,
+    /// A restore to a point in time takes a follower's append times as exact.
+    UntilTrustsAppendTime,
     /// An uploaded object is not read back.
     SkipVerify,
     /// A manifest or page is not read back.

@@ -11,6 +11,7 @@ use headwater_settings::yaml::Artifact;
 use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, format_size};
 
 use super::error::ConfigError;
+use super::origin::Origin;
 use super::raw::{Layers, RawConfig};
 use super::settings::{
     DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, OptionalListen,
@@ -381,7 +382,14 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
             ),
         ));
     }
+    let keys = TOPIC_SETTINGS
+        .iter()
+        .filter_map(|setting| setting.key)
+        .chain(["topics.partitions"]);
     Ok(TopicDefaults {
+        explicit_keys: keys
+            .filter(|key| !matches!(reader.raw.get(key).2, Origin::Default))
+            .collect(),
         partitions: reader.number("topics.partitions")?,
         auto_create: reader.number::<i64>("topics.auto_create")? == 1,
         config,

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use headwater_core::metadata::{EffectiveConfig, TopicConfig};
+use headwater_core::metadata::{ConfiguredDefaults, EffectiveConfig, TopicConfig};
 use headwater_core::scrub::ScrubConfig;
 use headwater_log::GuardLimits;
 
@@ -218,6 +218,8 @@ pub struct TopicDefaults {
     pub auto_create: bool,
     /// Defaults for all other topic settings.
     pub(super) config: EffectiveConfig,
+    /// The keys that the configuration states.
+    pub(super) explicit_keys: Vec<&'static str>,
 }
 
 impl TopicDefaults {
@@ -227,10 +229,14 @@ impl TopicDefaults {
     }
 
     /// Returns the defaults in the form that the metadata stores.
-    pub(crate) fn for_cluster(&self) -> headwater_core::metadata::TopicDefaults {
-        headwater_core::metadata::TopicDefaults {
+    pub(crate) fn for_cluster(&self) -> ConfiguredDefaults {
+        let values = headwater_core::metadata::TopicDefaults {
             partition_count: self.partitions,
             config: TopicConfig::from_defaults(self.effective()),
+        };
+        ConfiguredDefaults {
+            values,
+            explicit_keys: self.explicit_keys.clone(),
         }
     }
 }

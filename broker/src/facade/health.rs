@@ -341,9 +341,12 @@ impl Broker {
         }
         let is_same = cluster.partition_count == local.partitions
             && [effective, image.default_config(&local.effective())].contains(&local.effective());
-        let message = "this broker's topics.* settings are not in effect; the cluster keeps its topic \
-             defaults until every broker runs with the same new values";
         (!is_same).then(|| {
+            let stored = cluster.settings_differing_from(&local.for_cluster().values).join(", ");
+            let message = format!(
+                "this broker's topics.* settings are not in effect; the cluster keeps {stored} until \
+                 every broker starts with the same new values, stated explicitly"
+            );
             let node_name = self.settings.node_name.clone();
             Finding::new(Reason::TopicDefaultsDiffer, node_name, message)
         })

@@ -1,6 +1,7 @@
 //! Reports on the replicas that this broker holds, as leader or follower.
 
 use headwater_core::group::GroupKey;
+use headwater_core::group::LogEnds;
 use headwater_core::metadata::Image;
 use headwater_core::placement::{Copies, LogCopy};
 use headwater_log::{ActiveProducer, DiskSpace, PartitionKey};
@@ -108,6 +109,23 @@ impl LocalReplicas for Broker {
 
     fn log_copy(&self, key: PartitionKey) -> Option<LogCopy> {
         Some(LogCopy::of(&self.registry.get(key)?.published()?.view))
+    }
+
+    fn log_ends(&self) -> LogEnds {
+        let has_lease = self.session.has_lease(self.clock.now().monotonic_ms);
+        let is_private = self.tier.as_ref().is_some_and(|tier| tier.is_private);
+        LogEnds::local(
+            &self.image(),
+            &self.settings.topics.effective(),
+            is_private,
+            |key| {
+                self.registry
+                    .get(key)?
+                    .published()?
+                    .leader_end()
+                    .filter(|_| has_lease)
+            },
+        )
     }
 
     fn lags(&self, selection: &LagSelection) -> Vec<TopicLag> {

@@ -1,100 +1,57 @@
-//! Backs up committed offsets to the tier.
+//! Runs the backups of committed offsets to the tier.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use bytes::Bytes;
-use headwater_core::group::{GroupDescription, GroupOffsets, coordinator_of};
-use headwater_core::ids::PartitionIdx;
-use headwater_tier::bucket::Snapshot;
-use tokio::time::{Instant, timeout};
+use headwater_core::group::GroupOffsets;
+use headwater_tier::{GroupListings, OffsetBackups};
+use tokio::time::{MissedTickBehavior, interval, timeout};
 
+use super::coordinators::Groups;
+use super::lag::list_local_groups;
 use super::parts::MonitorParts;
+use crate::peer::fan_out::RemoteBrokers;
 use crate::runtime::limits::GROUP_BACKUP_TIMEOUT;
 
-/// The file in which a restore saves the committed offsets, so that the broker can commit them when
-/// it first starts.
-pub(crate) const RESTORED_OFFSETS_FILE: &str = "restored-groups";
-
-/// All groups of each coordinator that responded, by partition of the groups topic.
-pub(super) type Listings = BTreeMap<u32, Vec<GroupDescription>>;
-
-/// The time and content of the last backup of each local coordinator.
-#[derive(Default)]
-pub(super) struct Backup {
-    written: BTreeMap<u32, (Instant, Bytes)>,
-}
-
-impl Backup {
-    /// Writes each coordinator's offsets if they have changed, at most once per snapshot interval.
-    pub(super) async fn write(&mut self, parts: &MonitorParts, listed: &Listings) {
-        let Some(tier) = parts
-            .tier
-            .as_ref()
-            .filter(|tier| !tier.state.has_lost_ownership())
-        else {
-            return;
-        };
-        // Without a lease, another broker may already be the coordinator, and only the current
-        // coordinator may write the backup.
-        if !parts.session.has_lease(parts.clock.now().monotonic_ms) {
-            return;
+/// Runs until it is dropped, or returns at once if there is no tier.
+pub(crate) async fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorParts>) {
+    let Some(tier) = &parts.tier else { return };
+    // A backup is usable once its records are uploaded, which takes half of the recovery point.
+    let period = tier.settings.snapshot_interval;
+    let mut rounds = interval(
+        tier.settings
+            .recovery_point
+            .map_or(period, |point| period.min(point / 4)),
+    );
+    rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut backups = OffsetBackups::default();
+    let remote = RemoteBrokers {
+        metadata: &parts.metadata,
+        forwarding: parts.forwarding.as_deref(),
+    };
+    loop {
+        rounds.tick().await;
+        let listed = list_local_groups(&coordinators, &parts).await.into_iter();
+        let mut listings: GroupListings = listed
+            .map(|(partition, groups)| (partition, groups.iter().map(GroupOffsets::from).collect()))
+            .collect();
+        backups.select(
+            &mut listings,
+            &parts.metadata.image(),
+            parts.metadata.own_id(),
+        );
+        if listings.is_empty() {
+            continue;
         }
-        let image = parts.metadata.image();
-        let own_id = Some(parts.metadata.own_id());
-        let is_leader_of = |partition| coordinator_of(&image, PartitionIdx(partition)) == own_id;
-        self.written.retain(|&partition, _| is_leader_of(partition));
-        let mut contents = self.contents(listed);
-        contents.retain(|&partition, _| is_leader_of(partition));
-        for (partition, bytes) in contents {
-            let is_due = self.written.get(&partition).is_none_or(|(at, written)| {
-                at.elapsed() >= tier.settings.snapshot_interval && *written != bytes
-            });
-            if !is_due {
-                continue;
-            }
-            let snapshot = Snapshot {
-                revision: parts.clock.now().wall_ms.unsigned_abs(),
-                image: bytes.clone(),
-            };
-            let put = tier.tier.put_offset_snapshot(partition, &snapshot);
-            match timeout(GROUP_BACKUP_TIMEOUT, put).await {
-                Ok(Ok(())) => drop(self.written.insert(partition, (Instant::now(), bytes))),
-                // Store failures are reported as tier findings.
-                Ok(Err(error)) => {
-                    tracing::debug!(%error, partition, "cannot back up group offsets to the tier")
-                }
-                Err(_) => return,
-            }
+        let log_ends = remote.all_log_ends(&*parts.replicas).await;
+        let (image, now) = (parts.metadata.image(), parts.clock.now());
+        // Without a lease, another broker may already be the coordinator.
+        if tier.state.has_lost_ownership() || !parts.session.has_lease(now.monotonic_ms) {
+            continue;
         }
-    }
-
-    /// Encodes the offsets of each listed coordinator that has groups, or had some at its last
-    /// backup. A coordinator that did not respond keeps its last backup.
-    fn contents(&self, listed: &Listings) -> BTreeMap<u32, Bytes> {
-        listed
-            .iter()
-            .filter(|(partition, groups)| {
-                !groups.is_empty() || self.written.contains_key(partition)
-            })
-            .map(|(&partition, groups)| {
-                let offsets: Vec<GroupOffsets> = groups.iter().map(Into::into).collect();
-                (partition, GroupOffsets::encode(&offsets).into())
-            })
-            .collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_coordinator_that_responds_can_empty_its_backup() {
-        let written = |partition| (partition, (Instant::now(), Bytes::from("offsets")));
-        let backup = Backup {
-            written: [written(1), written(2)].into(),
-        };
-        let listed = [(2, Vec::new()), (3, Vec::new())].into();
-        assert!(backup.contents(&listed).keys().eq(&[2]));
+        let write = backups.write(&tier.tier, &image, listings, log_ends, now.wall_ms);
+        // Store failures are reported as tier findings.
+        if let Ok(Err(error)) = timeout(GROUP_BACKUP_TIMEOUT, write).await {
+            tracing::debug!(%error, "cannot back up group offsets to the tier");
+        }
     }
 }

@@ -12,7 +12,6 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use tokio::time::interval;
 
-use super::backup::{Backup, Listings};
 use super::coordinators::Groups;
 use super::parts::MonitorParts;
 use super::windows::{GroupSample, PartitionSample, Windows};
@@ -27,13 +26,7 @@ pub(crate) async fn run_monitor(
     stopped: impl Future<Output = ()>,
 ) {
     let mut windows = Windows::default();
-    let mut backup = Backup::default();
-    let backup_interval = parts
-        .tier
-        .as_ref()
-        .map(|tier| tier.settings.snapshot_interval);
-    let mut samples =
-        interval(GROUP_SAMPLE_INTERVAL.min(backup_interval.unwrap_or(GROUP_SAMPLE_INTERVAL)));
+    let mut samples = interval(GROUP_SAMPLE_INTERVAL);
     tokio::pin!(stopped);
     loop {
         tokio::select! {
@@ -41,7 +34,6 @@ pub(crate) async fn run_monitor(
             () = &mut stopped => return,
         }
         let listed = list_local_groups(&coordinators, &parts).await;
-        backup.write(&parts, &listed).await;
         let groups: Vec<_> = listed.into_values().flatten().collect();
         let offsets = tokio::select! {
             offsets = record_offsets(&parts, &groups) => offsets,
@@ -61,7 +53,10 @@ pub(crate) async fn run_monitor(
 
 /// Lists the groups that this broker coordinates, by partition of the groups topic. Omits a
 /// partition whose coordinator is unavailable.
-async fn list_local_groups(coordinators: &Groups, parts: &MonitorParts) -> Listings {
+pub(super) async fn list_local_groups(
+    coordinators: &Groups,
+    parts: &MonitorParts,
+) -> BTreeMap<u32, Vec<GroupDescription>> {
     let (image, own_id) = (parts.metadata.image(), parts.metadata.own_id());
     let lists = (0..GROUPS_TOPIC_PARTITIONS)
         .map(PartitionIdx)
@@ -72,7 +67,8 @@ async fn list_local_groups(coordinators: &Groups, parts: &MonitorParts) -> Listi
     join_all(lists).await.into_iter().flatten().collect()
 }
 
-async fn list_groups(
+/// Returns `None` while the coordinator is unavailable.
+pub(crate) async fn list_groups(
     coordinators: &Groups,
     partition: PartitionIdx,
 ) -> Option<Vec<GroupDescription>> {

@@ -13,9 +13,9 @@ mod topics;
 mod watchers;
 mod windows;
 
-pub(crate) use backup::RESTORED_OFFSETS_FILE;
+pub(crate) use backup::run_backups;
 pub use coordinators::Groups;
 pub(crate) use coordinators::run;
-pub(crate) use lag::run_monitor;
+pub(crate) use lag::{list_groups, run_monitor};
 pub(crate) use parts::{CoordinatorParts, MonitorParts, RecordEnds};
 pub use watchers::AssignmentWatch;

@@ -9,6 +9,7 @@ use headwater_record::Offset;
 
 use crate::metadata::MetadataHandle;
 use crate::peer::forward::Forwarding;
+use crate::peer::replica_service::LocalReplicas;
 use crate::runtime::clock::Clock;
 use crate::runtime::findings::Findings;
 use crate::runtime::memory::PeerBudget;
@@ -33,7 +34,7 @@ pub(crate) struct CoordinatorParts {
     pub(crate) findings: Findings,
 }
 
-/// Dependencies of the task that measures the groups' lag and backs up their offsets.
+/// Dependencies of the tasks that measure the groups' lag and back up their offsets.
 pub(crate) struct MonitorParts {
     pub(crate) metadata: MetadataHandle,
     pub(crate) registry: Arc<Registry>,
@@ -43,6 +44,7 @@ pub(crate) struct MonitorParts {
     pub(crate) forwarding: Option<Arc<Forwarding>>,
     pub(crate) metrics: GroupMetrics,
     pub(crate) record_ends: Arc<dyn RecordEnds>,
+    pub(crate) replicas: Arc<dyn LocalReplicas>,
 }
 
 /// A log can end in fillers, markers or aborted records, and most clients commit only up to the last record.

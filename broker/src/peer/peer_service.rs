@@ -46,8 +46,10 @@ impl PeerService for PeerServer {
             let message = format!("broker_id: this is broker {}", metadata.own_id());
             return Err(status_with_reason(Reason::InvalidField, message));
         }
-        let command = Command::SetTopicDefaults(self.settings.topics.for_cluster());
-        let command = EncodedCommand::encode(&command, &metadata.image())
+        let image = metadata.image();
+        let command =
+            Command::SetTopicDefaults(self.settings.topics.for_cluster().proposal(&image));
+        let command = EncodedCommand::encode(&command, &image)
             .map_err(|rejected| status(&rejected.into()))?
             .into();
         Ok(Response::new(v1::GetTopicDefaultsResponse { command }))

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use headwater_core::group::LogEnds;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::LogEnd;
 use headwater_core::placement::{Copies, LogCopy};
@@ -44,6 +45,7 @@ pub(crate) struct LagSelection {
 pub(crate) trait LocalReplicas: Send + Sync {
     fn log_dir(&self) -> LogDir;
     fn lags(&self, selection: &LagSelection) -> Vec<TopicLag>;
+    fn log_ends(&self) -> LogEnds;
 
     /// `None` if this broker has no open log of the partition, not even as a former replica.
     fn log_copy(&self, key: PartitionKey) -> Option<LogCopy>;
@@ -98,6 +100,14 @@ impl ReplicaService for ReplicaServer {
         Ok(Response::new(v1::ListLagsResponse {
             lags: self.0.lags(&selection),
         }))
+    }
+
+    async fn list_log_ends(
+        &self,
+        _: Request<v1::ListLogEndsRequest>,
+    ) -> Result<Response<v1::ListLogEndsResponse>, Status> {
+        let log_ends = self.0.log_ends().into_report().into();
+        Ok(Response::new(v1::ListLogEndsResponse { log_ends }))
     }
 
     async fn list_producers(
@@ -173,6 +183,28 @@ impl RemoteBrokers<'_> {
             }
         }
         responses.failed.pop().map_or(Ok(copies), Err)
+    }
+
+    /// Returns the ends of all tiered partitions, as far as their leaders respond.
+    pub(crate) async fn all_log_ends(self, local: &dyn LocalReplicas) -> LogEnds {
+        let call = |channel, request| async move {
+            let mut client =
+                ReplicaServiceClient::new(channel).max_decoding_message_size(REPORT_BYTES_MAX);
+            client.list_log_ends(request).await
+        };
+        let mut ends = local.log_ends();
+        let (others, request) = (self.other_brokers(), v1::ListLogEndsRequest {});
+        for (broker, response) in self
+            .fan_out(others, REPORT_TIMEOUT, request, call)
+            .await
+            .succeeded
+        {
+            match LogEnds::from_report(&response.log_ends) {
+                Ok(reported) => ends.merge(reported),
+                Err(error) => tracing::warn!(%broker, %error, "cannot read a broker's log ends"),
+            }
+        }
+        ends
     }
 
     /// Returns the selected lags of the other brokers that respond.

@@ -5,28 +5,21 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use headwater_core::ids::{BrokerId, PartitionIdx, StorageId};
-use headwater_core::metadata::{Broker, Format, Identity, Image, Partition};
+use headwater_core::ids::{BrokerId, StorageId};
+use headwater_core::metadata::{Broker, Format, Identity, Image};
 use headwater_core::quorum::{Survivor, Voters};
 use headwater_log::{Disk, OsDisk};
-use headwater_tier::bucket;
+pub use headwater_tier::recovery::LocalCopy;
+use headwater_tier::recovery::{
+    LoweredOffset, OffsetChoice, ProblemReport, QuorumRecovery, UnreadableObject, VanishedTopic,
+};
+use headwater_tier::{Tier, bucket};
 use serde::Serialize;
 use uuid::Uuid;
 
+use super::restore::{CACHE, GroupsReport, SettingsReport};
 use crate::runtime::clock::boot_id;
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
-
-/// The state of the survivor's copy of a partition, according to its own metadata.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum LocalCopy {
-    /// In sync or eligible.
-    Complete,
-    /// May lack acknowledged records.
-    OutOfSync,
-    /// Only the tier's records remain.
-    Absent,
-}
 
 /// One partition before the recovery.
 #[derive(Debug, Serialize)]
@@ -49,13 +42,30 @@ pub struct Plan {
     pub brokers_given_up: Vec<u32>,
     /// Term of the last metadata entry on this disk.
     pub term: u64,
-    /// Index of that entry. Later changes are lost.
+    /// Index of that entry. Later changes are lost unless the tier has them.
     pub index: u64,
     /// False if this broker is already the only one.
     pub is_needed: bool,
     /// The directory that receives the old metadata files.
     pub backup_dir: PathBuf,
+    /// False if the plan rests on the survivor alone.
+    pub is_tier_read: bool,
     pub partitions: Vec<PartitionPlan>,
+    /// Topics that the survivor lacked, or had with older settings.
+    pub topics_from_tier: Vec<String>,
+    pub vanished_topics: Vec<VanishedTopic>,
+    /// Unreadable objects for which an older version was used.
+    pub unread_objects: Vec<UnreadableObject>,
+    /// Missing or damaged manifests and pages.
+    pub problems: Vec<ProblemReport>,
+    /// Offsets from the tier that were past the recovered end and were lowered to it.
+    pub lowered_offsets: Vec<LoweredOffset>,
+    #[serde(flatten)]
+    pub repeats: GroupsReport,
+    /// Whether the survivor's offsets that have no backup return to the log start.
+    pub rewinds_other_offsets: bool,
+    #[serde(flatten)]
+    pub settings: SettingsReport,
     /// Commands that make topics with a minimum ISR above one writable again.
     pub commands_for_writes: Vec<String>,
     /// Commands that restore the replication factors once new brokers have joined.
@@ -66,7 +76,10 @@ pub struct Plan {
 pub struct Recovery {
     dir: PathBuf,
     own_id: BrokerId,
+    disk: Arc<dyn Disk>,
     survivor: Survivor,
+    planned: QuorumRecovery,
+    is_tier_read: bool,
 }
 
 impl Recovery {
@@ -85,7 +98,7 @@ impl Recovery {
             Format::detect(&*disk) == Some(Format::Quorum),
             "{path} has no readable quorum log; a single broker needs no recovery"
         );
-        let survivor = Survivor::open(disk)?;
+        let survivor = Survivor::open(disk.clone())?;
         let own_id = identity.broker();
         let own_id = own_id
             .filter(|own_id| survivor.image.broker(*own_id).is_some())
@@ -94,7 +107,10 @@ impl Recovery {
         Ok(Recovery {
             dir,
             own_id,
+            disk,
+            planned: QuorumRecovery::without_tier(&survivor.image, own_id),
             survivor,
+            is_tier_read: false,
         })
     }
 
@@ -113,45 +129,42 @@ impl Recovery {
             .any(|(_, partition)| partition.tier.is_some())
     }
 
-    /// Advances the tier heads to include uploads that this broker's metadata does not record.
-    /// Garbage collection would otherwise delete those objects.
-    pub async fn read_tier(&mut self, url: &str, credentials: Option<&Path>) -> anyhow::Result<()> {
+    /// Adds the topics, settings, records and offsets that the tier has beyond this broker's.
+    pub async fn read_tier(
+        &mut self,
+        url: &str,
+        credentials: Option<&Path>,
+        offsets: OffsetChoice,
+    ) -> anyhow::Result<()> {
         let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
         let store = store::open(url, credentials, &self.dir, &options, &metrics)?;
-        let image = &mut self.survivor.image;
+        let image = &self.survivor.image;
         let cluster = image.cluster().context("the cluster is not formed")?.id;
         ensure!(
             bucket::clusters(&*store).await?.contains(&cluster.0),
             "{} has no objects of cluster {cluster}; specify the brokers' tier.url",
             store::redacted(url)
         );
-        let heads = image.all_partitions().map(|(key, it)| (key, it.tier));
-        for (key, current) in heads.collect::<Vec<_>>() {
-            let newest = bucket::newest_manifest(&*store, cluster.0, key).await?;
-            let Some(head) = newest.value.map(|it| it.head()) else {
-                continue;
-            };
-            if current.is_none_or(|current| head.number > current.number && head.end >= current.end)
-            {
-                ensure!(image.set_tier_head(key, head), "invalid manifest: {head:?}");
-            }
-        }
+        let tier = Tier::new(store, cluster.0, CACHE);
+        self.planned = QuorumRecovery::plan(image, self.own_id, &tier, offsets).await?;
+        self.is_tier_read = true;
         Ok(())
     }
 
     /// Computes the effects of the recovery without changing anything.
     pub fn plan(&self) -> Plan {
-        let Survivor { image, last, .. } = &self.survivor;
+        let (planned, last) = (&self.planned, self.survivor.last);
+        let image = &planned.image;
         let others = image.brokers().filter(|broker| broker.id != self.own_id);
         let brokers_given_up: Vec<u32> = others.map(|broker| broker.id.0).collect();
         let mut partitions = Vec::new();
         for topic in image.all_topics() {
-            for (PartitionIdx(index), it) in (0..).map(PartitionIdx).zip(&topic.partitions) {
+            for (key, partition) in topic.keyed_partitions() {
                 partitions.push(PartitionPlan {
                     topic: topic.name.to_string(),
-                    partition: index,
-                    local_copy: local_copy(it, self.own_id),
-                    tier_end_offset: it.tier.map(|head| head.end.get()),
+                    partition: key.index,
+                    local_copy: planned.local_copy(key),
+                    tier_end_offset: partition.tier.map(|head| head.end.get()),
                 });
             }
         }
@@ -160,6 +173,7 @@ impl Recovery {
         Plan {
             broker_id: self.own_id.0,
             is_needed: !brokers_given_up.is_empty()
+                || !planned.topics_from_tier.is_empty()
                 || self.survivor.is_rejoining
                 || self.survivor.diverged_at.is_some()
                 || self.survivor.voters != Voters::single(self.own_id),
@@ -167,7 +181,20 @@ impl Recovery {
             term: last.term,
             index: self.survivor.diverged_at.map_or(last.index, |it| it - 1),
             backup_dir: self.dir.join(backup),
+            is_tier_read: self.is_tier_read,
             partitions,
+            topics_from_tier: planned.topics_from_tier.clone(),
+            vanished_topics: planned.vanished_topics.clone(),
+            unread_objects: [
+                &planned.unreadable_objects[..],
+                &planned.offsets.unreadable_objects,
+            ]
+            .concat(),
+            problems: planned.problems.clone(),
+            lowered_offsets: planned.offsets.lowered_offsets.clone(),
+            repeats: GroupsReport::new(&planned.offsets),
+            rewinds_other_offsets: planned.rewinds_other_offsets,
+            settings: SettingsReport::new(image),
             commands_for_writes,
             commands_for_replicas,
         }
@@ -177,20 +204,10 @@ impl Recovery {
     /// must be run again.
     pub fn apply(self) -> anyhow::Result<()> {
         let backup = self.plan().backup_dir;
-        let image = self.survivor.image.clone().into_recovered(self.own_id)?;
         back_up(&self.dir, &backup)
             .with_context(|| format!("copying the metadata to {}", backup.display()))?;
-        Ok(self.survivor.form_quorum(self.own_id, &image)?)
-    }
-}
-
-fn local_copy(partition: &Partition, own_id: BrokerId) -> LocalCopy {
-    if partition.isr.contains(&own_id) || partition.eligible.contains(&own_id) {
-        LocalCopy::Complete
-    } else if partition.replicas.contains(&own_id) {
-        LocalCopy::OutOfSync
-    } else {
-        LocalCopy::Absent
+        self.planned.apply(self.survivor, &*self.disk)?;
+        Ok(())
     }
 }
 

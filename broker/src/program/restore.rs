@@ -11,60 +11,45 @@
 //! restore again starts over.
 
 mod directory;
-mod groups;
 mod holding;
 mod name;
-mod partition;
-mod point_in_time;
 mod protect;
 mod release;
 mod report;
 mod select;
-mod source;
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use futures::future::LocalBoxFuture;
-use futures::{StreamExt as _, TryStreamExt as _, stream};
-use headwater_core::ids::{ClusterId, ProducerId};
-use headwater_core::metadata::TierHead;
-use headwater_log::{Disk, highest_producer_id};
+use headwater_core::ids::ClusterId;
+use headwater_log::Disk;
 use headwater_tier::lineage::{Lineage, Search};
-use headwater_tier::{CacheLimits, Manifest, Store, Tier, VerifyDepth};
+use headwater_tier::recovery::{RestorePlan, ScanOptions, ScanProgress};
+use headwater_tier::{CacheLimits, Store, Tier, VerifyDepth};
 use uuid::Uuid;
 
 pub(crate) use directory::{check_finished, is_unfinished};
+pub use headwater_tier::recovery::{
+    LoweredOffset, OffsetChoice, PartitionReport, ProblemReport, RepeatedRecords, UnreadableObject,
+    VanishedTopic,
+};
 pub(crate) use holding::report_holds;
 pub(crate) use name::name_cluster;
 pub use release::{ReleaseOptions, release_hold};
-pub use report::{
-    HoldReport, LoweredOffset, PartitionReport, ProblemReport, RestoreReport, TopicReport,
-    UnreadableObject, VanishedTopic,
-};
+pub use report::{GroupsReport, HoldReport, RestoreReport, SettingsReport, TopicReport};
 pub(crate) use select::FirstStart;
 
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
 use directory::{Directory, DirectoryState, UnfinishedRestore};
-use groups::RestoredGroups;
-use partition::{PartitionScan, ScanProgress};
-use source::SourceMetadata;
 
 /// Cache for manifests, pages and footers, and for the batches after the newest producer snapshot.
-const CACHE: CacheLimits = CacheLimits {
+pub(super) const CACHE: CacheLimits = CacheLimits {
     chunk_bytes: 64 << 20,
     meta_bytes: 64 << 20,
 };
-
-/// Number of partitions processed concurrently.
-const PARTITION_CONCURRENCY: usize = 8;
-
-/// Number of producer ids to skip, because the old cluster may have allocated ids that the bucket
-/// does not record.
-const PRODUCER_ID_GAP: i64 = 1_000_000;
 
 /// The source, destination and options of a restore.
 pub struct RestoreOptions {
@@ -84,6 +69,7 @@ pub struct RestoreOptions {
     pub drill: bool,
     /// Leaves out the records appended after this time, in milliseconds since the Unix epoch.
     pub until_ms: Option<i64>,
+    pub offsets: OffsetChoice,
     /// Whether to read every object and verify its checksums, instead of checking only its
     /// existence and length.
     pub checksums: bool,
@@ -115,6 +101,7 @@ impl RestoreOptions {
             adopt: false,
             drill: false,
             until_ms: None,
+            offsets: OffsetChoice::Consistent,
             managed: None,
             checksums: false,
             dry_run: false,
@@ -269,13 +256,6 @@ struct Restore {
     lineage: Lineage,
 }
 
-/// The result of scanning the bucket.
-struct BucketScan {
-    source: SourceMetadata,
-    partition_scans: Vec<PartitionScan>,
-    groups: RestoredGroups,
-}
-
 impl Restore {
     async fn run(self) -> anyhow::Result<RestoreReport> {
         let RestoreOptions { adopt, dry_run, .. } = self.options;
@@ -285,44 +265,35 @@ impl Restore {
             VerifyDepth::Length
         };
         if dry_run {
-            let scan = self.scan_bucket(Some(depth)).await?;
+            let plan = self.plan(Some(depth)).await?;
             if adopt {
-                self.check_may_adopt(&scan).await?;
+                self.check_may_adopt(&plan.scan).await?;
             }
-            return Ok(self.report(&scan, adopt, &[]));
+            return Ok(self.report(&plan, adopt, &[]));
         }
         let protected = if adopt {
             self.fence_and_scan(depth).await?
         } else {
             self.hold_and_scan(depth).await?
         };
-        let (directory, scan) = (protected.directory, protected.scan);
+        let (directory, mut plan) = (protected.directory, protected.plan);
         // A manifest or page may have become unreadable since the adoption check. In that case the
         // objects are not adopted, and an operator must decide what to do.
-        let adopted = adopt && scan.first_unreadable().is_none();
-        let report = self.report(&scan, adopted, &protected.held_clusters);
+        let adopted = adopt && plan.scan.first_unreadable().is_none();
+        let report = self.report(&plan, adopted, &protected.held_clusters);
         self.stop_if_requested(Step::Manifests)?;
         self.new_tier.put_lineage(&self.lineage).await?;
-        let manifests = self.write_manifests(&scan).await?;
-        self.stop_if_requested(Step::Logs)?;
-        let heads = manifests
-            .iter()
-            .map(|manifest| (manifest.key, manifest.head()));
-        let plan = directory::Plan {
-            cluster: ClusterId(self.new_tier.cluster()),
-            adopted: adopted.then_some(ClusterId(self.old_tier.cluster())),
-            next_producer: scan.next_producer_id(),
-            groups: scan.groups.offsets,
-            image: scan.source.image,
-            heads: heads.collect(),
-            seeds: scan
-                .partition_scans
-                .into_iter()
-                .map(|partition_scan| (partition_scan.key, partition_scan.seed))
-                .collect(),
+        let on_progress = |partitions, partitions_total| {
+            (self.options.progress)(Progress::Writing {
+                partitions,
+                partitions_total,
+            });
         };
+        plan.write_objects(&self.new_tier, &on_progress).await?;
+        self.stop_if_requested(Step::Logs)?;
+        let cluster = ClusterId(self.new_tier.cluster());
         let stop_before = self.options.testing.stop_before;
-        tokio::task::spawn_blocking(move || directory.fill(plan, stop_before))
+        tokio::task::spawn_blocking(move || directory.fill(plan, cluster, adopted, stop_before))
             .await
             .context("filling the data directory")??;
         Ok(report)
@@ -351,60 +322,26 @@ impl Restore {
     }
 
     /// Scans the bucket. Without a `depth`, reads only manifests and pages.
-    async fn scan_bucket(&self, depth: Option<VerifyDepth>) -> anyhow::Result<BucketScan> {
-        let source = SourceMetadata::read(self.old_tier.store(), self.old_tier.cluster()).await?;
-        let partitions = source.partitions();
-        let counters = ScanProgress::new(partitions.len(), self.options.progress.clone());
-        let partition_scans = partitions.into_iter().map(|(topic, key, committed)| {
-            let counters = &counters;
-            async move {
-                partition::scan(
-                    &self.old_tier,
-                    key,
-                    committed,
-                    depth,
-                    self.options.until_ms,
-                    counters,
-                )
-                .await
-                .with_context(|| format!("scanning {topic}/{}", key.index))
-            }
-        });
-        let mut partition_scans: Vec<PartitionScan> = stream::iter(partition_scans)
-            .buffer_unordered(PARTITION_CONCURRENCY)
-            .try_collect()
-            .await?;
-        partition_scans.sort_by_key(|partition_scan| partition_scan.key);
-        let groups = RestoredGroups::read(&self.old_tier, &source.image, &partition_scans).await?;
-        Ok(BucketScan {
-            source,
-            partition_scans,
-            groups,
-        })
-    }
-
-    async fn write_manifests(&self, scan: &BucketScan) -> anyhow::Result<Vec<Manifest>> {
-        let manifests = scan
-            .partition_scans
-            .iter()
-            .filter_map(|partition_scan| partition_scan.manifest.as_ref());
-        let total = manifests.clone().count();
-        let mut written = Vec::with_capacity(total);
-        let mut writes = stream::iter(manifests)
-            .map(|manifest| self.new_tier.write_first_manifest(manifest))
-            .buffer_unordered(PARTITION_CONCURRENCY);
-        while let Some(manifest) = writes.next().await {
-            written.push(manifest.context("writing the new cluster's first manifests")?);
-            (self.options.progress)(Progress::Writing {
-                partitions: written.len(),
-                partitions_total: total,
+    async fn plan(&self, depth: Option<VerifyDepth>) -> anyhow::Result<RestorePlan> {
+        let on_progress = &|scanned: ScanProgress| {
+            (self.options.progress)(Progress::Checked {
+                partitions: scanned.partitions,
+                partitions_total: scanned.partitions_total,
+                objects: scanned.objects,
+                bytes: scanned.bytes,
             });
-        }
-        Ok(written)
+        };
+        let options = ScanOptions {
+            depth,
+            until_ms: self.options.until_ms,
+            on_progress,
+        };
+        Ok(RestorePlan::plan(&self.old_tier, options, self.options.offsets).await?)
     }
 
-    fn report(&self, scan: &BucketScan, adopted: bool, holds: &[Uuid]) -> RestoreReport {
-        let start = start_command(&self.options);
+    fn report(&self, plan: &RestorePlan, adopted: bool, holds: &[Uuid]) -> RestoreReport {
+        let defaults = SettingsReport::new(&plan.scan.source.image).topic_defaults;
+        let start = start_command(&self.options, &defaults);
         let holder = self.new_tier.cluster().to_string();
         let hold = |&cluster| HoldReport {
             cluster_id: cluster,
@@ -414,7 +351,7 @@ impl Restore {
             &self.marker_contents(),
             self.options.dry_run,
             adopted,
-            scan,
+            plan,
             holds.iter().map(hold).collect(),
             start,
         )
@@ -434,43 +371,6 @@ fn stop_if_requested(stop_before: Option<Step>, step: Step) -> anyhow::Result<()
     Ok(())
 }
 
-impl BucketScan {
-    /// Returns the first unreadable manifest or page, without which the set of live objects is
-    /// unknown.
-    fn first_unreadable(&self) -> Option<&str> {
-        let mut unreadable = self
-            .partition_scans
-            .iter()
-            .filter_map(|partition_scan| partition_scan.unreadable_object.as_deref());
-        unreadable.next()
-    }
-
-    /// Returns the clusters that wrote the objects found.
-    fn origins(&self) -> BTreeSet<Uuid> {
-        self.partition_scans
-            .iter()
-            .flat_map(|partition_scan| &partition_scan.origins)
-            .copied()
-            .collect()
-    }
-
-    /// Returns a producer id above every id of the old cluster.
-    fn next_producer_id(&self) -> ProducerId {
-        let snapshots = self
-            .partition_scans
-            .iter()
-            .filter_map(|partition_scan| partition_scan.seed.producers.as_deref());
-        let highest_seen = snapshots.filter_map(highest_producer_id).max();
-        let after_seen = highest_seen.map_or(0, |highest_seen| highest_seen.saturating_add(1));
-        let next_in_metadata = self.source.image.next_producer_id().0;
-        ProducerId(
-            next_in_metadata
-                .max(after_seen)
-                .saturating_add(PRODUCER_ID_GAP),
-        )
-    }
-}
-
 /// Quotes text for a shell.
 fn shell_quote(text: &str) -> String {
     if text
@@ -483,19 +383,20 @@ fn shell_quote(text: &str) -> String {
     }
 }
 
-/// Returns the command that starts the restored broker with the right data directory and tier.
-fn start_command(options: &RestoreOptions) -> String {
+/// Returns the command that starts the restored broker with the right data directory, tier and
+/// topic defaults.
+fn start_command(options: &RestoreOptions, topic_defaults: &[String]) -> String {
     let mut command = format!(
         "headwater-broker --data-dir {} --set {}",
         shell_quote(&options.data_dir.display().to_string()),
         shell_quote(&format!("tier.url={}", options.from))
     );
-    if let Some(dir) = &options.credentials_dir {
-        let setting = format!("tier.credentials_dir={}", dir.display());
+    let credentials = options
+        .credentials_dir
+        .iter()
+        .map(|dir| format!("tier.credentials_dir={}", dir.display()));
+    for setting in credentials.chain(topic_defaults.iter().cloned()) {
         command.push_str(&format!(" --set {}", shell_quote(&setting)));
     }
     command
 }
-
-/// A partition's head according to the metadata snapshot.
-type CommittedHead = Option<TierHead>;

@@ -17,14 +17,9 @@ use crate::{frame, keys, wire};
 
 const SNAPSHOT_MAGIC: [u8; 4] = *b"HWTI";
 const TOPIC_MAGIC: [u8; 4] = *b"HWTT";
-const GROUP_OFFSETS_MAGIC: [u8; 4] = *b"HWTG";
 
 /// Number of snapshots kept. The older ones are fallbacks in case the newest is unreadable.
 const SNAPSHOTS_KEPT: usize = 8;
-
-/// Number of offset snapshots kept per group coordinator. The older one is a fallback in case the
-/// newest is unreadable.
-const OFFSET_SNAPSHOTS_KEPT: usize = 2;
 
 /// Number of topic objects kept per topic. The older ones are fallbacks in case the newest is
 /// unreadable.
@@ -36,9 +31,9 @@ const TOPIC_OBJECTS_KEPT: usize = 4;
 const MANIFESTS_SEARCHED_MAX: usize = 16;
 
 /// Maximum size of a metadata snapshot, large enough for the largest possible metadata image.
-const SNAPSHOT_BYTES_MAX: u64 = 8 * FRAME_BYTES_MAX;
+pub(crate) const SNAPSHOT_BYTES_MAX: u64 = 8 * FRAME_BYTES_MAX;
 
-/// The encoded metadata, or committed group offsets, as of a revision.
+/// The encoded metadata as of a revision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
     pub revision: u64,
@@ -61,30 +56,6 @@ impl Tier {
             .await?;
         self.prune(&format!("{cluster}/metadata/"), &key, SNAPSHOTS_KEPT)
             .await
-    }
-
-    /// Writes the committed offsets of a coordinator's groups, and deletes all earlier versions
-    /// except the most recent one.
-    pub async fn put_offset_snapshot(
-        &self,
-        partition: u32,
-        snapshot: &Snapshot,
-    ) -> Result<(), TierError> {
-        let cluster = self.cluster();
-        let message = wire::Snapshot {
-            cluster: cluster.into(),
-            revision: snapshot.revision,
-            image: snapshot.image.clone(),
-        };
-        let key = keys::groups(cluster, partition, snapshot.revision);
-        self.put(&key, frame::encode(GROUP_OFFSETS_MAGIC, &message))
-            .await?;
-        self.prune(
-            &keys::groups_prefix(cluster, partition),
-            &key,
-            OFFSET_SNAPSHOTS_KEPT,
-        )
-        .await
     }
 
     /// Deletes all but the newest `count` objects under a prefix. Never deletes `just_written`.
@@ -214,23 +185,6 @@ pub async fn newest_snapshot(
     .await
 }
 
-/// Returns the newest readable offsets snapshot of each group coordinator.
-pub async fn newest_offset_snapshots(
-    store: &dyn Store,
-    cluster: Uuid,
-) -> Result<Vec<Newest<Snapshot>>, TierError> {
-    let mut groups = Vec::new();
-    for directory in store.directories(&format!("{cluster}/groups/")).await? {
-        let objects = list_all(store, &format!("{cluster}/groups/{directory}/")).await?;
-        let newest = newest(store, objects, SNAPSHOT_BYTES_MAX, |bytes| {
-            let message: wire::Snapshot = frame::decode(GROUP_OFFSETS_MAGIC, bytes)?;
-            snapshot_of(cluster, &message.cluster, message.revision, message.image)
-        });
-        groups.push(newest.await?);
-    }
-    Ok(groups)
-}
-
 /// Returns the newest readable topic object of each topic that has objects.
 pub async fn topics(
     store: &dyn Store,
@@ -258,7 +212,7 @@ pub async fn topics(
     Ok(topics)
 }
 
-fn snapshot_of(
+pub(crate) fn snapshot_of(
     cluster: Uuid,
     stored_cluster: &[u8],
     revision: u64,
@@ -272,7 +226,7 @@ fn snapshot_of(
 }
 
 /// Returns the last readable one of `objects`.
-async fn newest<T>(
+pub(crate) async fn newest<T>(
     store: &dyn Store,
     objects: Vec<String>,
     bytes_max: u64,

@@ -24,8 +24,10 @@ pub mod lineage;
 mod manifest;
 mod members;
 mod object;
+mod offset_backup;
 mod owner;
 mod partition;
+pub mod recovery;
 mod retain;
 mod state;
 pub mod store;
@@ -46,6 +48,7 @@ pub use hold::Hold;
 pub use manifest::{Entry, Head, Manifest, PageRef, decode_page};
 pub use members::{Members, Owner};
 pub use object::{Footer, IndexEntry};
+pub use offset_backup::{GroupListings, OffsetBackups};
 pub use partition::{
     Action, CompactionStatus, Compactor, Damage, Failure, LogState, Partition, Policy, Proposal,
 };

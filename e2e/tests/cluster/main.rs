@@ -9,6 +9,7 @@ mod admin;
 mod checker;
 mod closing;
 mod compaction;
+mod disaster;
 mod failed_records;
 mod failover;
 mod fault;

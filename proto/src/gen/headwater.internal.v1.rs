@@ -1893,6 +1893,16 @@ pub struct LogCopy {
     #[prost(bool, tag = "4")]
     pub intact: bool,
 }
+/// Selects all tiered partitions that the broker leads.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListLogEndsRequest {}
+/// The ends of the leader's logs.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListLogEndsResponse {
+    /// An encoded `headwater.storage.group.v1.LogEnds`.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub log_ends: ::prost::bytes::Bytes,
+}
 /// Generated client implementations.
 pub mod replica_service_client {
     #![allow(
@@ -2103,6 +2113,36 @@ pub mod replica_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Returns the ends of the tiered partitions that this broker leads, for a backup of committed offsets.
+        pub async fn list_log_ends(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListLogEndsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListLogEndsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.internal.v1.ReplicaService/ListLogEnds",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.internal.v1.ReplicaService",
+                        "ListLogEnds",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -2148,6 +2188,14 @@ pub mod replica_service_server {
             request: tonic::Request<super::DescribeCopiesRequest>,
         ) -> std::result::Result<
             tonic::Response<super::DescribeCopiesResponse>,
+            tonic::Status,
+        >;
+        /// Returns the ends of the tiered partitions that this broker leads, for a backup of committed offsets.
+        async fn list_log_ends(
+            &self,
+            request: tonic::Request<super::ListLogEndsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListLogEndsResponse>,
             tonic::Status,
         >;
     }
@@ -2396,6 +2444,51 @@ pub mod replica_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = DescribeCopiesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.internal.v1.ReplicaService/ListLogEnds" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListLogEndsSvc<T: ReplicaService>(pub Arc<T>);
+                    impl<
+                        T: ReplicaService,
+                    > tonic::server::UnaryService<super::ListLogEndsRequest>
+                    for ListLogEndsSvc<T> {
+                        type Response = super::ListLogEndsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListLogEndsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ReplicaService>::list_log_ends(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListLogEndsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -83,7 +83,12 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             .collect(),
         Proof::Tier => vec![e2e("tier", 2, "")],
         Proof::Packages => vec![xtask("dist --no-lto"), e2e("installation", 2, "")],
-        Proof::Cluster => vec![e2e("cluster", 1, "--skip upgrade:: --skip metadata_cost::")],
+        Proof::Cluster => vec![e2e(
+            "cluster",
+            1,
+            "--skip upgrade:: --skip metadata_cost:: --skip disaster::long",
+        )],
+        Proof::Disasters => vec![e2e("cluster", 1, "disaster::long")],
         Proof::MetadataCost => vec![e2e("cluster", 1, "metadata_cost::")],
         Proof::BrokerKills => vec![exhaustive(e2e("kill", 2, ""))],
         Proof::StoreOutage => vec![exhaustive(e2e("tier", 1, "outage::"))],

@@ -49,6 +49,8 @@ pub(super) enum Proof {
     StoreOutage,
     /// Puts three brokers through 50 faults and a rolling restart under load.
     ClusterFaults,
+    /// Destroys 30 busy clusters, and restores or recovers each.
+    Disasters,
     /// Injects network, disk, clock and store faults into five brokers for 30 minutes, with three client libraries and
     /// both durability classes. Needs root.
     Chaos,
@@ -118,6 +120,7 @@ impl Proof {
             Proof::BrokerKills => [BROKER_PROCESS_SOURCES, &["e2e/tests/kill.rs"]].concat(),
             Proof::Cluster
             | Proof::ClusterFaults
+            | Proof::Disasters
             | Proof::AdminOperations
             | Proof::Upgrade
             | Proof::MetadataCost => [BROKER_PROCESS_SOURCES, &["e2e/tests/cluster"]].concat(),

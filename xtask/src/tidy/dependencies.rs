@@ -150,7 +150,7 @@ const TABLE: &[Rule] = &[
         // core: the driver reads the image and proposes heads.
         internal: &["headwater-core", "headwater-log", "headwater-record"],
         // opendal: object stores, behind the `Store` trait. prost: for messages that the tier
-        // stores in objects.
+        // stores in objects. serde: for the reports of a recovery.
         external: Only(&[
             "async-trait",
             "bytes",
@@ -158,6 +158,7 @@ const TABLE: &[Rule] = &[
             "opendal",
             "prost",
             "quick_cache",
+            "serde",
             "thiserror",
             "tracing",
             "uuid",

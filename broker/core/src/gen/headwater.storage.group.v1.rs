@@ -4,6 +4,51 @@
 pub struct Backup {
     #[prost(message, repeated, tag = "1")]
     pub groups: ::prost::alloc::vec::Vec<GroupBackup>,
+    /// Read after the offsets. Absent unless every broker supports feature level 13.
+    #[prost(message, optional, tag = "2")]
+    pub log_ends: ::core::option::Option<LogEnds>,
+}
+/// The file `restored-groups`. Before feature level 13, it had only `groups`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RestoredOffsets {
+    #[prost(message, repeated, tag = "1")]
+    pub groups: ::prost::alloc::vec::Vec<GroupBackup>,
+    /// The file has no effect on metadata below this revision.
+    #[prost(uint64, tag = "2")]
+    pub revision: u64,
+    /// Stored offsets that `groups` lacks return to the log start.
+    #[prost(bool, tag = "3")]
+    pub rewinds_others: bool,
+}
+/// The ends of the tiered partitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct LogEnds {
+    /// The highest metadata revision of the brokers that reported.
+    #[prost(uint64, tag = "1")]
+    pub revision: u64,
+    #[prost(message, repeated, tag = "2")]
+    pub topics: ::prost::alloc::vec::Vec<TopicEnds>,
+}
+/// The ends of one topic's partitions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TopicEnds {
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(message, repeated, tag = "2")]
+    pub partitions: ::prost::alloc::vec::Vec<PartitionEnd>,
+}
+/// The end of a leader's log.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PartitionEnd {
+    #[prost(uint32, tag = "1")]
+    pub partition: u32,
+    /// 0 if the log has no records. Absent if no leader reported.
+    #[prost(uint64, optional, tag = "2")]
+    pub offset: ::core::option::Option<u64>,
+    #[prost(uint32, tag = "3")]
+    pub leader_epoch: u32,
+    #[prost(bool, tag = "4")]
+    pub has_transactions: bool,
 }
 /// The committed offsets of one group.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -1,16 +1,47 @@
 //! Backups of committed offsets, for the tier and for data directories restored from it.
 //! `docs/format/groups.md` describes the format.
 
+use std::sync::Arc;
+
 use headwater_log::PartitionKey;
-use headwater_record::{LeaderEpoch, Offset};
+use headwater_record::LeaderEpoch;
 use prost::Message as _;
 use uuid::Uuid;
 
 use super::description::GroupDescription;
 use super::key::GroupKey;
+use super::log_ends::{LogEnds, malformed, read_offset};
 use super::state::CommittedOffset;
 use crate::metadata::WireError;
 use crate::pb::group as pb;
+
+/// The committed offsets of one coordinator's groups.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Backup {
+    pub groups: Vec<GroupOffsets>,
+    /// Read after the offsets, so all that a group wrote before its commit is below these ends.
+    /// `None` if a broker of the cluster did not support feature level 13.
+    pub log_ends: Option<Arc<LogEnds>>,
+}
+
+impl Backup {
+    pub fn encode(&self) -> Vec<u8> {
+        let groups = GroupOffsets::write_all(&self.groups);
+        let log_ends = self.log_ends.as_deref().map(Into::into);
+        pb::Backup { groups, log_ends }.encode_to_vec()
+    }
+
+    /// # Errors
+    /// Fails if a name, id or offset is invalid.
+    pub fn decode(bytes: &[u8]) -> Result<Backup, WireError> {
+        let message = pb::Backup::decode(bytes)?;
+        let log_ends = message.log_ends.map(LogEnds::try_from).transpose()?;
+        Ok(Backup {
+            groups: GroupOffsets::read_all(message.groups)?,
+            log_ends: log_ends.map(Arc::new),
+        })
+    }
+}
 
 /// The committed offsets of a group.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -29,8 +60,7 @@ impl From<&GroupDescription> for GroupOffsets {
 }
 
 impl GroupOffsets {
-    /// Encodes the offsets of groups. The encoding is deterministic.
-    pub fn encode(groups: &[GroupOffsets]) -> Vec<u8> {
+    pub(super) fn write_all(groups: &[GroupOffsets]) -> Vec<pb::GroupBackup> {
         let offset = |(partition, committed): &(PartitionKey, CommittedOffset)| pb::OffsetBackup {
             topic: partition.topic.into(),
             partition: partition.index,
@@ -42,31 +72,19 @@ impl GroupOffsets {
             group: group.key.to_string(),
             offsets: group.offsets.iter().map(offset).collect(),
         };
-        let groups = groups.iter().map(group).collect();
-        pb::Backup { groups }.encode_to_vec()
+        groups.iter().map(group).collect()
     }
 
-    /// Decodes the output of [`GroupOffsets::encode`].
-    ///
-    /// # Errors
-    /// Fails if a name, id or offset is invalid.
-    pub fn decode(bytes: &[u8]) -> Result<Vec<GroupOffsets>, WireError> {
-        let malformed = |field: &str, value: &dyn std::fmt::Display| {
-            WireError::Malformed(format!("{field}: {value}"))
-        };
-        let message = pb::Backup::decode(bytes).map_err(|error| malformed("offsets", &error))?;
+    pub(super) fn read_all(groups: Vec<pb::GroupBackup>) -> Result<Vec<GroupOffsets>, WireError> {
         let offset = |message: pb::OffsetBackup| {
             let topic =
                 Uuid::from_slice(&message.topic).map_err(|error| malformed("topic", &error))?;
-            let offset = i64::try_from(message.offset)
-                .ok()
-                .and_then(Offset::from_i64);
             let partition = PartitionKey {
                 topic,
                 index: message.partition,
             };
             let committed = CommittedOffset {
-                offset: offset.ok_or_else(|| malformed("offset", &message.offset))?,
+                offset: read_offset(message.offset)?,
                 leader_epoch: message.leader_epoch.map(LeaderEpoch),
                 metadata: message.metadata.into(),
                 sentinel: None,
@@ -83,12 +101,14 @@ impl GroupOffsets {
                 .collect::<Result<_, WireError>>()?;
             Ok(GroupOffsets { key, offsets })
         };
-        message.groups.into_iter().map(group).collect()
+        groups.into_iter().map(group).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use headwater_record::Offset;
+
     use super::*;
 
     #[test]
@@ -107,11 +127,15 @@ mod tests {
             key: GroupKey::new("shop", "billing/eu").unwrap(),
             offsets: vec![(partition, committed)],
         }];
-        let bytes = GroupOffsets::encode(&groups);
-        assert_eq!(GroupOffsets::decode(&bytes).unwrap(), groups);
-        assert!(GroupOffsets::decode(&bytes[..bytes.len() - 1]).is_err());
+        let backup = Backup {
+            groups: groups.into(),
+            log_ends: None,
+        };
+        let bytes = backup.encode();
+        assert_eq!(Backup::decode(&bytes).unwrap(), backup);
+        assert!(Backup::decode(&bytes[..bytes.len() - 1]).is_err());
         assert!(
-            GroupOffsets::decode(b"\x0a\x03\x0a\x01x").is_err(),
+            Backup::decode(b"\x0a\x03\x0a\x01x").is_err(),
             "no namespace"
         );
     }

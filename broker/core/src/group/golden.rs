@@ -5,17 +5,19 @@ use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::assignor::Assignor;
-use super::backup::GroupOffsets;
+use super::backup::{Backup, GroupOffsets};
 use super::classic::{Generation, GenerationMember, MemberAssignment, MemberInfo};
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
+use super::log_ends::{LogEnds, PartitionEnd};
 use super::record::{Decoded, decode, encode};
+use super::restored::RestoredOffsets;
 use super::state::{
     Change, Client, CommittedOffset, GroupKind, MemberProtocol, Membership, Ownership,
 };
 use super::subscription::{Subscription, TopicPattern};
 use super::transaction::{self, Enrolled, IdState, PendingOffset};
 use crate::golden::check;
-use crate::ids::PartitionIdx;
+use crate::ids::{PartitionIdx, Revision};
 use crate::metadata::testing::{name, topic_id};
 use crate::transaction::{
     CommitRun, Decision, Participant, Phase, Position, Producer, Receipt, Serial,
@@ -221,10 +223,42 @@ fn a_backup_keeps_its_bytes() {
         key: group(),
         offsets: vec![(partition(3), committed(None))],
     }];
+    let end = PartitionEnd {
+        offset: Offset::new(9),
+        leader_epoch: LeaderEpoch(2),
+        has_transactions: true,
+    };
+    let revision = Revision(7);
+    let partitions = [(partition(3), Some(end)), (partition(4), None)].into();
+    let backups = [
+        None,
+        Some(
+            LogEnds {
+                revision,
+                partitions,
+            }
+            .into(),
+        ),
+    ]
+    .map(|log_ends| Backup {
+        groups: groups.clone(),
+        log_ends,
+    });
+    check("group.Backup", &backups, Backup::encode, |bytes| {
+        Backup::decode(bytes).unwrap()
+    });
+
+    let released = RestoredOffsets::decode(&backups[0].encode()).unwrap();
+    assert_eq!(released.groups, groups);
+    let restored = RestoredOffsets {
+        groups,
+        revision,
+        rewinds_others: true,
+    };
     check(
-        "group.Backup",
-        &[groups],
-        |groups| GroupOffsets::encode(groups),
-        |bytes| GroupOffsets::decode(bytes).unwrap(),
+        "group.RestoredOffsets",
+        &[restored],
+        RestoredOffsets::encode,
+        |bytes| RestoredOffsets::decode(bytes).unwrap(),
     );
 }

@@ -44,6 +44,7 @@ mod driver;
 mod golden;
 mod key;
 pub mod limits;
+mod log_ends;
 mod lookup;
 mod loss;
 mod members;
@@ -55,6 +56,7 @@ mod reconcile;
 mod record;
 mod rejection;
 mod replay;
+mod restored;
 mod rewrite;
 mod state;
 mod subscription;
@@ -68,13 +70,14 @@ mod transaction;
 
 pub use account::GroupMemory;
 pub use assignor::Assignor;
-pub use backup::GroupOffsets;
+pub use backup::{Backup, GroupOffsets};
 pub use coordinator::{Coordinator, GroupConfig};
 pub use description::{
     ClassicPayloads, ClassicProtocol, GroupDescription, GroupState, GroupSummary, MemberDescription,
 };
 pub use driver::{Driver, DriverContext, DriverInput, DriverOutput, ReplicaStatus};
 pub use key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
+pub use log_ends::{LogEnds, PartitionEnd};
 pub use lookup::{
     Lookup, Route, coordinator_of, has_fenced_replica, led_epoch, look_up, look_up_transaction,
     partition_key,
@@ -85,6 +88,7 @@ pub use messages::{
     Assignment, Caller, Input, Join, Output, Progress, Rejection, Request, Response,
 };
 pub use replay::{LoadError, Replay, ReplayError};
+pub use restored::RestoredOffsets;
 pub use state::{Client, CommittedOffset, GroupKind};
 pub use subscription::{Subscription, SubscriptionError, TopicPattern};
 pub use topology::{TopicInfo, Topology};

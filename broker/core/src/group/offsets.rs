@@ -58,6 +58,8 @@ impl Coordinator {
                 self.renew_session(key, caller)?;
                 Committer::Consumer(&caller.member, caller.epoch)
             }
+            // A survivor's log still lists the members from before the recovery.
+            None if self.memory.is_restoring => Committer::NonMember,
             None => {
                 self.check_empty(key)?;
                 Committer::NonMember

@@ -338,13 +338,14 @@ impl Image {
         self.deleted_topics.get(&id).map(Arc::as_ref)
     }
 
-    /// Returns an image with only the cluster and one user topic, as stored in the bucket for each
-    /// topic. It has no brokers, so its partitions have no replicas.
+    /// Returns an image with only the cluster, its defaults and one user topic, as stored in the
+    /// bucket for each topic. It has no brokers, so its partitions have no replicas.
     pub fn with_single_topic(&self, id: TopicId) -> Image {
         let mut image = Image {
             revision: self.revision,
             feature_level: self.feature_level,
             cluster: self.cluster,
+            topic_defaults: self.topic_defaults.clone(),
             next_broker_id: self.next_broker_id,
             next_producer_id: self.next_producer_id,
             first_leader_epoch: self.first_leader_epoch,

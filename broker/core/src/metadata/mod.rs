@@ -8,6 +8,7 @@
 mod applied;
 mod command;
 mod decision;
+mod defaults;
 mod election;
 mod encoded;
 mod entities;
@@ -40,6 +41,7 @@ pub use command::{
     UpdateTopic,
 };
 pub(crate) use decision::Decision;
+pub use defaults::ConfiguredDefaults;
 pub use election::{ElectLeaders, ElectionKind, ElectionOutcome};
 pub use encoded::EncodedCommand;
 pub use entities::{

@@ -3,6 +3,7 @@
 use headwater_log::LogView;
 use headwater_record::{LeaderEpoch, Offset};
 
+use crate::group::PartitionEnd;
 use crate::replica::{CompactionStatus, LogMatch, Replica, UnverifiedLeader};
 use crate::role::Role;
 
@@ -47,6 +48,21 @@ pub struct PublishedState {
 }
 
 impl PublishedState {
+    /// Returns the log's end if this broker leads. Unlike the high watermark, it covers the records
+    /// that were acknowledged with `acks=1`.
+    pub fn leader_end(&self) -> Option<PartitionEnd> {
+        let has_records = self.view.log_start() < self.view.end();
+        Some(PartitionEnd {
+            offset: if has_records {
+                self.view.end()
+            } else {
+                Offset::ZERO
+            },
+            leader_epoch: self.serving_epoch?,
+            has_transactions: self.has_transactions,
+        })
+    }
+
     pub fn of(replica: &Replica, role: &Role) -> PublishedState {
         let log = replica.log();
         PublishedState {

@@ -6,18 +6,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
-use headwater_core::group::GroupOffsets;
-use headwater_core::ids::{ClusterId, ProducerId, StorageId};
-use headwater_core::metadata::{Cluster, Command, Identity, Image, LocalBackend};
-use headwater_log::{
-    Disk, FileCache, Journal, JournalLimits, Log, LogEnv, LogSeed, MarkStore, OsDisk, PartitionKey,
-};
-use headwater_tier::Head;
+use headwater_core::group::RestoredOffsets;
+use headwater_core::ids::{ClusterId, StorageId};
+use headwater_core::metadata::{Cluster, Identity};
+use headwater_log::{Disk, OsDisk};
+use headwater_tier::recovery::RestorePlan;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::{RestoreOptions, Step, stop_if_requested};
-use crate::group::RESTORED_OFFSETS_FILE;
 use crate::runtime::clock::{boot_id, format_timestamp};
 
 /// Marker file that exists for the whole duration of a restore. No broker starts while it exists.
@@ -25,21 +22,19 @@ const MARKER: &str = "unfinished-restore";
 const MARKER_NEW: &str = "unfinished-restore.new";
 
 /// The entries that a restore creates. A restarted restore removes and recreates them.
-const CREATED_ENTRIES: [&str; 6] = [
+const CREATED_ENTRIES: [&str; 7] = [
     "metadata",
     "topics",
     "marks",
     "identity",
     "identity.new",
-    RESTORED_OFFSETS_FILE,
+    RestoredOffsets::FILE,
+    RestoredOffsets::NEW_FILE,
 ];
 
 /// Entries allowed in an otherwise empty directory: the lock file, a temporary marker, and
 /// `lost+found` of a new file system.
 const IGNORED_ENTRIES: [&str; 3] = ["LOCK", MARKER_NEW, "lost+found"];
-
-/// Size of the file cache while the partition logs are created, which opens files one at a time.
-const OPEN_FILES_MAX: usize = 16;
 
 /// The parameters of an unfinished restore, stored in the marker file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -167,24 +162,6 @@ impl UnfinishedRestore {
     }
 }
 
-/// The contents to write to the directory.
-pub(super) struct Plan {
-    /// The new cluster.
-    pub(super) cluster: ClusterId,
-    /// The old cluster, if its objects are adopted.
-    pub(super) adopted: Option<ClusterId>,
-    /// Producer ids below this are never allocated.
-    pub(super) next_producer: ProducerId,
-    /// The committed offsets of consumer groups.
-    pub(super) groups: Vec<GroupOffsets>,
-    /// The old cluster's image.
-    pub(super) image: Image,
-    /// Heads under the new cluster's prefix.
-    pub(super) heads: Vec<(PartitionKey, Head)>,
-    /// The initial state of each partition's log.
-    pub(super) seeds: Vec<(PartitionKey, LogSeed)>,
-}
-
 /// A locked directory that is marked as unfinished.
 pub(super) struct Directory {
     disk: Arc<dyn Disk>,
@@ -247,48 +224,26 @@ impl Directory {
     }
 
     /// Fills the directory, metadata last, and removes the marker. Blocking.
-    pub(super) fn fill(self, plan: Plan, stop_before: Option<Step>) -> anyhow::Result<()> {
+    pub(super) fn fill(
+        self,
+        plan: RestorePlan,
+        id: ClusterId,
+        adopt: bool,
+        stop_before: Option<Step>,
+    ) -> anyhow::Result<()> {
         let disk = self.disk;
         if let Some(marker) = &self.pending_marker {
             write_marker(&*disk, marker)?;
         }
         let mut identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
-        identity.bind_cluster(plan.cluster)?;
-        // One shard is enough: at startup, the broker redistributes the sync marks among its own
-        // shards.
-        let marks = Arc::new(MarkStore::open(disk.clone(), 1)?);
-        // The journal stays unused: everything is synced directly.
-        let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 0)?;
-        let env = LogEnv {
-            disk: disk.clone(),
-            marks,
-            journal: Arc::new(journal),
-            files: Arc::new(FileCache::new(OPEN_FILES_MAX)),
-        };
-        for (key, seed) in &plan.seeds {
-            Log::seed(&env, *key, seed)?;
-        }
+        identity.bind_cluster(id)?;
+        plan.write_logs(&disk)?;
         stop_if_requested(stop_before, Step::Metadata)?;
         let cluster = Cluster {
-            id: plan.cluster,
+            id,
             first_storage: identity.storage(),
         };
-        let mut image = Image::restored(plan.image, cluster, plan.next_producer);
-        for (key, head) in plan.heads {
-            ensure!(
-                image.set_tier_head(key, head),
-                "the newest manifest of {key:?} is not a valid head: {head:?}"
-            );
-        }
-        if let Some(cluster) = plan.adopted {
-            image.apply(&Command::AdoptTier { cluster })?;
-        }
-        drop(LocalBackend::create_with(disk.clone(), image)?);
-        if !plan.groups.is_empty() {
-            let file = disk.open(Path::new(RESTORED_OFFSETS_FILE), true)?;
-            file.write_at(&[&GroupOffsets::encode(&plan.groups)], 0)?;
-            file.sync()?;
-        }
+        plan.write_metadata(&disk, cluster, adopt)?;
         stop_if_requested(stop_before, Step::Finish)?;
         disk.remove_file(Path::new(MARKER))?;
         Ok(disk.sync_dir(Path::new(""))?)

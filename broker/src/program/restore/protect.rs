@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use headwater_tier::limits::ADOPT_WAIT_MS;
+use headwater_tier::recovery::{BucketScan, RestorePlan};
 use headwater_tier::{TierError, VerifyDepth};
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::directory::Directory;
-use super::{BucketScan, Progress, Restore, Step, release};
+use super::{Progress, Restore, Step, release};
 
 /// Maximum length of the chain of adoptions to follow: an adopter may itself have been adopted.
 const ADOPTIONS_FOLLOWED_MAX: usize = 64;
@@ -26,7 +27,7 @@ const HOLD_LISTING_POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub(super) struct ProtectedScan {
     /// The new broker's directory, marked as unfinished.
     pub(super) directory: Directory,
-    pub(super) scan: BucketScan,
+    pub(super) plan: RestorePlan,
     /// Clusters that delete nothing while the new cluster's hold exists.
     pub(super) held_clusters: Vec<Uuid>,
 }
@@ -35,8 +36,8 @@ impl Restore {
     /// Writes the fence, waits until the old cluster must have seen it or stopped, and scans the
     /// bucket.
     pub(super) async fn fence_and_scan(&self, depth: VerifyDepth) -> anyhow::Result<ProtectedScan> {
-        let scan = self.scan_bucket(None).await?;
-        self.check_may_adopt(&scan).await?;
+        let plan = self.plan(None).await?;
+        self.check_may_adopt(&plan.scan).await?;
         let directory = self.begin_directory()?;
         self.stop_if_requested(Step::Fence)?;
         let cluster = self.old_tier.cluster();
@@ -49,12 +50,12 @@ impl Restore {
         // Check for holds again after writing the fence. A concurrent restore checks for a fence
         // after writing its hold, so at least one of the two sees the other.
         self.check_no_other_holds().await?;
-        let holds = self.hold_all(&scan).await?;
+        let holds = self.hold_all(&plan.scan).await?;
         self.wait_after_fence().await;
-        let scan = self.scan_bucket(Some(depth)).await?;
+        let plan = self.plan(Some(depth)).await?;
         Ok(ProtectedScan {
             directory,
-            scan,
+            plan,
             held_clusters: holds.into_iter().collect(),
         })
     }
@@ -74,16 +75,16 @@ impl Restore {
         }
         let mut holds = BTreeSet::from([cluster]);
         loop {
-            let scan = self.scan_bucket(Some(depth)).await?;
+            let plan = self.plan(Some(depth)).await?;
             // If the old cluster was itself restored, its manifests may reference objects of a
             // third cluster. If the scan led to a new hold, scan again, because those objects were
             // not yet protected during this scan.
             let before = holds.len();
-            holds.extend(self.hold_all(&scan).await?);
+            holds.extend(self.hold_all(&plan.scan).await?);
             if holds.len() == before {
                 return Ok(ProtectedScan {
                     directory,
-                    scan,
+                    plan,
                     held_clusters: holds.into_iter().collect(),
                 });
             }

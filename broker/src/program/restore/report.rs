@@ -3,11 +3,15 @@
 use std::collections::BTreeMap;
 
 use headwater_core::ids::TopicId;
-use headwater_tier::{ObjectProblem, ProblemKind};
+use headwater_core::limits::CLEANUP_PAUSE_MS;
+use headwater_core::metadata::{EffectiveConfig, Image, TopicDefaults};
+use headwater_tier::recovery::{
+    BucketScan, LoweredOffset, OffsetPlan, PartitionReport, RepeatedRecords, RestorePlan,
+    UnreadableObject, VanishedTopic,
+};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::BucketScan;
 use super::directory::UnfinishedRestore;
 use crate::runtime::clock::format_timestamp;
 
@@ -41,6 +45,10 @@ pub struct RestoreReport {
     pub groups: usize,
     /// Committed offsets that were past the restored end and were lowered to it.
     pub lowered_offsets: Vec<LoweredOffset>,
+    #[serde(flatten)]
+    pub repeats: GroupsReport,
+    #[serde(flatten)]
+    pub settings: SettingsReport,
     /// Partitions that may include records from after the point in time, as `topic/partition`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub partitions_after_time: Vec<String>,
@@ -51,6 +59,52 @@ pub struct RestoreReport {
     pub holds: Vec<HoldReport>,
     /// The command that starts the new broker.
     pub start_command: String,
+}
+
+/// The effect of a restore or a recovery on the groups that get their offsets from the tier.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct GroupsReport {
+    pub repeated_records: Vec<RepeatedRecords>,
+    /// Groups that may skip input whose output is lost.
+    pub unchecked_groups: Vec<String>,
+}
+
+impl GroupsReport {
+    pub(in crate::program) fn new(plan: &OffsetPlan) -> GroupsReport {
+        GroupsReport {
+            repeated_records: plan.repeated_records.clone(),
+            unchecked_groups: plan.unchecked_groups.clone(),
+        }
+    }
+}
+
+/// The settings that decide which records a restored or recovered cluster has and keeps.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct SettingsReport {
+    /// The defaults that differ from the built-in ones, each as `key=value`.
+    pub topic_defaults: Vec<String>,
+    /// Topics with tiering off. No group goes back to write their lost records again.
+    pub untiered_topics: Vec<String>,
+    /// Retention, compaction and garbage collection wait for this long after the first start.
+    pub cleanup_pause_ms: u64,
+}
+
+impl SettingsReport {
+    pub(in crate::program) fn new(image: &Image) -> SettingsReport {
+        let defaults = image
+            .topic_defaults()
+            .cloned()
+            .unwrap_or_else(TopicDefaults::unknown);
+        let built_in = EffectiveConfig::default();
+        let untiered = image
+            .topics()
+            .filter(|topic| !image.effective_config(topic, &built_in).tiering);
+        SettingsReport {
+            topic_defaults: defaults.settings_differing_from(&TopicDefaults::default()),
+            untiered_topics: untiered.map(|topic| topic.name.to_string()).collect(),
+            cleanup_pause_ms: CLEANUP_PAUSE_MS,
+        }
+    }
 }
 
 /// A hold on another cluster's objects, which the new cluster references.
@@ -74,101 +128,20 @@ pub struct TopicReport {
     pub partitions: Vec<PartitionReport>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct PartitionReport {
-    pub partition: u32,
-    /// First available offset.
-    pub log_start_offset: u64,
-    /// Offset after the last restored record. Later records never reached the tier, and new ones
-    /// start here.
-    pub end_offset: u64,
-    /// Number of segments in the tier.
-    pub objects: u64,
-    /// Bytes of records in those segments.
-    pub bytes: u64,
-    /// Whether the tier extends further than the snapshot recorded.
-    pub newer_than_snapshot: bool,
-    /// Objects that are missing or damaged, at most 100.
-    pub problems: Vec<ProblemReport>,
-    /// Total number of problems, including those not listed.
-    pub problems_total: u64,
-}
-
-/// An object that is missing or damaged.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct ProblemReport {
-    pub object_key: String,
-    /// First offset that is unreadable as a result.
-    pub base_offset: u64,
-    /// Offset after the last unreadable record.
-    pub end_offset: u64,
-    /// missing, length, checksum or unreadable.
-    pub kind: &'static str,
-    pub detail: String,
-}
-
-/// A topic that was not restored.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct VanishedTopic {
-    /// `namespace/name`.
-    pub topic: String,
-    pub topic_id: Uuid,
-    pub why: &'static str,
-}
-
-/// A committed offset of a consumer group that was lowered.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct LoweredOffset {
-    /// `namespace/name`.
-    pub group: String,
-    /// `namespace/name`.
-    pub topic: String,
-    pub partition: u32,
-    /// The offset that the group had committed.
-    pub from_offset: u64,
-    /// The end offset of the restored partition.
-    pub to_offset: u64,
-}
-
-/// A metadata object that could not be read.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct UnreadableObject {
-    pub object: String,
-    /// The reason why it is unreadable.
-    pub why: String,
-}
-
-impl From<ObjectProblem> for ProblemReport {
-    fn from(problem: ObjectProblem) -> ProblemReport {
-        ProblemReport {
-            object_key: problem.object,
-            base_offset: problem.range.start.get(),
-            end_offset: problem.range.end.get(),
-            kind: match problem.kind {
-                ProblemKind::Missing => "missing",
-                ProblemKind::Length => "length",
-                ProblemKind::Checksum => "checksum",
-                ProblemKind::Unreadable => "unreadable",
-            },
-            detail: problem.detail,
-        }
-    }
-}
-
 impl RestoreReport {
     pub(super) fn new(
         restore: &UnfinishedRestore,
         dry_run: bool,
         adopted: bool,
-        scan: &BucketScan,
+        plan: &RestorePlan,
         holds: Vec<HoldReport>,
         start_command: String,
     ) -> RestoreReport {
         let BucketScan {
             source,
             partition_scans,
-            groups,
-        } = scan;
+        } = &plan.scan;
+        let groups = &plan.offsets;
         let mut partitions: BTreeMap<Uuid, Vec<PartitionReport>> = BTreeMap::new();
         for partition_scan in partition_scans {
             let topic_partitions = partitions.entry(partition_scan.key.topic).or_default();
@@ -200,8 +173,10 @@ impl RestoreReport {
             topics: topics.collect(),
             vanished_topics: source.vanished_topics.clone(),
             unread_objects: [&source.unreadable_objects[..], &groups.unreadable_objects].concat(),
-            groups: groups.offsets.len(),
+            groups: groups.groups.len(),
             lowered_offsets: groups.lowered_offsets.clone(),
+            repeats: GroupsReport::new(groups),
+            settings: SettingsReport::new(&source.image),
             problems_total: problems.sum(),
             holds,
             start_command,

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use anyhow::{Context as _, bail, ensure};
 use headwater_tier::Tier;
 use headwater_tier::lineage::{Candidate, Choice, NoChoice, RestoreParameters, Search};
+use headwater_tier::recovery::SourceMetadata;
 use uuid::Uuid;
 
-use super::{RestoreOptions, SourceMetadata};
+use super::RestoreOptions;
 use crate::runtime::clock::format_timestamp;
 
 /// Maximum number of clusters in an error, which must fit into a condition of a Cluster.

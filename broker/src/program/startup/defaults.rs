@@ -26,7 +26,8 @@ pub(super) fn set_if_single_broker(
     if image.feature_level() < GROUPS_LEVEL || image.brokers().count() > 1 {
         return Ok(());
     }
-    match metadata.propose(Command::SetTopicDefaults(settings.topics.for_cluster())) {
+    let defaults = settings.topics.for_cluster().proposal(&image);
+    match metadata.propose(Command::SetTopicDefaults(defaults)) {
         // `topics.retention_bytes: 0` is valid in the broker's settings, but not in a topic.
         Err(error) if is_rejection(&error) => {
             tracing::warn!(%error, "this broker's topic defaults apply only to itself");
@@ -52,8 +53,8 @@ pub(super) async fn set_if_unanimous(
     metadata: &MetadataHandle,
     peers: &Peers,
 ) {
-    let local_defaults = settings.topics.for_cluster();
     let image = metadata.image();
+    let local_defaults = settings.topics.for_cluster().proposal(&image);
     // Skip brokers that are being replaced, because they will never respond again.
     let others: Vec<BrokerId> = image
         .brokers()

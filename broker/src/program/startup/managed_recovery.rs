@@ -8,6 +8,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use headwater_core::metadata::Broker;
 use headwater_proto::internal::v1::{PlanRecoveryResponse, Voter};
+use headwater_tier::recovery::OffsetChoice;
 use tokio::runtime::Handle;
 
 use crate::config::Settings;
@@ -99,7 +100,11 @@ pub(super) fn run_requested(settings: &Settings) -> anyhow::Result<()> {
     let plan = recovery.plan();
     if requested == position(plan.term as i64, plan.index as i64).as_bytes() {
         if let Some(tier) = &settings.tier {
-            let read = recovery.read_tier(&tier.url, tier.credentials_dir.as_deref());
+            let read = recovery.read_tier(
+                &tier.url,
+                tier.credentials_dir.as_deref(),
+                OffsetChoice::Consistent,
+            );
             Handle::current()
                 .block_on(read)
                 .context("reading the tier to recover the quorum")?;

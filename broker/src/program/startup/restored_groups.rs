@@ -1,27 +1,62 @@
-//! The first start after a restore from a tier commits the groups' offsets.
+//! The first start after a restore or a recovery commits the groups' offsets.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use headwater_core::group::{GroupOffsets, Request, Response};
+use headwater_core::group::{GroupOffsets, Request, Response, RestoredOffsets};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::metadata::Image;
+use headwater_log::{Disk, PartitionKey};
+use headwater_record::Offset;
+use tokio::time::{Instant, sleep};
 
 use crate::facade::Broker;
-use crate::group::{Groups, RESTORED_OFFSETS_FILE};
+use crate::group::{Groups, list_groups};
 use crate::runtime::auth::Principal;
+use crate::storage::partition::registry::Registry;
 
-/// Commits the offsets left by a restore, before any client connects.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// A survivor's damaged partition must not keep the broker from serving the others.
+const LOAD_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Commits the offsets left by a restore or a recovery, before any client connects.
 pub(super) async fn commit_restored_offsets(
     broker: &Broker,
     coordinators: &Groups,
-    data_dir: &Path,
+    registry: &Registry,
+    disk: &dyn Disk,
 ) -> anyhow::Result<()> {
-    let path = data_dir.join(RESTORED_OFFSETS_FILE);
-    let Some(bytes) = read(&path)? else {
+    let (image, file) = (broker.image(), RestoredOffsets::FILE);
+    let restored = RestoredOffsets::read(disk, &image);
+    let Some(mut restored) = restored.with_context(|| format!("reading {file}"))? else {
         return Ok(());
     };
-    let display_path = path.display();
-    let groups = GroupOffsets::decode(&bytes).with_context(|| format!("reading {display_path}"))?;
+    let logs = wait_for_logs(&image, registry).await;
+    let (mut stored, deadline) = (Vec::new(), Instant::now() + LOAD_TIMEOUT);
+    let coordinator_count = image
+        .groups_topic()
+        .map_or(0, |topic| topic.partitions.len() as u32);
+    for partition in (0..coordinator_count).map(PartitionIdx) {
+        loop {
+            if let Some(groups) = list_groups(coordinators, partition).await {
+                break stored.extend(groups.iter().map(GroupOffsets::from));
+            }
+            if Instant::now() >= deadline {
+                tracing::error!(
+                    partition = partition.0,
+                    "a group coordinator does not load, so its offsets are not restored"
+                );
+                break restored
+                    .groups
+                    .retain(|group| group.key.partition(coordinator_count) != partition);
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+    }
+    let groups = restored.into_commits(stored, &logs);
     let count = groups.len();
     coordinators.set_restoring(true);
     for GroupOffsets { key, offsets } in groups {
@@ -37,7 +72,7 @@ pub(super) async fn commit_restored_offsets(
                 Ok(Response::Partitions(_)) => break,
                 Err(error) if error.reason().retry_after().is_some() => {
                     tracing::info!(%error, group = key.as_str(), "retrying the commit of restored offsets");
-                    tokio::time::sleep(Duration::from_millis(100)).await;
+                    sleep(RETRY_INTERVAL).await;
                 }
                 other => {
                     drop(other.with_context(|| format!("restoring the offsets of group {key}"))?)
@@ -47,13 +82,40 @@ pub(super) async fn commit_restored_offsets(
     }
     coordinators.set_restoring(false);
     tracing::info!(groups = count, "restored the group offsets");
-    std::fs::remove_file(&path).with_context(|| format!("removing {display_path}"))
+    RestoredOffsets::remove(disk).with_context(|| format!("removing {file}"))
 }
 
-fn read(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {
-    match std::fs::read(path) {
-        Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error).with_context(|| format!("reading {}", path.display())),
+/// Returns the offsets of each partition that opens, on the disk or in the tier.
+async fn wait_for_logs(
+    image: &Image,
+    registry: &Registry,
+) -> BTreeMap<PartitionKey, Range<Offset>> {
+    let (mut logs, deadline) = (BTreeMap::new(), Instant::now() + LOAD_TIMEOUT);
+    for topic in image.topics() {
+        for (key, partition) in topic.keyed_partitions() {
+            let Some(handle) = registry.get(key) else {
+                continue;
+            };
+            handle.wait_opened().await;
+            // A leader that serves has replaced any records that conflict with the tier.
+            let is_pending = || {
+                handle
+                    .published()
+                    .is_some_and(|state| state.serving_epoch.is_none())
+            };
+            while topic.min_in_sync() == 1 && is_pending() && Instant::now() < deadline {
+                sleep(RETRY_INTERVAL).await;
+            }
+            if let Some(state) = handle.published() {
+                let (start, end) = (state.view.log_start(), state.view.end());
+                logs.insert(
+                    key,
+                    partition
+                        .tier
+                        .map_or(start..end, |head| start.max(head.start)..end.max(head.end)),
+                );
+            }
+        }
     }
+    logs
 }

@@ -89,7 +89,8 @@ impl LogsOpen {
         if let Some(gate) = &base.metrics_gate {
             gate.get_or_init(|| Arc::downgrade(&broker));
         }
-        commit_restored_offsets(&broker, &groups, &base.settings.data_dir).await?;
+        commit_restored_offsets(&broker, &groups, &data.registry, &*data.storage.env().disk)
+            .await?;
         self.serving.send_replace(Some(ServingHandles {
             broker: broker.clone(),
             leaders,
@@ -220,9 +221,12 @@ impl LogsOpen {
             tier: tier.clone(),
             forwarding,
             metrics: base.metrics.groups.clone(),
+            replicas: broker.clone(),
             record_ends: broker,
         };
-        let lag = group::run_monitor(groups, Arc::new(parts), process.stopping());
+        let parts = Arc::new(parts);
+        process.spawn_until_stop(group::run_backups(groups.clone(), parts.clone()));
+        let lag = group::run_monitor(groups, parts, process.stopping());
         process.tasks.push(tokio::spawn(lag));
     }
 

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use headwater_core::ids::{Revision, TopicId};
-use headwater_core::metadata::{Image, Topic};
+use headwater_core::metadata::{Image, Topic, TopicDefaults};
 
 use crate::bucket::Snapshot;
 
 /// Maximum delay before a new or changed topic is uploaded. It is short because a restore cannot
 /// recover the data of a topic that is in no snapshot. A security change has the same delay, or a
-/// restore would revive a revoked user. Changes that only advance tier heads are frequent, so they
+/// restore would revive a revoked user, and so have the topic defaults. Changes that only advance tier heads are frequent, so they
 /// wait for `tier.snapshot_interval`.
 const TOPIC_DELAY_MS: u64 = 1_000;
 
@@ -19,6 +19,7 @@ const TOPIC_DELAY_MS: u64 = 1_000;
 pub(super) struct Snapshots {
     uploaded_revision: Option<Revision>,
     uploaded_topic_revisions: BTreeMap<TopicId, Revision>,
+    uploaded_defaults: Option<TopicDefaults>,
     last_planned_ms: Option<u64>,
     /// The topics of the update in flight, if any.
     topics_in_flight: Option<Vec<TopicId>>,
@@ -30,6 +31,7 @@ pub(super) struct Update {
     pub(super) snapshot: Snapshot,
     /// Topics that are new or have changed.
     pub(super) topics: Vec<(TopicId, Snapshot)>,
+    defaults: Option<TopicDefaults>,
 }
 
 impl Snapshots {
@@ -39,8 +41,9 @@ impl Snapshots {
         if self.topics_in_flight.is_some() || self.uploaded_revision == Some(revision) {
             return None;
         }
-        let has_security = self.uploaded_revision >= Some(image.security().revision());
-        let min_interval_ms = if has_security && image.topics().all(|it| self.is_uploaded(it)) {
+        let has_settings = self.uploaded_revision >= Some(image.security().revision())
+            && self.uploaded_defaults.as_ref() == image.topic_defaults();
+        let min_interval_ms = if has_settings && image.topics().all(|it| self.is_uploaded(it)) {
             interval_ms
         } else {
             TOPIC_DELAY_MS.min(interval_ms)
@@ -68,6 +71,7 @@ impl Snapshots {
         self.topics_in_flight = Some(topics.iter().map(|(id, _)| *id).collect());
         Some(Update {
             topics,
+            defaults: image.topic_defaults().cloned(),
             snapshot: Snapshot {
                 revision: revision.0,
                 image: Bytes::from(image.encode()),
@@ -92,6 +96,7 @@ impl Snapshots {
         self.topics_in_flight = None;
         if success {
             self.uploaded_revision = Some(Revision(update.snapshot.revision));
+            self.uploaded_defaults.clone_from(&update.defaults);
             let topics = update.topics.iter();
             self.uploaded_topic_revisions
                 .extend(topics.map(|(id, topic)| (*id, Revision(topic.revision))));

@@ -6,6 +6,7 @@ use headwater_broker::program::recover::{LocalCopy, PartitionPlan, Plan, Recover
 use serde::Serialize;
 
 use crate::commands::confirm::ConfirmArgs;
+use crate::commands::restore::effects::{self, OffsetArgs};
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
@@ -15,7 +16,7 @@ pub(crate) struct Args {
     /// Data directory of the surviving broker, which must be stopped
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
-    /// The cluster's tier.url, to keep uploads that are missing from this broker's metadata
+    /// The cluster's tier.url, to keep the topics, settings, records and offsets that this broker lacks
     #[arg(long, value_name = "URL")]
     tier: Option<String>,
     /// Directory with credential files [default: the environment or the machine's role]
@@ -24,6 +25,8 @@ pub(crate) struct Args {
     /// Do not read the tier; uploads that are missing from this broker's metadata are deleted later
     #[arg(long, conflicts_with = "tier")]
     ignore_tier: bool,
+    #[command(flatten)]
+    offsets: OffsetArgs,
     #[command(flatten)]
     confirm: ConfirmArgs,
     #[command(flatten)]
@@ -35,7 +38,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let mut recovery = Recovery::open(&args.data_dir).map_err(failed)?;
     if let Some(url) = &args.tier {
         recovery
-            .read_tier(url, args.credentials_dir.as_deref())
+            .read_tier(url, args.credentials_dir.as_deref(), args.offsets.choice())
             .await
             .map_err(failed)?;
     } else if recovery.has_tier() && !args.ignore_tier {
@@ -54,8 +57,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         recovery.apply().map_err(failed)?;
         let backup = view.0.backup_dir.display();
         session.ui.note(format!(
-            "recovered; the old metadata is in {backup}. Check this broker's topics.* settings, which become the \
-             cluster's defaults, and start it"
+            "recovered; the old metadata is in {backup}. Start this broker"
         ));
     }
     Ok(())
@@ -68,7 +70,12 @@ impl Printable for PlanView {
     fn table(&self) -> String {
         let plan = &self.0;
         let (term, index) = (plan.term, plan.index);
-        let metadata = format!("up to index {index} in term {term}; later changes are lost");
+        let later = if plan.is_tier_read {
+            "later changes come from the tier"
+        } else {
+            "later changes are lost; if the cluster has a tier, add --tier"
+        };
+        let metadata = format!("up to index {index} in term {term}; {later}");
         let row = |it: &PartitionPlan| {
             let copy = match it.local_copy {
                 LocalCopy::Complete => "complete as of that index",
@@ -94,6 +101,30 @@ impl Printable for PlanView {
             ]),
             columns(&header, &[1, 3], plan.partitions.iter().map(row)),
         ];
+        let mut notes = effects::omissions(
+            &plan.vanished_topics,
+            &plan.unread_objects,
+            &plan.lowered_offsets,
+        );
+        notes.extend(
+            plan.topics_from_tier
+                .iter()
+                .map(|topic| format!("{topic} is newer in the tier, and is taken from there")),
+        );
+        notes.extend(
+            plan.problems
+                .iter()
+                .map(|problem| format!("{}: {}", problem.object_key, problem.detail)),
+        );
+        if plan.rewinds_other_offsets {
+            notes.push("offsets that have no backup yet return to the log start, because their output may be lost".to_owned());
+        }
+        notes.push(
+            "lost offsets are reused, so a committed offset beyond a log's end is lowered to it"
+                .to_owned(),
+        );
+        sections.push(notes.join("\n"));
+        sections.extend(effects::sections(&plan.repeats, &plan.settings));
         for (title, commands) in [
             (
                 "After the start, these topics are unavailable until you run:",
@@ -108,10 +139,6 @@ impl Printable for PlanView {
                 sections.push(format!("{title}\n  {}", commands.join("\n  ")));
             }
         }
-        sections.push(
-            "Lost offsets are reused. Before producers resume, reset each group whose offset exceeds the log end."
-                .to_owned(),
-        );
         sections.join("\n\n")
     }
 

@@ -10,6 +10,51 @@ use crate::metadata::rejected::Rejected;
 use crate::shared_map::SharedMap;
 
 impl Image {
+    /// Whether this cluster came from a restore or a recovery. Only the latter reaches such a revision.
+    pub(in crate::metadata) fn is_rebuilt(&self) -> bool {
+        self.restored_from.is_some() || self.revision.0 >= RECOVERY_GAP
+    }
+
+    /// Takes the cluster-wide state of another image of this cluster where that is newer: counters,
+    /// tier heads, security, topic defaults and deletions. Use it only before a metadata backend owns the image.
+    pub fn catch_up(&mut self, other: &Image) {
+        if other.security.revision() > self.security.revision() {
+            self.security = other.security.clone();
+        }
+        if other.revision > self.revision {
+            self.topic_defaults = other.topic_defaults.clone().or(self.topic_defaults.take());
+            self.restored_from = other.restored_from.or(self.restored_from);
+            for (id, deleted) in other.deleted_topics().filter(|(_, deleted)| deleted.tiered) {
+                self.remove_topic(id);
+                let mut deleted = deleted.clone();
+                deleted
+                    .pending_brokers
+                    .retain(|broker| self.broker(*broker).is_some());
+                self.deleted_topics.insert(id, Arc::new(deleted));
+            }
+        }
+        for broker in other
+            .brokers()
+            .filter(|broker| broker.id >= self.next_broker_id)
+        {
+            self.retired_brokers.insert(broker.storage, broker.id);
+        }
+        for (key, newer) in other.all_partitions() {
+            if let Some(partition) = self.partition_mut(key) {
+                partition.leader_epoch = partition.leader_epoch.max(newer.leader_epoch);
+                if partition.tier.map(|head| head.number) < newer.tier.map(|head| head.number) {
+                    partition.tier = newer.tier;
+                }
+            }
+        }
+        self.revision = self.revision.max(other.revision);
+        self.feature_level = self.feature_level.max(other.feature_level);
+        self.next_broker_id = self.next_broker_id.max(other.next_broker_id);
+        self.next_producer_id = self.next_producer_id.max(other.next_producer_id);
+        self.first_leader_epoch = self.first_leader_epoch.max(other.first_leader_epoch);
+        self.rebuild_derived();
+    }
+
     /// Retires every other broker and makes `survivor` the only replica of every partition. Each
     /// partition records that it may have lost data. Topics keep their replication factors.
     ///

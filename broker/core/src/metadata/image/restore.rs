@@ -3,18 +3,19 @@
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::Image;
 use crate::ids::{ProducerId, TopicId};
 use crate::limits::COUNTER_MAX;
 use crate::metadata::command::{COMPACTION_LEVEL, FEATURE_LEVEL};
-use crate::metadata::entities::{Cluster, Partition, Topic};
+use crate::metadata::entities::{Cluster, Partition, Topic, TopicDefaults};
 use crate::metadata::tier::{RestoredFrom, TierHead};
 
 impl Image {
-    /// Builds the image of a new cluster with the topics and the security state of another
-    /// cluster's `snapshot`.
+    /// Builds the image of a new cluster with the topics, their defaults and the security state of
+    /// another cluster's `snapshot`.
     ///
     /// The image has no brokers and no replicas. The first broker to register, which must own
     /// `cluster.first_storage`, becomes the only replica and leader of every partition as part of
@@ -31,7 +32,6 @@ impl Image {
     /// - Named producers, because their epochs may have been bumped since the snapshot. Each gets a
     ///   fresh id on its next use.
     /// - Consumer groups, because the groups topic is not tiered.
-    /// - Topic defaults, which the first broker sets again.
     /// - Deleted topics, because their objects belong to the old cluster and the new cluster must
     ///   not delete them.
     pub fn restored(snapshot: Image, cluster: Cluster, next_producer_min: ProducerId) -> Image {
@@ -46,6 +46,9 @@ impl Image {
             && snapshot
                 .topics()
                 .all(|it| it.config.feature_level() < COMPACTION_LEVEL);
+        let topic_defaults = snapshot
+            .topic_defaults
+            .unwrap_or_else(TopicDefaults::unknown);
         let mut image = Image {
             revision,
             feature_level: if keeps_waiting {
@@ -54,6 +57,11 @@ impl Image {
                 FEATURE_LEVEL
             },
             cluster: Some(cluster),
+            topic_defaults: planted::substitute(
+                Bug::RestoreDropsDefaults,
+                Some(topic_defaults),
+                None,
+            ),
             topics: snapshot.topics,
             topic_names: snapshot.topic_names,
             next_broker_id: snapshot.next_broker_id,

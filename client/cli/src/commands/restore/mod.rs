@@ -1,5 +1,6 @@
 //! `headwater restore`: builds a new broker's data directory from a bucket.
 
+pub(super) mod effects;
 mod view;
 
 use std::path::PathBuf;
@@ -59,6 +60,8 @@ pub(crate) struct Args {
     /// Leave out the records appended after this time, such as 2026-01-01T12:00:00Z or -2h
     #[arg(long, value_name = "TIME", conflicts_with = "adopt", allow_hyphen_values = true, value_parser = parse_time)]
     until: Option<i64>,
+    #[command(flatten)]
+    offsets: effects::OffsetArgs,
     /// Read every object and verify its checksum
     #[arg(long)]
     checksums: bool,
@@ -88,6 +91,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     options.adopt = args.adopt;
     options.drill = args.drill;
     options.until_ms = args.until;
+    options.offsets = args.offsets.choice();
     options.checksums = args.checksums;
     options.dry_run = args.confirm.dry_run;
     let bar = RestoreProgress::new(session.ui);

@@ -3,6 +3,7 @@
 use headwater_broker::program::restore::{PartitionReport, RestoreReport, TopicReport};
 use serde::Serialize;
 
+use super::effects;
 use crate::output::{Printable, columns, key_values};
 use crate::units::{format_bytes, format_count, pluralize};
 
@@ -22,6 +23,7 @@ impl Printable for ReportView {
             parts.push(problems);
         }
         parts.extend(notes(report));
+        parts.extend(effects::sections(&report.repeats, &report.settings));
         parts.push(next_steps(report));
         parts.join("\n\n")
     }
@@ -137,24 +139,11 @@ fn notes(report: &RestoreReport) -> Option<String> {
             topic.topic
         ));
     }
-    for topic in &report.vanished_topics {
-        lines.push(format!(
-            "{} ({}) is left out: {}",
-            topic.topic, topic.topic_id, topic.why
-        ));
-    }
-    for object in &report.unread_objects {
-        lines.push(format!(
-            "{} {}; an older one was used",
-            object.object, object.why
-        ));
-    }
-    for offset in &report.lowered_offsets {
-        lines.push(format!(
-            "group {} resumes at {} of {}/{}, where it ends; it had been at {}",
-            offset.group, offset.to_offset, offset.topic, offset.partition, offset.from_offset
-        ));
-    }
+    lines.extend(effects::omissions(
+        &report.vanished_topics,
+        &report.unread_objects,
+        &report.lowered_offsets,
+    ));
     for hold in &report.holds {
         lines.push(format!(
             "cluster {} deletes nothing in the tier until\n  {}",
@@ -189,7 +178,9 @@ fn next_steps(report: &RestoreReport) -> String {
 
 #[cfg(test)]
 mod tests {
-    use headwater_broker::program::restore::{HoldReport, ProblemReport};
+    use headwater_broker::program::restore::{
+        GroupsReport, HoldReport, ProblemReport, RepeatedRecords, SettingsReport,
+    };
 
     use super::*;
     use crate::failure::Exit;
@@ -231,6 +222,21 @@ mod tests {
             unread_objects: Vec::new(),
             groups: 0,
             lowered_offsets: Vec::new(),
+            repeats: GroupsReport {
+                repeated_records: vec![RepeatedRecords {
+                    group: "shop/billing".to_owned(),
+                    topic: "shop/orders".to_owned(),
+                    partition: 0,
+                    start_offset: 900,
+                    committed_offset: 1_000,
+                }],
+                unchecked_groups: Vec::new(),
+            },
+            settings: SettingsReport {
+                topic_defaults: vec!["topics.retention_time=forever".to_owned()],
+                untiered_topics: Vec::new(),
+                cleanup_pause_ms: 86_400_000,
+            },
             problems_total: 1,
             holds: vec![HoldReport {
                 cluster_id: Default::default(),
@@ -261,6 +267,15 @@ mod tests {
              shop/orders is newer than the snapshot; restored as its own object says\n\
              cluster {id} deletes nothing in the tier until\n\
              \x20 headwater tier release --from s3://logs/prod\n\
+             \n\
+             Records from RESUMES AT on may be processed twice; those before LAST BACKUP will be:\n\
+             GROUP          PARTITION       RESUMES AT   LAST BACKUP\n\
+             shop/billing   shop/orders/0          900         1,000\n\
+             \n\
+             The cluster keeps these topic defaults:\n  topics.retention_time=forever\n\
+             \n\
+             Retention, compaction and garbage collection wait for 24 hours after the start, or until\n\
+             \x20 headwater cluster resume-cleanup\n\
              \n\
              ✓ 1 topic, 2 partitions, 10.0 GiB restored. Records after each END are not restored. Start \
              the broker:\n  headwater-broker --data-dir new --set tier.url=s3://logs/prod"

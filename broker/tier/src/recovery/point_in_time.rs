@@ -2,9 +2,14 @@
 //!
 //! The log marks append times once a minute. Between the marks around that time, the timestamps of
 //! the records decide. Producers choose those, so a batch stays unless it is clearly later.
+//!
+//! A follower marks a batch with an upper bound of its append time. Such a mark can show that a batch
+//! is earlier, but never that it is later.
 
+use headwater_log::planted::{self, Bug};
 use headwater_record::{Offset, headers};
-use headwater_tier::{Entry, Manifest, Tier, TierError};
+
+use crate::{Entry, Manifest, Tier, TierError};
 
 /// Read size for the search by timestamp.
 const READ_BYTES: usize = 1 << 20;
@@ -18,18 +23,23 @@ pub(super) struct Cut {
     pub(super) end: Option<Offset>,
     /// Whether the last batches that stay may be later.
     pub(super) is_uncertain: bool,
+    /// The newest timestamp so far that is not later.
+    newest_earlier_ms: Option<i64>,
 }
 
 impl Cut {
     fn observe(&mut self, offset: Offset, timestamp_ms: i64, until_ms: i64) {
         let earlier = until_ms.saturating_sub(PLAUSIBLE_MS)..=until_ms;
         if earlier.contains(&timestamp_ms) {
-            *self = Cut::default();
+            (self.end, self.is_uncertain) = (None, false);
         } else if timestamp_ms > until_ms {
             self.end.get_or_insert(offset);
-        } else {
-            self.is_uncertain |= self.end.is_none();
+            return;
+        } else if self.end.is_none() || self.newest_earlier_ms <= Some(timestamp_ms) {
+            // Earlier timestamps continue to rise, so a later one in between may be a wrong clock.
+            (self.end, self.is_uncertain) = (None, true);
         }
+        self.newest_earlier_ms = self.newest_earlier_ms.max(Some(timestamp_ms));
     }
 }
 
@@ -68,7 +78,15 @@ async fn scan(
     let markers = &footer.append_markers;
     let (earlier, later) = markers.split_at(markers.partition_point(|(_, ms)| *ms <= until_ms));
     let start = entry.start.max(manifest.start);
-    let marked = later.first().map(|(offset, _)| start.max(*offset));
+    // The uploader's marks are exact for the batches that it appended as the leader.
+    let is_exact = |(offset, _): &&(Offset, i64)| {
+        let is_own = footer.epochs.at(*offset) == Some(entry.leader_epoch);
+        planted::substitute(Bug::UntilTrustsAppendTime, is_own, true)
+    };
+    let marked = later
+        .iter()
+        .find(is_exact)
+        .map(|(offset, _)| start.max(*offset));
     let marked = marked.filter(|offset| *offset < entry.end);
     let end = marked.unwrap_or(entry.end);
     let mut from = earlier
@@ -110,6 +128,7 @@ mod tests {
         assert_eq!(cut(&[-9, 60, -8, -7, 1]), (Some(4), false));
         assert_eq!(cut(&[-9, 1, -9_999]), (Some(1), false));
         assert_eq!(cut(&[-9, -9_999, 1]), (Some(2), true));
+        assert_eq!(cut(&[-900, 60, -800, 1]), (Some(3), true));
         assert_eq!(cut(&[-9_999, -9]), (None, false));
     }
 }

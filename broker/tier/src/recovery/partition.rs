@@ -1,20 +1,20 @@
 //! Scans one partition in the tier and builds the seed for its log.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::sync::Mutex;
-use std::sync::PoisonError;
 
 use futures::{StreamExt as _, stream};
 use headwater_log::limits::PRODUCERS_MAX;
 use headwater_log::{LogSeed, PartitionKey, producers_after};
 use headwater_record::Offset;
-use headwater_tier::bucket::{self, Newest};
-use headwater_tier::{
-    Entry, Manifest, ObjectProblem, ProblemKind, Tier, TierError, VerifyDepth, keys,
-};
 use uuid::Uuid;
 
-use super::{CommittedHead, OnProgress, PartitionReport, ProblemReport, Progress, point_in_time};
+use super::point_in_time;
+use super::report::{PartitionReport, ProblemReport};
+use crate::bucket::{self, Newest};
+use crate::{
+    Entry, Head, Manifest, ObjectProblem, ProblemKind, Tier, TierError, VerifyDepth, keys,
+};
 
 /// Number of objects per partition that are checked concurrently.
 const OBJECT_CONCURRENCY: usize = 8;
@@ -29,51 +29,47 @@ const PROBLEMS_MAX: usize = 100;
 /// Read size for rebuilding the producer state.
 const READ_BYTES: usize = 4 << 20;
 
-/// Progress of the bucket scan.
-pub(super) struct ScanProgress {
-    counts: Mutex<(usize, u64, u64)>,
-    partitions_total: usize,
-    on_progress: OnProgress,
+/// The cumulative counts of a bucket scan.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ScanProgress {
+    pub partitions: usize,
+    pub partitions_total: usize,
+    pub objects: u64,
+    /// Bytes of records in the checked objects.
+    pub bytes: u64,
 }
 
-impl ScanProgress {
-    pub(super) fn new(total: usize, on_progress: OnProgress) -> ScanProgress {
-        ScanProgress {
-            counts: Mutex::default(),
-            partitions_total: total,
-            on_progress,
-        }
-    }
+pub(super) struct ScanCounters<'a> {
+    pub(super) counts: Cell<ScanProgress>,
+    pub(super) on_progress: &'a dyn Fn(ScanProgress),
+}
 
+impl ScanCounters<'_> {
     fn add(&self, partitions: usize, objects: u64, bytes: u64) {
-        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
-        counts.0 += partitions;
-        counts.1 += objects;
-        counts.2 += bytes;
-        (self.on_progress)(Progress::Checked {
-            partitions: counts.0,
-            partitions_total: self.partitions_total,
-            objects: counts.1,
-            bytes: counts.2,
-        });
+        let mut counts = self.counts.get();
+        counts.partitions += partitions;
+        counts.objects += objects;
+        counts.bytes += bytes;
+        self.counts.set(counts);
+        (self.on_progress)(counts);
     }
 }
 
 /// The result of scanning one partition.
-pub(super) struct PartitionScan {
-    pub(super) key: PartitionKey,
+pub struct PartitionScan {
+    pub key: PartitionKey,
     /// The newest readable manifest, as the old cluster wrote it.
-    pub(super) manifest: Option<Manifest>,
+    pub manifest: Option<Manifest>,
     /// The initial state of the new log.
-    pub(super) seed: LogSeed,
+    pub seed: LogSeed,
     /// The clusters that wrote the objects referenced by the manifest.
-    pub(super) origins: BTreeSet<Uuid>,
+    pub origins: BTreeSet<Uuid>,
     /// The key of the first missing or damaged manifest or page. If there is one, not all live
     /// objects are known.
-    pub(super) unreadable_object: Option<String>,
-    pub(super) report: PartitionReport,
+    pub unreadable_object: Option<String>,
+    pub report: PartitionReport,
     /// Whether it may keep records from after the requested point in time.
-    pub(super) exceeds_time: bool,
+    pub exceeds_time: bool,
 }
 
 /// Scans a partition in the tier. Without a `depth`, reads only manifests and pages. Fails only if
@@ -81,10 +77,10 @@ pub(super) struct PartitionScan {
 pub(super) async fn scan(
     old: &Tier,
     key: PartitionKey,
-    committed: CommittedHead,
+    committed: Option<Head>,
     depth: Option<VerifyDepth>,
     until_ms: Option<i64>,
-    counters: &ScanProgress,
+    counters: &ScanCounters<'_>,
 ) -> Result<PartitionScan, TierError> {
     let Newest {
         value: found,

@@ -3,65 +3,53 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, ensure};
-use headwater_core::ids::{ClusterId, TopicId};
+use headwater_core::ids::{ClusterId, Revision, TopicId};
+use headwater_core::limits::RECOVERY_GAP;
 use headwater_core::metadata::{Image, Topic};
-use headwater_log::PartitionKey;
-use headwater_tier::bucket::{self, Newest, Snapshot};
-use headwater_tier::{Store, keys};
 use uuid::Uuid;
 
-use super::{CommittedHead, UnreadableObject, VanishedTopic};
+use super::error::{RecoveryError, during};
+use super::report::{UnreadableObject, VanishedTopic};
+use crate::bucket::{self, Newest, Snapshot};
+use crate::{Store, keys};
 
 /// A cluster's metadata as stored in its bucket.
-pub(super) struct SourceMetadata {
+#[derive(Default)]
+pub struct SourceMetadata {
     /// The old cluster's image, including the tier head of each partition. It is the newest
     /// snapshot merged with the newer topic objects.
-    pub(super) image: Image,
+    pub image: Image,
     /// Revision of the snapshot used, and its modification time in milliseconds since the Unix
     /// epoch.
-    pub(super) snapshot: Option<(u64, Option<i64>)>,
+    pub snapshot: Option<(u64, Option<i64>)>,
     /// Names of the topics that were created or changed after the snapshot.
-    pub(super) newer_topics: BTreeMap<TopicId, String>,
+    pub newer_topics: BTreeMap<TopicId, String>,
     /// Topics in the snapshot that have since been deleted.
-    pub(super) vanished_topics: Vec<VanishedTopic>,
+    pub vanished_topics: Vec<VanishedTopic>,
     /// Unreadable objects for which an older version was used.
-    pub(super) unreadable_objects: Vec<UnreadableObject>,
+    pub unreadable_objects: Vec<UnreadableObject>,
 }
 
 impl SourceMetadata {
-    /// Reads a cluster's metadata, and fails if there is none.
-    pub(super) async fn read(store: &dyn Store, cluster: Uuid) -> anyhow::Result<SourceMetadata> {
-        SourceMetadata::find(store, cluster)
-            .await?
-            .with_context(|| {
-                format!("cluster {cluster} no longer has a metadata snapshot or a topic")
-            })
-    }
-
     /// Returns `None` if there is neither a readable snapshot nor a readable topic object.
-    pub(super) async fn find(
+    pub async fn find(
         store: &dyn Store,
         cluster: Uuid,
-    ) -> anyhow::Result<Option<SourceMetadata>> {
-        let context = || format!("reading the metadata of cluster {cluster}");
+    ) -> Result<Option<SourceMetadata>, RecoveryError> {
+        let context = || during(format!("reading the metadata of cluster {cluster}"));
         let mut unread = Vec::new();
         let mut record_unreadable = |skipped: Vec<(String, String)>| {
-            let object = |(object, reason)| UnreadableObject {
-                object,
-                why: reason,
-            };
-            unread.extend(skipped.into_iter().map(object));
+            unread.extend(skipped.into_iter().map(UnreadableObject::from));
         };
         let Newest {
             value: found,
             skipped,
         } = bucket::newest_snapshot(store, cluster)
             .await
-            .with_context(context)?;
+            .map_err(context())?;
         record_unreadable(skipped);
         let mut topic_images: Vec<(Uuid, Option<Image>)> = Vec::new();
-        for (topic, newest) in bucket::topics(store, cluster).await.with_context(context)? {
+        for (topic, newest) in bucket::topics(store, cluster).await.map_err(context())? {
             record_unreadable(newest.skipped);
             let image = newest
                 .value
@@ -95,6 +83,10 @@ impl SourceMetadata {
             vanished_topics: Vec::new(),
             unreadable_objects: unread,
         };
+        let images = topic_images.iter().filter_map(|(_, image)| image.as_ref());
+        if let Some(newest) = images.max_by_key(|image| image.revision()) {
+            source.image.catch_up(newest);
+        }
         source.merge_newer_topics(&topic_images);
         Ok(Some(source))
     }
@@ -109,9 +101,10 @@ impl SourceMetadata {
                 .and_then(|image| image.topic_by_id(TopicId(*id)));
             // Skip topic objects that are not newer than the snapshot. The snapshot either contains
             // such a topic already, or was taken after the topic was deleted.
-            newer.extend(
-                topic.filter(|topic| revision.is_none_or(|revision| topic.revision.0 > revision)),
-            );
+            newer.extend(topic.filter(|topic| {
+                revision.is_none_or(|revision| topic.revision.0 > revision)
+                    || self.was_missed_by_recovery(topic)
+            }));
         }
         // If two topics had the same name, the later one wins.
         newer.sort_by_key(|topic| topic.revision);
@@ -157,35 +150,30 @@ impl SourceMetadata {
         }
     }
 
-    /// Returns every partition with its topic's name and its last known head.
-    pub(super) fn partitions(&self) -> Vec<(String, PartitionKey, CommittedHead)> {
-        self.image
-            .topics()
-            .flat_map(|topic| {
-                topic.partitions.iter().zip(0..).map(|(partition, index)| {
-                    let key = PartitionKey {
-                        topic: topic.id.0,
-                        index,
-                    };
-                    (topic.name.to_string(), key, partition.tier)
-                })
-            })
-            .collect()
+    /// Whether a recovery that did not read the bucket has left this topic out. The snapshot would
+    /// mark a deleted topic for as long as it has objects.
+    fn was_missed_by_recovery(&self, topic: &Topic) -> bool {
+        topic.revision.0 / RECOVERY_GAP < self.image.revision().0 / RECOVERY_GAP
+            && self.image.topic(&topic.name).is_none()
+            && self.image.deleted_topic(topic.id).is_none()
+    }
+
+    /// The bucket knows every topic that existed at this revision.
+    pub(super) fn complete_revision(&self) -> Revision {
+        Revision(self.snapshot.map_or(0, |(revision, _)| revision))
     }
 }
 
-fn decode(snapshot: &Snapshot, cluster: Uuid) -> anyhow::Result<Image> {
-    let image = Image::decode(&snapshot.image).with_context(|| {
-        format!(
-            "the metadata of cluster {cluster} at revision {} cannot be read; if a newer release wrote it, restore with \
-             that one",
-            snapshot.revision
-        )
-    })?;
-    let cluster_id = image.cluster().map(|formed| formed.id);
-    ensure!(
-        cluster_id == Some(ClusterId(cluster)),
-        "the metadata stored for cluster {cluster} belongs to another cluster"
-    );
+fn decode(snapshot: &Snapshot, cluster: Uuid) -> Result<Image, RecoveryError> {
+    let revision = snapshot.revision;
+    let image =
+        Image::decode(&snapshot.image).map_err(|source| RecoveryError::UnreadableMetadata {
+            cluster,
+            revision,
+            source,
+        })?;
+    if image.cluster().map(|formed| formed.id) != Some(ClusterId(cluster)) {
+        return Err(RecoveryError::ForeignMetadata(cluster));
+    }
     Ok(image)
 }

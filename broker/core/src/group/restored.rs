@@ -1,0 +1,205 @@
+//! The offsets that the first start after a restore or a recovery commits.
+
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+use std::path::Path;
+
+use headwater_log::{Disk, PartitionKey};
+use headwater_record::Offset;
+use prost::Message as _;
+
+use super::backup::GroupOffsets;
+use super::key::GroupKey;
+use super::state::CommittedOffset;
+use crate::ids::Revision;
+use crate::metadata::{Image, WireError};
+use crate::pb::group as pb;
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RestoredOffsets {
+    /// They replace the stored offsets.
+    pub groups: Vec<GroupOffsets>,
+    /// The revision of the recovered metadata. Older metadata means that the recovery was abandoned.
+    pub revision: Revision,
+    /// Whether stored offsets that `groups` lacks return to the log start, because their output may
+    /// be lost.
+    pub rewinds_others: bool,
+}
+
+impl RestoredOffsets {
+    pub const FILE: &str = "restored-groups";
+    /// The file's name until it is complete.
+    pub const NEW_FILE: &str = "restored-groups.new";
+
+    /// Writes the file atomically and durably.
+    pub fn write(&self, disk: &dyn Disk) -> io::Result<()> {
+        let file = disk.open(Path::new(Self::NEW_FILE), true)?;
+        file.truncate(0)?;
+        file.write_at(&[&self.encode()], 0)?;
+        file.sync()?;
+        disk.rename(Path::new(Self::NEW_FILE), Path::new(Self::FILE))?;
+        disk.sync_dir(Path::new(""))
+    }
+
+    /// Returns `None` if there is no file for this metadata.
+    pub fn read(disk: &dyn Disk, image: &Image) -> io::Result<Option<RestoredOffsets>> {
+        let file = match disk.open(Path::new(Self::FILE), false) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            file => file?,
+        };
+        let bytes = file.read_vec(file.len()? as usize, 0)?;
+        let restored = RestoredOffsets::decode(&bytes).map_err(io::Error::other)?;
+        Ok((restored.revision <= image.revision()).then_some(restored))
+    }
+
+    /// Removes the file durably. If it returned after a crash, it would undo later commits.
+    pub fn remove(disk: &dyn Disk) -> io::Result<()> {
+        disk.remove_file(Path::new(Self::FILE))?;
+        disk.sync_dir(Path::new(""))
+    }
+
+    /// Returns the commits to make before any client connects. `stored` are the groups in the
+    /// survivor's log, and `logs` the offsets of each open partition.
+    ///
+    /// No offset stays beyond its log's end, where it would skip the records that reuse lost offsets.
+    /// None is set below the start, where a client would follow its reset policy, often to the end.
+    pub fn into_commits(
+        self,
+        stored: Vec<GroupOffsets>,
+        logs: &BTreeMap<PartitionKey, Range<Offset>>,
+    ) -> Vec<GroupOffsets> {
+        let mut commits: BTreeMap<GroupKey, BTreeMap<PartitionKey, CommittedOffset>> =
+            BTreeMap::new();
+        for GroupOffsets { key, offsets } in stored {
+            for (partition, committed) in offsets {
+                let Some(log) = logs.get(&partition) else {
+                    continue;
+                };
+                let limit = if self.rewinds_others {
+                    log.start
+                } else {
+                    log.end
+                };
+                if committed.offset > limit {
+                    commits
+                        .entry(key.clone())
+                        .or_default()
+                        .insert(partition, committed.moved_to(limit));
+                }
+            }
+        }
+        for GroupOffsets { key, offsets } in self.groups {
+            let within_log = offsets.into_iter().map(|(partition, committed)| {
+                let offset = committed.offset;
+                let offset = logs
+                    .get(&partition)
+                    .map_or(offset, |log| offset.min(log.end).max(log.start));
+                (partition, committed.moved_to(offset))
+            });
+            commits.entry(key).or_default().extend(within_log);
+        }
+        let groups = commits.into_iter().map(|(key, offsets)| GroupOffsets {
+            key,
+            offsets: offsets.into_iter().collect(),
+        });
+        groups.collect()
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let message = pb::RestoredOffsets {
+            groups: GroupOffsets::write_all(&self.groups),
+            revision: self.revision.0,
+            rewinds_others: self.rewinds_others,
+        };
+        message.encode_to_vec()
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Result<RestoredOffsets, WireError> {
+        let message = pb::RestoredOffsets::decode(bytes)?;
+        Ok(RestoredOffsets {
+            groups: GroupOffsets::read_all(message.groups)?,
+            revision: Revision(message.revision),
+            rewinds_others: message.rewinds_others,
+        })
+    }
+}
+
+impl CommittedOffset {
+    /// Drops the leader epoch and the metadata if the offset changes. Both describe the old
+    /// position: Kafka Streams keeps its stream time there, and would drop repeated records as late.
+    pub fn moved_to(self, offset: Offset) -> CommittedOffset {
+        if offset == self.offset {
+            return self;
+        }
+        CommittedOffset {
+            offset,
+            leader_epoch: None,
+            metadata: "".into(),
+            sentinel: None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_log::SimDisk;
+
+    use super::*;
+    use crate::ids::PartitionIdx;
+    use crate::metadata::testing::topic_id;
+
+    fn groups(offsets: &[(&str, u64)]) -> Vec<GroupOffsets> {
+        let group = |&(name, offset): &(&str, u64)| {
+            let committed = CommittedOffset {
+                offset: Offset::new(offset),
+                leader_epoch: None,
+                metadata: "".into(),
+                sentinel: None,
+            };
+            GroupOffsets {
+                key: GroupKey::new("shop", name).unwrap(),
+                offsets: vec![(topic_id(1).partition(PartitionIdx(0)), committed)],
+            }
+        };
+        offsets.iter().map(group).collect()
+    }
+
+    fn restored(revision: u64, rewinds_others: bool) -> RestoredOffsets {
+        RestoredOffsets {
+            groups: groups(&[("a", 5), ("b", 15)]),
+            revision: Revision(revision),
+            rewinds_others,
+        }
+    }
+
+    #[test]
+    fn every_offset_ends_up_within_its_log() {
+        let logs = [(
+            topic_id(1).partition(PartitionIdx(0)),
+            Offset::new(10)..Offset::new(20),
+        )]
+        .into();
+        let stored = groups(&[("b", 30), ("c", 17), ("d", 30)]);
+        assert_eq!(
+            restored(0, false).into_commits(stored.clone(), &logs),
+            groups(&[("a", 10), ("b", 15), ("d", 20)])
+        );
+        assert_eq!(
+            restored(0, true).into_commits(stored, &logs),
+            groups(&[("a", 10), ("b", 15), ("c", 10), ("d", 10)])
+        );
+    }
+
+    #[test]
+    fn the_file_of_an_abandoned_recovery_has_no_effect() {
+        let disk = SimDisk::new(1);
+        for (revision, expected) in [(0, Some(restored(0, true))), (1, None)] {
+            restored(revision, true).write(&disk).unwrap();
+            assert_eq!(
+                RestoredOffsets::read(&disk, &Image::default()).unwrap(),
+                expected
+            );
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! Plans a cluster's recovery from a disaster. See `docs/format/tier.md`, "Rebuilding a cluster".
+//!
+//! A [`BucketScan`] finds the newest metadata and records in the bucket. A [`RestorePlan`] builds a new
+//! cluster from it. A [`QuorumRecovery`] adds a surviving disk to the same scan, and so never yields
+//! less. Both choose the groups' offsets in the same way.
+
+mod error;
+mod offsets;
+mod partition;
+mod point_in_time;
+mod quorum;
+mod report;
+mod restore;
+mod scan;
+mod source;
+
+pub use error::RecoveryError;
+pub use offsets::{OffsetChoice, OffsetPlan};
+pub use partition::{PartitionScan, ScanProgress};
+pub use quorum::{LocalCopy, QuorumRecovery};
+pub use report::{
+    LoweredOffset, PartitionReport, ProblemReport, RepeatedRecords, UnreadableObject, VanishedTopic,
+};
+pub use restore::RestorePlan;
+pub use scan::{BucketScan, ScanOptions};
+pub use source::SourceMetadata;

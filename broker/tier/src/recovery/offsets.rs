@@ -1,0 +1,248 @@
+//! Chooses the offsets at which the groups resume, so that none skips input whose output was lost.
+//!
+//! The broker cannot tell which records are a group's output. But they were all appended before
+//! the group's commit, and so are below the log ends in the backup of that commit. Each group
+//! therefore resumes from the newest backup whose log ends have all been recovered.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::group::{Backup, GroupOffsets, LogEnds, PartitionEnd};
+use headwater_core::ids::{Revision, TopicId};
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::error::{RecoveryError, during};
+use super::report::{LoweredOffset, RepeatedRecords, UnreadableObject};
+use super::scan::BucketScan;
+use crate::{Tier, TierError};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum OffsetChoice {
+    /// Groups may repeat input, but skip none.
+    #[default]
+    Consistent,
+    /// Groups repeat the least, but do not write their lost output again.
+    Newest,
+}
+
+/// The records and offsets on a surviving disk.
+#[derive(Default)]
+pub(super) struct SurvivingCopies {
+    /// The revision of the survivor's metadata.
+    pub(super) revision: Revision,
+    /// The partitions with any local copy. Their ends are unknown until the logs are opened.
+    pub(super) partitions: BTreeSet<PartitionKey>,
+    /// The copies that were complete at `revision`, each with the partition's loss epoch.
+    pub(super) complete: BTreeMap<PartitionKey, LeaderEpoch>,
+    /// The coordinators whose stored offsets have all their output on this disk.
+    pub(super) coordinators: BTreeSet<u32>,
+    /// Whether the bucket has newer metadata.
+    pub(super) is_stale: bool,
+}
+
+/// The offsets that the groups get from the bucket.
+#[derive(Debug, Default)]
+pub struct OffsetPlan {
+    pub groups: Vec<GroupOffsets>,
+    /// The offsets that were past the end of their partition.
+    pub lowered_offsets: Vec<LoweredOffset>,
+    pub repeated_records: Vec<RepeatedRecords>,
+    /// The groups that may skip input: their backup has no log ends, or they were to be ignored.
+    pub unchecked_groups: Vec<String>,
+    /// Unreadable backups for which an older one was used.
+    pub unreadable_objects: Vec<UnreadableObject>,
+    /// The Unix time of the newest backup.
+    pub(super) newest_ms: u64,
+}
+
+pub(super) struct OffsetPlanner<'a> {
+    pub(super) tier: &'a Tier,
+    pub(super) scan: &'a BucketScan,
+    pub(super) copies: &'a SurvivingCopies,
+    pub(super) choice: OffsetChoice,
+}
+
+impl OffsetPlanner<'_> {
+    pub(super) async fn plan(&self) -> Result<OffsetPlan, RecoveryError> {
+        let mut plan = OffsetPlan::default();
+        for coordinator in 0..GROUPS_TOPIC_PARTITIONS {
+            let planned = self.plan_coordinator(coordinator, &mut plan).await;
+            planned.map_err(during("reading committed offsets"))?;
+        }
+        Ok(plan)
+    }
+
+    /// The newest backup defines the groups. Older ones are read until each group has its offsets.
+    async fn plan_coordinator(
+        &self,
+        coordinator: u32,
+        plan: &mut OffsetPlan,
+    ) -> Result<(), TierError> {
+        let mut waiting: Option<Vec<GroupOffsets>> = None;
+        for time_ms in self
+            .tier
+            .offset_backup_times(coordinator)
+            .await?
+            .into_iter()
+            .rev()
+        {
+            let read = self.tier.offset_backup(coordinator, time_ms).await?;
+            plan.unreadable_objects
+                .extend(read.skipped.into_iter().map(Into::into));
+            let Some(backup) = read.value else { continue };
+            if waiting.is_none() && self.is_survivor_newer(coordinator, &backup) {
+                return Ok(());
+            }
+            plan.newest_ms = plan.newest_ms.max(time_ms);
+            let waiting = waiting.get_or_insert_with(|| backup.groups.clone());
+            let lost = backup
+                .log_ends
+                .as_deref()
+                .map(|ends| self.lost_topics(ends));
+            let lost =
+                planted::substitute(Bug::RestoreTakesNewestOffsets, lost, Some(BTreeMap::new()));
+            let is_safe = |group: &GroupOffsets| {
+                lost.as_ref()
+                    .is_some_and(|lost| has_all_output(group, lost))
+            };
+            let is_final = lost.is_none() || self.choice == OffsetChoice::Newest;
+            let earlier: BTreeMap<_, _> = backup
+                .groups
+                .iter()
+                .map(|group| (&group.key, group))
+                .collect();
+            for group in waiting.extract_if(.., |group| is_final || is_safe(group)) {
+                let earlier = earlier.get(&group.key).copied();
+                if earlier.is_some() && !is_safe(&group) {
+                    plan.unchecked_groups.push(group.key.to_string());
+                }
+                self.resume(group, earlier, plan);
+            }
+            if waiting.is_empty() {
+                break;
+            }
+        }
+        for group in waiting.into_iter().flatten() {
+            self.resume(group, None, plan);
+        }
+        Ok(())
+    }
+
+    fn is_survivor_newer(&self, coordinator: u32, newest: &Backup) -> bool {
+        let copies = self.copies;
+        copies.coordinators.contains(&coordinator)
+            && newest
+                .log_ends
+                .as_ref()
+                .map_or(!copies.is_stale, |ends| ends.revision <= copies.revision)
+    }
+
+    /// Returns the topics that lack records below `ends`, and whether those may be transactional.
+    fn lost_topics(&self, ends: &LogEnds) -> BTreeMap<TopicId, bool> {
+        let mut lost = BTreeMap::new();
+        for (&key, end) in &ends.partitions {
+            let topic = TopicId(key.topic);
+            let is_recovered =
+                |end| self.is_in_tier(key, end) || self.is_on_disk(key, end, ends.revision);
+            if !end.is_some_and(is_recovered) && !self.is_deleted(topic, ends.revision) {
+                *lost.entry(topic).or_default() |= end.is_none_or(|end| end.has_transactions);
+            }
+        }
+        lost
+    }
+
+    fn is_in_tier(&self, key: PartitionKey, end: PartitionEnd) -> bool {
+        let manifest = self
+            .scan
+            .partition(key)
+            .and_then(|scan| scan.manifest.as_ref());
+        let tier_end = manifest.map_or(Offset::ZERO, |manifest| {
+            // After a loss, a later leader has reused the offsets for other records.
+            let later = manifest
+                .epochs
+                .entries()
+                .iter()
+                .find(|(epoch, _)| *epoch > end.leader_epoch);
+            later.map_or(manifest.end, |(_, start)| manifest.start.max(*start))
+        });
+        end.offset <= tier_end
+    }
+
+    /// A copy leaves the ISR in the metadata before a record is committed without it.
+    fn is_on_disk(&self, key: PartitionKey, end: PartitionEnd, revision: Revision) -> bool {
+        let loss_epoch = self.copies.complete.get(&key);
+        revision <= self.copies.revision
+            && loss_epoch.is_some_and(|epoch| *epoch <= end.leader_epoch)
+    }
+
+    /// Whether a topic that existed at `revision` was deleted later, as opposed to being lost.
+    fn is_deleted(&self, topic: TopicId, revision: Revision) -> bool {
+        let source = &self.scan.source;
+        source.image.topic_by_id(topic).is_none()
+            && (revision <= source.complete_revision().max(self.copies.revision)
+                || source
+                    .vanished_topics
+                    .iter()
+                    .any(|vanished| vanished.topic_id == topic.0))
+    }
+
+    /// Adds a group with the lower of its newest and its earlier offsets. Without an earlier one it
+    /// gets the log start, because a client that finds no offset may start at the end.
+    fn resume(&self, newest: GroupOffsets, earlier: Option<&GroupOffsets>, plan: &mut OffsetPlan) {
+        let mut earlier: BTreeMap<_, _> = earlier
+            .iter()
+            .flat_map(|group| group.offsets.clone())
+            .collect();
+        let mut offsets = Vec::new();
+        for (key, committed) in newest.offsets {
+            let topic = self.scan.source.image.topic_by_id(TopicId(key.topic));
+            let Some((topic, scan)) = topic.zip(self.scan.partition(key)) else {
+                continue;
+            };
+            let end = if self.copies.partitions.contains(&key) {
+                Offset::MAX
+            } else {
+                scan.seed.end
+            };
+            let newest_offset = committed.offset;
+            let chosen = match earlier.remove(&key) {
+                Some(earlier) if earlier.offset < newest_offset => earlier,
+                Some(_) => committed,
+                None => committed.moved_to(Offset::ZERO),
+            };
+            let offset = chosen.offset.min(end).max(scan.seed.log_start);
+            let (group, topic) = (newest.key.to_string(), topic.name.to_string());
+            if offset < end {
+                plan.repeated_records.push(RepeatedRecords {
+                    group,
+                    topic,
+                    partition: key.index,
+                    start_offset: offset.get(),
+                    committed_offset: newest_offset.min(end).max(offset).get(),
+                });
+            } else if newest_offset > end {
+                plan.lowered_offsets.push(LoweredOffset {
+                    group,
+                    topic,
+                    partition: key.index,
+                    from_offset: newest_offset.get(),
+                    to_offset: end.get(),
+                });
+            }
+            offsets.push((key, chosen.moved_to(offset)));
+        }
+        plan.groups.push(GroupOffsets {
+            key: newest.key,
+            offsets,
+        });
+    }
+}
+
+/// Any topic may hold a group's output, except its only input if that has no transactions.
+fn has_all_output(group: &GroupOffsets, lost_topics: &BTreeMap<TopicId, bool>) -> bool {
+    lost_topics.iter().all(|(topic, has_transactions)| {
+        !has_transactions && group.offsets.iter().all(|(key, _)| key.topic == topic.0)
+    })
+}

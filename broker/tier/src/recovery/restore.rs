@@ -1,0 +1,164 @@
+//! Builds the first broker of a new cluster from an old cluster's objects.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use futures::{StreamExt as _, stream};
+use headwater_core::group::{Backup, GroupOffsets, LogEnds, PartitionEnd, RestoredOffsets};
+use headwater_core::ids::Revision;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::metadata::{Cluster, Command, Image, LocalBackend};
+use headwater_log::{
+    Disk, FileCache, Journal, JournalLimits, Log, LogEnv, MarkStore, PartitionKey,
+};
+
+use super::error::{RecoveryError, during};
+use super::offsets::{OffsetChoice, OffsetPlan, OffsetPlanner, SurvivingCopies};
+use super::scan::{BucketScan, PARTITION_CONCURRENCY, ScanOptions};
+use super::source::SourceMetadata;
+use crate::{Head, Tier};
+
+/// Size of the file cache while the partition logs are created, which opens files one at a time.
+const OPEN_FILES_MAX: usize = 16;
+
+/// A planned restore. Its steps are [`RestorePlan::write_objects`], [`RestorePlan::write_logs`] and
+/// [`RestorePlan::write_metadata`]. The caller protects the old objects with a hold or a fence.
+pub struct RestorePlan {
+    pub scan: BucketScan,
+    pub offsets: OffsetPlan,
+    /// The heads under the new cluster's prefix.
+    heads: Vec<(PartitionKey, Head)>,
+}
+
+impl RestorePlan {
+    /// Reads the old cluster's objects, and writes nothing.
+    pub async fn plan(
+        old: &Tier,
+        options: ScanOptions<'_>,
+        choice: OffsetChoice,
+    ) -> Result<RestorePlan, RecoveryError> {
+        let source = SourceMetadata::find(old.store(), old.cluster()).await?;
+        let source = source.ok_or(RecoveryError::NoMetadata(old.cluster()))?;
+        let scan = BucketScan::read(old, source, options).await?;
+        let planner = OffsetPlanner {
+            tier: old,
+            scan: &scan,
+            copies: &SurvivingCopies::default(),
+            choice,
+        };
+        let offsets = planner.plan().await?;
+        Ok(RestorePlan {
+            scan,
+            offsets,
+            heads: Vec::new(),
+        })
+    }
+
+    /// Writes the new cluster's first manifests and offset backups. `on_progress` gets the number of
+    /// written manifests and their total.
+    pub async fn write_objects(
+        &mut self,
+        new: &Tier,
+        on_progress: &dyn Fn(usize, usize),
+    ) -> Result<(), RecoveryError> {
+        let manifests = self
+            .scan
+            .partition_scans
+            .iter()
+            .filter_map(|scan| scan.manifest.as_ref());
+        let total = manifests.clone().count();
+        let mut writes = stream::iter(manifests)
+            .map(|manifest| new.write_first_manifest(manifest))
+            .buffer_unordered(PARTITION_CONCURRENCY);
+        while let Some(manifest) = writes.next().await {
+            let manifest = manifest.map_err(during("writing the new cluster's first manifests"))?;
+            self.heads.push((manifest.key, manifest.head()));
+            on_progress(self.heads.len(), total);
+        }
+        self.write_backups(new).await
+    }
+
+    /// Without these, a disaster before the new cluster's uploads would find no usable backup.
+    async fn write_backups(&self, new: &Tier) -> Result<(), RecoveryError> {
+        let ends = self.heads.iter().map(|(key, head)| {
+            let end = PartitionEnd {
+                offset: head.end,
+                leader_epoch: head.leader_epoch,
+                has_transactions: true,
+            };
+            (*key, Some(end))
+        });
+        let log_ends = Arc::new(LogEnds {
+            revision: self.scan.source.image.revision(),
+            partitions: ends.collect(),
+        });
+        let mut coordinators: BTreeMap<u32, Vec<GroupOffsets>> = BTreeMap::new();
+        for group in &self.offsets.groups {
+            let coordinator = group.key.partition(GROUPS_TOPIC_PARTITIONS);
+            coordinators
+                .entry(coordinator.0)
+                .or_default()
+                .push(group.clone());
+        }
+        for (coordinator, groups) in coordinators {
+            let backup = Backup {
+                groups,
+                log_ends: Some(log_ends.clone()),
+            };
+            let put = new.put_offset_backup(coordinator, &backup, self.offsets.newest_ms);
+            put.await
+                .map_err(during("writing the new cluster's first offset backups"))?;
+        }
+        Ok(())
+    }
+
+    /// Creates each partition's log, without local records. Blocking.
+    pub fn write_logs(&self, disk: &Arc<dyn Disk>) -> Result<(), RecoveryError> {
+        // One shard is enough: at startup, the broker redistributes the sync marks among its own
+        // shards.
+        let marks = Arc::new(MarkStore::open(disk.clone(), 1)?);
+        // The journal stays unused: everything is synced directly.
+        let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 0)?;
+        let env = LogEnv {
+            disk: disk.clone(),
+            marks,
+            journal: Arc::new(journal),
+            files: Arc::new(FileCache::new(OPEN_FILES_MAX)),
+        };
+        for scan in &self.scan.partition_scans {
+            Log::seed(&env, scan.key, &scan.seed)?;
+        }
+        Ok(())
+    }
+
+    /// Writes the metadata and the groups' offsets, and returns the metadata. Blocking.
+    pub fn write_metadata(
+        self,
+        disk: &Arc<dyn Disk>,
+        cluster: Cluster,
+        adopt: bool,
+    ) -> Result<Image, RecoveryError> {
+        let next_producer = self.scan.next_producer_id();
+        let mut image = Image::restored(self.scan.source.image, cluster, next_producer);
+        for (key, head) in self.heads {
+            if !image.set_tier_head(key, head) {
+                return Err(RecoveryError::InvalidHead(key, head));
+            }
+        }
+        if let Some(from) = image.restored_from().filter(|_| adopt) {
+            image.apply(&Command::AdoptTier {
+                cluster: from.cluster,
+            })?;
+        }
+        drop(LocalBackend::create_with(disk.clone(), image.clone())?);
+        if !self.offsets.groups.is_empty() {
+            let offsets = RestoredOffsets {
+                groups: self.offsets.groups,
+                revision: Revision(0),
+                rewinds_others: false,
+            };
+            offsets.write(&**disk).map_err(RecoveryError::Offsets)?;
+        }
+        Ok(image)
+    }
+}
