@@ -7,7 +7,6 @@ use std::collections::HashSet;
 use bytes::Bytes;
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
-use headwater_record::Offset;
 use uuid::Uuid;
 
 use crate::error::TierError;
@@ -156,8 +155,8 @@ impl Tier {
     }
 
     /// Adds the objects of the manifests that a restore would prefer to the head, and returns
-    /// whether there are any. Without compaction they need no protection: they have the head's
-    /// objects, and segments that will be uploaded again.
+    /// whether there are any. Such a manifest may hold the head's own records in other objects,
+    /// after a compaction or a repeated upload.
     async fn add_uncommitted(
         &self,
         job: &GcJob,
@@ -182,8 +181,7 @@ impl Tier {
             };
             let added = async {
                 let manifest = self.manifest(job.key, number).await?;
-                let is_compacted = manifest.compacted_end.max(head.compacted_end) > Offset::ZERO;
-                if is_compacted && manifest.leader_epoch >= head.leader_epoch {
+                if manifest.leader_epoch >= head.leader_epoch {
                     is_found = true;
                     self.add_references(&manifest, referenced).await?;
                 }

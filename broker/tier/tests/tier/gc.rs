@@ -79,13 +79,31 @@ fn recent_heads_and_uploads_in_progress_are_kept() {
 }
 
 #[test]
+fn a_repeated_upload_is_kept_while_a_restore_would_use_it() {
+    let mut fixture = Fixture::new();
+    fixture.upload_and_commit(1, 1);
+    let (parent, first, repeated) = (fixture.head, fixture.upload(10), fixture.upload(10));
+    // The first commit times out, and takes effect after the retry has written its manifest.
+    let head = fixture.commit(vec![first], 0);
+    fixture.head = parent;
+    fixture.commit(vec![repeated], 0);
+    fixture.store.wait(GRACE_MS + 1);
+    let job = fixture.gc_job(&[head.number], &[]);
+    assert!(fixture.collect_garbage(&job).unwrap().has_newer_manifest);
+    fixture.clear_caches();
+    assert_eq!(
+        fixture.read(0, 20, 1 << 20).unwrap().bytes,
+        encoded_batches(0, 20)
+    );
+}
+
+#[test]
 fn stalled_gc_deletes_nothing() {
     let mut fixture = Fixture::new();
     fixture.upload_and_commit(1, 1);
     let job = fixture.gc_job(&[1], &[]);
-    // Meanwhile the same process uploads a segment and commits it.
-    let uploaded = fixture.upload(10);
-    fixture.commit(vec![uploaded], 0);
+    // Meanwhile the same process uploads a segment for its next manifest.
+    fixture.upload(10);
     fixture.store.wait(2 * GRACE_MS);
     let before = fixture.keys();
     assert!(matches!(
@@ -97,11 +115,7 @@ fn stalled_gc_deletes_nothing() {
     planted::plant(Some(Bug::SweepHeldUp));
     let result = fixture.collect_garbage(&job);
     planted::plant(None);
-    assert_eq!(
-        result.unwrap().deleted,
-        1,
-        "the bug deletes a referenced object"
-    );
+    assert_eq!(result.unwrap().deleted, 1, "the bug deletes the upload");
 }
 
 #[test]

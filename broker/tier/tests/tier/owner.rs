@@ -34,7 +34,7 @@ fn is_superseded<T>(result: &Result<T, TierError>) -> bool {
     matches!(result, Err(TierError::Superseded))
 }
 
-/// Sets up a process that keeps running after a successor has taken ownership and committed a
+/// Sets up a process that keeps running after a successor has taken ownership and uploaded a
 /// segment. Returns the fixture, and the old process's fence watch and last head number.
 fn superseded_process(successor_epoch: u64) -> (Fixture, FenceWatch, u64) {
     let mut fixture = Fixture::new();
@@ -43,8 +43,7 @@ fn superseded_process(successor_epoch: u64) -> (Fixture, FenceWatch, u64) {
     let head = fixture.head.unwrap().number;
     block_on(watch.check(&fixture.tier, fixture.store.now_ms())).unwrap();
     fixture.watch_with_epoch(successor_epoch).unwrap();
-    let uploaded = fixture.upload(10);
-    fixture.commit(vec![uploaded], 0);
+    fixture.upload(10);
     (fixture, watch, head)
 }
 
@@ -74,8 +73,8 @@ fn skipping_the_owner_check_loses_an_object_of_the_successor() {
     let result = fixture.collect_garbage_as(&watch, head);
     planted::plant(None);
     assert_eq!(result.unwrap().deleted, 1);
-    fixture.clear_caches();
-    assert!(fixture.read(10, 20, 1 << 20).is_err());
+    let base = format!("/{:020}-", 10);
+    assert!(fixture.keys().iter().all(|key| !key.contains(&base)));
 }
 
 #[test]
