@@ -158,17 +158,25 @@ impl QuorumRecovery {
 
     fn merge(&mut self, own: &Image, source: &SourceMetadata) {
         self.image.catch_up(&source.image);
+        // The survivor's last entries may never have been committed. A snapshot always was.
+        let is_superseded = source.complete_revision() >= own.revision();
+        if is_superseded {
+            self.image.import_cluster_settings(&source.image);
+        }
         for topic in source.image.topics() {
             let is_newer = match own.topic(&topic.name) {
+                Some(known) if is_superseded => {
+                    (topic.id, topic.revision, &topic.config)
+                        != (known.id, known.revision, &known.config)
+                }
                 Some(known) => topic.revision > known.revision,
-                None => own.deleted_topic(topic.id).is_none(),
+                None => is_superseded || own.deleted_topic(topic.id).is_none(),
             };
             if is_newer {
                 self.image.import_topic(topic);
                 self.topics_from_tier.push(topic.name.to_string());
             }
         }
-        let is_stale = source.complete_revision() > own.revision();
         for topic in own.topics() {
             // Missing objects alone prove no deletion. The broker quarantines the local records.
             let is_in_snapshot = source.image.topic_by_id(topic.id).is_some()
@@ -176,7 +184,7 @@ impl QuorumRecovery {
                     .vanished_topics
                     .iter()
                     .any(|vanished| vanished.topic_id == topic.id.0);
-            if is_stale && !is_in_snapshot {
+            if is_superseded && !is_in_snapshot {
                 self.image.remove_topic(topic.id);
             }
             if self.image.topic_by_id(topic.id).is_none() {

@@ -8,6 +8,7 @@ mod hold;
 mod owner;
 mod read;
 mod retention;
+mod survivor;
 mod topic_objects;
 mod unset_timestamps;
 mod write;

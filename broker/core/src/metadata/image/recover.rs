@@ -55,6 +55,14 @@ impl Image {
         self.rebuild_derived();
     }
 
+    /// Replaces the security state and the topic defaults. Use it only before a metadata backend owns
+    /// the image.
+    pub fn import_cluster_settings(&mut self, other: &Image) {
+        self.security.clone_from(&other.security);
+        self.topic_defaults.clone_from(&other.topic_defaults);
+        self.rebuild_derived();
+    }
+
     /// Retires every other broker and makes `survivor` the only replica of every partition. Each
     /// partition records that it may have lost data. Topics keep their replication factors.
     ///

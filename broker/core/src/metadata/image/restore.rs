@@ -115,6 +115,7 @@ impl Image {
         }
         let before = self.clone();
         self.revision = self.revision.max(topic.revision);
+        self.deleted_topics.remove(&topic.id);
         self.topic_names.insert(topic.id, topic.name.clone());
         self.topics.insert(topic.name.clone(), Arc::new(topic));
         self.update_derived(&before);

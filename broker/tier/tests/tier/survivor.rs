@@ -1,0 +1,98 @@
+//! A quorum recovery from a deposed leader, whose log ends with entries that were never committed.
+
+use std::collections::BTreeMap;
+
+use headwater_core::ids::{BrokerId, ClusterId, IncarnationId, StorageId, TopicId};
+use headwater_core::metadata::{
+    AllocateProducerIds, Command, CreateTopic, DeleteTopic, FEATURE_LEVEL, FormCluster, Image,
+    LostWrites, RegisterBroker, Retention, TopicConfig, UpdateTopic,
+};
+use headwater_core::names::TopicName;
+use headwater_tier::bucket::Snapshot;
+use headwater_tier::recovery::{OffsetChoice, QuorumRecovery};
+use uuid::Uuid;
+
+use crate::fixture::{CLUSTER, Fixture, KEY, block_on};
+
+const TOPIC: TopicId = TopicId(KEY.topic);
+
+fn cluster_with_topic() -> Image {
+    let (mut image, storage) = (Image::default(), StorageId(Uuid::from_u128(1)));
+    let commands = [
+        Command::FormCluster(FormCluster {
+            cluster: ClusterId(CLUSTER),
+            first_storage: storage,
+        }),
+        Command::RegisterBroker(RegisterBroker {
+            storage,
+            incarnations: vec![IncarnationId(Uuid::from_u128(2))],
+            node_name: "broker-1".to_owned(),
+            version: String::new(),
+            feature_level_max: FEATURE_LEVEL,
+            addresses: BTreeMap::new(),
+            rack: String::new(),
+            lost_writes: LostWrites::None,
+        }),
+        Command::RaiseFeatureLevel {
+            level: FEATURE_LEVEL,
+        },
+        Command::CreateTopic(CreateTopic {
+            id: TOPIC,
+            name: TopicName::parse("orders", "default").unwrap(),
+            default_namespace: "default".to_owned(),
+            partition_count: 1,
+            replication_factor: None,
+            assignments: Vec::new(),
+            config: TopicConfig::default(),
+            create_time_ms: 0,
+        }),
+    ];
+    for command in commands {
+        image.apply(&command).unwrap();
+    }
+    image
+}
+
+/// Recovers from a survivor that has applied `uncommitted`, while the others continued without it.
+fn recover_after(uncommitted: &Command) -> Image {
+    let (mut own, mut committed) = (cluster_with_topic(), cluster_with_topic());
+    own.apply(uncommitted).unwrap();
+    committed
+        .apply(&AllocateProducerIds { count: 1 }.into())
+        .unwrap();
+    let snapshot = Snapshot {
+        revision: committed.revision().0,
+        image: committed.encode().into(),
+    };
+    let tier = Fixture::new().tier;
+    block_on(tier.put_topic(TOPIC.0, &snapshot)).unwrap();
+    block_on(tier.put_snapshot(&snapshot)).unwrap();
+    let plan = QuorumRecovery::plan(&own, BrokerId(1), &tier, OffsetChoice::Consistent);
+    block_on(plan).unwrap().image
+}
+
+#[test]
+fn an_uncommitted_retention_limit_is_dropped() {
+    let image = recover_after(&Command::UpdateTopic(UpdateTopic {
+        id: TOPIC,
+        expected_revision: cluster_with_topic().topic_by_id(TOPIC).unwrap().revision,
+        partition_count: None,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config: TopicConfig {
+            retention_ms: Some(Retention::Bounded(1_000)),
+            ..TopicConfig::default()
+        },
+    }));
+    assert_eq!(image.topic_by_id(TOPIC).unwrap().config.retention_ms, None);
+}
+
+#[test]
+fn an_uncommitted_deletion_is_dropped() {
+    let image = recover_after(&Command::DeleteTopic(DeleteTopic {
+        id: TOPIC,
+        tiered: true,
+    }));
+    assert!(image.topic_by_id(TOPIC).is_some());
+    assert!(image.deleted_topic(TOPIC).is_none());
+}
