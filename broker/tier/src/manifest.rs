@@ -33,6 +33,8 @@ pub struct Entry {
     pub start: Offset,
     /// Offset after the last one served from this object.
     pub end: Offset,
+    /// Whether a restore to a point in time has left out the last batches of the object.
+    pub is_truncated: bool,
     /// Bytes of batches.
     pub segment_bytes: u64,
     /// Bytes of the footer's frame.
@@ -56,8 +58,11 @@ impl Entry {
 
     /// Returns the size counted for retention: `segment_bytes`, or 0 if the object starts below
     /// this entry's range. That happens when a segment grew after an earlier upload and was
-    /// uploaded again, so the two objects overlap.
+    /// uploaded again, so the two objects overlap. It is also 0 for a truncated entry.
     pub fn counted_bytes(&self) -> u64 {
+        if self.is_truncated {
+            return 0;
+        }
         bytes_above(self.start, self.base_offset, self.segment_bytes)
     }
 
@@ -224,6 +229,7 @@ impl Manifest {
         self.entries = tail
             .map(|it| Entry {
                 end: it.end.min(end),
+                is_truncated: it.is_truncated || end < it.end,
                 ..*it
             })
             .collect();

@@ -291,6 +291,7 @@ impl SegmentWriter {
             end: job.end_offset,
             segment_bytes: trailer.segment_bytes,
             footer_bytes: trailer.footer_bytes,
+            is_truncated: false,
             crc: trailer.crc,
             max_timestamp_ms: footer.max_timestamp_ms,
             has_exact_times: true,

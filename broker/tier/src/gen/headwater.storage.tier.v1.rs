@@ -159,6 +159,9 @@ pub struct Entry {
     /// `max_timestamp_ms` includes batches whose own maximum is unset.
     #[prost(bool, tag = "12")]
     pub has_exact_times: bool,
+    /// The object has batches after `end`, so retention by size does not count it.
+    #[prost(bool, tag = "13")]
+    pub is_truncated: bool,
 }
 /// Describes the batches that precede it in a segment object. Magic `HWTF`.
 #[derive(Clone, PartialEq, ::prost::Message)]

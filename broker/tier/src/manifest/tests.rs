@@ -24,6 +24,7 @@ fn entry(start: u64, end: u64) -> Entry {
         end: at(end),
         segment_bytes: 100,
         footer_bytes: 20,
+        is_truncated: false,
         crc: 7,
         max_timestamp_ms: -5,
         has_exact_times: false,

@@ -108,6 +108,7 @@ fn uploaded(job: &UploadJob) -> UploadedSegment {
             end: job.end_offset,
             segment_bytes: 100,
             footer_bytes: 10,
+            is_truncated: false,
             crc: 0,
             max_timestamp_ms: 0,
             has_exact_times: true,

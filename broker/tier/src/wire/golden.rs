@@ -48,6 +48,7 @@ fn entries() -> Vec<Entry> {
         max_timestamp_ms: -110,
         latest_append_ms: Some(111),
         has_exact_times: true,
+        is_truncated: false,
     }]
 }
 
@@ -84,6 +85,11 @@ fn a_manifest_and_a_page_keep_their_bytes() {
     };
     check("Manifest", manifest);
     check("Page", Page { entries: entries() });
+    let entries = vec![Entry {
+        is_truncated: true,
+        ..Entry::default()
+    }];
+    check("Page", Page { entries });
 }
 
 #[test]

@@ -147,3 +147,19 @@ fn uploaded_part_of_the_active_segment_is_counted_once() {
         fixture.retain_with_active_segment((30, last_segment_bytes), 0, None, retained_bytes, 0);
     assert_eq!(start, Some(at(20)), "30.. is a separate segment");
 }
+
+#[test]
+fn records_that_a_restore_has_left_out_do_not_count() {
+    let mut fixture = Fixture::new();
+    fixture.upload_and_commit(3, 3);
+    let limit_bytes = fixture.bytes_from(RECORDS_PER_SEGMENT);
+    let manifest = block_on(fixture.tier.manifest(KEY, fixture.head.unwrap().number)).unwrap();
+    let mut manifest = (*manifest).clone();
+    manifest.truncate(at(25), &fixture.entries());
+    fixture.head = Some(
+        block_on(fixture.tier.write_first_manifest(&manifest))
+            .unwrap()
+            .head(),
+    );
+    assert_eq!(fixture.retain(0, None, Some(limit_bytes), 0), None);
+}
