@@ -113,6 +113,8 @@ pub struct Rewrite {
     pub replacements: Vec<Entry>,
     /// The pass has filtered everything below this offset.
     pub compacted_end: Offset,
+    /// The pass has mapped the keys below this offset.
+    pub mapped_end: Offset,
     /// The pass removes the tombstones below this offset.
     pub erase_end: Offset,
     /// Set in the last step.

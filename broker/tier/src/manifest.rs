@@ -135,6 +135,8 @@ pub struct Manifest {
     pub entries: Vec<Entry>,
     /// The highest offset that any compaction pass has reached, finished or not.
     pub compacted_end: Offset,
+    /// Records below this offset may have replaced earlier ones, also in an unfinished pass.
+    pub mapped_end: Offset,
     /// The result of the finished passes.
     pub progress: Progress,
 }
@@ -163,6 +165,7 @@ impl Manifest {
             pages: Vec::new(),
             entries: Vec::new(),
             compacted_end: Offset::ZERO,
+            mapped_end: Offset::ZERO,
             progress: Progress::default(),
         }
     }

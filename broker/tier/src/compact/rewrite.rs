@@ -146,6 +146,7 @@ impl Step<'_> {
             replacements,
             // A pass that ends below the mapped end has mapped nothing.
             compacted_end: if is_last { mapped_end } else { filtered_end },
+            mapped_end,
             erase_end: pass.erase_end,
             result: is_last.then_some(result),
         });

@@ -18,6 +18,7 @@ impl Tier {
         page_ids: &mut (dyn Iterator<Item = Uuid> + Send),
     ) -> Result<(), TierError> {
         manifest.compacted_end = manifest.compacted_end.max(rewrite.compacted_end);
+        manifest.mapped_end = manifest.mapped_end.max(rewrite.mapped_end);
         manifest.progress.raise_erase_end(rewrite.erase_end);
         if let Some(result) = &rewrite.result {
             manifest.progress.record_pass(result, PASS_TIME_UNKNOWN);

@@ -36,6 +36,9 @@ pub struct Manifest {
     /// Absent before the first pass.
     #[prost(message, optional, tag = "13")]
     pub progress: ::core::option::Option<Progress>,
+    /// Records below this offset may have replaced earlier ones. Older releases write 0.
+    #[prost(uint64, tag = "14")]
+    pub mapped_end: u64,
 }
 /// The result of the finished compaction passes.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -38,6 +38,7 @@ impl Manifest {
                 .map(|e| entry(e, self.cluster))
                 .collect(),
             compacted_end: self.compacted_end.get(),
+            mapped_end: self.mapped_end.get(),
             progress: (self.progress != Progress::default()).then(|| progress(&self.progress)),
         };
         frame::encode(MANIFEST, &message)
@@ -69,6 +70,7 @@ impl Manifest {
                 .collect::<Result<_, _>>()?,
             entries: read_entries(&message.entries, cluster)?,
             compacted_end: offset(message.compacted_end)?,
+            mapped_end: offset(message.mapped_end)?,
             progress: read_progress(&message.progress.unwrap_or_default())?,
         };
         manifest.check()?;

@@ -140,7 +140,8 @@ pub(super) async fn scan(
         let end = cut.end.unwrap_or(manifest.end);
         // Compaction has removed the values that later records replace, so those must stay.
         let mut truncated = manifest.clone();
-        truncated.truncate(end.max(manifest.compacted_end), &entries);
+        let end_min = manifest.compacted_end.max(manifest.mapped_end);
+        truncated.truncate(end.max(end_min), &entries);
         if truncated.check().is_ok() {
             manifest = truncated;
         }

@@ -81,6 +81,7 @@ fn a_manifest_and_a_page_keep_their_bytes() {
         pages: vec![page],
         entries: entries(),
         compacted_end: 0,
+        mapped_end: 0,
         progress: None,
     };
     check("Manifest", manifest);
@@ -110,6 +111,11 @@ fn a_compacted_manifest_keeps_its_bytes() {
     let manifest = Manifest {
         compacted_end: 9,
         progress: Some(progress),
+        ..Manifest::default()
+    };
+    check("Manifest", manifest);
+    let manifest = Manifest {
+        mapped_end: 14,
         ..Manifest::default()
     };
     check("Manifest", manifest);

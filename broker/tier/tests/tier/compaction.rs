@@ -356,3 +356,15 @@ fn an_undecodable_batch_is_reported_and_keeps_later_tombstones_until_it_is_delet
     assert_eq!(leader.letters(), "x");
     assert_eq!(leader.status().first_unreadable, None);
 }
+
+#[test]
+fn the_first_step_of_a_pass_records_how_far_it_has_mapped() {
+    let mut leader = leader_with(SEGMENTS);
+    while leader.head().compacted_end == at(0) {
+        assert!(leader.step());
+    }
+    let head = leader.head();
+    let manifest = block_on(leader.reader().manifest(KEY, head.number)).unwrap();
+    assert!(manifest.compacted_end < head.end);
+    assert_eq!(manifest.mapped_end, head.end);
+}
