@@ -10,11 +10,13 @@ use anyhow::ensure;
 use clap::{Parser, Subcommand, value_parser};
 use headwater_core::limits::TOPIC_PARTITIONS_MAX;
 use headwater_log::planted::Bug;
-use headwater_sim::cluster::bugs::{BUGS, COMPACTION_BUGS, TRANSACTION_BUGS};
-use headwater_sim::cluster::{Counts, FIRST_COMPACTION_SEED, FIRST_TRANSACTION_SEED, run};
+use headwater_sim::cluster::bugs::{BUGS, COMPACTION_BUGS, DISASTER_BUGS, TRANSACTION_BUGS};
+use headwater_sim::cluster::{
+    Counts, FIRST_COMPACTION_SEED, FIRST_DISASTER_SEED, FIRST_TRANSACTION_SEED, run,
+};
 use headwater_sim::{scale, seeds};
 
-/// From this many seeds on, every fault and every command must occur.
+/// From this many seeds on, every fault and every command must occur. Seeds with disasters leave some out.
 const SEEDS_WITH_FULL_COVERAGE: u64 = 500;
 /// Several failures are collected, because they may have different causes.
 const FAILURES_MAX: usize = 40;
@@ -28,7 +30,7 @@ struct Args {
     /// Number of seeds to run.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// The first seed. Those from 1000001 on have compacted topics, from 2000001 on racks, and from 3000001 on transactions [default: 1, or the first seed that can find the bug].
+    /// The first seed. Those from 1000001 on have compacted topics, from 2000001 on racks, from 3000001 on transactions, and from 4000001 on disasters [default: 1, or the first seed that can find the bug].
     #[arg(long)]
     first: Option<u64>,
     /// Run only this seed.
@@ -79,6 +81,7 @@ fn bugs() -> impl Iterator<Item = (&'static str, Bug, u64)> {
         (BUGS, 1),
         (COMPACTION_BUGS, FIRST_COMPACTION_SEED),
         (TRANSACTION_BUGS, FIRST_TRANSACTION_SEED),
+        (DISASTER_BUGS, FIRST_DISASTER_SEED),
     ]
     .into_iter();
     lists.flat_map(|(bugs, first)| bugs.iter().map(move |(name, bug)| (*name, *bug, first)))
@@ -161,7 +164,10 @@ fn run_seeds(args: &Args) -> bool {
     if failure_count > 0 {
         println!("{failure_count} seeds failed; repeat one with --seed SEED --trace");
         false
-    } else if seed_count >= SEEDS_WITH_FULL_COVERAGE && !missing.is_empty() {
+    } else if seed_count >= SEEDS_WITH_FULL_COVERAGE
+        && args.range(1).start < FIRST_DISASTER_SEED
+        && !missing.is_empty()
+    {
         println!(
             "these faults and commands never occurred: {}",
             missing.join(", ")

@@ -1,4 +1,4 @@
-//! The simulated store without faults or delays, for hand-written tier tests.
+//! The simulated store without faults or delays, for tier tests and offline commands.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -24,6 +24,10 @@ struct State {
 impl QuietStore {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn swap_bucket(&self, bucket: &mut Bucket) {
+        std::mem::swap(&mut self.lock().bucket, bucket);
     }
 
     /// Advances the clock.

@@ -133,3 +133,14 @@ pub const TRANSACTION_BUGS: &[(&str, Bug)] = &[
     ("lost-marker-ignored", Bug::LostMarkerIgnored),
     ("coordinator-ignores-loss", Bug::CoordinatorIgnoresLoss),
 ];
+
+/// The bugs that only the seeds with disasters can find.
+pub const DISASTER_BUGS: &[(&str, Bug)] = &[
+    ("restore-drops-defaults", Bug::RestoreDropsDefaults),
+    ("recovery-ignores-bucket", Bug::RecoveryIgnoresBucket),
+    (
+        "restore-takes-newest-offsets",
+        Bug::RestoreTakesNewestOffsets,
+    ),
+    ("until-trusts-append-time", Bug::UntilTrustsAppendTime),
+];

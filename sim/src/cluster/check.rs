@@ -59,6 +59,13 @@ pub(super) struct Checker {
 }
 
 impl Checker {
+    /// Forgets a destroyed cluster, and returns its histories.
+    pub(super) fn reset(&mut self) -> BTreeMap<PartitionKey, History> {
+        let old = std::mem::take(self);
+        self.counts = old.counts;
+        old.histories
+    }
+
     /// Returns the quorum's most recent leader.
     pub(super) fn quorum_leader(&self) -> Option<BrokerId> {
         self.quorum_leaders.values().next_back().copied()

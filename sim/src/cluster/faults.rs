@@ -8,7 +8,7 @@ use headwater_core::metadata::AdminState;
 use headwater_log::sim::{self, SimOp};
 use headwater_log::{Disk as _, GuardLimits, Log};
 
-use super::machine::{Exit, MachineFaults, MachineId};
+use super::machine::{Exit, Machine, MachineFaults, MachineId};
 use super::network::Network;
 use super::scenario::MessageFaults;
 use super::simulation::{Event, Phase, Simulation};
@@ -78,6 +78,13 @@ impl Fault {
                 | Fault::ClockDrift
                 | Fault::RefusedWhileRunning
         )
+    }
+}
+
+impl Machine {
+    pub(super) fn heal_disk(&self) {
+        self.disk.set_capacity(DISK_BYTES);
+        self.disk.clear_faults();
     }
 }
 
@@ -219,7 +226,7 @@ impl Simulation {
         true
     }
 
-    fn disturb(&mut self, id: MachineId, until_ms: u64) {
+    pub(super) fn disturb(&mut self, id: MachineId, until_ms: u64) {
         let faults = &mut self.machine_mut(id).faults;
         faults.disturbed_until_ms = faults.disturbed_until_ms.max(until_ms);
     }
@@ -315,8 +322,7 @@ impl Simulation {
         self.network = Network::default();
         for id in self.machine_ids() {
             let machine = &mut self.machines[id.0];
-            machine.disk.set_capacity(DISK_BYTES);
-            machine.disk.clear_faults();
+            machine.heal_disk();
             machine.faults = MachineFaults {
                 // A pause or a sync that has begun lasts until its end.
                 disturbed_until_ms: machine.faults.disturbed_until_ms,

@@ -17,11 +17,6 @@ use super::simulation::{Event, Phase, Simulation};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct MachineId(pub(super) usize);
 
-impl MachineId {
-    /// The machine that forms the cluster. All others join it.
-    pub(super) const FOUNDER: MachineId = MachineId(0);
-}
-
 impl fmt::Display for MachineId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "m{}", self.0)
@@ -169,7 +164,7 @@ impl Simulation {
             self.on_tier_process_exit(process.id);
             let downtime_ms = match self.phase {
                 Phase::Faults => self.rng.within(100, self.scenario.fault_duration_ms.1),
-                Phase::Settling | Phase::Draining => 500,
+                Phase::Settling | Phase::Draining | Phase::Rebuilding => 500,
             };
             self.schedule(downtime_ms, Event::Start(id));
         }

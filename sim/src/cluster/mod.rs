@@ -9,6 +9,7 @@ pub mod bugs;
 mod check;
 mod clients;
 mod clock;
+mod disaster;
 mod faults;
 mod groups;
 mod machine;
@@ -27,7 +28,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use headwater_log::planted::{self, Bug};
 
 pub use self::check::Counts;
-pub use self::scenario::{FIRST_COMPACTION_SEED, FIRST_TRANSACTION_SEED};
+pub use self::scenario::{FIRST_COMPACTION_SEED, FIRST_DISASTER_SEED, FIRST_TRANSACTION_SEED};
 use self::simulation::Simulation;
 use crate::trace::Trace;
 

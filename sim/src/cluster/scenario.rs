@@ -2,12 +2,15 @@
 //! one that is always on hides the bugs that appear only without it (swarm testing).
 
 mod compaction;
+mod disasters;
 mod transactions;
 
 use clap::ValueEnum as _;
 
 pub(super) use self::compaction::CompactionScenario;
 pub use self::compaction::FIRST_COMPACTION_SEED;
+pub use self::disasters::FIRST_DISASTER_SEED;
+pub(super) use self::disasters::RECOVERY_POINT_MS;
 pub use self::transactions::FIRST_TRANSACTION_SEED;
 pub(super) use self::transactions::TransactionScenario;
 use super::admin::{Action, CommandKind};
@@ -21,7 +24,7 @@ const CHURN_SEED_INTERVAL: u64 = 8;
 /// In the seeds from this one on, brokers and consumers have racks.
 const FIRST_RACK_SEED: u64 = 2_000_001;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Scenario {
     pub(super) broker_count: u64,
     pub(super) shard_count: usize,
@@ -73,6 +76,7 @@ pub(super) struct Scenario {
     pub(super) has_refused_connections: bool,
     /// Whether only clients have faults.
     pub(super) is_healthy: bool,
+    pub(super) has_disasters: bool,
 }
 
 /// Chances per mille.
@@ -86,6 +90,9 @@ pub(super) struct MessageFaults {
 impl Scenario {
     pub(super) fn for_seed(seed: u64, rng: &mut Rng) -> Scenario {
         let (mut scenario, mut extra) = (Scenario::generate(rng), Rng::new(seed.reverse_bits()));
+        if seed >= FIRST_DISASTER_SEED {
+            return scenario.with_disasters(seed, &mut extra);
+        }
         if seed.is_multiple_of(CHURN_SEED_INTERVAL) {
             scenario = scenario.with_churn(&mut extra);
         }
@@ -194,6 +201,7 @@ impl Scenario {
             transactions: None,
             has_refused_connections: false,
             is_healthy: false,
+            has_disasters: false,
         }
     }
 }

@@ -5,16 +5,18 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
 
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_log::PartitionKey;
+use uuid::Uuid;
 
 use super::check::Checker;
 use super::clients::{Consumer, Producer, Response};
+use super::disaster::Disasters;
 use super::groups::{GroupEvent, Groups};
 use super::machine::{Machine, MachineId};
 use super::network::{Envelope, Network};
 use super::process::{ProcessId, Timer};
-use super::scenario::Scenario;
+use super::scenario::{MessageFaults, Scenario};
 use super::stream::{Direction, StreamId, Streams};
 use super::tier::TierWorld;
 use super::transactions::{TransactionEvent, Transactions};
@@ -60,6 +62,8 @@ pub(super) enum Phase {
     Settling,
     /// Producers create no new batches.
     Draining,
+    /// After a disaster, the first broker starts without clients or faults.
+    Rebuilding,
 }
 
 pub(super) struct Simulation {
@@ -76,6 +80,9 @@ pub(super) struct Simulation {
     pub(super) triggered_action_count: u64,
     pub(super) network: Network,
     pub(super) streams: Streams,
+    pub(super) cluster: ClusterId,
+    /// The machine that forms the cluster. All others join it.
+    pub(super) founder: MachineId,
     /// Indexed by [`MachineId`].
     pub(super) machines: Vec<Machine>,
     /// The machine of each broker that knows its id.
@@ -85,6 +92,7 @@ pub(super) struct Simulation {
     pub(super) groups: Groups,
     pub(super) transactions: Transactions,
     pub(super) tier: Option<TierWorld>,
+    pub(super) disasters: Disasters,
     pub(super) check: Checker,
 }
 
@@ -104,6 +112,8 @@ impl Simulation {
             triggered_action_count: 0,
             network: Network::default(),
             streams: Streams::default(),
+            cluster: ClusterId(Uuid::from_u128(1)),
+            founder: MachineId(0),
             machines: Vec::new(),
             broker_machines: BTreeMap::new(),
             producers: Vec::new(),
@@ -111,6 +121,7 @@ impl Simulation {
             groups: Groups::default(),
             transactions: Transactions::default(),
             tier: TierWorld::for_seed(seed),
+            disasters: Disasters::default(),
             check: Checker::default(),
         }
     }
@@ -118,7 +129,19 @@ impl Simulation {
     /// Runs the phase with faults, and then runs without them until the cluster has recovered.
     pub(super) fn run(&mut self) {
         self.trace.line(0, format_args!("{:?}", self.scenario));
-        for _ in 0..self.scenario.broker_count {
+        self.begin_load();
+        if self.scenario.has_disasters {
+            self.run_disasters();
+        }
+        self.run_until(self.now_ms + self.scenario.duration_ms);
+        self.recover();
+        self.check_resumed_copies();
+        self.finish_tier();
+    }
+
+    /// Starts the missing brokers, the clients, the administrator and the faults.
+    pub(super) fn begin_load(&mut self) {
+        for _ in self.machine_ids().len() as u64..self.scenario.broker_count {
             self.add_machine();
         }
         // Some seeds disturb the formation of the cluster.
@@ -131,7 +154,11 @@ impl Simulation {
         if self.scenario.is_healthy {
             self.end_tier_faults();
         }
-        self.run_until(self.scenario.duration_ms);
+    }
+
+    /// Ends the faults, and runs until the cluster has recovered.
+    pub(super) fn recover(&mut self) {
+        let start_ms = self.now_ms;
         self.phase = Phase::Settling;
         self.end_faults();
         self.end_group_faults();
@@ -142,14 +169,26 @@ impl Simulation {
         let transactions = self.scenario.transactions;
         let recovery_ms = transactions.map_or(RECOVERY_MS, |_| TRANSACTIONS_RECOVERY_MS);
         while let Err(missing) = self.has_recovered() {
-            let is_in_time = self.now_ms < self.scenario.duration_ms + recovery_ms;
+            let is_in_time = self.now_ms < start_ms + recovery_ms;
             assert!(is_in_time, "the cluster does not recover: {missing}");
             self.note(format_args!("not recovered: {missing}"));
             self.apply_remedies();
             self.run_until(self.now_ms + 1_000);
         }
         self.note(format_args!("the cluster has recovered"));
-        self.finish_tier();
+    }
+
+    /// Requires that no broker runs.
+    pub(super) fn discard_clients_and_messages(&mut self) {
+        self.queue.clear();
+        (self.network, self.streams) = (Network::default(), Streams::default());
+        self.scenario.messages = MessageFaults::default();
+        // Their indexes identify their batches.
+        self.producers
+            .iter_mut()
+            .for_each(Producer::abandon_batches);
+        self.consumers.clear();
+        self.groups = Groups::default();
     }
 
     pub(super) fn run_until(&mut self, end_ms: u64) {
@@ -194,6 +233,7 @@ impl Simulation {
             Event::Supervise => {
                 self.expire_faults();
                 self.remove_retired_machines();
+                self.tend_rebuilt_cluster();
                 self.create_missing_topic();
                 self.attach_clients();
                 self.check_liveness();

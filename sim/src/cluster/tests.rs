@@ -2,7 +2,7 @@
 
 use headwater_log::planted::Bug;
 
-use super::{FIRST_TRANSACTION_SEED, run};
+use super::{FIRST_DISASTER_SEED, FIRST_TRANSACTION_SEED, run};
 
 /// Seeds that a debug build runs within seconds.
 const SEEDS: u64 = 6;
@@ -43,4 +43,18 @@ fn a_stable_end_that_passes_an_uncommitted_marker_is_found() {
 #[test]
 fn a_lost_abort_hides_no_later_transaction() {
     assert_eq!(run(FIRST_TRANSACTION_SEED + 63, None, false).failure, None);
+}
+
+#[test]
+fn a_cluster_returns_from_two_disasters() {
+    assert_eq!(run(FIRST_DISASTER_SEED, None, false).failure, None);
+}
+
+#[test]
+fn a_restore_that_drops_the_topic_defaults_is_found() {
+    let seeds = FIRST_DISASTER_SEED..FIRST_DISASTER_SEED + SEEDS;
+    let mut failures =
+        seeds.filter_map(|seed| run(seed, Some(Bug::RestoreDropsDefaults), false).failure);
+    let failure = failures.next().unwrap_or_default();
+    assert!(failure.contains("has other settings"), "{failure}");
 }

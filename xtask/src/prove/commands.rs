@@ -68,6 +68,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             simulator(FIRST_COMPACTION_SEED, seeds.div_ceil(3)),
             simulator(FIRST_RACK_SEED, seeds.div_ceil(10)),
             simulator(FIRST_TRANSACTION_SEED, seeds.div_ceil(6)),
+            simulator(FIRST_DISASTER_SEED, seeds.div_ceil(10)),
         ],
         Proof::Scale => vec![scale(1_000, 100), scale(10, 10_000)],
         Proof::Model => vec![
@@ -182,6 +183,7 @@ fn kafka_proofs(filters: &str) -> Vec<Command> {
 const FIRST_COMPACTION_SEED: u64 = 1_000_001;
 const FIRST_RACK_SEED: u64 = 2_000_001;
 const FIRST_TRANSACTION_SEED: u64 = 3_000_001;
+const FIRST_DISASTER_SEED: u64 = 4_000_001;
 
 fn simulator(first: u64, seeds: u64) -> Command {
     let mut command = cargo("run -p headwater-sim");

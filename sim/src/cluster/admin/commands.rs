@@ -125,7 +125,7 @@ impl Simulation {
         })
     }
 
-    pub(super) fn delete_topic_command(&self, id: TopicId) -> Command {
+    pub(in crate::cluster) fn delete_topic_command(&self, id: TopicId) -> Command {
         Command::DeleteTopic(DeleteTopic {
             id,
             tiered: self.tier.is_some(),

@@ -20,6 +20,7 @@ use headwater_record::Offset;
 
 pub(super) use self::commands::CommandKind;
 use self::operations::OperationKind;
+pub(super) use self::remedies::reduce_to_one_replica;
 pub(super) use self::security::check_security;
 use super::machine::MachineId;
 use super::process::Caller;
@@ -159,7 +160,8 @@ impl Simulation {
         self.random_brokers(1).pop()
     }
 
-    pub(super) fn submit_command(&mut self, id: MachineId, command: Command) {
+    pub(super) fn submit_command(&mut self, id: MachineId, mut command: Command) {
+        self.adapt_to_disasters(&mut command);
         let request = AdminRequest {
             commands: VecDeque::from([command]),
             operation: None,
@@ -167,7 +169,7 @@ impl Simulation {
         self.continue_request(id, request);
     }
 
-    fn submit_operation(&mut self, id: MachineId, operation: Operation) {
+    pub(super) fn submit_operation(&mut self, id: MachineId, operation: Operation) {
         let level = self.check.image.feature_level();
         self.check
             .counts

@@ -184,7 +184,8 @@ impl Simulation {
         }
     }
 
-    /// Removes all other machines, recovers the quorum from one disk, and adds new machines.
+    /// Removes all other machines, recovers the quorum from one disk, and adds new machines. Clients
+    /// keep running. Stale survivors and the bucket are left to the seeds with disasters.
     pub(super) fn recover_quorum(&mut self, id: MachineId) {
         let has_quorum = self.metadata(id).is_some_and(|it| it.has_quorum());
         let machine = self.machine(id);
@@ -227,7 +228,7 @@ impl Simulation {
     }
 }
 
-fn reduce_to_one_replica(topic: &Topic) -> Command {
+pub(in crate::cluster) fn reduce_to_one_replica(topic: &Topic) -> Command {
     let mut config = topic.config.clone();
     let minimum = TopicConfig {
         min_in_sync_replicas: Some(1),

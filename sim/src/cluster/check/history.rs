@@ -1,6 +1,7 @@
 //! A partition's committed records, as first reported by any replica.
 
 mod compaction;
+mod disaster;
 mod losses;
 mod transactions;
 
@@ -10,7 +11,7 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Partition;
 use headwater_core::replica::Acks;
 use headwater_log::LogView;
-use headwater_record::{Batch, LeaderEpoch, Offset, batches};
+use headwater_record::{Batch, LeaderEpoch, Offset, TransactionOutcome, batches};
 
 pub(in crate::cluster) use self::compaction::{CompactionHistory, is_compacted, records_of};
 use self::losses::Loss;
@@ -35,6 +36,12 @@ pub(in crate::cluster) struct History {
     acknowledged: BTreeMap<BatchId, Offset>,
     /// The process that acknowledges in each leader epoch.
     acknowledgers: BTreeMap<LeaderEpoch, ProcessId>,
+    /// The first leader epoch after the last disaster.
+    pub(in crate::cluster) first_epoch: LeaderEpoch,
+    /// The end of the records that have returned after it.
+    inherited_end: Offset,
+    /// The outcomes of the batches that were in the tier at that disaster. They need no marker.
+    tiered_outcomes: BTreeMap<Offset, TransactionOutcome>,
     /// The latest leader epoch that a replica has started.
     pub(super) started_epoch: LeaderEpoch,
     /// The last leader epoch that may have begun without some committed records.
@@ -60,7 +67,7 @@ pub(in crate::cluster) struct History {
     /// checker then ignores the partition.
     pub(in crate::cluster) is_abandoned: bool,
     /// Whether the records are those of group coordinators.
-    pub(super) is_internal: bool,
+    pub(in crate::cluster) is_internal: bool,
     /// The machine whose replica has a flipped bit.
     pub(in crate::cluster) damaged_on: Option<MachineId>,
     /// Records below this offset may have been deleted.

@@ -32,6 +32,7 @@ impl Simulation {
         }
         if image.revision() > self.check.image.revision() {
             let before = std::mem::replace(&mut self.check.image, image.clone());
+            self.record_image_for_disasters();
             self.observe_compaction_settings();
             self.observe_tier_metadata(&before);
             check_security(&before, image);

@@ -16,6 +16,9 @@ impl Simulation {
         let Some(state) = local.published() else {
             return;
         };
+        if !self.try_inherit_history(key, &state) {
+            return;
+        }
         self.observe_tiered_replica(id, key, &state);
         let is_deleted = self.check.image.partition(key).is_none();
         if is_deleted || !self.check.history(key).covers(state.role_epoch) {

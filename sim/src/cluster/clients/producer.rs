@@ -141,6 +141,10 @@ impl Producer {
         !self.pending.is_empty()
     }
 
+    pub(in crate::cluster) fn abandon_batches(&mut self) {
+        self.pending.clear();
+    }
+
     fn is_busy(&self, now_ms: u64) -> bool {
         let (busy_ms, period_ms) = self.busy_and_period_ms;
         (now_ms - self.created_ms) % period_ms < busy_ms
@@ -257,7 +261,7 @@ impl Simulation {
         let is_busy = match self.phase {
             Phase::Faults => producer.is_busy(now_ms),
             Phase::Settling => true,
-            Phase::Draining => false,
+            Phase::Draining | Phase::Rebuilding => false,
         };
         if is_busy && producer.pending.len() < producer.in_flight_max {
             producer.create_batch(now_ms, self.rng.within(1, producer.batch_records_max));

@@ -149,12 +149,7 @@ impl Simulation {
                 group: self.groups.groups[call.group].key.clone(),
                 request: request.clone(),
             },
-            Query::List => Input::List {
-                ticket,
-                namespace: None,
-                after: None,
-                max: usize::MAX,
-            },
+            Query::List => list_all(ticket),
         }
     }
 
@@ -225,5 +220,14 @@ impl Simulation {
                 self.send_to_member(member, Delivery::Reply(number, reply));
             }
         }
+    }
+}
+
+pub(in crate::cluster) fn list_all(ticket: Ticket) -> Input {
+    Input::List {
+        ticket,
+        namespace: None,
+        after: None,
+        max: usize::MAX,
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use futures::channel::oneshot;
 use headwater_core::group::limits::{STALL_THRESHOLD_MS, TICK_MS};
 use headwater_core::group::{
     self, Driver, DriverContext, DriverInput, DriverOutput, GroupConfig, GroupMemory, Input,
@@ -27,6 +28,7 @@ pub(in crate::cluster) struct Coordinators {
     /// Indexed by partition.
     slots: Vec<Slot>,
     next_ticket: u64,
+    is_restoring: bool,
     topology: Arc<Topology>,
     topology_revision: u64,
 }
@@ -37,6 +39,8 @@ struct Slot {
     calls: BTreeMap<Ticket, Call>,
     /// The senders of the requests that belong to transactions.
     requesters: BTreeMap<Ticket, Requester>,
+    /// The broker's own requests.
+    own_calls: BTreeMap<Ticket, oneshot::Sender<Result<group::Response, Rejection>>>,
     /// The time since which the coordinator has been able to expire members without a break.
     available_since_ms: u64,
     last_step_ms: u64,
@@ -55,12 +59,14 @@ impl Coordinators {
             inputs: Vec::new(),
             calls: BTreeMap::new(),
             requesters: BTreeMap::new(),
+            own_calls: BTreeMap::new(),
             available_since_ms: 0,
             last_step_ms: 0,
         };
         Coordinators {
             slots: (0..GROUPS_TOPIC_PARTITIONS).map(slot).collect(),
             next_ticket: 0,
+            is_restoring: false,
             topology: Arc::default(),
             topology_revision: 0,
         }
@@ -171,6 +177,28 @@ impl Simulation {
         }
     }
 
+    /// Passes a request of the broker itself to a local coordinator.
+    pub(in crate::cluster) fn call_coordinator(
+        &mut self,
+        broker: MachineId,
+        partition: PartitionIdx,
+        input: impl FnOnce(Ticket) -> Input,
+    ) -> oneshot::Receiver<Result<group::Response, Rejection>> {
+        let (reply, response) = oneshot::channel();
+        if let Some(coordinators) = self.coordinators(broker) {
+            let ticket = coordinators.new_ticket();
+            coordinators.slot(partition).own_calls.insert(ticket, reply);
+            self.push_to_coordinator(broker, partition, DriverInput::Coordinator(input(ticket)));
+        }
+        response
+    }
+
+    pub(in crate::cluster) fn set_restoring(&mut self, broker: MachineId, is_restoring: bool) {
+        self.coordinators(broker)
+            .expect("the broker is running")
+            .is_restoring = is_restoring;
+    }
+
     /// Cancels the pending requests of a member that has closed its connection.
     pub(super) fn cancel_group_calls(&mut self, broker: MachineId, member: MemberRef) {
         let partition = self.groups.groups[member.group].partition();
@@ -268,7 +296,7 @@ impl Simulation {
                 .as_ref()
                 .map(|state| state.view.damage_end())
                 .unwrap_or_default(),
-            is_restoring: false,
+            is_restoring: serving.coordinators.is_restoring,
         };
         Some((context, state))
     }
@@ -331,6 +359,8 @@ impl Simulation {
                     let slot = coordinators.slot(partition);
                     if let Some(requester) = slot.requesters.remove(&ticket) {
                         self.respond_to_rpc(broker, requester, result);
+                    } else if let Some(reply) = slot.own_calls.remove(&ticket) {
+                        drop(reply.send(result));
                     } else if let Some(mut call) = slot.calls.remove(&ticket) {
                         // A deposed coordinator serves until it learns of that, or its lease ends.
                         let current = group::coordinator_of(&self.check.image, partition);

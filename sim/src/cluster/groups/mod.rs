@@ -33,6 +33,7 @@ use headwater_core::names::TopicName;
 
 use self::check::GroupCheck;
 use self::connection::Call;
+pub(super) use self::connection::list_all;
 use self::consumers::{Consumer, Delivery};
 pub(super) use self::coordinators::Coordinators;
 pub(super) use self::faults::GroupFault;
@@ -115,6 +116,11 @@ pub(super) struct Groups {
 }
 
 impl Groups {
+    pub(super) fn edited_keys(&self) -> impl Iterator<Item = GroupKey> {
+        let edited = self.groups.iter().filter(|group| group.allows_edits);
+        edited.map(|group| group.key.clone())
+    }
+
     fn consumer(&self, member: MemberRef) -> &Consumer {
         &self.groups[member.group].consumers[member.index]
     }
@@ -214,7 +220,8 @@ impl Simulation {
         let consumers: Vec<_> = (0..member_count).map(consumer).collect();
         // The keys map to few partitions, so that groups often share a coordinator.
         let number = self.groups.groups.len();
-        let mut keys = (0..).map(|suffix| {
+        // The groups from before a disaster keep their offsets, and get no new members.
+        let mut keys = (self.disasters.count * 10_000..).map(|suffix| {
             GroupKey::new("sim", &format!("group-{number}-{suffix}")).expect("the name is valid")
         });
         let partition = PartitionIdx(self.rng.below(3) as u32);

@@ -7,7 +7,6 @@ use headwater_core::ids::BrokerId;
 use headwater_core::node::Backend;
 use headwater_core::peer::{Discovery, INTERNAL_LISTENER, is_recipient};
 
-use super::startup::CLUSTER;
 use super::{ProcessId, Timer};
 use crate::cluster::faults::Fault;
 use crate::cluster::machine::{Exit, MachineId};
@@ -173,7 +172,7 @@ impl Simulation {
         broker: Option<BrokerId>,
         address: &str,
     ) {
-        if let Some(member) = Discovery::member(CLUSTER, (CLUSTER, broker)) {
+        if let Some(member) = Discovery::member(self.cluster, (self.cluster, broker)) {
             self.record_address(id, member, address);
         }
     }

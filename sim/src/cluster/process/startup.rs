@@ -15,7 +15,6 @@ use headwater_core::node::{
 };
 use headwater_core::peer::{AddressBook, INTERNAL_LISTENER};
 use headwater_log::{Disk, DiskGuard, GuardLimits, JournalLimits};
-use uuid::Uuid;
 
 use super::forwarding::Forwarding;
 use super::maintenance::Maintenance;
@@ -28,9 +27,9 @@ use crate::cluster::faults::GUARD_LIMITS;
 use crate::cluster::groups::Coordinators;
 use crate::cluster::machine::{Exit, MachineId};
 use crate::cluster::network::Message;
-use crate::cluster::simulation::{Event, Simulation};
+use crate::cluster::scenario::RECOVERY_POINT_MS;
+use crate::cluster::simulation::{Event, Phase, Simulation};
 
-pub(super) const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(1));
 const JOIN_RETRY_MS: u64 = 1_000;
 /// Small, so that journal blocks get reused.
 const JOURNAL_LIMITS: JournalLimits = JournalLimits {
@@ -63,18 +62,24 @@ impl Process {
     /// Returns the descriptions of damaged files.
     fn open_metadata(
         &mut self,
+        cluster: ClusterId,
         joined: Option<BrokerId>,
         limits: GuardLimits,
     ) -> anyhow::Result<Vec<String>> {
         let startup = self.startup.as_mut().expect("the process is starting");
         let (disk, identity) = (startup.disk.clone(), &mut self.identity);
-        identity.bind_cluster(CLUSTER)?;
+        identity.bind_cluster(cluster)?;
         let guard = startup.guard.insert(DiskGuard::open(disk.clone(), limits)?);
         guard.release_reserve_if_low()?;
         identity.check_journal()?;
         let (incarnation, wall_ms) = (startup.incarnation, self.clock.now().wall_ms);
-        let opened = open_metadata(&disk, identity, (CLUSTER, joined), incarnation, wall_ms)?;
-        let own_id = identity.broker().unwrap_or(BrokerId(1));
+        let opened = open_metadata(&disk, identity, (cluster, joined), incarnation, wall_ms)?;
+        let image = opened.backend.image();
+        let first_id = image
+            .brokers()
+            .next()
+            .map_or(image.next_broker_id(), |first| first.id);
+        let own_id = identity.broker().unwrap_or(first_id);
         let registration = self.registration();
         let bootstrap = Some(QuorumBootstrap { disk, registration });
         let driver = MetadataDriver::new(opened.backend, own_id, bootstrap, self.session.clone());
@@ -101,7 +106,7 @@ impl Simulation {
             }
         };
         let clock = Clock::start(machine.clock.clone(), identity.startup_state().last_wall_ms);
-        let is_founder = id == MachineId::FOUNDER;
+        let is_founder = id == self.founder;
         let admission = Admission::decide(&*disk, &identity, !is_founder, is_founder);
         let process = Process {
             id: ProcessId {
@@ -201,7 +206,9 @@ impl Simulation {
     }
 
     fn open_metadata(&mut self, id: MachineId, joined: Option<BrokerId>) {
-        let Some(damage) = self.try_start(id, |it| it.open_metadata(joined, GUARD_LIMITS)) else {
+        let cluster = self.cluster;
+        let Some(damage) = self.try_start(id, |it| it.open_metadata(cluster, joined, GUARD_LIMITS))
+        else {
             return;
         };
         let is_expected = damage.is_empty() || self.check.amnesiac == Some(id);
@@ -252,13 +259,14 @@ impl Simulation {
         };
         let tier = self.tier.as_ref().map(|it| &it.settings);
         let divisor = tier.map_or(16, |it| it.segment_bytes_divisor);
+        let rolls_by_age = self.scenario.transactions.is_some() || self.scenario.has_disasters;
         let config = ReconcilerConfig {
             defaults: EffectiveConfig::default(),
             background_sync_ms: 2_000,
             tier: tier.map(|it| TierPlacement {
                 shares_disk: it.shares_disk,
                 is_private: false,
-                segment_ms_max: self.scenario.transactions.map(|_| 5_000),
+                segment_ms_max: rolls_by_age.then_some(RECOVERY_POINT_MS / 2),
             }),
             index_interval_bytes: 512,
             segment_bytes_divisor: self.scenario.segment_bytes_divisor.unwrap_or(divisor),
@@ -309,6 +317,9 @@ impl Simulation {
             self.start_compactor(id);
             self.set_timer(id, 1, Timer::CoordinatorTick);
             self.start_tier_driver(id);
+            if self.scenario.has_disasters && self.phase != Phase::Rebuilding {
+                self.start_offset_backups(id);
+            }
         }
     }
 }

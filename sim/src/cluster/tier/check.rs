@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Partition;
 use headwater_log::{PartitionKey, crc32c};
+use headwater_record::{Offset, batches};
 use headwater_tier::{Entry, Head, Manifest, decode_page, keys};
 use uuid::Uuid;
 
@@ -28,6 +29,8 @@ pub(super) struct TierCheck {
     pub(super) partitions: BTreeMap<PartitionKey, TieredPartition>,
     /// The time until which each object that a head has referenced must stay.
     protected_until_ms: BTreeMap<String, u64>,
+    /// The objects that a restore without adoption has found.
+    held: BTreeSet<String>,
     uploaded: BTreeSet<String>,
     /// Objects of which a read was corrupted.
     pub(super) corrupted_in_transit: BTreeSet<String>,
@@ -39,6 +42,8 @@ pub(super) struct TierCheck {
     pub(super) deleted_topics: BTreeMap<TopicId, u64>,
     /// The time from which no head may be committed and no object deleted, after an adoption.
     pub(super) fenced_from_ms: Option<u64>,
+    /// Set from a disaster until the operator resumes the cleanup.
+    pub(super) is_cleanup_paused: bool,
 }
 
 #[derive(Default)]
@@ -59,16 +64,53 @@ impl TierCheck {
     pub(super) fn on_deletion(&mut self, key: &str, now_ms: u64) {
         let is_referenced = self.is_protected(key, now_ms);
         assert!(!is_referenced, "{key} is deleted, but a head references it");
+        assert!(!self.held.contains(key), "{key} is deleted despite a hold");
         let is_allowed = !self.is_fenced(now_ms) || key.contains("/clock/");
         assert!(is_allowed, "{key} is deleted after the adoption");
     }
 
     pub(super) fn on_topic_deleted(&mut self, topic: TopicId, now_ms: u64) {
-        let prefix = keys::topic_prefix(self.cluster, topic.0);
+        // Adopted objects are under the prefix of another cluster.
+        let directory = format!("/{}/", topic.0);
         self.protected_until_ms
-            .retain(|key, _| !key.starts_with(&prefix));
+            .retain(|key, _| !key.contains(&directory));
         self.partitions.retain(|key, _| key.topic != topic.0);
         self.deleted_topics.insert(topic, now_ms);
+    }
+
+    /// Continues with the partitions and heads of the cluster that follows a disaster.
+    pub(super) fn on_rebuild(
+        &mut self,
+        bucket: &Bucket,
+        cluster: Uuid,
+        heads: impl Iterator<Item = (PartitionKey, Option<Head>)>,
+        is_held: bool,
+    ) {
+        (self.cluster, self.is_cleanup_paused) = (cluster, true);
+        self.deleted_topics.clear();
+        self.protected_until_ms.clear();
+        self.held.extend(
+            bucket
+                .objects("")
+                .map(|(object, _)| object)
+                .filter(|object| is_held && !object.starts_with(&cluster.to_string()))
+                .cloned(),
+        );
+        let mut old = std::mem::take(&mut self.partitions);
+        for (key, head) in heads {
+            let partition = self.partitions.entry(key).or_default();
+            partition.replicas = old.remove(&key).unwrap_or_default().replicas;
+            partition.replicas.retentions.clear();
+            partition.head = head;
+            if let Some(head) = head {
+                (_, partition.entries, partition.objects) = read_head(bucket, cluster, key, head);
+            }
+            let protected = partition
+                .objects
+                .iter()
+                .map(|object| (object.clone(), u64::MAX));
+            self.protected_until_ms.extend(protected);
+        }
     }
 
     fn is_protected(&self, key: &str, now_ms: u64) -> bool {
@@ -105,6 +147,14 @@ impl TierCheck {
             );
         }
         let parent = before.tier;
+        assert!(
+            !self.is_cleanup_paused
+                || head.compacted_end
+                    <= parent
+                        .map_or(Offset::ZERO, |parent| parent.compacted_end)
+                        .max(head.start),
+            "{head:?} is compacted while the cleanup is paused"
+        );
         let extends = |old: Head| old.start <= head.start && old.end <= head.end;
         assert!(
             manifest.parent == parent.map(|parent| parent.number) && parent.is_none_or(extends),
@@ -198,7 +248,14 @@ pub(super) fn check_segment(
         bytes.len() as u64 == entry.object_bytes() && crc32c(&bytes[..checksummed]) == entry.crc,
         "a head references the damaged {object}"
     );
-    let records = bytes.slice(..entry.segment_bytes as usize);
+    let mut records = bytes.slice(..entry.segment_bytes as usize);
+    // A restore to a point in time may have ended the entry within its object.
+    if history.is_inherited(entry.leader_epoch) {
+        let kept = batches(records.clone())
+            .flatten()
+            .take_while(|batch| batch.header().base_offset < entry.end);
+        records.truncate(kept.map(|batch| batch.bytes().len()).sum());
+    }
     let end = history.check_batches(records, entry.base_offset, Isolation::Uncommitted, &object);
     assert_eq!(end, entry.end, "the end of {object}");
 }

@@ -3,9 +3,11 @@
 
 mod check;
 mod compaction;
+mod disaster;
 mod faults;
 mod host;
 mod observe;
+mod offset_backup;
 mod process;
 mod reader;
 mod recovery;
@@ -25,6 +27,7 @@ pub(super) use self::process::CommitReply;
 use self::process::{Task, TierProcess};
 use self::runtime::{Runtime, SPEEDUP};
 use super::process::ProcessId;
+use super::scenario::FIRST_DISASTER_SEED;
 use super::simulation::Simulation;
 use crate::bucket::Bucket;
 use crate::rng::Rng;
@@ -52,9 +55,9 @@ pub(super) struct TierWorld {
 }
 
 impl TierWorld {
-    /// Returns a tier for an even seed.
+    /// Returns a tier for an even seed, and for one with disasters.
     pub(super) fn for_seed(seed: u64) -> Option<TierWorld> {
-        if !seed.is_multiple_of(2) {
+        if !seed.is_multiple_of(2) && seed < FIRST_DISASTER_SEED {
             return None;
         }
         let mut rng = Rng::new(!seed);

@@ -5,7 +5,7 @@ use headwater_core::metadata::{EffectiveConfig, Image};
 use headwater_core::node::PublishedState;
 use headwater_core::replica::{Input, TierView};
 use headwater_log::PartitionKey;
-use headwater_record::{LeaderEpoch, Offset};
+use headwater_record::Offset;
 use headwater_tier::Retention;
 
 use super::TierWorld;
@@ -27,6 +27,7 @@ impl Simulation {
             return;
         };
         world.check.cluster = cluster.id.0;
+        world.check.is_cleanup_paused &= image.is_cleanup_paused();
         for topic in before
             .topics()
             .filter(|it| image.topic_by_id(it.id).is_none())
@@ -111,7 +112,7 @@ impl Simulation {
         let history = self.check.history(key);
         history.deletable_end = history.deletable_end.max(start);
         // A loss may have removed records that retention has counted.
-        if exists && history.covers(LeaderEpoch::default()) {
+        if exists && history.covers(history.first_epoch) {
             let wall_ms = self.machine(id).clock.wall_ms();
             let (world, history) = self.tier_and_history(key);
             world.check.on_retention(history, key, start, wall_ms);

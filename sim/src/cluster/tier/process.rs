@@ -19,14 +19,15 @@ use uuid::Uuid;
 use super::TierWorld;
 use super::faults::TierFault;
 use super::host::{Published, SimHost};
-use super::runtime::{TaskWaker, lock};
+use super::runtime::{SPEEDUP, TaskWaker, lock};
 use super::store::StoreClient;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::{Caller, ProcessId};
+use crate::cluster::scenario::RECOVERY_POINT_MS;
 use crate::cluster::simulation::Simulation;
 
 /// Small, so that entries get evicted.
-const CACHE_LIMITS: CacheLimits = CacheLimits {
+pub(super) const CACHE_LIMITS: CacheLimits = CacheLimits {
     chunk_bytes: 40_000,
     meta_bytes: 20_000,
 };
@@ -86,6 +87,10 @@ impl Simulation {
             .scenario
             .compaction
             .and(self.scenario.segment_bytes_divisor);
+        let recovery_point_ms = self
+            .scenario
+            .has_disasters
+            .then_some(RECOVERY_POINT_MS * SPEEDUP);
         let world = self.tier_world();
         let started = TierProcess {
             tier: Arc::new(world.open(process.to_string(), cluster.0)),
@@ -110,13 +115,13 @@ impl Simulation {
                 is_private: false,
                 defaults: EffectiveConfig::default(),
                 commit_interval_ms: 1_000,
-                recovery_point_ms: None,
+                recovery_point_ms,
                 retention_check_interval_ms: world.settings.retention_check_interval_ms,
                 compaction_check_interval_ms: world.settings.retention_check_interval_ms,
                 segment_bytes_divisor: divisor.unwrap_or(world.settings.segment_bytes_divisor),
                 gc_grace_ms: world.settings.grace_ms,
                 gc_interval_ms: world.settings.gc_interval_ms,
-                snapshot_interval_ms: 300_000,
+                snapshot_interval_ms: recovery_point_ms.unwrap_or(300_000),
             },
         });
         world.processes.insert(process, started);

@@ -14,7 +14,7 @@ use crate::cluster::simulation::Simulation;
 
 /// Maximum delay of a request's effect. Below the shortest grace period, like a real store's
 /// request timeout.
-const LATE_MS_MAX: u64 = 40_000 / SPEEDUP;
+pub(super) const LATE_MS_MAX: u64 = 40_000 / SPEEDUP;
 
 /// Maximum age of a stale listing, by the store's clock.
 const LISTING_LAG_MS_MAX: u64 = 600_000;

@@ -26,7 +26,7 @@ const ORPHAN_SERIAL: u64 = 0;
 /// A transaction as its producer sees it.
 #[derive(Debug)]
 pub(super) struct Transaction {
-    job: usize,
+    pub(super) job: usize,
     pub(super) producer: Producer,
     /// The offsets of the job's input.
     pub(super) copied: Option<Range<Offset>>,
@@ -262,6 +262,7 @@ impl Simulation {
             };
             let transactions = self.transactions.ledger.transactions.iter().enumerate();
             let numbers: Vec<usize> = transactions
+                .skip(self.transactions.jobs[job].first_transaction)
                 .filter(|(_, it)| it.job == job)
                 .map(|(number, _)| number)
                 .collect();
@@ -279,7 +280,8 @@ impl Simulation {
                 self.check.counts.count("transactions: exempt copies");
                 continue;
             }
-            let end = self.check_copied_ranges(&numbers);
+            let start = self.transactions.jobs[job].first_position;
+            let end = self.check_copied_ranges(start.unwrap_or_default(), &numbers);
             let position = self.transactions.instances[self.transactions.jobs[job].newest].position;
             assert_eq!(
                 position,
@@ -294,7 +296,7 @@ impl Simulation {
     }
 
     /// Returns the end of the copied offsets.
-    fn check_copied_ranges(&mut self, numbers: &[usize]) -> Offset {
+    fn check_copied_ranges(&mut self, start: Offset, numbers: &[usize]) -> Offset {
         let mut committed = Vec::new();
         for &number in numbers {
             let ledger = &self.transactions.ledger;
@@ -310,11 +312,9 @@ impl Simulation {
                 committed.extend(transaction.copied.clone().map(|it| (number, it)));
             }
         }
-        committed
-            .into_iter()
-            .fold(Offset::ZERO, |end, (number, copied)| {
-                assert_eq!(copied.start, end, "transaction {number} copies {copied:?}");
-                copied.end
-            })
+        committed.into_iter().fold(start, |end, (number, copied)| {
+            assert_eq!(copied.start, end, "transaction {number} copies {copied:?}");
+            copied.end
+        })
     }
 }

@@ -4,6 +4,7 @@
 //! [`ledger`] compares the markers in the partitions with what the instances have asked for and were
 //! told. `check/transactions.rs` checks the replicas' stable ends and reads.
 
+mod disaster;
 mod instance;
 mod ledger;
 mod plan;
@@ -14,6 +15,7 @@ use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::transaction::{Request, TransactionalId};
 use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
 use self::instance::Instance;
 use self::ledger::Ledger;
@@ -57,6 +59,10 @@ struct Job {
     spends_epochs: bool,
     /// The earlier instances have stopped, or are zombies.
     newest: usize,
+    /// The ledger's first transaction after the last disaster.
+    first_transaction: usize,
+    /// The offset from which it has copied since then. `None` until it is fetched.
+    first_position: Option<Offset>,
 }
 
 impl Job {
@@ -107,7 +113,12 @@ impl Simulation {
             return self.after_transaction_event(500, TransactionEvent::Create);
         };
         let scenario = self.transaction_scenario();
-        for job in 0..scenario.job_count as usize {
+        // Jobs outlive a disaster.
+        let existing_count = self.transactions.jobs.len();
+        for job in 0..existing_count {
+            self.start_instance(job, 0);
+        }
+        for job in existing_count..scenario.job_count as usize {
             let group = self.name_for_coordinator(|name| {
                 let key = GroupKey::new("sim", name).expect("the name is valid");
                 (key.partition(GROUPS_TOPIC_PARTITIONS), key)
@@ -128,6 +139,8 @@ impl Simulation {
                 source: copies.then_some(CopySource { group, input }),
                 spends_epochs: scenario.exhausts_epochs && job == 0,
                 newest: 0,
+                first_transaction: 0,
+                first_position: Some(Offset::ZERO),
             });
             self.start_instance(job, 0);
         }

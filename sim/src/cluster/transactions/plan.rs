@@ -31,6 +31,8 @@ impl Simulation {
         let has_topics = !self.check.user_partitions().is_empty();
         let instance = &mut self.transactions.instances[index];
         instance.transaction = None;
+        let first_position = &mut self.transactions.jobs[job].first_position;
+        *first_position = first_position.or(instance.position);
         if source.is_some() && instance.position.is_none() {
             instance.steps.push_back(Step::FetchOffset);
         } else if self.phase == Phase::Draining && (instance.has_recovered || !has_topics) {

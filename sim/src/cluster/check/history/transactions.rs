@@ -56,7 +56,7 @@ pub(in crate::cluster) struct TransactionHistory {
     /// The base offsets of each producer's batches since its last marker.
     open: BTreeMap<i64, Vec<Offset>>,
     /// The outcomes of the other transactional batches, by base offset.
-    outcomes: BTreeMap<Offset, TransactionOutcome>,
+    pub(super) outcomes: BTreeMap<Offset, TransactionOutcome>,
     /// The outcomes of all markers so far. Compaction or an upload may have applied a lost one.
     marked: BTreeSet<(BatchId, TransactionOutcome)>,
     last_serials: BTreeMap<i64, u64>,
@@ -94,6 +94,11 @@ impl History {
             let last_serial = state.last_serials.entry(marker.producer_id).or_default();
             *last_serial = marker.serial.max(*last_serial);
             state.changes.push(TransactionChange::Ended(marker, ids));
+        } else if let Some(&outcome) = self.tiered_outcomes.get(&header.base_offset) {
+            state.outcomes.insert(header.base_offset, outcome);
+            if outcome == TransactionOutcome::Commit {
+                self.compaction.add(batch);
+            }
         } else if let Some(producer) = header.producer.filter(|_| header.needs_marker()) {
             let open = state.open.entry(producer.id).or_default();
             if open.is_empty() {
@@ -131,7 +136,7 @@ impl History {
     ) -> bool {
         let offset = self.offsets.get(&batch);
         let mut lost = self.lost_batches().filter_map(Batch::marker);
-        offset.is_some_and(|offset| *offset < self.compaction.loss_end)
+        offset.is_some_and(|offset| *offset < self.compaction.loss_end.max(self.inherited_end))
             && lost.any(|marker| marker.producer_id == producer_id)
     }
 

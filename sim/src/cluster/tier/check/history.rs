@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use headwater_record::{Batch, Offset, batches};
+use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 use crate::cluster::check::{self, Isolation, records_of};
 
@@ -20,6 +20,11 @@ impl<'a> History<'a> {
             &history.batches
         };
         History(batches, history)
+    }
+
+    /// Whether the epoch is from before the last disaster.
+    pub(super) fn is_inherited(self, epoch: LeaderEpoch) -> bool {
+        epoch < self.1.first_epoch
     }
 
     pub(super) fn knows(self, offset: Offset) -> bool {

@@ -28,7 +28,7 @@ pub(super) struct ReplicaFacts {
     /// Retention by size also counts a leader's uncommitted records.
     uncommitted_bytes_max: u64,
     /// The limits that a leader may have applied. A job can outlive a change of settings.
-    retentions: Vec<Retention>,
+    pub(super) retentions: Vec<Retention>,
 }
 
 impl ReplicaFacts {
@@ -109,6 +109,10 @@ impl TierCheck {
         start: Offset,
         wall_ms: i64,
     ) {
+        assert!(
+            !self.is_cleanup_paused,
+            "retention runs while the cleanup is paused"
+        );
         let facts = &self.partitions[&key].replicas;
         let kept_bytes = history.bytes_from(start) + facts.uncommitted_bytes_max;
         let appended_ms = facts.appended_ms.range(start..).map(|(_, ms)| *ms).min();

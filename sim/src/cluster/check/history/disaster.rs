@@ -1,0 +1,52 @@
+//! Continues a history in the cluster that a restore or a recovery has built.
+
+use headwater_log::LogView;
+use headwater_record::{LeaderEpoch, Offset, TransactionOutcome};
+
+use super::History;
+use crate::cluster::clients::BatchId;
+
+impl History {
+    pub(in crate::cluster) fn aborted_batches(&self) -> impl Iterator<Item = BatchId> {
+        let outcomes = self.transactions.outcomes.iter();
+        let aborted = outcomes.filter(|(_, outcome)| **outcome == TransactionOutcome::Abort);
+        aborted.map(|(offset, _)| BatchId::of(&self.batches[offset]))
+    }
+
+    /// Returns the end of the committed records that a log and the tier have.
+    pub(in crate::cluster) fn common_end(&self, view: &LogView, tier_end: Offset) -> Offset {
+        let missing = self.first_missing(view, tier_end);
+        missing.map_or(self.end, |batch| batch.header().base_offset)
+    }
+
+    /// Takes the records below `end`, with all their guarantees.
+    pub(in crate::cluster) fn inherit(
+        &mut self,
+        old: History,
+        epoch: LeaderEpoch,
+        end: Offset,
+        tier_end: Offset,
+    ) {
+        let outcomes = old.transactions.outcomes.range(..tier_end);
+        self.tiered_outcomes = outcomes
+            .map(|(offset, outcome)| (*offset, *outcome))
+            .collect();
+        (self.batches, self.end, self.offsets) = (old.batches, old.end, old.offsets);
+        (self.resume_points, self.losses) = (old.resume_points, old.losses);
+        (self.transactions, self.inherited_end) = (old.transactions, end);
+        self.truncate(end, Offset::ZERO);
+        self.forget_producers();
+        (self.first_epoch, self.started_epoch) = (epoch, epoch);
+        self.deletable_end = old.deletable_end.min(end);
+        let (compaction, old) = (&mut self.compaction, old.compaction);
+        // The tier removes a record only in favour of another in the tier.
+        compaction.loss_end = Offset::ZERO;
+        compaction.compacted_end = old.compacted_end.min(end);
+        compaction.tier_erase_end = old.tier_erase_end.min(end);
+        let times = [
+            compaction.delete_retention_ms_min,
+            old.delete_retention_ms_min,
+        ];
+        compaction.delete_retention_ms_min = times.into_iter().flatten().min();
+    }
+}

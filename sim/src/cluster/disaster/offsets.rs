@@ -1,0 +1,99 @@
+//! The groups' offsets after a disaster. `transactions/disaster.rs` checks those of copy jobs against
+//! their output.
+
+use std::collections::BTreeMap;
+
+use headwater_core::group::{self, GroupKey, GroupOffsets, Response};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::replica::Ticket;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::oracle::Expected;
+use crate::cluster::groups::list_all;
+use crate::cluster::simulation::Simulation;
+
+pub(super) type Offsets = BTreeMap<(GroupKey, PartitionKey), Offset>;
+
+pub(super) fn flatten(groups: &[GroupOffsets]) -> Offsets {
+    let entries = groups.iter().flat_map(|group| {
+        let offsets = group.offsets.iter();
+        offsets.map(|(key, committed)| ((group.key.clone(), *key), committed.offset))
+    });
+    entries.collect()
+}
+
+impl Simulation {
+    /// Lists the groups of all coordinators.
+    pub(super) fn stored_groups(&mut self) -> Vec<GroupOffsets> {
+        let count = self
+            .check
+            .image
+            .groups_topic()
+            .map_or(0, |_| GROUPS_TOPIC_PARTITIONS);
+        let mut groups = Vec::new();
+        for partition in (0..count).map(PartitionIdx) {
+            match self.await_coordinator(partition, list_all) {
+                Response::Groups(listed) => groups.extend(listed.iter().map(GroupOffsets::from)),
+                other => panic!("{partition:?} lists {other:?}"),
+            }
+        }
+        groups
+    }
+
+    pub(super) fn stored_offsets(&mut self) -> Offsets {
+        flatten(&self.stored_groups())
+    }
+
+    /// Repeats a request while the coordinator is unavailable.
+    pub(super) fn await_coordinator(
+        &mut self,
+        partition: PartitionIdx,
+        input: impl Fn(Ticket) -> group::Input,
+    ) -> Response {
+        self.wait_for("a coordinator does not load", |simulation| {
+            let broker = group::coordinator_of(&simulation.check.image, partition)?;
+            let mut response =
+                simulation.call_coordinator(simulation.machine_of(broker)?, partition, &input);
+            match simulation
+                .wait_for("a coordinator does not respond", |_| {
+                    response.try_recv().transpose()
+                })
+                .ok()?
+            {
+                Ok(response) => Some(response),
+                Err(group::Rejection::NotCoordinator) => None,
+                Err(rejection) => panic!("{partition:?} rejects its own broker: {rejection:?}"),
+            }
+        })
+    }
+
+    /// Checks the offsets before any client has connected.
+    pub(super) fn check_restored_offsets(&mut self, expected: &Expected) {
+        let (stored, keys) = (self.stored_offsets(), self.check.user_partitions());
+        for ((group, key), offset) in stored.iter().filter(|((_, key), _)| keys.contains(key)) {
+            let end = self.check.committed_end(*key);
+            assert!(
+                *offset <= end,
+                "{group} is at {offset}, and will skip the records of {key:?} from {end}"
+            );
+            self.check
+                .counts
+                .count("disasters: group offsets that returned");
+        }
+        for (offsets, holder) in &expected.offsets {
+            for (entry @ (group, key), offset) in offsets {
+                if keys.contains(key) && !self.disasters.edited_groups.contains(group) {
+                    // A restore raises an offset to the log start, which makes no difference.
+                    let start = self.check.history(*key).deletable_end;
+                    let actual = stored.get(entry).map(|actual| start.max(*actual));
+                    assert!(
+                        actual >= Some(self.check.committed_end(*key).min(*offset)),
+                        "{group} is at {actual:?} in {key:?}, although {holder} had it at {offset}"
+                    );
+                }
+            }
+        }
+    }
+}

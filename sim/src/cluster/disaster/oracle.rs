@@ -1,0 +1,145 @@
+//! The least that must return after a disaster. Only the comparison of a recovery with a restore
+//! uses the planner.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::Image;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+use headwater_tier::bucket;
+use headwater_tier::recovery::RestorePlan;
+
+use super::Method;
+use super::offsets::{Offsets, flatten};
+use crate::cluster::simulation::Simulation;
+
+/// An offset that must be reached, with the holder of the records below it.
+pub(super) type Bound = (Offset, &'static str);
+
+pub(super) struct Expected {
+    /// The last committed image of the destroyed cluster.
+    pub(super) last: Arc<Image>,
+    /// The newest complete image within reach.
+    pub(super) known: Arc<Image>,
+    /// The bucket's topic objects.
+    pub(super) topic_images: Vec<Image>,
+    /// The images from `known` on. The new cluster may take its settings from any of them.
+    pub(super) candidates: Vec<Arc<Image>>,
+    pub(super) ends: BTreeMap<PartitionKey, Bound>,
+    /// The latest timestamp of the last batch, for the partitions that a restore reports as exact.
+    pub(super) until_ms: BTreeMap<PartitionKey, i64>,
+    /// Sets of offsets that the groups must reach, each with its holder.
+    pub(super) offsets: Vec<(Offsets, &'static str)>,
+}
+
+impl Expected {
+    fn require(&mut self, key: PartitionKey, end: Offset, holder: &'static str) {
+        if self.last.topic_by_id(TopicId(key.topic)).is_some() {
+            let bound = self.ends.entry(key).or_insert((end, holder));
+            *bound = (end, holder).max(*bound);
+        }
+    }
+
+    pub(super) fn require_as_much_as(&mut self, restore: &RestorePlan) {
+        for scan in &restore.scan.partition_scans {
+            self.require(scan.key, scan.seed.end, "a restore");
+        }
+        self.offsets
+            .push((flatten(&restore.offsets.groups), "a restore"));
+    }
+}
+
+impl Simulation {
+    pub(in crate::cluster) fn record_image_for_disasters(&mut self) {
+        if self.scenario.has_disasters {
+            self.disasters.images.push(self.check.image.clone());
+        }
+    }
+
+    pub(super) fn bucket_snapshot(&mut self) -> Option<Image> {
+        let cluster = self.cluster.0;
+        let newest = self.with_quiet_tier(cluster, async |tier| {
+            bucket::newest_snapshot(tier.store(), cluster).await
+        });
+        Some(decode(&newest.expect("the store has no faults").value?))
+    }
+
+    fn bucket_topics(&mut self) -> Vec<Image> {
+        let cluster = self.cluster.0;
+        let topics = self.with_quiet_tier(cluster, async |tier| {
+            bucket::topics(tier.store(), cluster).await
+        });
+        let topics = topics.expect("the store has no faults").into_iter();
+        topics
+            .filter_map(|(_, newest)| newest.value.as_ref().map(decode))
+            .collect()
+    }
+
+    /// A cluster with `idle_offsets` was idle for its recovery point, so it must lose nothing.
+    pub(super) fn expect(&mut self, method: &Method, idle_offsets: Option<Offsets>) -> Expected {
+        let (last, is_idle) = (self.check.image.clone(), idle_offsets.is_some());
+        let mut known = Arc::new(
+            self.bucket_snapshot()
+                .expect("the bucket has lost its snapshots"),
+        );
+        if is_idle {
+            self.check.counts.count("disasters: of idle clusters");
+            known = last.clone();
+        }
+        if let Method::Recover(survivor) = method {
+            if survivor.image.revision() < known.revision() {
+                self.check
+                    .counts
+                    .count("disasters: survivors older than the bucket");
+            } else {
+                known = survivor.image.clone();
+            }
+        }
+        let later = self
+            .disasters
+            .images
+            .iter()
+            .filter(|image| image.revision() > known.revision());
+        let mut expected = Expected {
+            candidates: later.chain([&known]).cloned().collect(),
+            topic_images: self.bucket_topics(),
+            last,
+            known,
+            ends: BTreeMap::new(),
+            until_ms: BTreeMap::new(),
+            offsets: Vec::from_iter(idle_offsets.map(|offsets| (offsets, "the idle cluster"))),
+        };
+        for key in self.check.user_partitions() {
+            let lacks_partition = |image: &Image| image.partition(key).is_none();
+            if lacks_partition(&expected.known) && expected.topic_images.iter().all(lacks_partition)
+            {
+                continue;
+            }
+            let head = expected
+                .last
+                .partition(key)
+                .and_then(|partition| partition.tier);
+            let mut end = head.map_or(Offset::ZERO, |head| head.end);
+            if let Method::RestoreUntil(point) = method {
+                end = end.min(point.committed_ends.get(&key).copied().unwrap_or_default());
+            }
+            expected.require(key, end, "the bucket");
+            let history = self.check.history(key);
+            if is_idle && history.deletable_end < history.end {
+                expected.require(key, history.end, "the idle cluster");
+            }
+        }
+        if let Method::Recover(survivor) = method {
+            for (key, end) in &survivor.ends {
+                expected.require(*key, *end, "the survivor");
+            }
+        }
+        expected
+    }
+}
+
+fn decode(snapshot: &bucket::Snapshot) -> Image {
+    Image::decode(&snapshot.image).expect("a broker has encoded the image")
+}

@@ -1,0 +1,116 @@
+//! Passes each partition's history to the new cluster, and checks how much of it has returned.
+
+use std::collections::BTreeMap;
+
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::Image;
+use headwater_core::node::PublishedState;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::oracle::{Bound, Expected};
+use crate::cluster::check::History;
+use crate::cluster::clients::BatchId;
+use crate::cluster::simulation::Simulation;
+
+pub(super) struct Inheritance {
+    history: History,
+    end_min: Bound,
+    until_ms: Option<i64>,
+}
+
+impl Simulation {
+    /// Keeps the old histories until their partitions have a leader again.
+    pub(super) fn set_histories_aside(
+        &mut self,
+        histories: BTreeMap<PartitionKey, History>,
+        image: &Image,
+        expected: &Expected,
+    ) {
+        for (key, history) in histories {
+            if expected.last.topic_by_id(TopicId(key.topic)).is_none() {
+                // If its deletion is lost, some of its objects may be gone.
+                self.check.history(key).is_abandoned = true;
+            } else if image.partition(key).is_none() {
+                self.record_lost_batches(&history, Offset::ZERO);
+            } else {
+                let inheritance = Inheritance {
+                    history,
+                    end_min: expected.ends.get(&key).copied().unwrap_or_default(),
+                    until_ms: expected.until_ms.get(&key).copied(),
+                };
+                self.disasters.pending.insert(key, inheritance);
+            }
+        }
+    }
+
+    /// Returns false while the first leader after a disaster has not reconciled its log with the tier.
+    pub(in crate::cluster) fn try_inherit_history(
+        &mut self,
+        key: PartitionKey,
+        state: &PublishedState,
+    ) -> bool {
+        let head = self
+            .check
+            .image
+            .partition(key)
+            .and_then(|partition| partition.tier);
+        let tier_end = head.map_or(Offset::ZERO, |head| head.end);
+        let Some(epoch) = state
+            .leading_epoch
+            .filter(|_| tier_end <= state.high_watermark)
+        else {
+            return !self.disasters.pending.contains_key(&key);
+        };
+        let Some(Inheritance {
+            history,
+            end_min: (end_min, holder),
+            until_ms,
+        }) = self.disasters.pending.remove(&key)
+        else {
+            return true;
+        };
+        let (start, end) = (
+            state.view.log_start(),
+            history.common_end(&state.view, tier_end),
+        );
+        self.note(format_args!(
+            "{key:?} returns with {start}..{end} of {}, and {head:?}",
+            history.end
+        ));
+        assert!(
+            end >= end_min,
+            "{key:?} returns up to {end}, although {holder} had it up to {end_min}"
+        );
+        if let Some((until_ms, (offset, last))) =
+            until_ms.zip(history.batches.range(start.min(end)..end).next_back())
+        {
+            assert!(
+                last.header().max_timestamp_ms <= until_ms,
+                "{key:?} keeps {offset}, which is after the point in time"
+            );
+        }
+        if !history.is_internal {
+            let returned = end.get().saturating_sub(start.get());
+            self.check
+                .counts
+                .count_many("disasters: offsets that returned", returned);
+        }
+        self.record_lost_batches(&history, end);
+        self.check
+            .history(key)
+            .inherit(history, epoch, end, tier_end);
+        if let Some(head) = head {
+            self.check_inherited_objects(key, head);
+        }
+        true
+    }
+
+    fn record_lost_batches(&mut self, history: &History, end: Offset) {
+        let lost = history.batches.range(end.max(history.deletable_end)..);
+        let lost = lost.filter(|(_, batch)| batch.header().needs_marker());
+        self.disasters
+            .lost_batches
+            .extend(lost.map(|(_, batch)| BatchId::of(batch)));
+    }
+}

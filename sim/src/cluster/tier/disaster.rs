@@ -1,0 +1,73 @@
+//! The tier between a disaster and the next cluster.
+
+use std::pin::pin;
+use std::sync::Arc;
+
+use futures::FutureExt as _;
+use headwater_core::metadata::Image;
+use headwater_log::PartitionKey;
+use headwater_tier::{Head, Tier};
+use uuid::Uuid;
+
+use super::check::check_segment;
+use super::faults::FaultRates;
+use super::process::CACHE_LIMITS;
+use super::store::LATE_MS_MAX;
+use crate::cluster::simulation::Simulation;
+use crate::quiet_store::QuietStore;
+
+impl Simulation {
+    /// Lets the last requests of a destroyed cluster arrive.
+    pub(in crate::cluster) fn drain_tier(&mut self) {
+        self.end_tier_faults();
+        self.run_until(self.now_ms + LATE_MS_MAX);
+    }
+
+    pub(in crate::cluster) fn restart_tier_faults(&mut self) {
+        let runtime = &self.tier_world().runtime;
+        let drawn = runtime.random(FaultRates::random);
+        runtime.rates(|rates| *rates = drawn);
+    }
+
+    /// Runs an operator's command on a cluster's objects, without faults and in no time.
+    pub(in crate::cluster) fn with_quiet_tier<T>(
+        &mut self,
+        cluster: Uuid,
+        command: impl AsyncFnOnce(&Tier) -> T,
+    ) -> T {
+        let (store, now_ms) = (QuietStore::default(), self.store_now_ms());
+        let bucket = &mut self.tier_world().bucket;
+        store.wait(now_ms);
+        store.swap_bucket(bucket);
+        let tier = Tier::new(Arc::new(store.clone()), cluster, CACHE_LIMITS);
+        let mut command = pin!(command(&tier));
+        loop {
+            if let Some(result) = command.as_mut().now_or_never() {
+                store.swap_bucket(bucket);
+                return result;
+            }
+        }
+    }
+
+    /// Starts the checks from the heads of a rebuilt cluster. Held objects must stay for good.
+    pub(in crate::cluster) fn inherit_tier(&mut self, image: &Image, is_held: bool) {
+        let world = self.tier.as_mut().expect("the run has a tier");
+        let heads = image
+            .all_partitions()
+            .filter(|(key, _)| !self.check.history(*key).is_abandoned);
+        let heads = heads.map(|(key, partition)| (key, partition.tier));
+        world
+            .check
+            .on_rebuild(&world.bucket, self.cluster.0, heads, is_held);
+    }
+
+    /// Checks that the objects of a rebuilt cluster's first head hold the inherited records.
+    pub(in crate::cluster) fn check_inherited_objects(&mut self, key: PartitionKey, head: Head) {
+        self.allow_tier_compaction(key, head);
+        let (world, history) = self.tier_and_history(key);
+        for entry in &world.check.partitions[&key].entries {
+            check_segment(&world.bucket, history, key, entry);
+        }
+        self.audit_tier(key, None, head);
+    }
+}
