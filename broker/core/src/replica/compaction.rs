@@ -78,9 +78,10 @@ impl LocalLog {
     }
 
     /// Drops the local copies of the records that the tier has compacted, so that no reader gets a
-    /// value from the disk and then misses its tombstone in the tier.
-    pub(super) fn drop_compacted_copies(&mut self, outputs: &mut Vec<Output>) {
-        let to = self.tier_compacted_end;
+    /// value from the disk and then misses its tombstone in the tier. Also drops those whose marker
+    /// is lost, because an abort here must not hide records that the tier has as committed.
+    pub(super) fn drop_superseded_copies(&mut self, outputs: &mut Vec<Output>) {
+        let to = self.tier_compacted_end.max(self.tier_outcomes_end);
         if self.failed
             || self.conflicts_with_tier
             || to <= self.log.local_start()

@@ -38,6 +38,8 @@ pub(super) struct LocalLog {
     pub(super) tier_range: Range<Offset>,
     /// The tier is compacted below this offset.
     pub(super) tier_compacted_end: Offset,
+    /// Below this offset, only the tier knows the outcome of a transaction whose marker is lost.
+    pub(super) tier_outcomes_end: Offset,
     /// See [`Progress::aged_end`](headwater_log::compact::Progress::aged_end). 0 unless this disk
     /// is compacted.
     pub(super) aged_end: Offset,
@@ -73,6 +75,7 @@ impl LocalLog {
             unsynced_since_ms: None,
             tier_range: Offset::ZERO..Offset::ZERO,
             tier_compacted_end: Offset::ZERO,
+            tier_outcomes_end: Offset::ZERO,
             aged_end: Offset::ZERO,
             references_lost_records: false,
             conflicts_with_tier: false,

@@ -151,7 +151,7 @@ impl Replica {
             }
             Role::Idle => {}
         }
-        self.local.drop_compacted_copies(&mut outputs);
+        self.local.drop_superseded_copies(&mut outputs);
         self.local.persist_committed(context, &mut outputs);
         if fetch != self.fetch {
             self.fetch = fetch;

@@ -140,6 +140,11 @@ impl LocalLog {
         let committed = self.committed.before_loss(election.loss_epoch);
         self.conflicts_with_tier =
             self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
+        // Uploads wait for the markers, so a transaction that is open here has ended in the tier.
+        let oldest_open = self.log.transactions().oldest_first().next();
+        if oldest_open.is_some_and(|open| open.first_offset < tier_end) {
+            self.tier_outcomes_end = tier_end;
+        }
     }
 
     /// Resets the log to the end of the tier. Blocking.
