@@ -221,7 +221,7 @@ impl DriverTask {
             let finding = Finding::group_records_lost(self.partition.0, &range);
             self.parts.findings.add(finding);
         }
-        let loaded = DriverInput::Loaded(replay, self.topology());
+        let loaded = DriverInput::Loaded(Box::new(replay), self.topology());
         self.inputs.push(loaded);
     }
 

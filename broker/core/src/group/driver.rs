@@ -82,7 +82,7 @@ impl Driver {
         for input in inputs {
             match input {
                 DriverInput::Coordinator(input) => self.enqueue(input, now_ms, &mut outputs),
-                DriverInput::Loaded(replay, topology) => self.on_loaded(context, replay, topology),
+                DriverInput::Loaded(replay, topology) => self.on_loaded(context, *replay, topology),
                 DriverInput::Appended(result) => self.on_appended(result, now_ms, &mut outputs),
                 DriverInput::Stop => self.is_stopping = true,
             }

@@ -143,7 +143,7 @@ impl CommittedOffset {
 
 #[cfg(test)]
 mod tests {
-    use headwater_log::SimDisk;
+    use headwater_log::sim::SimDisk;
 
     use super::*;
     use crate::ids::PartitionIdx;

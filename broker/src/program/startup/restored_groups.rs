@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use headwater_core::group::{GroupOffsets, Request, Response, RestoredOffsets};
 use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::Image;
 use headwater_log::{Disk, PartitionKey};
 use headwater_record::Offset;
@@ -36,9 +37,7 @@ pub(super) async fn commit_restored_offsets(
     };
     let logs = wait_for_logs(&image, registry).await;
     let (mut stored, deadline) = (Vec::new(), Instant::now() + LOAD_TIMEOUT);
-    let coordinator_count = image
-        .groups_topic()
-        .map_or(0, |topic| topic.partitions.len() as u32);
+    let coordinator_count = image.groups_topic().map_or(0, |_| GROUPS_TOPIC_PARTITIONS);
     for partition in (0..coordinator_count).map(PartitionIdx) {
         loop {
             if let Some(groups) = list_groups(coordinators, partition).await {
@@ -96,7 +95,7 @@ async fn wait_for_logs(
             let Some(handle) = registry.get(key) else {
                 continue;
             };
-            handle.wait_opened().await;
+            handle.publisher.wait_opened().await;
             // A leader that serves has replaced any records that conflict with the tier.
             let is_pending = || {
                 handle

@@ -343,7 +343,10 @@ impl Simulation {
                     if let Err(group::LoadError::Replay(error)) = &replay {
                         panic!("{broker} cannot replay {partition:?}: {error}");
                     }
-                    coordinators.push(partition, DriverInput::Loaded(replay, topology.clone()));
+                    coordinators.push(
+                        partition,
+                        DriverInput::Loaded(Box::new(replay), topology.clone()),
+                    );
                     self.note(format_args!("{broker} loads the groups of {partition:?}"));
                     self.inject_group_outage(partition);
                     self.wake_coordinator(broker, partition);

@@ -59,7 +59,7 @@ pub enum DriverInput {
     /// A request, a cancellation or a new topology for the coordinator.
     Coordinator(Input),
     /// The result of [`DriverOutput::Load`], with the current topology.
-    Loaded(Result<Replay, LoadError>, Arc<Topology>),
+    Loaded(Box<Result<Replay, LoadError>>, Arc<Topology>),
     /// The result of a [`DriverOutput::Append`]. Each append must get exactly one.
     Appended(Result<(), replica::Rejection>),
     /// The broker is shutting down.

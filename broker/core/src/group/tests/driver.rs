@@ -84,7 +84,7 @@ fn commit(ticket: u64) -> DriverInput {
 
 fn loaded() -> DriverInput {
     let topology = Arc::new(topology(&[("orders", 1)]));
-    DriverInput::Loaded(Ok(Replay::new(Offset::ZERO)), topology)
+    DriverInput::Loaded(Box::new(Ok(Replay::new(Offset::ZERO))), topology)
 }
 
 #[test]
