@@ -37,7 +37,7 @@ async fn topic_defaults_survive_a_restore_and_restarts_without_settings() {
     let report = site.restore(&[]);
     assert_eq!(effective_config(&site, "t").await, before);
     assert!(health(site.broker()).contains("topics.retention_time=forever"));
-    site.run("cluster resume-cleanup");
+    site.run("cluster resume-cleanup --yes");
     restart(&mut site.brokers[0]);
     assert_eq!(effective_config(&site, "t").await, before);
 

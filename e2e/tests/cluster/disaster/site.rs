@@ -128,7 +128,7 @@ impl Site {
 
     /// Resumes cleanup, and waits until retention and compaction have each removed records.
     pub(super) async fn run_cleanup(&self) {
-        self.run("cluster resume-cleanup");
+        self.run("cluster resume-cleanup --yes");
         let client = self.client().await;
         for (topic, policy) in [
             ("expiring", "--retention 1s"),
