@@ -451,7 +451,12 @@ fn the_printed_settings_round_trip() {
     for layers in [example(), layers("", &[], &unusual_values)] {
         let raw = RawConfig::read(&layers).unwrap();
         let settings = Settings::parse(&raw, &machine()).unwrap();
-        assert_eq!(from_yaml(&print(&raw, &settings)), settings);
+        let mut printed = from_yaml(&print(&raw, &settings));
+        // The printed file also states the keys that were omitted.
+        let stated = &settings.topics.explicit_keys;
+        let keys = &mut printed.topics.explicit_keys;
+        keys.retain(|key| stated.contains(key));
+        assert_eq!(printed, settings);
     }
 }
 
