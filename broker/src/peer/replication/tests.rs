@@ -5,7 +5,9 @@ mod node;
 mod relay;
 
 use headwater_core::ids::{BrokerEpoch, PartitionIdx};
-use headwater_core::metadata::{Command, Image, TopicConfig, UpdateTopic};
+use headwater_core::metadata::{
+    Command, Image, ReplicaHealth, ReportReplicas, TopicConfig, UpdateTopic,
+};
 use headwater_core::replica::{Acks, LogMatch, Peer, Rejection};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -125,6 +127,11 @@ fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_s
         nodes.run(leader.append(key(0), Acks::All, 10)).unwrap();
     }
     set_replication_factor(&mut image, 1);
+    for (broker, key) in [(leader.peer, key(0)), (follower.peer, key(1))] {
+        let conditions = vec![(key, ReplicaHealth::Healthy)];
+        let report = ReportReplicas { broker, conditions };
+        image.apply(&Command::ReportReplicas(report)).unwrap();
+    }
     nodes.reconcile(&image);
     assert!(
         follower.has_files(key(0)),
