@@ -58,7 +58,7 @@ fn head(leader_epoch: u32, start: u64, end: u64) -> TierHead {
 }
 
 #[test]
-fn a_restored_cluster_keeps_only_the_topics() {
+fn a_restored_cluster_keeps_only_the_topics_and_their_defaults() {
     let (old, mut image) = (snapshot(), restored(0));
     assert_eq!(image.cluster(), Some(new_cluster()));
     let from = RestoredFrom {
@@ -70,7 +70,8 @@ fn a_restored_cluster_keeps_only_the_topics() {
         (image.brokers().count(), image.deleted_topics().count()),
         (0, 0)
     );
-    assert_eq!((image.groups_topic(), image.topic_defaults()), (None, None));
+    assert_eq!(image.groups_topic(), None);
+    assert_eq!(image.topic_defaults(), Some(old.topic_defaults().unwrap()));
     for (old, topic) in old.topics().zip(image.topics()) {
         let identity = |topic: &Topic| (topic.id, topic.name.clone(), topic.partitions.len());
         assert_eq!(identity(topic), identity(old));
