@@ -90,10 +90,6 @@ impl Broker {
                 ClockAnomaly::LongDowntime => {
                     "the broker was off for more than a day; time retention is paused for an hour"
                 }
-                ClockAnomaly::BeforeRestart => {
-                    "the wall clock was suspect before the last restart; time retention stays \
-                     paused for the rest of that hour"
-                }
                 ClockAnomaly::Jump => {
                     "the wall clock has jumped by more than 10 minutes; time retention is \
                      paused for an hour"

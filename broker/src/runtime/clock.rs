@@ -4,7 +4,6 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use headwater_core::metadata::Identity;
 use headwater_core::node::{AnomalyDetector, ClockAnomaly};
 use headwater_log::Now;
 use parking_lot::Mutex;
@@ -34,21 +33,6 @@ impl Clock {
             started: monotonic(),
             detector: Arc::new(Mutex::new(AnomalyDetector::start(wall_ms(), last_wall_ms))),
         }
-    }
-
-    /// Like [`Clock::start`], and continues a pause of retention that the identity records.
-    pub(crate) fn resume(identity: &mut Identity) -> Clock {
-        let clock = Clock::start(identity.startup_state().last_wall_ms);
-        if let Some(end_ms) = identity.clock_pause_end_ms() {
-            clock.detector.lock().continue_pause(end_ms);
-        }
-        clock.save_pause(identity);
-        clock
-    }
-
-    /// Adds the current pause of retention to the identity's next write.
-    pub(crate) fn save_pause(&self, identity: &mut Identity) {
-        identity.set_clock_pause_end_ms(self.detector.lock().pause_end_ms(self.now()));
     }
 
     /// Reads both clocks.

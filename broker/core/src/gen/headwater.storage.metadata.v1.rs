@@ -898,9 +898,6 @@ pub struct Identity {
     /// The last shutdown was clean.
     #[prost(bool, tag = "7")]
     pub clean_shutdown: bool,
-    /// End of the pause of time-based retention after a clock anomaly, in milliseconds since the Unix epoch.
-    #[prost(int64, optional, tag = "8")]
-    pub clock_pause_end_time_ms: ::core::option::Option<i64>,
 }
 /// All metadata at one revision. Entries are sorted, so equal images have equal bytes.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -99,7 +99,6 @@ struct IdentityState {
     /// Incarnation ids from the last confirmed one onwards, oldest first.
     incarnations: Vec<IncarnationId>,
     last_wall_ms: Option<i64>,
-    clock_pause_end_ms: Option<i64>,
     clean_shutdown: bool,
 }
 
@@ -165,7 +164,6 @@ impl Identity {
             boot_id: boot_id.clone(),
             incarnations: Vec::new(),
             last_wall_ms: None,
-            clock_pause_end_ms: None,
             clean_shutdown: false,
         };
         let startup_state = StartupState {
@@ -337,17 +335,6 @@ impl Identity {
         self.replace(state)?;
         let removed = remove_poison(self.disk.as_ref());
         self.track_failure(removed)
-    }
-
-    /// Returns the wall time until which a clock anomaly pauses time-based retention.
-    pub fn clock_pause_end_ms(&self) -> Option<i64> {
-        self.state.clock_pause_end_ms
-    }
-
-    /// Takes effect with the next write. Call it before any write of the wall time, which hides the
-    /// anomaly from the next start.
-    pub fn set_clock_pause_end_ms(&mut self, end_ms: Option<i64>) {
-        self.state.clock_pause_end_ms = end_ms;
     }
 
     /// Marks a clean shutdown. Call it last, after all logs are synced and closed.

@@ -13,8 +13,6 @@ pub enum ClockAnomaly {
     /// The wall clock jumped relative to the monotonic clock. Either it was set, or the host paused
     /// the virtual machine, which stops both clocks until the wall clock is corrected.
     Jump,
-    /// An earlier process has detected one of the others.
-    BeforeRestart,
 }
 
 /// Detects wall clock anomalies.
@@ -35,26 +33,6 @@ impl AnomalyDetector {
             started_wall_ms,
             anomaly: is_long.then_some((ClockAnomaly::LongDowntime, CLOCK_ANOMALY_PAUSE_MS)),
         }
-    }
-
-    /// Continues the pause of an earlier process, see [`AnomalyDetector::pause_end_ms`].
-    pub fn continue_pause(&mut self, end_ms: i64) {
-        let left_ms = u64::try_from(end_ms.saturating_sub(self.started_wall_ms)).unwrap_or(0);
-        let pause = (
-            ClockAnomaly::BeforeRestart,
-            left_ms.min(CLOCK_ANOMALY_PAUSE_MS),
-        );
-        self.anomaly.get_or_insert(pause);
-    }
-
-    /// Returns the wall time at which the current pause ends.
-    pub fn pause_end_ms(&mut self, now: Now) -> Option<i64> {
-        self.check(now);
-        let (_, until_ms) = self.anomaly?;
-        Some(
-            now.wall_ms
-                .saturating_add_unsigned(until_ms - now.monotonic_ms),
-        )
     }
 
     /// Returns the anomaly that currently pauses time-based retention, if any.
@@ -107,27 +85,6 @@ mod tests {
             Some(ClockAnomaly::LongDowntime)
         );
         assert_eq!(check(&mut detector, 60, 60), None);
-    }
-
-    #[test]
-    fn a_restart_neither_ends_nor_extends_the_pause() {
-        let mut first = AnomalyDetector::start(START_MS, Some(0));
-        let wall_ms = START_MS + 10 * MINUTE_MS;
-        let monotonic_ms = 10 * MINUTE_MS as u64;
-        let mut second = AnomalyDetector::start(wall_ms, Some(wall_ms));
-        second.continue_pause(
-            first
-                .pause_end_ms(Now {
-                    monotonic_ms,
-                    wall_ms,
-                })
-                .unwrap(),
-        );
-        assert_eq!(
-            check(&mut second, 49, 59),
-            Some(ClockAnomaly::BeforeRestart)
-        );
-        assert_eq!(check(&mut second, 50, 60), None);
     }
 
     #[test]

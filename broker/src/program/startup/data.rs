@@ -173,7 +173,7 @@ fn open_all(
     guard.release_reserve_if_low()?;
     identity.check_journal()?;
     let last_run = identity.startup_state().clone();
-    let clock = Clock::resume(&mut identity);
+    let clock = Clock::start(last_run.last_wall_ms);
     let session = Session::never_expiring();
     let incarnation = IncarnationId(Uuid::new_v4());
     let cluster_id = cluster_membership.cluster;
@@ -242,7 +242,7 @@ fn open_all(
     for name in quarantined(&*disk)? {
         let remedy =
             format!("inspect quarantine/{name} in the data directory; the broker never deletes it");
-        let message = "a topic or replica that is not in the metadata was moved to quarantine";
+        let message = "a topic directory that is not in the metadata was moved to quarantine";
         let quarantined = Finding::new(FindingReason::Quarantined, name, message);
         findings.add(quarantined.with_remedy(remedy));
     }

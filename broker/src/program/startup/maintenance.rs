@@ -87,9 +87,7 @@ impl Maintenance {
     /// older copy.
     async fn confirm_incarnation(self: Arc<Self>) {
         let incarnation = IncarnationId(Uuid::new_v4());
-        let clock = self.clock.clone();
         let recorded = self.with_identity(move |identity, wall_ms| {
-            clock.save_pause(identity);
             identity.begin_incarnation(incarnation, wall_ms)
         });
         if let Err(error) = recorded.await {

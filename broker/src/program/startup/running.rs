@@ -239,12 +239,7 @@ impl RunningBroker {
         }
         result.context("closing the log; the next start recovers it")?;
         let wall_ms = clock.now().wall_ms;
-        tokio::task::spawn_blocking(move || {
-            let mut identity = identity.lock();
-            clock.save_pause(&mut identity);
-            identity.mark_clean(wall_ms)
-        })
-        .await??;
+        tokio::task::spawn_blocking(move || identity.lock().mark_clean(wall_ms)).await??;
         tracing::info!(elapsed_ms = started.elapsed().as_millis() as u64, "stopped");
         Ok(())
     }

@@ -38,7 +38,6 @@ pub(super) fn encode(state: &IdentityState) -> Vec<u8> {
         boot_id: state.boot_id.clone(),
         incarnations: state.incarnations.iter().map(|id| id.0.into()).collect(),
         last_write_time_ms: state.last_wall_ms,
-        clock_pause_end_time_ms: state.clock_pause_end_ms,
         clean_shutdown: state.clean_shutdown,
     };
     let message = message.encode_to_vec();
@@ -108,7 +107,6 @@ fn read_message(bytes: &[u8]) -> Result<IdentityState, String> {
             .map(incarnation)
             .collect::<Result<_, _>>()?,
         last_wall_ms: message.last_write_time_ms,
-        clock_pause_end_ms: message.clock_pause_end_time_ms,
         clean_shutdown: message.clean_shutdown,
     })
 }
@@ -128,16 +126,11 @@ mod tests {
             boot_id: "boot".into(),
             incarnations: vec![incarnation(7), incarnation(8)],
             last_wall_ms: Some(0),
-            clock_pause_end_ms: None,
             clean_shutdown: true,
-        };
-        let paused = IdentityState {
-            clock_pause_end_ms: Some(1),
-            ..state.clone()
         };
         check(
             "metadata.Identity",
-            &[state, paused],
+            &[state],
             |state| encode(state).split_off(HEADER_BYTES),
             |bytes| read_message(bytes).unwrap(),
         );
