@@ -92,12 +92,12 @@ pub trait DiskFile: Send + Sync + 'static {
     fn read_at_nowait(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
     /// Like `read_at`, but bypasses the page cache, so that recovery sees the device's contents and
     /// not what a failed write-back left in memory. Call it after a `sync`: dirty pages are still
-    /// read from memory.
+    /// read from memory. Only Linux can bypass the cache.
     fn read_at_uncached(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
     /// Writes all slices consecutively. After an error, any part of them may have been written.
     fn write_at(&self, slices: &[&[u8]], position: u64) -> io::Result<()>;
-    /// Makes the contents and length durable (fdatasync). A failure is reported to all concurrent
-    /// callers.
+    /// Makes the contents and length durable (`fdatasync`, or `F_FULLFSYNC` on macOS). A failure is
+    /// reported to all concurrent callers.
     fn sync(&self) -> io::Result<()>;
     /// Sets the length. Added bytes are zero.
     fn truncate(&self, len: u64) -> io::Result<()>;

@@ -18,7 +18,7 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::restore::{CACHE, GroupsReport, SettingsReport};
-use crate::runtime::clock::boot_id;
+use crate::runtime::platform::boot_id;
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
 
 /// One partition before the recovery.

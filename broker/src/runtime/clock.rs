@@ -70,12 +70,6 @@ pub fn wall_ms() -> i64 {
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// Returns the kernel's boot id, or an empty string if the platform has none.
-pub(crate) fn boot_id() -> String {
-    let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    text.trim().to_owned()
-}
-
 /// Formats a time in RFC 3339.
 pub(crate) fn format_timestamp(ms: i64) -> String {
     let (seconds, nanos) = (ms.div_euclid(1_000), 0);

@@ -78,7 +78,7 @@ pub(crate) fn print_line(text: &str) -> Outcome {
 pub(crate) async fn stdout_closed() -> Failure {
     let stdout = std::io::stdout().as_fd().try_clone_to_owned();
     let closed = match stdout.and_then(pipe::Sender::from_owned_fd_unchecked) {
-        Ok(stdout) => stdout.ready(Interest::ERROR).await.is_ok(),
+        Ok(stdout) => reader_closed(&stdout).await.is_ok(),
         // Not a pipe: a file has no reader that could exit.
         Err(_) => false,
     };
@@ -86,6 +86,18 @@ pub(crate) async fn stdout_closed() -> Failure {
         std::io::Error::from(ErrorKind::BrokenPipe).into()
     } else {
         std::future::pending().await
+    }
+}
+
+async fn reader_closed(pipe: &pipe::Sender) -> std::io::Result<()> {
+    loop {
+        // Unlike epoll, kqueue reports this only to a caller that waits for writability.
+        let ready = pipe.ready(Interest::WRITABLE | Interest::ERROR).await?;
+        if ready.is_write_closed() || ready.is_error() {
+            return Ok(());
+        }
+        // Clears the readiness until the next event.
+        let _ = pipe.try_io(|| Err::<(), _>(ErrorKind::WouldBlock.into()));
     }
 }
 

@@ -1,30 +1,31 @@
-//! The real file system. This is the only file in the crate that uses `std::fs`.
+//! The real file system. This is the only module in the crate that uses `std::fs`.
 #![expect(
     clippy::disallowed_types,
     clippy::disallowed_methods,
     reason = "the only module allowed to use the file system"
 )]
 
+#[cfg(target_os = "linux")]
+mod linux;
+mod syscalls;
+
 use super::release::Unlinked;
 use super::{Disk, DiskFile, DiskSpace, check_path};
 use bytes::Bytes;
 use rustix::buffer::spare_capacity;
-use rustix::fs::{Advice, FallocateFlags, FlockOperation, Mode, OFlags};
-use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
+use rustix::fs::{FlockOperation, Mode, OFlags};
+use rustix::io::{Errno, retry_on_intr};
 use std::fs::File;
-use std::io::{self, IoSlice, IoSliceMut};
+use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
+use syscalls::SYSCALLS;
 
 /// Name of the empty lock file in the data directory.
 const LOCK_FILE: &str = "LOCK";
 
-/// Maximum slices per `pwritev` call; `IOV_MAX` is 1024 on Linux.
+/// Maximum slices per `pwritev` call; `IOV_MAX` is 1024 on Linux and macOS.
 const SLICES_PER_WRITE_MAX: usize = 1024;
-
-/// Alignment of the buffer, position and length of an `O_DIRECT` read: a multiple of the common
-/// sector sizes.
-const DIRECT_ALIGNMENT_BYTES: usize = 4096;
 
 /// A directory on the real file system. A data directory stays locked while this value lives; a
 /// shared directory is not locked.
@@ -88,7 +89,7 @@ fn create_root(root: &Path) -> io::Result<PathBuf> {
     std::fs::create_dir_all(&root)?;
     // A new directory becomes durable when its parent is synced.
     for parent in root.ancestors().skip(1).take(missing_count) {
-        File::open(parent)?.sync_all()?;
+        syscalls::sync_all(File::open(parent)?)?;
     }
     Ok(root)
 }
@@ -107,29 +108,6 @@ fn open_file(path: &Path, create: bool) -> io::Result<File> {
     })?))
 }
 
-/// Reads with `O_DIRECT`. The kernel first writes back the dirty pages of the range.
-fn read_aligned(path: &Path, len: usize, position: u64) -> rustix::io::Result<Bytes> {
-    let flags = OFlags::RDONLY | OFlags::CLOEXEC | OFlags::DIRECT;
-    let file = retry_on_intr(|| rustix::fs::open(path, flags, Mode::empty()))?;
-    let lead = (position % DIRECT_ALIGNMENT_BYTES as u64) as usize;
-    let aligned_len = (lead + len).next_multiple_of(DIRECT_ALIGNMENT_BYTES);
-    let mut buffer = vec![0; aligned_len + DIRECT_ALIGNMENT_BYTES];
-    let address = buffer.as_ptr().addr();
-    let start = address.next_multiple_of(DIRECT_ALIGNMENT_BYTES) - address;
-    let mut done = 0;
-    while let Some(rest) = buffer.get_mut(start + done..start + aligned_len) {
-        let at = position - lead as u64 + done as u64;
-        let read = retry_on_intr(|| rustix::io::pread(&file, &mut *rest, at))?;
-        done += read;
-        // An unaligned count means the end of the file.
-        if read == 0 || done == aligned_len || !done.is_multiple_of(DIRECT_ALIGNMENT_BYTES) {
-            break;
-        }
-    }
-    let end = done.clamp(lead, lead + len);
-    Ok(Bytes::from(buffer).slice(start + lead..start + end))
-}
-
 impl Disk for OsDisk {
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>> {
         Ok(Arc::new(OsFile {
@@ -139,10 +117,9 @@ impl Disk for OsDisk {
     }
 
     fn read_direct(&self, path: &Path, len: usize, position: u64) -> io::Result<Bytes> {
-        match read_aligned(&self.resolve(path)?, len, position) {
-            // The file system does not support direct I/O, or needs a larger alignment.
-            Err(Errno::INVAL) => Ok(self.open(path, false)?.read_vec(len, position)?.into()),
-            read => Ok(read?),
+        match SYSCALLS.read_direct(&self.resolve(path)?, len, position)? {
+            Some(bytes) => Ok(bytes),
+            None => Ok(self.open(path, false)?.read_vec(len, position)?.into()),
         }
     }
 
@@ -198,7 +175,7 @@ impl Disk for OsDisk {
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
         let path = self.resolve(dir)?;
         let dir = retry_on_intr(|| rustix::fs::open(&path, flags, Mode::empty()))?;
-        Ok(rustix::fs::fsync(dir)?)
+        syscalls::sync_all(dir)
     }
 
     fn space(&self) -> io::Result<DiskSpace> {
@@ -248,29 +225,11 @@ impl DiskFile for OsFile {
     }
 
     fn read_at_nowait(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        let mut done = 0;
-        while let Some(rest) = buf.get_mut(done..).filter(|rest| !rest.is_empty()) {
-            let (mut slices, at) = ([IoSliceMut::new(rest)], position + done as u64);
-            let read = retry_on_intr(|| {
-                rustix::io::preadv2(&self.file, &mut slices, at, ReadWriteFlags::NOWAIT)
-            });
-            match read {
-                Ok(0) => break,
-                Ok(read) => done += read,
-                // The data is not cached, or non-blocking reads are not supported.
-                Err(Errno::AGAIN | Errno::OPNOTSUPP | Errno::NOSYS) => {
-                    return Err(io::ErrorKind::WouldBlock.into());
-                }
-                Err(error) => return Err(error.into()),
-            }
-        }
-        Ok(done)
+        SYSCALLS.read_nowait(&self.file, buf, position)
     }
 
     fn read_at_uncached(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        // Evict the whole file: the page cache keeps data written together in one folio, and does
-        // not evict a folio that extends beyond the given range.
-        rustix::fs::fadvise(&self.file, 0, None, Advice::DontNeed)?;
+        SYSCALLS.evict(&self.file)?;
         self.read_at(buf, position)
     }
 
@@ -299,9 +258,9 @@ impl DiskFile for OsFile {
             return Err(io::Error::other("an earlier sync of this file failed"));
         }
         // Never retry, not even on EINTR: after a failure the pages may be marked clean.
-        let synced = rustix::fs::fdatasync(&self.file);
+        let synced = SYSCALLS.sync_data(&self.file);
         *failed = synced.is_err();
-        Ok(synced?)
+        synced
     }
 
     fn truncate(&self, len: u64) -> io::Result<()> {
@@ -316,10 +275,7 @@ impl DiskFile for OsFile {
         if len == 0 {
             return Ok(());
         }
-        match retry_on_intr(|| rustix::fs::fallocate(&self.file, FallocateFlags::empty(), 0, len)) {
-            Ok(()) | Err(Errno::OPNOTSUPP | Errno::NOSYS) => Ok(()),
-            Err(error) => Err(error.into()),
-        }
+        SYSCALLS.allocate(&self.file, len)
     }
 }
 
@@ -339,60 +295,6 @@ mod tests {
         });
     }
 
-    const MIB: usize = 1 << 20;
-
-    fn dir_on_a_device() -> tempfile::TempDir {
-        const TMPFS_MAGIC: i64 = 0x0102_1994;
-        // tmpfs has no backing device, and many systems mount it on /tmp.
-        [std::env::temp_dir(), "/var/tmp".into()]
-            .into_iter()
-            .filter_map(|parent| tempfile::tempdir_in(parent).ok())
-            .find(|dir| rustix::fs::statfs(dir.path()).unwrap().f_type as i64 != TMPFS_MAGIC)
-            .expect("set TMPDIR to a directory on a disk, not on tmpfs")
-    }
-
-    /// A non-blocking read starts read-ahead, and succeeds if that completes at once. It never fails
-    /// for a cached page, so one failure in many attempts proves that the page was not cached.
-    fn assert_uncached_after(file: &dyn DiskFile, position: u64, mut action: impl FnMut()) {
-        let would_block = (0..100).any(|_| {
-            action();
-            let read = file.read_at_nowait(&mut [0; 4096], position);
-            read.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
-        });
-        assert!(would_block, "the page is cached");
-    }
-
-    #[test]
-    fn direct_read_neither_evicts_nor_fills_the_page_cache() {
-        let dir = dir_on_a_device();
-        let (disk, path) = (OsDisk::open(dir.path()).unwrap(), Path::new("f"));
-        let file = disk.open(path, true).unwrap();
-        file.write_at(&[&vec![7; MIB]], 0).unwrap();
-        file.sync().unwrap();
-        let mut page = [0; 4096];
-        assert_eq!(disk.read_direct(path, MIB, 0).unwrap(), vec![7; MIB]);
-        assert_eq!(file.read_at_nowait(&mut page, 0).unwrap(), page.len());
-
-        assert_uncached_after(&*file, 0, || {
-            file.read_at_uncached(&mut [], 0).unwrap();
-            assert_eq!(disk.read_direct(path, MIB, 0).unwrap().len(), MIB);
-        });
-    }
-
-    #[test]
-    fn uncached_read_of_part_of_a_large_write_evicts_all_of_it() {
-        let dir = dir_on_a_device();
-        let disk = OsDisk::open(dir.path()).unwrap();
-        let file = disk.open(Path::new("f"), true).unwrap();
-        file.write_at(&[&vec![7; 4 * MIB]], 0).unwrap();
-        file.sync().unwrap();
-        let mut part = vec![0; MIB / 4];
-        assert_uncached_after(&*file, 3 * MIB as u64, || {
-            let read = file.read_at_uncached(&mut part, MIB as u64).unwrap();
-            assert_eq!((read, part[0]), (MIB / 4, 7));
-        });
-    }
-
     #[test]
     fn all_syncs_fail_after_a_failed_sync() {
         // A pipe cannot be synced.
@@ -402,7 +304,7 @@ mod tests {
             sync_has_failed: Mutex::new(false),
         };
         let first = file.sync().unwrap_err();
-        assert_eq!(first.kind(), io::ErrorKind::InvalidInput);
+        assert!(first.raw_os_error().is_some(), "{first}");
         let second = file.sync().unwrap_err();
         assert_eq!(second.to_string(), "an earlier sync of this file failed");
     }

@@ -332,10 +332,11 @@ fn directories_and_files_are_not_mistaken_for_each_other(disk: &dyn Disk) {
         error_kind(disk.open(dir, true)),
         Some(io::ErrorKind::IsADirectory)
     );
-    assert_eq!(
-        error_kind(disk.remove_file(dir)),
-        Some(io::ErrorKind::IsADirectory)
-    );
+    match error_kind(disk.remove_file(dir)) {
+        // POSIX specifies EPERM.
+        Some(io::ErrorKind::PermissionDenied) if cfg!(not(target_os = "linux")) => {}
+        kind => assert_eq!(kind, Some(io::ErrorKind::IsADirectory)),
+    }
     assert_eq!(
         error_kind(disk.remove_dir(file)),
         Some(io::ErrorKind::NotADirectory)

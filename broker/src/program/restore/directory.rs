@@ -15,7 +15,8 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::{RestoreOptions, Step, stop_if_requested};
-use crate::runtime::clock::{boot_id, format_timestamp};
+use crate::runtime::clock::format_timestamp;
+use crate::runtime::platform::boot_id;
 
 /// Marker file that exists for the whole duration of a restore. No broker starts while it exists.
 const MARKER: &str = "unfinished-restore";

@@ -16,7 +16,6 @@ use headwater_core::node::{
     open_logs,
 };
 use headwater_log::{Disk, DiskGuard, JournalLimits, JournalReport, is_full, quarantined};
-use rustix::process::{Resource, getrlimit, setrlimit};
 use uuid::Uuid;
 
 use super::directory::LockedDirectory;
@@ -34,6 +33,7 @@ use crate::runtime::limits::{
     JOURNAL_FILES_MIN,
 };
 use crate::runtime::metrics::Metrics;
+use crate::runtime::platform::raise_descriptor_limit;
 use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
@@ -71,21 +71,6 @@ pub(super) struct ReplicationQueues {
     pub(super) fetches: Arc<FetchQueues>,
     pub(super) in_sync: Arc<InSyncProposals>,
     pub(super) calls: Arc<CallQueue>,
-}
-
-/// Raises the file descriptor limit to the system's maximum, and returns it.
-fn raise_descriptor_limit() -> usize {
-    let mut limit = getrlimit(Resource::Nofile);
-    if limit.current != limit.maximum {
-        limit.current = limit.maximum;
-        if let Err(error) = setrlimit(Resource::Nofile, limit) {
-            tracing::warn!(%error, "cannot raise the limit of open files");
-        }
-    }
-    let current = getrlimit(Resource::Nofile).current;
-    current.map_or(usize::MAX, |current| {
-        usize::try_from(current).unwrap_or(usize::MAX)
-    })
 }
 
 fn journal_limits(settings: &Settings, disk_bytes: u64) -> JournalLimits {

@@ -10,7 +10,7 @@ use headwater_log::{Disk, OsDisk};
 use uuid::Uuid;
 
 use crate::config::Settings;
-use crate::runtime::clock::boot_id;
+use crate::runtime::platform::boot_id;
 
 /// The locked data directory and its identity.
 pub(super) struct LockedDirectory {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io::ErrorKind};
 
 use super::{LimitSource, MemoryLimit};
+use crate::runtime::platform::physical_memory_bytes;
 
 impl MemoryLimit {
     /// Returns the tightest limit on this process. `root` is `/`, or a fake tree in tests.
@@ -45,11 +46,8 @@ impl MemoryLimit {
 
 fn machine_bytes(root: &Path) -> io::Result<u64> {
     let text = match fs::read_to_string(root.join("proc/meminfo")) {
-        // `/proc` may not be mounted, for example in a minimal chroot.
-        Err(error) if error.kind() == ErrorKind::NotFound => {
-            let kernel = rustix::system::sysinfo();
-            return Ok(kernel.totalram * u64::from(kernel.mem_unit));
-        }
+        // macOS and a minimal chroot have no `/proc`.
+        Err(error) if error.kind() == ErrorKind::NotFound => return physical_memory_bytes(),
         text => text?,
     };
     let kib = text

@@ -1,0 +1,67 @@
+//! The file system calls that differ between platforms.
+
+use bytes::Bytes;
+use std::fs::File;
+use std::io;
+use std::os::fd::AsFd;
+use std::path::Path;
+use std::sync::LazyLock;
+
+/// With `HEADWATER_PORTABLE_IO` set, a debug build tests macOS's path on Linux.
+pub(super) static SYSCALLS: LazyLock<&dyn Syscalls> = LazyLock::new(|| {
+    #[cfg(target_os = "linux")]
+    if !cfg!(debug_assertions) || std::env::var_os("HEADWATER_PORTABLE_IO").is_none() {
+        return &super::linux::Linux;
+    }
+    &Portable
+});
+
+pub(super) trait Syscalls: Sync {
+    /// Makes the contents and length durable. Never retries.
+    fn sync_data(&self, file: &File) -> io::Result<()>;
+    /// Reads past the page cache, or returns `None` if that is not supported.
+    fn read_direct(&self, path: &Path, len: usize, position: u64) -> io::Result<Option<Bytes>>;
+    /// Fails with `WouldBlock` unless the bytes are known to be cached.
+    fn read_nowait(&self, file: &File, buf: &mut [u8], position: u64) -> io::Result<usize>;
+    /// Drops the file's clean pages from the page cache, if that is supported.
+    fn evict(&self, file: &File) -> io::Result<()>;
+    /// Extends the file with reserved blocks, if that is supported.
+    fn allocate(&self, file: &File, len: u64) -> io::Result<()>;
+}
+
+/// Makes a file or directory durable. Never retries.
+pub(super) fn sync_all(file: impl AsFd) -> io::Result<()> {
+    // On macOS, `fsync` leaves the data in the drive's cache.
+    #[cfg(target_vendor = "apple")]
+    use rustix::fs::fcntl_fullfsync as fsync;
+    #[cfg(not(target_vendor = "apple"))]
+    use rustix::fs::fsync;
+
+    Ok(fsync(file)?)
+}
+
+/// Has no control over the page cache.
+struct Portable;
+
+impl Syscalls for Portable {
+    fn sync_data(&self, file: &File) -> io::Result<()> {
+        sync_all(file)
+    }
+
+    fn read_direct(&self, _: &Path, _: usize, _: u64) -> io::Result<Option<Bytes>> {
+        Ok(None)
+    }
+
+    fn read_nowait(&self, _: &File, _: &mut [u8], _: u64) -> io::Result<usize> {
+        Err(io::ErrorKind::WouldBlock.into())
+    }
+
+    fn evict(&self, _: &File) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn allocate(&self, _: &File, _: u64) -> io::Result<()> {
+        // On macOS, rustix's `fallocate` would truncate a longer file.
+        Ok(())
+    }
+}
