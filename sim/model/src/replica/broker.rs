@@ -301,7 +301,9 @@ impl Broker {
                 Output::Fetch(fetch) => self.fetch = Some(fetch),
                 Output::AlterIsr(proposal) => self.effects.proposals.push(proposal),
                 Output::StorageFailed(error) => panic!("storage failed: {error}"),
-                Output::Call(_) => unreachable!("the model has no transactions"),
+                Output::Call(_) | Output::Complete(_, Ok(Outcome::Marked { .. })) => {
+                    unreachable!("the model has no transactions")
+                }
                 Output::Complete(_, Err(_)) | Output::NeedSync | Output::Publish => {}
             }
         }
