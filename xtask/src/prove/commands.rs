@@ -1,6 +1,5 @@
 //! The commands of each proof.
 
-use std::path::Path;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
@@ -9,17 +8,6 @@ use super::proof::Proof;
 use super::released;
 use crate::execute;
 use crate::programs::{self, PACKAGES, static_cargo};
-
-/// The test targets of [`Proof::SingleBroker`].
-pub(super) const SINGLE_BROKER_TESTS: [&str; 7] = [
-    "e2e/tests/disk_full.rs",
-    "e2e/tests/flights.rs",
-    "e2e/tests/groups.rs",
-    "e2e/tests/growth.rs",
-    "e2e/tests/grpcurl.rs",
-    "e2e/tests/idle_connections.rs",
-    "e2e/tests/python.rs",
-];
 
 /// Environment variable that makes tests run at full length.
 const EXHAUSTIVE_VARIABLE: &str = "HEADWATER_EXHAUSTIVE";
@@ -77,13 +65,12 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         ],
         Proof::CrashImages => vec![exhaustive(cargo("test -p headwater-log -p headwater-core"))],
         Proof::Instructions => vec![xtask("instructions")],
-        Proof::SingleBroker => SINGLE_BROKER_TESTS
-            .iter()
-            .filter_map(|path| Path::new(path).file_stem()?.to_str())
-            .map(|target| e2e(target, 2, ""))
-            .collect(),
+        Proof::SingleBroker => vec![e2e("standalone", 2, "--skip installation:: --skip kill::")],
         Proof::Tier => vec![e2e("tier", 2, "")],
-        Proof::Packages => vec![xtask("dist --no-lto"), e2e("installation", 2, "")],
+        Proof::Packages => vec![
+            xtask("dist --no-lto"),
+            e2e("standalone", 2, "installation::"),
+        ],
         Proof::Cluster => vec![e2e(
             "cluster",
             1,
@@ -91,7 +78,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         )],
         Proof::Disasters => vec![e2e("cluster", 1, "disaster::long")],
         Proof::MetadataCost => vec![e2e("cluster", 1, "metadata_cost::")],
-        Proof::BrokerKills => vec![exhaustive(e2e("kill", 2, ""))],
+        Proof::BrokerKills => vec![exhaustive(e2e("standalone", 2, "kill::"))],
         Proof::StoreOutage => vec![exhaustive(e2e("tier", 1, "outage::"))],
         Proof::ClusterFaults => {
             let tests = e2e(

@@ -104,20 +104,18 @@ impl Proof {
             Proof::Model => vec!["broker/core", "broker/log", "sim/model"],
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],
             Proof::Instructions => vec!["broker/log", "proto/record"],
-            Proof::SingleBroker => [
-                BROKER_PROCESS_SOURCES,
-                &super::commands::SINGLE_BROKER_TESTS,
-            ]
-            .concat(),
+            Proof::SingleBroker => [BROKER_PROCESS_SOURCES, &["e2e/tests/standalone"]].concat(),
             Proof::Tier | Proof::StoreOutage => {
                 [BROKER_PROCESS_SOURCES, &["e2e/tests/tier"]].concat()
             }
             Proof::Packages => [
                 PACKAGING_SOURCES,
-                &["client/cli", "e2e/tests/installation.rs"],
+                &["client/cli", "e2e/tests/standalone/installation.rs"],
             ]
             .concat(),
-            Proof::BrokerKills => [BROKER_PROCESS_SOURCES, &["e2e/tests/kill.rs"]].concat(),
+            Proof::BrokerKills => {
+                [BROKER_PROCESS_SOURCES, &["e2e/tests/standalone/kill.rs"]].concat()
+            }
             Proof::Cluster
             | Proof::ClusterFaults
             | Proof::Disasters

@@ -1,6 +1,5 @@
 //! Consumer groups of real processes. The consumers and the broker are killed and restarted at
 //! random.
-#![allow(clippy::print_stderr, reason = "the test prints its measurements")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

@@ -3,7 +3,6 @@
 //!
 //! Tests use the checked-in day, or all of 2013 (336,776 lines, sorted by time) from
 //! `HEADWATER_FLIGHTS`.
-#![allow(clippy::print_stderr, reason = "the test prints its measurements")]
 
 use std::collections::{HashMap, HashSet};
 use std::io::{BufWriter, Write as _};

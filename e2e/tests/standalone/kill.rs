@@ -1,5 +1,4 @@
 //! A broker keeps its acknowledged records, however often and whenever it is killed.
-#![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 use std::time::Duration;
 

@@ -11,7 +11,7 @@ use headwater_tier::{CacheLimits, FenceWatch, Members, Owner, Tier, bucket};
 use tempfile::TempDir;
 use uuid::Uuid;
 
-use crate::azure_server::AzureServer;
+use super::azure_server::AzureServer;
 
 const CLUSTER: Uuid = Uuid::from_u128(1);
 

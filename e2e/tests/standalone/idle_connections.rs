@@ -1,5 +1,4 @@
 //! Thousands of idle connections use little memory and do not lock out other clients for long.
-#![allow(clippy::print_stderr, reason = "the test prints its measurements")]
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};

@@ -2,8 +2,6 @@
 
 mod azure;
 mod azure_server;
-#[path = "../s3_server/mod.rs"]
-mod s3_server;
 
 use std::cell::Cell;
 use std::path::Path;
@@ -16,7 +14,7 @@ use headwater_tier::store::{Store, StoreErrorKind, suite};
 use tempfile::TempDir;
 use uuid::Uuid;
 
-use s3_server::{Fault, FaultKind, S3Server};
+use crate::s3_server::{Fault, FaultKind, S3Server};
 
 /// A server and a directory with credentials for it.
 struct Harness {
