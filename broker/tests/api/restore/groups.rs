@@ -1,6 +1,6 @@
 //! Committed offsets are restored with the records, and never point past them.
 
-use headwater_broker::program::restore::{RestoreOptions, restore};
+use headwater_broker::program::restore::{OffsetChoice, RestoreOptions, restore};
 use headwater_proto::v1;
 
 use super::harness::{Bucket, TestBroker};
@@ -22,8 +22,24 @@ async fn a_group_resumes_at_its_offsets_clamped_to_the_restored_records() {
     old.stop().await;
 
     let dir = tempfile::tempdir().unwrap();
-    let options = RestoreOptions::new(&bucket.url(), dir.path().to_owned());
-    let report = restore(options).await.unwrap();
+    let options = || RestoreOptions::new(&bucket.url(), dir.path().to_owned());
+    // The lost records may be the group's output, and it has no earlier backup.
+    let preview = RestoreOptions {
+        dry_run: true,
+        ..options()
+    };
+    let repeated = restore(preview).await.unwrap().repeats.repeated_records;
+    assert_eq!(
+        Vec::from_iter(repeated.iter().map(|it| it.start_offset)),
+        [0, 0]
+    );
+
+    let newest = RestoreOptions {
+        offsets: OffsetChoice::Newest,
+        ..options()
+    };
+    let report = restore(newest).await.unwrap();
+    assert_eq!(report.repeats.unchecked_groups, ["default/billing"]);
     assert_eq!(report.groups, 1);
     let lowered = &report.lowered_offsets;
     assert_eq!(lowered.len(), 1, "{lowered:?}");

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use headwater_broker::config::Settings;
-use headwater_broker::program::restore::{RestoreOptions, restore};
+use headwater_broker::program::restore::{OffsetChoice, RestoreOptions, restore};
 use headwater_wait::Wait;
 
 use super::harness::{Bucket, TestBroker, batch_values};
@@ -45,8 +45,17 @@ async fn a_restore_ends_inside_a_segment_and_the_new_cluster_continues_there() {
     };
     let error = restore(adopting).await.unwrap_err().to_string();
     assert!(error.contains("cannot adopt"), "{error}");
+    // The group had no offset at that time, and may have written the later records.
+    let preview = RestoreOptions {
+        until_ms: Some(until_ms),
+        dry_run: true,
+        ..options("preview")
+    };
+    let repeated = restore(preview).await.unwrap().repeats.repeated_records;
+    assert_eq!(repeated[0].start_offset, 0);
     let report = restore(RestoreOptions {
         until_ms: Some(until_ms),
+        offsets: OffsetChoice::Newest,
         ..options("second")
     })
     .await
