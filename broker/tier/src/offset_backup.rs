@@ -43,11 +43,22 @@ impl OffsetBackups {
             .retain(|&partition, groups| is_own(partition) && self.may_be_due(partition, groups));
     }
 
-    fn may_be_due(&self, partition: u32, groups: &[GroupOffsets]) -> bool {
+    /// Whether the listings have offsets that the bucket lacks.
+    pub fn has_changes(&self, listings: &GroupListings) -> bool {
+        let mut listings = listings.iter();
+        listings.any(|(&partition, groups)| self.is_changed(partition, groups))
+    }
+
+    fn is_changed(&self, partition: u32, groups: &[GroupOffsets]) -> bool {
         match self.written.get(&partition) {
-            Some(written) => written.groups != groups || written.log_ends.is_some(),
+            Some(written) => written.groups != groups,
             None => !groups.is_empty(),
         }
+    }
+
+    fn may_be_due(&self, partition: u32, groups: &[GroupOffsets]) -> bool {
+        let written = self.written.get(&partition);
+        self.is_changed(partition, groups) || written.is_some_and(|it| it.log_ends.is_some())
     }
 
     /// Writes the backups that are due. `log_ends` must have been read after `listings`. After an
@@ -224,7 +235,6 @@ mod tests {
             let end = end.map(|(epoch, offset)| PartitionEnd {
                 offset: Offset::new(offset),
                 leader_epoch: LeaderEpoch(epoch),
-                has_transactions: false,
             });
             let key = TopicId(uuid::Uuid::nil()).partition(PartitionIdx(0));
             LogEnds {

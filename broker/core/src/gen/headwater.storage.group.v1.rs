@@ -47,8 +47,6 @@ pub struct PartitionEnd {
     pub offset: ::core::option::Option<u64>,
     #[prost(uint32, tag = "3")]
     pub leader_epoch: u32,
-    #[prost(bool, tag = "4")]
-    pub has_transactions: bool,
 }
 /// The committed offsets of one group.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -226,7 +226,6 @@ fn a_backup_keeps_its_bytes() {
     let end = PartitionEnd {
         offset: Offset::new(9),
         leader_epoch: LeaderEpoch(2),
-        has_transactions: true,
     };
     let revision = Revision(7);
     let partitions = [(partition(3), Some(end)), (partition(4), None)].into();

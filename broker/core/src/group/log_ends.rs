@@ -19,7 +19,6 @@ pub struct PartitionEnd {
     pub offset: Offset,
     /// A later leader may have other records below `offset`.
     pub leader_epoch: LeaderEpoch,
-    pub has_transactions: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -81,7 +80,6 @@ impl From<&LogEnds> for pb::LogEnds {
                 partition: key.index,
                 offset: end.map(|end| end.offset.get()),
                 leader_epoch: end.map_or(0, |end| end.leader_epoch.0),
-                has_transactions: end.is_some_and(|end| end.has_transactions),
             });
         }
         let topics = topics.into_iter().map(|(topic, partitions)| pb::TopicEnds {
@@ -111,7 +109,6 @@ impl TryFrom<pb::LogEnds> for LogEnds {
                     .map(|offset| PartitionEnd {
                         offset,
                         leader_epoch: LeaderEpoch(end.leader_epoch),
-                        has_transactions: end.has_transactions,
                     });
                 partitions.insert(
                     PartitionKey {

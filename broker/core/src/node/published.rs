@@ -59,7 +59,6 @@ impl PublishedState {
                 Offset::ZERO
             },
             leader_epoch: self.serving_epoch?,
-            has_transactions: self.has_transactions,
         })
     }
 

@@ -1,7 +1,7 @@
 //! Chooses the offsets at which the groups resume, so that none skips input whose output was lost.
 //!
-//! The broker cannot tell which records are a group's output. But they were all appended before
-//! the group's commit, and so are below the log ends in the backup of that commit. Each group
+//! Any record may be a group's output, even in a topic that it reads. But all output was appended
+//! before the group's commit, and so is below the log ends in the backup of that commit. Each group
 //! therefore resumes from the newest backup whose log ends have all been recovered.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,13 +74,14 @@ impl OffsetPlanner<'_> {
         Ok(plan)
     }
 
-    /// The newest backup defines the groups. Older ones are read until each group has its offsets.
+    /// The newest backup defines the groups. Older ones are read until one is usable.
     async fn plan_coordinator(
         &self,
         coordinator: u32,
         plan: &mut OffsetPlan,
     ) -> Result<(), TierError> {
-        let mut waiting: Option<Vec<GroupOffsets>> = None;
+        let mut newest: Option<Vec<GroupOffsets>> = None;
+        let (mut chosen, mut is_checked) = (Vec::new(), true);
         for time_ms in self
             .tier
             .offset_backup_times(coordinator)
@@ -92,40 +93,27 @@ impl OffsetPlanner<'_> {
             plan.unreadable_objects
                 .extend(read.skipped.into_iter().map(Into::into));
             let Some(backup) = read.value else { continue };
-            if waiting.is_none() && self.is_survivor_newer(coordinator, &backup) {
+            if newest.is_none() && self.is_survivor_newer(coordinator, &backup) {
                 return Ok(());
             }
             plan.newest_ms = plan.newest_ms.max(time_ms);
-            let waiting = waiting.get_or_insert_with(|| backup.groups.clone());
-            let lost = backup
-                .log_ends
-                .as_deref()
-                .map(|ends| self.lost_topics(ends));
-            let lost =
-                planted::substitute(Bug::RestoreTakesNewestOffsets, lost, Some(BTreeMap::new()));
-            let is_safe = |group: &GroupOffsets| {
-                lost.as_ref()
-                    .is_some_and(|lost| has_all_output(group, lost))
-            };
-            let is_final = lost.is_none() || self.choice == OffsetChoice::Newest;
-            let earlier: BTreeMap<_, _> = backup
-                .groups
-                .iter()
-                .map(|group| (&group.key, group))
-                .collect();
-            for group in waiting.extract_if(.., |group| is_final || is_safe(group)) {
-                let earlier = earlier.get(&group.key).copied();
-                if earlier.is_some() && !is_safe(&group) {
-                    plan.unchecked_groups.push(group.key.to_string());
-                }
-                self.resume(group, earlier, plan);
-            }
-            if waiting.is_empty() {
+            let groups = newest.get_or_insert_with(|| backup.groups.clone());
+            let ends = backup.log_ends.as_deref();
+            let is_usable = ends.is_some_and(|ends| self.has_all_records(ends));
+            let is_usable = planted::substitute(Bug::RestoreTakesNewestOffsets, is_usable, true);
+            let is_final = ends.is_none() || self.choice == OffsetChoice::Newest;
+            if is_usable || is_final || groups.is_empty() {
+                (chosen, is_checked) = (backup.groups, is_usable);
                 break;
             }
         }
-        for group in waiting.into_iter().flatten() {
-            self.resume(group, None, plan);
+        let chosen: BTreeMap<_, _> = chosen.iter().map(|group| (&group.key, group)).collect();
+        for group in newest.into_iter().flatten() {
+            let earlier = chosen.get(&group.key).copied();
+            if earlier.is_some() && !is_checked {
+                plan.unchecked_groups.push(group.key.to_string());
+            }
+            self.resume(group, earlier, plan);
         }
         Ok(())
     }
@@ -139,18 +127,12 @@ impl OffsetPlanner<'_> {
                 .map_or(!copies.is_stale, |ends| ends.revision <= copies.revision)
     }
 
-    /// Returns the topics that lack records below `ends`, and whether those may be transactional.
-    fn lost_topics(&self, ends: &LogEnds) -> BTreeMap<TopicId, bool> {
-        let mut lost = BTreeMap::new();
-        for (&key, end) in &ends.partitions {
-            let topic = TopicId(key.topic);
+    fn has_all_records(&self, ends: &LogEnds) -> bool {
+        ends.partitions.iter().all(|(&key, end)| {
             let is_recovered =
                 |end| self.is_in_tier(key, end) || self.is_on_disk(key, end, ends.revision);
-            if !end.is_some_and(is_recovered) && !self.is_deleted(topic, ends.revision) {
-                *lost.entry(topic).or_default() |= end.is_none_or(|end| end.has_transactions);
-            }
-        }
-        lost
+            end.is_some_and(is_recovered) || self.is_deleted(TopicId(key.topic), ends.revision)
+        })
     }
 
     fn is_in_tier(&self, key: PartitionKey, end: PartitionEnd) -> bool {
@@ -238,11 +220,4 @@ impl OffsetPlanner<'_> {
             offsets,
         });
     }
-}
-
-/// Any topic may hold a group's output, except its only input if that has no transactions.
-fn has_all_output(group: &GroupOffsets, lost_topics: &BTreeMap<TopicId, bool>) -> bool {
-    lost_topics.iter().all(|(topic, has_transactions)| {
-        !has_transactions && group.offsets.iter().all(|(key, _)| key.topic == topic.0)
-    })
 }

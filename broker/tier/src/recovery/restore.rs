@@ -84,7 +84,6 @@ impl RestorePlan {
             let end = PartitionEnd {
                 offset: head.end,
                 leader_epoch: head.leader_epoch,
-                has_transactions: true,
             };
             (*key, Some(end))
         });
