@@ -1,6 +1,7 @@
 //! Health findings: problems, their causes and their remedies.
 
 mod offline_commands;
+mod recovery_point;
 mod resolve;
 mod transactions;
 
@@ -275,18 +276,7 @@ impl Broker {
             let topic = image.topic_by_id(TopicId(key.topic));
             topic.map_or_else(|| key.topic.to_string(), |topic| topic.name.to_string())
         };
-        if let Some(missed) = status.missed_recovery_point {
-            let message = format!(
-                "the tier lacks a change of {}/{} from {} s ago, but tier.recovery_point is {} s; \
-                 overdue partitions on this broker: {}",
-                topic_name(&missed.oldest),
-                missed.oldest.index,
-                elapsed_since(missed.since_ms).as_secs(),
-                tier.settings.recovery_point.unwrap_or_default().as_secs(),
-                missed.partition_count
-            );
-            findings.push(tier_finding(Reason::RecoveryPointMissed, message));
-        }
+        findings.extend(recovery_point::finding(tier, status, wall_ms, topic_name));
         let stuck = tier.state.stuck_compactions().into_iter();
         findings
             .extend(stuck.filter_map(|(key, status)| {

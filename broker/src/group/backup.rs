@@ -28,6 +28,10 @@ pub(crate) async fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorPar
         metadata: &parts.metadata,
         forwarding: parts.forwarding.as_deref(),
     };
+    let set_pending = |is_pending| {
+        let now_ms = parts.clock.now().monotonic_ms;
+        tier.state.set_offsets_pending(is_pending, now_ms);
+    };
     loop {
         rounds.tick().await;
         let listed = list_local_groups(&coordinators, &parts).await.into_iter();
@@ -39,6 +43,7 @@ pub(crate) async fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorPar
             &parts.metadata.image(),
             parts.metadata.own_id(),
         );
+        set_pending(backups.has_changes(&listings));
         if listings.is_empty() {
             continue;
         }
@@ -50,8 +55,10 @@ pub(crate) async fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorPar
         }
         let write = backups.write(&tier.tier, &image, listings, log_ends, now.wall_ms);
         // Store failures are reported as tier findings.
-        if let Ok(Err(error)) = timeout(GROUP_BACKUP_TIMEOUT, write).await {
-            tracing::debug!(%error, "cannot back up group offsets to the tier");
+        match timeout(GROUP_BACKUP_TIMEOUT, write).await {
+            Ok(Ok(())) => set_pending(false),
+            Ok(Err(error)) => tracing::debug!(%error, "cannot back up group offsets to the tier"),
+            Err(_) => tracing::debug!("the backup of group offsets has timed out"),
         }
     }
 }

@@ -242,6 +242,7 @@ impl Driver {
         self.poll_partitions(&image, self.parts.host.replicas())
             .await;
         self.run_maintenance(&image);
+        self.publish_overdue_backups(&image);
         self.tick_compaction();
         self.publish_status();
     }
@@ -284,6 +285,16 @@ impl Driver {
         self.parts
             .state
             .set_missed_recovery_point(self.missed_recovery_point());
+    }
+
+    fn publish_overdue_backups(&mut self, image: &Image) {
+        let Some(recovery_point_ms) = self.parts.settings.recovery_point_ms else {
+            return;
+        };
+        let (is_leader, now_ms) = (self.parts.host.is_quorum_leader(), self.parts.now_ms());
+        let since_ms = self.snapshots.track_pending(image, is_leader, now_ms);
+        let due_ms = now_ms.saturating_sub(recovery_point_ms);
+        self.parts.state.set_overdue_backups(since_ms, due_ms);
     }
 
     /// Depends on no response of the store, so it also reveals a store that hangs.

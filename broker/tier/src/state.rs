@@ -26,6 +26,8 @@ struct Inner {
     is_probed: bool,
     /// The store returned a permanent error, so the capability probe must run again.
     needs_probe: bool,
+    /// Monotonic time since which the bucket lacks committed offsets of this broker's groups.
+    offsets_pending_since_ms: Option<u64>,
 }
 
 #[derive(Default)]
@@ -113,6 +115,10 @@ pub struct TierStatusSnapshot {
     /// since the Unix epoch.
     pub backlog_since_ms: Option<i64>,
     pub missed_recovery_point: Option<MissedRecoveryPoint>,
+    /// Whether a metadata snapshot has missed the recovery point.
+    pub is_snapshot_overdue: bool,
+    /// Whether a backup of committed offsets has missed the recovery point.
+    pub is_offset_backup_overdue: bool,
     /// Unreferenced objects that the last garbage collections left, because of the grace period or
     /// a hold.
     pub garbage_objects: u64,
@@ -292,6 +298,21 @@ impl TierState {
 
     pub(crate) fn set_missed_recovery_point(&self, missed: Option<MissedRecoveryPoint>) {
         self.lock().status.missed_recovery_point = missed;
+    }
+
+    /// Records whether committed offsets await their backup. `now_ms` is monotonic.
+    pub fn set_offsets_pending(&self, is_pending: bool, now_ms: u64) {
+        let mut inner = self.lock();
+        let since_ms = inner.offsets_pending_since_ms.unwrap_or(now_ms);
+        inner.offsets_pending_since_ms = is_pending.then_some(since_ms);
+    }
+
+    /// Marks the backups that were pending before `due_ms` as overdue. Both times are monotonic.
+    pub(crate) fn set_overdue_backups(&self, snapshot_pending_since_ms: Option<u64>, due_ms: u64) {
+        let is_overdue = |since_ms: Option<u64>| since_ms.is_some_and(|ms| ms < due_ms);
+        let mut inner = self.lock();
+        inner.status.is_snapshot_overdue = is_overdue(snapshot_pending_since_ms);
+        inner.status.is_offset_backup_overdue = is_overdue(inner.offsets_pending_since_ms);
     }
 
     /// Updates the upload backlog.

@@ -134,20 +134,28 @@ async fn a_store_that_hangs_is_reported_as_a_missed_recovery_point() {
             .status();
         assert!(status.unwrap().success());
     };
-    let await_finding = |is_raised: bool| {
-        WAIT.until_blocking(&format!("the finding is raised: {is_raised}"), || {
+    let await_health = |words: &str, is_present: bool| {
+        WAIT.until_blocking(&format!("the report has `{words}`: {is_present}"), || {
             let output = headwater(&broker.endpoint(), &["cluster", "health", "-o", "json"]);
             observe(String::from_utf8(output.stdout).unwrap(), |health| {
-                health.contains("RECOVERY_POINT_MISSED") == is_raised
+                health.contains(words) == is_present
             })
         })
     };
     broker.run("topic create t --partitions 1");
     signal("-STOP");
     produce(&broker, 0);
-    let health = await_finding(true);
-    assert!(health.contains("t/0"), "{health}");
+    broker.run("topic create late");
+    broker.run("group reset readers --topic t --to 1 --yes");
+    for words in [
+        "RECOVERY_POINT_MISSED",
+        "t/0",
+        "committed offsets",
+        "a metadata snapshot",
+    ] {
+        await_health(words, true);
+    }
     signal("-CONT");
-    await_finding(false);
+    await_health("RECOVERY_POINT_MISSED", false);
     assert_eq!(status(&broker, 0)["tier_end_offset"], 2);
 }

@@ -21,6 +21,7 @@ pub(super) struct Snapshots {
     uploaded_topic_revisions: BTreeMap<TopicId, Revision>,
     uploaded_defaults: Option<TopicDefaults>,
     last_planned_ms: Option<u64>,
+    pending_since_ms: Option<u64>,
     /// The topics of the update in flight, if any.
     topics_in_flight: Option<Vec<TopicId>>,
 }
@@ -79,6 +80,18 @@ impl Snapshots {
         })
     }
 
+    /// Returns the time since which the bucket lacks a change. Only the quorum leader knows it.
+    pub(super) fn track_pending(
+        &mut self,
+        image: &Image,
+        is_leader: bool,
+        now_ms: u64,
+    ) -> Option<u64> {
+        let is_pending = is_leader && self.uploaded_revision != Some(image.revision());
+        self.pending_since_ms = is_pending.then_some(self.pending_since_ms.unwrap_or(now_ms));
+        self.pending_since_ms
+    }
+
     /// Returns whether the bucket has the topic's current revision.
     fn is_uploaded(&self, topic: &Topic) -> bool {
         self.uploaded_topic_revisions.get(&topic.id) == Some(&topic.revision)
@@ -95,6 +108,8 @@ impl Snapshots {
     pub(super) fn record_result(&mut self, update: &Update, success: bool) {
         self.topics_in_flight = None;
         if success {
+            // The snapshot lacks only the changes after its planning.
+            self.pending_since_ms = self.last_planned_ms;
             self.uploaded_revision = Some(Revision(update.snapshot.revision));
             self.uploaded_defaults.clone_from(&update.defaults);
             let topics = update.topics.iter();
@@ -157,6 +172,24 @@ mod tests {
             create_time_ms: 1_700_000_000_000,
         };
         image.apply(&Command::CreateTopic(create)).unwrap();
+    }
+
+    #[test]
+    fn a_change_is_pending_until_a_snapshot_with_it_is_uploaded() {
+        let (mut image, mut snapshots) = (cluster(), Snapshots::default());
+        assert_eq!(snapshots.track_pending(&image, false, 1), None);
+        assert_eq!(snapshots.track_pending(&image, true, 2), Some(2));
+        let failed = snapshots.plan(&image, 0, 3).unwrap();
+        snapshots.record_result(&failed, false);
+        assert_eq!(snapshots.track_pending(&image, true, 4), Some(2));
+
+        let outdated = snapshots.plan(&image, 0, 5).unwrap();
+        create_topic(&mut image, 1);
+        snapshots.record_result(&outdated, true);
+        assert_eq!(snapshots.track_pending(&image, true, 6), Some(5));
+        let current = snapshots.plan(&image, 0, 7).unwrap();
+        snapshots.record_result(&current, true);
+        assert_eq!(snapshots.track_pending(&image, true, 8), None);
     }
 
     #[test]
