@@ -26,6 +26,7 @@ use anyhow::{Context as _, anyhow, ensure};
 use futures::future::LocalBoxFuture;
 use headwater_core::ids::ClusterId;
 use headwater_log::Disk;
+use headwater_settings::shell_word;
 use headwater_tier::lineage::{Lineage, Search};
 use headwater_tier::recovery::{RestorePlan, ScanOptions, ScanProgress};
 use headwater_tier::{CacheLimits, Store, Tier, VerifyDepth};
@@ -371,32 +372,22 @@ fn stop_if_requested(stop_before: Option<Step>, step: Step) -> anyhow::Result<()
     Ok(())
 }
 
-/// Quotes text for a shell.
-fn shell_quote(text: &str) -> String {
-    if text
-        .bytes()
-        .all(|byte| byte.is_ascii_alphanumeric() || b"/:._-=@%+,".contains(&byte))
-    {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
-    }
-}
-
 /// Returns the command that starts the restored broker with the right data directory, tier and
 /// topic defaults.
 fn start_command(options: &RestoreOptions, topic_defaults: &[String]) -> String {
     let mut command = format!(
-        "headwater-broker --data-dir {} --set {}",
-        shell_quote(&options.data_dir.display().to_string()),
-        shell_quote(&format!("tier.url={}", options.from))
+        "headwater-broker --data-dir {} --set tier.url={}",
+        shell_word(&options.data_dir.to_string_lossy()),
+        shell_word(&options.from)
     );
-    let credentials = options
+    let directory = options
         .credentials_dir
-        .iter()
-        .map(|dir| format!("tier.credentials_dir={}", dir.display()));
-    for setting in credentials.chain(topic_defaults.iter().cloned()) {
-        command.push_str(&format!(" --set {}", shell_quote(&setting)));
+        .as_deref()
+        .map(Path::to_string_lossy);
+    let credentials = directory.as_deref().map(|it| ("tier.credentials_dir", it));
+    let defaults = topic_defaults.iter().filter_map(|it| it.split_once('='));
+    for (key, value) in credentials.into_iter().chain(defaults) {
+        command.push_str(&format!(" --set {key}={}", shell_word(value)));
     }
     command
 }

@@ -5,10 +5,11 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
+use headwater_settings::shell_word;
 use headwater_tier::Tier;
 use uuid::Uuid;
 
-use super::{CACHE, RestoreOptions, open_store, shell_quote};
+use super::{CACHE, RestoreOptions, open_store};
 
 /// Identifies the hold to release.
 pub struct ReleaseOptions {
@@ -59,11 +60,11 @@ pub async fn release_hold(options: ReleaseOptions) -> anyhow::Result<()> {
 pub(super) fn release_command(options: &RestoreOptions, cluster: Uuid, holder: &str) -> String {
     let mut command = format!(
         "headwater tier release --from {}",
-        shell_quote(&options.from)
+        shell_word(&options.from)
     );
     if let Some(dir) = &options.credentials_dir {
         let dir = dir.display().to_string();
-        command.push_str(&format!(" --credentials-dir {}", shell_quote(&dir)));
+        command.push_str(&format!(" --credentials-dir {}", shell_word(&dir)));
     }
     command.push_str(&format!(" --cluster {cluster} --holder {holder}"));
     command
