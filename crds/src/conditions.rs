@@ -112,8 +112,10 @@ pub enum Reason {
     Refused,
     /// Some partitions have no leader, or too few in-sync replicas to accept writes.
     PartitionsNotInSync,
+    /// The Topic has fields that need a tier, but its Cluster has no `spec.tier`.
+    TierNotEnabled,
 
-    /// The Cluster that the User refers to has no `spec.security`.
+    /// The Cluster of a User, or of a Topic with `spec.allow`, has no `spec.security`.
     SecurityNotEnabled,
     /// The operator may not write Secrets in the User's namespace.
     SecretForbidden,
@@ -122,6 +124,8 @@ pub enum Reason {
 
     /// A reset of offsets waits until the group has no members.
     GroupNotEmpty,
+    /// The deadline of a reset has passed, and the status does not record the reset.
+    ResetExpired,
 
     /// The operator hit a possibly transient error and will retry.
     Error,

@@ -204,12 +204,8 @@ async fn converge(
     let name = format!("{}/{}", target.namespace, target.name);
     let readiness = match (&observed, &reset) {
         (Err(readiness), _) | (_, Err(readiness)) => readiness.clone(),
-        (Ok(observed), Ok(applied)) => {
-            let is_expired = applied.is_none() && reset::is_due(group);
-            let note = is_expired
-                .then_some("; spec.reset was not applied, because its deadline has passed");
+        (Ok(observed), Ok(_)) => {
             let message = status::summary(&name, observed)
-                + note.unwrap_or_default()
                 + &resolve::hint(group, target, observed).unwrap_or_default();
             Readiness::Ready { message }
         }

@@ -31,7 +31,21 @@ pub(super) fn is_due(group: &ConsumerGroup) -> bool {
     requested.is_some_and(|requested| Some(&requested) != applied)
 }
 
-/// Returns `None` if no reset is due, or its deadline has passed.
+pub(super) fn check_deadline(reset: &OffsetReset, now: &Time) -> Result<(), Readiness> {
+    if now.0 <= parse_time("spec.reset.deadline", &reset.deadline).map_err(invalid)? {
+        return Ok(());
+    }
+    Err(Readiness::Stalled {
+        reason: Reason::ResetExpired,
+        message: format!(
+            "spec.reset is not applied, because its deadline {} has passed; remove spec.reset, or \
+             set a later deadline to reset the offsets now",
+            reset.deadline
+        ),
+    })
+}
+
+/// Returns `None` if no reset is due.
 pub(super) async fn apply(
     context: &Context,
     group: &ConsumerGroup,
@@ -42,9 +56,7 @@ pub(super) async fn apply(
     let Some(reset) = group.spec.reset.as_ref().filter(|_| is_due(group)) else {
         return Ok(None);
     };
-    if parse_time("spec.reset.deadline", &reset.deadline).map_err(invalid)? < now.0 {
-        return Ok(None);
-    }
+    check_deadline(reset, now)?;
     let request = request(group, reset, target, observed).map_err(invalid)?;
     let mut offsets = Vec::new();
     // The dry run keeps an error in one partition from leaving the others reset.

@@ -165,3 +165,14 @@ fn objective_status(group: &ConsumerGroup, observed: v1::GetGroupResponse) -> St
     let met = condition(&status.conditions, LAG_OBJECTIVE_MET).unwrap();
     met.status.clone()
 }
+
+#[test]
+fn a_reset_after_its_deadline_stalls() {
+    let reset = json!({"to": "earliest", "deadline": "2027-01-04T18:00:00Z"});
+    let reset = group("shop", json!({"reset": reset})).spec.reset.unwrap();
+    let check = |now: &str| reset::check_deadline(&reset, &Time(now.parse().unwrap()));
+    assert_eq!(check("2027-01-04T18:00:00Z"), Ok(()));
+    let expired = check("2027-01-04T18:00:01Z").unwrap_err();
+    assert!(matches!(expired, Readiness::Stalled { .. }), "{expired:?}");
+    assert_eq!(expired.reason(), Reason::ResetExpired);
+}

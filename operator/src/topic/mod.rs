@@ -6,6 +6,7 @@ mod dereference;
 mod effect;
 mod fields;
 mod grants;
+mod ignored;
 mod omission;
 mod plan;
 mod replicas;
@@ -153,6 +154,7 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
             Err(readiness) => (readiness, None),
         },
     };
+    let readiness = ignored::check(topic, &observed, readiness);
     let new = status::status(&old, topic, &readiness, state.as_ref(), &now());
     apply::update_status(&api, topic, topic.status.as_ref(), &new).await?;
     events::warn_if_newly_stalled(context, topic, &readiness, &old.conditions).await;

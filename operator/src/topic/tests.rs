@@ -1,6 +1,7 @@
 //! Tests of the requests and conditions derived from Topics.
 
 mod effects;
+mod ignored;
 mod rejections;
 mod replicas;
 mod stale;
