@@ -123,7 +123,8 @@ fn raise_for_recovery(findings: &Findings, topic: &str, partition: u32, report: 
     }
     if report.start_lost {
         let message = "the recorded log start could not be read; deleted records may reappear";
-        findings.add(finding(FindingReason::LogStartLost, message.to_owned()));
+        findings
+            .add(finding(FindingReason::LogStartLost, message.to_owned()).with_arguments([topic]));
     }
     if report.epochs_rebuilt {
         let message = "the epochs file was damaged and has been rebuilt from the batches";

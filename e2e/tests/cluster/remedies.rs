@@ -3,7 +3,8 @@
 mod brokers;
 mod cleanup;
 mod clients;
-mod tier;
+pub(crate) mod disks;
+pub(crate) mod tier;
 
 use headwater_e2e::{Broker, BrokerOptions};
 

@@ -130,7 +130,7 @@ findings! {
         "use durability `fsync` to prevent this";
     JournalDamaged "JOURNAL_DAMAGED" Critical,
         "Journal frames are unreadable. Partitions without another replica may lack records. If there are none, it is a warning until the replicas are in sync.",
-        "check the disk; DATA_LOSS names the damaged partitions";
+        "check the disk, and produce the missing records again; DATA_LOSS names the partitions with a gap; a restart clears this finding";
     StorageRolledBack "STORAGE_ROLLED_BACK" Critical,
         "The data directory is an old copy. Partitions without another replica lack newer records. If there are none, it is a warning until the replicas are in sync.",
         "restore the newest copy; never run two copies of one directory";
@@ -145,7 +145,7 @@ findings! {
         "check the disk";
     LogStartLost "LOG_START_LOST" Warning,
         "The recorded log start of a partition could not be read. Deleted records may reappear.",
-        "check the disk; if records that you deleted reappear, delete them again; a restart clears this finding";
+        "check the disk; if `headwater topic describe` shows a start below the offset of your last deletion of records, repeat that deletion; a restart clears this finding";
     LogCut "LOG_CUT" Info,
         "An incomplete, unacknowledged batch was truncated from a log.",
         "none; expected after a crash or power loss";
@@ -176,7 +176,7 @@ findings! {
         "correct the named file before the broker restarts";
     OpenToAll "OPEN_TO_ALL" Info,
         "The cluster does not require a login, and the broker listens beyond loopback.",
-        "set spec.security on the Cluster, or require logins as docs/operations/security.md describes";
+        "set spec.security on the Cluster. Without Kubernetes, set up TLS and users as docs/operations/security.md describes, then log in as an administrator and run `headwater security login required`";
     LoginReopened "LOGIN_REOPENED" Warning,
         "The cluster required a login, and no longer does. The audit log says who changed it.",
         "set spec.security.login to Required, or log in as an administrator and run `headwater security login required`";
@@ -197,7 +197,7 @@ findings! {
         "A sealed segment has waited 15 minutes for upload.",
         "check the store; if it is healthy, raise tier.upload_concurrency";
     RecoveryPointMissed "RECOVERY_POINT_MISSED" Warning,
-        "The tier lacks records, or deletions of records, that are older than `tier.recovery_point`. A restore would lack them too.",
+        "The tier lacks records, deletions of records, committed offsets or metadata changes that are older than `tier.recovery_point`. A restore would lack them too.",
         "check that the store responds, and that no transaction stays open in the named partition; otherwise raise tier.upload_concurrency or tier.recovery_point";
     TierUploadBlocked "TIER_UPLOAD_BLOCKED" Critical,
         "One partition cannot be uploaded.",

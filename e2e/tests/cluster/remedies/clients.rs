@@ -5,10 +5,10 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use headwater_client::{CommitOutcome, ProducerRecord, TransactionConfig};
-use headwater_e2e::{ClosedCluster, free_port};
+use headwater_e2e::{ClosedCluster, free_port, headwater};
 
 use super::start_single;
-use crate::fixture::remedies;
+use crate::fixture::{remedies, start};
 
 #[test]
 fn a_missing_topic_is_created() {
@@ -20,6 +20,26 @@ fn a_missing_topic_is_created() {
     connection.write_all(request).unwrap();
     remedies(&broker).apply("TOPIC_MISSING", "topic create");
     broker.run("topic describe orders");
+}
+
+#[test]
+fn an_open_cluster_requires_logins() {
+    let kafka = format!("listen.kafka=0.0.0.0:{}", free_port());
+    let (brokers, files) = start(1, &[&kafka, "tls.terminated_elsewhere=true"]);
+    let [secret, password] =
+        ["secret", "password"].map(|name| files.path().join(name).display().to_string());
+    std::fs::write(&password, "a long enough password for a test").unwrap();
+    let create = format!(
+        "user create admin --role admin --all --new-password-file {password} --secret-file {secret}"
+    );
+    let internal = brokers[0].setting("listen.internal");
+    let created = headwater(internal, &Vec::from_iter(create.split(' ')));
+    assert!(created.status.success(), "{created:?}");
+    remedies(&brokers[0])
+        .with_flags(&format!("--user admin --password-file {password}"))
+        .apply("OPEN_TO_ALL", "security login");
+    let anonymous = headwater(&brokers[0].endpoint(), &["topic", "list"]);
+    assert!(!anonymous.status.success(), "{anonymous:?}");
 }
 
 #[test]
