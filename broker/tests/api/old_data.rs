@@ -1,5 +1,7 @@
 //! Data directories written by earlier versions. See `tests/fixtures`.
 
+mod level_13;
+
 use std::fs;
 
 use headwater_core::security::{PrincipalName, QuotaKind};

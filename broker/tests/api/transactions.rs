@@ -89,7 +89,7 @@ impl Till {
         Ok(())
     }
 
-    async fn add_offset(&self, offset: i64) {
+    pub(crate) async fn add_offset(&self, offset: i64) {
         let offsets = [message!(TransactionOffset { topic: "t", offset })];
         let request = message!(AddTransactionOffsetsRequest {
             transactional_id: self.id,

@@ -1,0 +1,133 @@
+//! The fixture of feature level 13: a `bucket`, a `broker` that was restored from it to a point in
+//! time, and a `drill` that was restored from that broker's objects and has never started.
+
+mod write;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore};
+use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
+use headwater_core::metadata::LocalBackend;
+use headwater_log::OsDisk;
+use headwater_tier::recovery::{OffsetChoice, RestorePlan, ScanOptions};
+use headwater_tier::{CacheLimits, Tier};
+use tempfile::TempDir;
+
+use super::{copy, fixture, flights, keyed_records};
+use crate::Harness;
+use crate::transactions::{COMMIT, Committed, Till};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restored_brokers_of_level_13_open_and_their_bucket_restores() {
+    verify(fixture("data-0.2-level-13").path()).await;
+}
+
+/// Also saves the fixture, if `HEADWATER_FIXTURE` names a directory that does not exist.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_fixture_can_be_written_again() {
+    let written = write::write().await;
+    verify(copy_of(written.path()).path()).await;
+    if let Some(target) = std::env::var_os("HEADWATER_FIXTURE") {
+        std::fs::create_dir(&target).unwrap();
+        copy(written.path(), target.as_ref());
+    }
+}
+
+fn copy_of(source: &Path) -> TempDir {
+    let dir = tempfile::tempdir().unwrap();
+    copy(source, dir.path());
+    dir
+}
+
+fn bucket_url(root: &Path) -> String {
+    format!("fs://{}", root.join("bucket").display())
+}
+
+/// Nothing expires with these, however old the fixture is.
+fn settings(url: &str) -> [(&str, &str); 7] {
+    [
+        ("node_name", "broker-1"),
+        ("tier.url", url),
+        ("tier.commit_interval", "250ms"),
+        ("tier.snapshot_interval", "1s"),
+        ("compaction.check_interval", "100ms"),
+        ("topics.retention_time", "forever"),
+        ("groups.offsets_retention", "36500d"),
+    ]
+}
+
+async fn preview(root: &Path) -> anyhow::Result<RestoreReport> {
+    let options = RestoreOptions::new(&bucket_url(root), root.join("preview"));
+    restore(RestoreOptions {
+        dry_run: true,
+        checksums: true,
+        ..options
+    })
+    .await
+}
+
+async fn verify(root: &Path) {
+    verify_bucket(root).await;
+    verify_broker(root, "drill", &["tiered commit"], 1).await;
+    verify_broker(root, "broker", &["tiered commit", "local commit"], 2).await;
+}
+
+async fn verify_bucket(root: &Path) {
+    // The lineages select the cluster, and the log ends select the earlier of two offsets.
+    let report = preview(root).await.unwrap();
+    assert_eq!(
+        (report.problems_total, report.unread_objects),
+        (0, Vec::new())
+    );
+    let repeated = &report.repeats.repeated_records[0];
+    assert_eq!((repeated.start_offset, repeated.committed_offset), (1, 2));
+
+    let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+    let store = store::open(&bucket_url(root), None, root, &options, &metrics).unwrap();
+    let cache = CacheLimits {
+        chunk_bytes: 1 << 20,
+        meta_bytes: 1 << 20,
+    };
+    let tier = Tier::new(store, report.cluster_id, cache);
+    let lineage = tier.lineage(report.cluster_id).await.unwrap().unwrap();
+    assert!(lineage.predecessors.contains_key(&lineage.parent.unwrap()));
+    assert!(lineage.parameters.until_ms.is_some());
+
+    let plan = RestorePlan::plan(&tier, ScanOptions::default(), OffsetChoice::Consistent);
+    let scans = plan.await.unwrap().scan.partition_scans;
+    let manifests = || scans.iter().filter_map(|scan| scan.manifest.as_ref());
+    assert_eq!(manifests().map(|it| it.mapped_end.get()).max(), Some(3));
+    let entries = manifests().flat_map(|it| &it.entries);
+    assert_eq!(entries.filter(|it| it.is_truncated).count(), 1);
+}
+
+async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset: i64) {
+    let dir = copy_of(&root.join(name));
+    // Read before the start, which ends a pause whose time has passed.
+    let metadata = LocalBackend::open(Arc::new(OsDisk::open(dir.path()).unwrap())).unwrap();
+    assert!(metadata.image().is_cleanup_paused());
+    drop(metadata);
+
+    let mut harness = Harness::start_on(dir, &settings(&bucket_url(root))).await;
+    let kept = [
+        harness.values("kept", 0).await,
+        harness.values("kept", 1).await,
+    ];
+    assert_eq!(kept.concat(), flights(40));
+    assert_eq!(
+        keyed_records(&mut harness, "stock").await.0,
+        ["1 fig=1", "2 pear=2"]
+    );
+    assert_eq!(harness.read_with(0, Committed).await, committed);
+    assert_eq!(harness.billing_offsets().await, [group_offset]);
+    Till::start(&harness, "till")
+        .await
+        .write("new", COMMIT)
+        .await;
+    assert_eq!(
+        harness.read_with(0, Committed).await,
+        [committed, &["new"]].concat()
+    );
+    harness.broker.stop().await.unwrap();
+}

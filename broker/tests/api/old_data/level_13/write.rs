@@ -1,0 +1,150 @@
+//! Writes the fixture with the current formats.
+
+use std::fs;
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use headwater_broker::config::Settings;
+use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore};
+use headwater_proto::v1;
+use headwater_wait::{Wait, observe};
+use tempfile::TempDir;
+
+use super::{bucket_url, copy, flights, preview, settings};
+use crate::transactions::{ABORT, COMMIT, Till};
+use crate::{Harness, record};
+
+const WAIT: Wait = Wait::seconds(120).every_ms(100);
+
+pub(super) async fn write() -> TempDir {
+    let fixture = tempfile::tempdir().unwrap();
+    let (root, url) = (fixture.path(), bucket_url(fixture.path()));
+    let until_ms = Some(write_lost_cluster(root).await);
+
+    let dir = tempfile::tempdir().unwrap();
+    let options = RestoreOptions::new(&url, dir.path().to_owned());
+    restore(RestoreOptions {
+        until_ms,
+        ..options
+    })
+    .await
+    .unwrap();
+    let harness = Harness::start_on(dir, &settings(&url)).await;
+    write_transactions(&harness, root, "local", 2).await;
+    harness.broker.stop().await.unwrap();
+    copy(harness.dir.path(), &root.join("broker"));
+
+    let options = RestoreOptions::new(&url, root.join("drill"));
+    restore(RestoreOptions {
+        drill: true,
+        ..options
+    })
+    .await
+    .unwrap();
+    prune(root);
+    fixture
+}
+
+/// Leaves a cluster in the bucket, and returns a time just before its last record.
+async fn write_lost_cluster(root: &Path) -> i64 {
+    let url = bucket_url(root);
+    let mut harness = Harness::start_with(&settings(&url)).await;
+    write_compacted_topic(&mut harness).await;
+    harness.create("kept", 2).await;
+    for (partition, values) in (0..).zip(flights(40).chunks(20)) {
+        let values = Vec::from_iter(values.iter().map(String::as_str));
+        harness.produce("kept", partition, &values).await;
+    }
+    harness.create("t", 1).await;
+    write_transactions(&harness, root, "tiered", 1).await;
+    let now_ms = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    let until_ms = now_ms();
+    WAIT.until("the clock advances", async || now_ms() > until_ms + 1)
+        .await;
+    harness.produce("kept", 0, &["too late"]).await;
+    harness.broker.stop().await.unwrap();
+
+    // The segments roll only now, so that the last record shares its object with earlier ones.
+    let roll = |settings: &mut Settings| {
+        settings.tier.as_mut().unwrap().recovery_point = Some(Duration::from_secs(2));
+    };
+    let mut harness = Harness::start_with_overrides(harness.dir, &settings(&url), roll).await;
+    wait_for_bucket(root, "all records are uploaded", |report| {
+        let partitions = report.topics.iter().flat_map(|topic| &topic.partitions);
+        partitions.map(|it| it.end_offset).eq([21, 20, 3, 4])
+    })
+    .await;
+    WAIT.until("the tier is compacted", async || {
+        let request = message!(ListPartitionsRequest { topic: "stock" });
+        let listed = harness.topics.list_partitions(request).await.unwrap();
+        observe(listed.into_inner().partitions[0].compaction, |progress| {
+            progress.is_some_and(|it| it.in_tier && it.compacted_end_offset == 3)
+        })
+    })
+    .await;
+    // A snapshot that arrived during the restore would look like a fork.
+    wait_for_bucket(root, "the last snapshot is uploaded", |report| {
+        report.snapshot_revision == Some(harness.broker.image().revision().0)
+    })
+    .await;
+    harness.broker.stop().await.unwrap();
+    until_ms
+}
+
+async fn write_compacted_topic(harness: &mut Harness) {
+    let config = message!(TopicConfig {
+        cleanup_policy: v1::CleanupPolicy::Compact as i32,
+        max_compaction_lag_ms: 1_i64
+    });
+    harness.create_with("stock", 1, config).await.unwrap();
+    let records = [("pear", "1"), ("fig", "1"), ("pear", "2")].map(|(key, value)| v1::Record {
+        key: Some(key.into()),
+        ..record(value)
+    });
+    let request = message!(ProduceRequest {
+        topic: "stock",
+        partition: 0,
+        records
+    });
+    harness.producer.produce(request).await.unwrap();
+}
+
+/// Aborts one transaction, commits another with `offset`, and waits for the backup of that offset.
+async fn write_transactions(harness: &Harness, root: &Path, prefix: &str, offset: u64) {
+    let mut till = Till::start(harness, "till").await;
+    till.write(&format!("{prefix} abort"), ABORT).await;
+    till.add_offset(offset as i64).await;
+    till.write(&format!("{prefix} commit"), COMMIT).await;
+    wait_for_bucket(root, "the offset has a backup", |report| {
+        let lowered = report.lowered_offsets.iter().map(|it| it.from_offset);
+        let repeated = report.repeats.repeated_records.iter();
+        lowered
+            .chain(repeated.map(|it| it.committed_offset))
+            .eq([offset])
+    })
+    .await;
+}
+
+async fn wait_for_bucket(root: &Path, event: &str, check: impl Fn(&RestoreReport) -> bool) {
+    WAIT.until(event, async || {
+        observe(preview(root).await, |it| it.as_ref().is_ok_and(&check))
+    })
+    .await
+    .unwrap();
+}
+
+/// Removes the preallocated files, which a clean stop leaves unused, and the empty directories,
+/// which Git does not store.
+fn prune(dir: &Path) {
+    for entry in fs::read_dir(dir).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            prune(&path);
+        } else if path.ends_with("reserve") || dir.ends_with("journal") {
+            fs::remove_file(path).unwrap();
+        }
+    }
+    if fs::read_dir(dir).unwrap().next().is_none() {
+        fs::remove_dir(dir).unwrap();
+    }
+}
