@@ -1734,7 +1734,9 @@ pub mod cluster_service_server {
         ) -> std::result::Result<
             tonic::Response<super::ResumeCleanupResponse>,
             tonic::Status,
-        >;
+        > {
+            Err(tonic::Status::unimplemented("ResumeCleanup"))
+        }
     }
     /// Describes the cluster, and manages its brokers, replica placement and partition leadership.
     ///

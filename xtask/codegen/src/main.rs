@@ -12,6 +12,7 @@
 
 mod chart;
 mod kafka;
+mod servers;
 mod storage;
 
 use std::collections::BTreeMap;
@@ -95,6 +96,10 @@ fn generate(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
         .out_dir(scratch.path())
         .compile_fds(descriptors.clone())
         .context("generating Rust code")?;
+
+    let public = scratch.path().join("headwater.v1.rs");
+    let code = servers::add_default_methods(fs::read_to_string(&public)?)?;
+    fs::write(public, code)?;
 
     let mut files = read_files(scratch.path())?;
     // Reflection does not need comments and line numbers, which make up most of the size.
