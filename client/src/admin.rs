@@ -14,6 +14,7 @@ use tokio::time::{sleep, timeout};
 use tonic::{Response, Status};
 
 pub use groups::ResetTo;
+pub use operations::ResumedCleanup;
 
 use crate::brokers::Brokers;
 use crate::error::Error;

@@ -151,7 +151,7 @@ mod transaction;
 mod transport;
 mod wire;
 
-pub use admin::{Admin, ResetTo};
+pub use admin::{Admin, ResetTo, ResumedCleanup};
 pub use client::Client;
 pub use config::{
     CA_FILE_ENV, ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV, PASSWORD_FILE_ENV, TOKEN_FILE_ENV,
@@ -171,6 +171,8 @@ pub use transaction::{CommitOutcome, Transaction, TransactionConfig, Transaction
 
 /// Protobuf messages used by [`Admin`]: topics, partitions, groups, health findings and tiered
 /// storage.
+///
+/// These types gain no fields and no variants, so literals and patterns may name all of them.
 pub mod types {
     /// The strategy by which a group assigns partitions to its members.
     pub use headwater_proto::v1::Assignor as GroupAssignor;

@@ -6,6 +6,7 @@ mod layers;
 mod layout;
 mod leftovers;
 mod reasons;
+mod released_sdk;
 mod remedies;
 mod wording;
 

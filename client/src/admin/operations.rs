@@ -10,6 +10,14 @@ use crate::error::Error;
 use crate::types::{GetQuorumResponse, Plan, ReplaceBrokerResponse, UpgradePlan};
 use crate::wire::partition_number;
 
+/// The result of [`Admin::resume_cleanup`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ResumedCleanup {
+    /// Whether cleanup was paused when the request arrived.
+    pub was_paused: bool,
+}
+
 impl Admin {
     /// Returns the state of the metadata quorum: its leader, term and voters.
     pub async fn quorum(&self) -> Result<GetQuorumResponse, Error> {
@@ -187,13 +195,15 @@ impl Admin {
     /// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
     /// paused for 24 hours after a restore or a quorum recovery.
     ///
-    /// Returns whether they were paused. With `validate_only`, nothing is changed.
-    pub async fn resume_cleanup(&self, validate_only: bool) -> Result<bool, Error> {
+    /// With `validate_only`, nothing is changed.
+    pub async fn resume_cleanup(&self, validate_only: bool) -> Result<ResumedCleanup, Error> {
         let request = self
             .transport()
             .unary_request(v1::ResumeCleanupRequest { validate_only });
         let mut service = self.transport().cluster_service();
         let response = self.unwrap_response(service.resume_cleanup(request).await)?;
-        Ok(response.was_paused)
+        Ok(ResumedCleanup {
+            was_paused: response.was_paused,
+        })
     }
 }

@@ -10,7 +10,7 @@ pub(super) async fn resume(args: ConfirmArgs, session: &Session) -> Outcome {
     let action = "resume cleanup";
     let failed = |error: Error| Failure::from_client(action, &error);
     let (admin, _) = session.admin(action).await?;
-    if !admin.resume_cleanup(true).await.map_err(failed)? {
+    if !admin.resume_cleanup(true).await.map_err(failed)?.was_paused {
         session.ui.note("cleanup is not paused");
         return Ok(());
     }
