@@ -1,11 +1,15 @@
-# Usage: `docker build --tag headwater/headwater .`
+# Usage: `docker build --tag headwater/headwater:0.2.0 .`
 #
 # CI builds, tests and releases the archive from `cargo xtask image`. This file runs that command
 # and unpacks its layer, so that both images contain the same binaries at the same paths.
 FROM rust:1.95.0 AS build
 WORKDIR /source
 COPY . .
-RUN cargo xtask image --output /image.tar \
+# Overrides the commit that `--version` prints, for a source archive or a linked worktree.
+ARG HEADWATER_COMMIT
+# The context has git's references without its objects. git needs both directories to read them.
+RUN mkdir -p .git/objects .git/refs \
+ && cargo xtask image --output /image.tar \
  && mkdir /archive /image \
  && tar --extract --file /image.tar --directory /archive \
  && tar --extract --file /archive/*.tar --directory /image --numeric-owner --same-permissions

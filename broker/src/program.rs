@@ -12,7 +12,7 @@ pub mod telemetry;
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
-use clap::Parser as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use self::args::Args;
@@ -27,7 +27,14 @@ const USAGE: u8 = 2;
 
 /// Runs a broker with the arguments of this process.
 pub fn main() -> ExitCode {
-    let args = Args::parse();
+    main_with_version(env!("CARGO_PKG_VERSION"))
+}
+
+/// Like [`main`], with the text for `--version`. The caller supplies the commit, so that a new one
+/// does not recompile this crate.
+pub fn main_with_version(version: &'static str) -> ExitCode {
+    let matches = Args::command().version(version).get_matches();
+    let args = Args::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let (raw, settings) = match read_config(&args) {
         Ok(read) => read,
         Err(error) => return fail(USAGE, &error.into()),

@@ -3,14 +3,21 @@
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use clap::Parser as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::args::{Args, Command, LogFormat};
 
 /// Runs the operator with the arguments of this process.
 pub fn main() -> ExitCode {
-    let args = Args::parse();
+    main_with_version(env!("CARGO_PKG_VERSION"))
+}
+
+/// Like [`main`], with the text for `--version`. The caller supplies the commit, so that a new one
+/// does not recompile this crate.
+pub fn main_with_version(version: &'static str) -> ExitCode {
+    let matches = Args::command().version(version).get_matches();
+    let args = Args::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match run(args) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

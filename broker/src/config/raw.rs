@@ -9,10 +9,11 @@ use super::file;
 use super::keys::{KEYS, Key};
 use super::origin::Origin;
 
-/// `HEADWATER_*` variables that are not settings: they belong to the CLI or name the configuration
-/// file.
-const OTHER_VARIABLES: [&str; 8] = [
+/// `HEADWATER_*` variables that are not settings: they belong to the CLI or the build, or name the
+/// configuration file.
+const OTHER_VARIABLES: [&str; 12] = [
     "HEADWATER_CA_FILE",
+    "HEADWATER_COMMIT",
     "HEADWATER_CONFIG",
     "HEADWATER_CONTEXTS",
     "HEADWATER_ENDPOINT",
@@ -20,6 +21,9 @@ const OTHER_VARIABLES: [&str; 8] = [
     "HEADWATER_CONTEXT",
     "HEADWATER_NAMESPACE",
     "HEADWATER_OUTPUT",
+    "HEADWATER_PASSWORD_FILE",
+    "HEADWATER_TOKEN_FILE",
+    "HEADWATER_USER",
 ];
 
 /// The sources of values, in increasing precedence.

@@ -24,7 +24,7 @@ Data goes to stdout, everything else to stderr.";
 
 /// Event streaming: create topics, send records, read them back.
 #[derive(Debug, Parser)]
-#[command(name = "headwater", version, after_help = HELP, max_term_width = 100)]
+#[command(name = "headwater", version = crate::VERSION, after_help = HELP, max_term_width = 100)]
 pub(crate) struct Cli {
     /// Flags shared by all commands.
     #[command(flatten)]
@@ -105,7 +105,7 @@ pub(crate) enum Command {
 #[command(
     name = "kubectl-headwater",
     bin_name = "kubectl headwater",
-    version,
+    version = crate::VERSION,
     about = "Manage Headwater in Kubernetes",
     max_term_width = 100
 )]

@@ -45,22 +45,36 @@ use crate::signal::interrupted;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-type Main = fn() -> ExitCode;
+/// The text of `--version`, after the program's name.
+const VERSION: &str = concat!(
+    env!("CARGO_PKG_VERSION"),
+    " (commit ",
+    env!("BUILD_COMMIT"),
+    ")"
+);
+
+type Main = fn(version: &'static str) -> ExitCode;
 
 /// The other programs in this binary. A program runs if the name by which the binary was invoked
 /// starts with its key.
 const PROGRAMS: &[(&str, Main)] = &[
     #[cfg(feature = "embedded")]
-    ("headwater-broker", headwater_broker::program::main),
+    (
+        "headwater-broker",
+        headwater_broker::program::main_with_version,
+    ),
     #[cfg(feature = "operator")]
-    ("headwater-operator", headwater_operator::program::main),
+    (
+        "headwater-operator",
+        headwater_operator::program::main_with_version,
+    ),
 ];
 
 fn main() -> ExitCode {
     let path = PathBuf::from(std::env::args_os().next().unwrap_or_default());
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     match PROGRAMS.iter().find(|(start, _)| name.starts_with(start)) {
-        Some((_, program)) => program(),
+        Some((_, program)) => program(VERSION),
         None => run_cli(),
     }
 }

@@ -3,6 +3,7 @@
 mod api_server;
 #[cfg(feature = "embedded")]
 mod broker;
+mod build_commit;
 #[cfg(feature = "embedded")]
 mod closed_broker;
 #[cfg(feature = "embedded")]

@@ -8,6 +8,11 @@ fn run_as(name: &str, arguments: &[&str]) -> (Option<i32>, String) {
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_headwater"), &link).unwrap();
     let output = Command::new(link)
         .env_clear()
+        // The broker must not reject the variables of the build and the CLI as unknown settings.
+        .envs(
+            ["COMMIT", "USER", "PASSWORD_FILE", "TOKEN_FILE"]
+                .map(|name| (format!("HEADWATER_{name}"), "other")),
+        )
         .args(arguments)
         .output()
         .unwrap();
@@ -23,8 +28,10 @@ fn the_name_selects_the_program() {
         ("headwater-broker", "headwater-broker"),
         ("headwater-broker-0.1.0", "headwater-broker"),
         ("headwater-operator", "headwater-operator"),
+        ("kubectl-headwater", "kubectl-headwater"),
     ] {
-        let version = format!("{program} {}\n", env!("CARGO_PKG_VERSION"));
+        let (number, commit) = (env!("CARGO_PKG_VERSION"), env!("BUILD_COMMIT"));
+        let version = format!("{program} {number} (commit {commit})\n");
         assert_eq!(run_as(name, &["--version"]), (Some(0), version));
     }
 }

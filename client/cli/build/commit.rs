@@ -1,0 +1,54 @@
+//! Finds the commit of the sources.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Fixed, because git's own abbreviation depends on the size of the clone.
+const HASH_DIGITS: usize = 12;
+
+pub(crate) struct Commit {
+    /// An abbreviated hash, the stated name, or `unknown`.
+    pub(crate) name: String,
+    /// Paths that change with the commit. All exist, because cargo takes a missing one as changed.
+    pub(crate) inputs: Vec<PathBuf>,
+}
+
+impl Commit {
+    /// Takes the first word of `stated`. If there is none, reads the checkout at `root`.
+    pub(crate) fn resolve(stated: &str, root: &Path) -> Commit {
+        let named = |name: &str| Commit {
+            name: name.to_owned(),
+            inputs: Vec::new(),
+        };
+        match stated.split_whitespace().next() {
+            Some(name) => named(name),
+            None => Commit::checked_out(root).unwrap_or_else(|| named("unknown")),
+        }
+    }
+
+    fn checked_out(root: &Path) -> Option<Commit> {
+        let hash = git(root, &["rev-parse", "--verify", "HEAD"])?;
+        let path_of = |name: &str| Some(root.join(git(root, &["rev-parse", "--git-path", name])?));
+        let mut inputs = vec![path_of("HEAD")?];
+        inputs.extend(path_of("reftable").filter(|path| path.exists()));
+        if let Some(branch) = git(root, &["symbolic-ref", "HEAD"]) {
+            // A packed branch has no file until its next commit, so its directory is watched.
+            let file = path_of(&branch)?;
+            inputs.push(file.ancestors().find(|path| path.exists())?.to_owned());
+        }
+        let name = hash.get(..HASH_DIGITS)?.to_owned();
+        Some(Commit { name, inputs })
+    }
+}
+
+fn git(root: &Path, arguments: &[&str]) -> Option<String> {
+    // Without `--git-dir`, a source archive inside another repository would get that one's commit.
+    let output = Command::new("git")
+        .current_dir(root)
+        .arg("--git-dir=.git")
+        .args(arguments)
+        .output()
+        .ok()?;
+    let text = String::from_utf8(output.stdout).ok()?;
+    output.status.success().then(|| text.trim().to_owned())
+}
