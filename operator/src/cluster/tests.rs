@@ -30,7 +30,7 @@ fn settings() -> Settings {
     Settings {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["headwater".to_owned()],
-        default_image: "docker.io/headwater/headwater:0.1.0".to_owned(),
+        default_image: "docker.io/headwater/headwater:0.2.0".to_owned(),
         ..Settings::default()
     }
 }
@@ -128,11 +128,35 @@ fn the_version_is_fixed_at_creation_and_does_not_follow_the_operator() {
         (old.image.as_str(), old.version.as_str()),
         (pinned, "0.0.9")
     );
-    resource.spec.version = Some("0.2.0".to_owned());
+    resource.spec.version = Some("9.1.0".to_owned());
     assert_eq!(
         valid(&resource).image,
-        "docker.io/headwater/headwater:0.2.0"
+        "docker.io/headwater/headwater:9.1.0"
     );
+}
+
+#[test]
+fn a_newer_operator_keeps_the_exact_image_of_a_stated_version() {
+    let image = |pinned: &str, version: &str| {
+        let mut resource = cluster(MINIMAL);
+        resource.spec.version = Some(version.to_owned());
+        resource.status = Some(headwater_crds::ClusterStatus {
+            version: Some("0.0.9".to_owned()),
+            image: Some(pinned.to_owned()),
+            ..Default::default()
+        });
+        valid(&resource).image
+    };
+    let repository = "docker.io/headwater/headwater";
+    for suffix in [":0.0.9-abc", "@sha256:0"] {
+        let pinned = format!("{repository}{suffix}");
+        assert_eq!(image(&pinned, "0.0.9"), pinned);
+        assert_eq!(image(&pinned, "9.1.0"), format!("{repository}:9.1.0"));
+        let own_version = env!("CARGO_PKG_VERSION");
+        assert_eq!(image(&pinned, own_version), settings().default_image);
+    }
+    let moved = image("example.com/hw:0.0.9", "0.0.9");
+    assert_eq!(moved, format!("{repository}:0.0.9"));
 }
 
 #[test]

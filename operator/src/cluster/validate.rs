@@ -379,10 +379,16 @@ fn resolve_image(
     {
         return (reference, version);
     }
-    if spec.version.is_some() {
-        return (with_version_tag(&settings.default_image, &version), version);
-    }
     let pinned = observed.pinned_image(status);
+    if spec.version.is_some() {
+        let tagged = with_version_tag(&settings.default_image, &version);
+        // An operator of that version may have chosen a more specific tag or a digest. An upgrade
+        // of the operator must not replace it.
+        let is_unchanged = status.is_some_and(|status| status.version == spec.version);
+        let kept =
+            pinned.filter(|image| is_unchanged && with_version_tag(image, &version) == tagged);
+        return (kept.unwrap_or(tagged), version);
+    }
     (
         pinned.unwrap_or_else(|| settings.default_image.clone()),
         version,

@@ -333,7 +333,7 @@ spec:
           value: 0.0.0.0:7653
         - name: HEADWATER_LISTEN_EXTERNAL_ADVERTISED
           value: events.example.com:443
-        image: docker.io/headwater/headwater:0.1.0
+        image: docker.io/headwater/headwater:0.2.0
         livenessProbe:
           failureThreshold: 6
           httpGet:
