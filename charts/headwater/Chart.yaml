@@ -2,8 +2,8 @@ apiVersion: v2
 name: headwater
 description: The operator for Headwater, an event streaming platform. It runs brokers and manages topics from Cluster and Topic resources.
 type: application
-version: 0.1.0
-appVersion: "0.1.0"
+version: 0.2.0
+appVersion: "0.2.0"
 # The oldest Kubernetes that the operator is built and tested for. The -0 admits vendor suffixes.
 kubeVersion: ">=1.33.0-0"
 keywords:
@@ -21,7 +21,7 @@ annotations:
   artifacthub.io/prerelease: "true"
   artifacthub.io/images: |
     - name: headwater
-      image: docker.io/headwater/headwater:0.1.0
+      image: docker.io/headwater/headwater:0.2.0
   artifacthub.io/crds: |
     - kind: Cluster
       version: v1alpha1
@@ -33,6 +33,16 @@ annotations:
       name: topics.headwater.dev
       displayName: Topic
       description: A named, partitioned log in a Cluster.
+    - kind: User
+      version: v1alpha1
+      name: users.headwater.dev
+      displayName: User
+      description: An application's login and permissions.
+    - kind: ConsumerGroup
+      version: v1alpha1
+      name: consumergroups.headwater.dev
+      displayName: ConsumerGroup
+      description: A group's lag objective and offset reset.
   artifacthub.io/crdsExamples: |
     - apiVersion: headwater.dev/v1alpha1
       kind: Cluster
@@ -53,4 +63,6 @@ annotations:
         partitions: 3
   artifacthub.io/changes: |
     - kind: added
-      description: First version.
+      description: A new Cluster with a tier restores the newest cluster of its name.
+    - kind: fixed
+      description: An omitted field of a Topic or Cluster deletes no records.

@@ -151,6 +151,7 @@ fn the_operator_knows_every_variable_that_the_chart_sets() {
 #[test]
 fn the_chart_installs_the_version_that_is_built() {
     let chart: Value = serde_yaml::from_str(&read("Chart.yaml")).unwrap();
+    assert_eq!(chart["version"], env!("CARGO_PKG_VERSION"));
     assert_eq!(chart["appVersion"], env!("CARGO_PKG_VERSION"));
     let images = chart["annotations"]["artifacthub.io/images"].as_str();
     let image = format!("headwater/headwater:{}\n", env!("CARGO_PKG_VERSION"));
