@@ -24,6 +24,7 @@ const ONE_BROKER: &[&str] = &[
     "docs/operations/sizing.md",
     "docs/operations/standalone.md",
     "docs/operations/tiering.md",
+    "docs/operations/upgrade.md",
 ];
 
 /// Pages whose `headwater` commands run against three brokers.
@@ -36,6 +37,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("", "kind ", "needs Docker; not tested"),
     ("", "docker ", "needs Docker and a registry; not tested"),
     ("README.md#On Kubernetes", "", ".ci/run executes this block"),
+    ("README.md#On a Mac", "cargo ", "changes the host; not tested"),
     ("README.md", "cargo ", ".ci/run executes these lines"),
     ("README.md", "export PATH", "this test sets PATH itself"),
     ("CONTRIBUTING.md", "", "these commands start the tests and generators"),
@@ -60,6 +62,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/operations/quorum-recovery.md", "", "needs a lost quorum; e2e/tests/cluster/recovery.rs recovers one"),
     ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/standalone/installation.rs installs into a directory"),
     ("docs/operations/disaster-recovery.md", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
+    ("broker/tests/fixtures/", "", "replaces committed files; broker/tests/api runs the writer"),
     ("clients/", "", "needs other toolchains; .ci/run runs these programs"),
     ("examples/", "", "needs other toolchains; examples/check builds these programs"),
     ("docs/design/", "cargo ", "takes minutes; .ci/run runs the exhaustive search"),
