@@ -3,7 +3,7 @@
 mod brokers;
 mod cleanup;
 mod clients;
-pub(crate) mod disks;
+mod disks;
 pub(crate) mod tier;
 
 use headwater_e2e::{Broker, BrokerOptions};
