@@ -14,6 +14,7 @@ use crate::fixture::{WAIT, health, json, run, wait_until_live};
 use crate::kafka::{TransactionalProducer, Version, options, start};
 use crate::lost_markers::{committed_up_to, damage};
 use crate::no_loss::produce;
+use crate::remedies::tier::wait_for_file;
 
 /// Returns names of groups or transactional ids in partition 0 of the groups topic.
 fn names() -> [String; 2] {
@@ -240,6 +241,10 @@ async fn transactional_ids_work_after_a_restore() {
             status["partitions"][0]["tier_end_offset"].as_u64() > Some(20)
         })
     });
+    // The topic's metadata is uploaded on its own, up to a second after its creation.
+    let admin = brokers[0].client().await.admin();
+    let topic_id = admin.get_topic("t").await.unwrap().topic_id;
+    wait_for_file(scratch.path(), &format!("/{topic_id}/topic-"));
     brokers[0].kill();
     let data_dir = scratch.path().join("restored");
     run(

@@ -23,7 +23,7 @@ pub(super) fn start_with_tier() -> (Broker, TempDir) {
 }
 
 /// Returns the sorted files below a directory whose path contains `part`.
-fn files(directory: &Path, part: &str) -> Vec<PathBuf> {
+pub(crate) fn files(directory: &Path, part: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
         let path = entry.path();
@@ -37,7 +37,7 @@ fn files(directory: &Path, part: &str) -> Vec<PathBuf> {
     found
 }
 
-pub(super) fn wait_for_file(directory: &Path, part: &str) -> PathBuf {
+pub(crate) fn wait_for_file(directory: &Path, part: &str) -> PathBuf {
     WAIT.until_blocking(part, || files(directory, part).into_iter().next())
 }
 
