@@ -70,5 +70,5 @@ pub use recovery::{RecoveryReport, TailTruncation};
 pub use sealed::{SealedSegment, SegmentContext};
 pub use seed::LogSeed;
 pub use transactions::{LastMarker, OpenTransaction, Transactions};
-pub use trash::{TopicDisposition, Trash, TrashStep, quarantined};
+pub use trash::{TopicDisposition, Trash, TrashStep, link_into_quarantine, quarantined};
 pub use view::{LogView, ReadSlice, Verification, VerifyCursor};

@@ -252,6 +252,29 @@ impl Trash {
     }
 }
 
+/// Keeps a partition's files in quarantine as hard links, so that they outlast their deletion from the
+/// log. Does nothing if the partition has no directory. A repeated call completes an interrupted one.
+pub fn link_into_quarantine(
+    disk: &dyn Disk,
+    key: PartitionKey,
+    suffix: &str,
+) -> Result<(), LogError> {
+    let from = partition_dir(key);
+    let names = match disk.list(&from) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        names => names.map_err(io_error("list", &from))?,
+    };
+    let to = Path::new(QUARANTINE_DIR).join(format!("{}-{}.{suffix}", key.topic, key.index));
+    create_dir_all_synced(disk, &to).map_err(io_error("create", &to))?;
+    for (name, _) in names.iter().filter(|(_, is_dir)| !is_dir) {
+        match disk.link(&from.join(name), &to.join(name)) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            linked => linked.map_err(io_error("link", &to))?,
+        }
+    }
+    disk.sync_dir(&to).map_err(io_error("sync", &to))
+}
+
 /// Returns the names of all quarantined entries, for the health report.
 pub fn quarantined(disk: &dyn Disk) -> Result<Vec<String>, LogError> {
     let dir = Path::new(QUARANTINE_DIR);

@@ -56,7 +56,7 @@ pub struct Plan {
     pub vanished_topics: Vec<VanishedTopic>,
     /// Unreadable objects for which an older version was used.
     pub unread_objects: Vec<UnreadableObject>,
-    /// Missing or damaged manifests and pages.
+    /// Missing or damaged objects.
     pub problems: Vec<ProblemReport>,
     /// Offsets from the tier that were past the recovered end and were lowered to it.
     pub lowered_offsets: Vec<LoweredOffset>,
@@ -138,7 +138,7 @@ impl Recovery {
     ) -> anyhow::Result<()> {
         let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
         let store = store::open(url, credentials, &self.dir, &options, &metrics)?;
-        let image = &self.survivor.image;
+        let Survivor { image, digests, .. } = &self.survivor;
         let cluster = image.cluster().context("the cluster is not formed")?.id;
         ensure!(
             bucket::clusters(&*store).await?.contains(&cluster.0),
@@ -146,7 +146,7 @@ impl Recovery {
             store::redacted(url)
         );
         let tier = Tier::new(store, cluster.0, CACHE);
-        self.planned = QuorumRecovery::plan(image, self.own_id, &tier, offsets).await?;
+        self.planned = QuorumRecovery::plan(image, digests, self.own_id, &tier, offsets).await?;
         self.is_tier_read = true;
         Ok(())
     }
@@ -174,6 +174,7 @@ impl Recovery {
             broker_id: self.own_id.0,
             is_needed: !brokers_given_up.is_empty()
                 || !planned.topics_from_tier.is_empty()
+                || planned.has_missed_uploads
                 || self.survivor.is_rejoining
                 || self.survivor.diverged_at.is_some()
                 || self.survivor.voters != Voters::single(self.own_id),

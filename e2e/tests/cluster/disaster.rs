@@ -3,6 +3,7 @@
 mod long;
 mod records;
 mod site;
+mod survivor;
 
 use headwater_wait::observe;
 use jiff::Timestamp;

@@ -1,5 +1,6 @@
 //! Offline recovery: replaces a lost quorum with a single-voter one.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -9,15 +10,18 @@ use super::hard_state::{self, HardState};
 use super::log::Log;
 use super::message::Snapshot;
 use super::{Position, Voters, rejoin};
-use crate::ids::BrokerId;
+use crate::ids::{BrokerId, Revision};
 use crate::limits::RECOVERY_GAP;
-use crate::metadata::{Image, MarkFile, MetadataError, encode_image};
+use crate::metadata::{Digest, Image, MarkFile, MetadataError, encode_image};
 
 /// The Raft state of a stopped broker.
 pub struct Survivor {
     /// The result of applying every entry in the log, including any uncommitted ones, because the
     /// commit index is not persisted.
     pub image: Image,
+    /// The image after each entry that has changed it. A committed image that has one of these
+    /// revisions and another digest proves that the entry was never committed.
+    pub digests: BTreeMap<Revision, Digest>,
     /// The first entry that does not match the image. It and all later entries are not applied.
     pub diverged_at: Option<u64>,
     /// The last entry of the log.
@@ -35,15 +39,20 @@ impl Survivor {
     pub fn open(disk: Arc<dyn Disk>) -> Result<Survivor, MetadataError> {
         let (log, image) = Log::open(disk.clone())?;
         let (mut image, mut diverged_at) = (Arc::new(image), None);
-        let start = log.start().index;
+        let (start, mut digests) = (log.start().index, BTreeMap::new());
         for (index, entry) in (start + 1..).zip(log.entries_after(start)) {
+            let revision = image.revision();
             if entry.apply(&mut image)?.is_err() {
                 diverged_at = Some(index);
                 break;
             }
+            if image.revision() != revision {
+                digests.insert(image.revision(), image.digest());
+            }
         }
         Ok(Survivor {
             image: Arc::unwrap_or_clone(image),
+            digests,
             diverged_at,
             last: log.last(),
             voters: log.voters().clone(),

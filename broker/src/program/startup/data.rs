@@ -227,7 +227,7 @@ fn open_all(
     for name in quarantined(&*disk)? {
         let remedy =
             format!("inspect quarantine/{name} in the data directory; the broker never deletes it");
-        let message = "a topic directory that is not in the metadata was moved to quarantine";
+        let message = "the quarantine has records that may exist nowhere else";
         let quarantined = Finding::new(FindingReason::Quarantined, name, message);
         findings.add(quarantined.with_remedy(remedy));
     }

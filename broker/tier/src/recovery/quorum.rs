@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use headwater_core::group::RestoredOffsets;
-use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{EffectiveConfig, Image, Partition, Topic};
+use headwater_core::ids::{BrokerId, Revision};
+use headwater_core::limits::RECOVERY_GAP;
+use headwater_core::metadata::{Digest, Durability, EffectiveConfig, Image, Partition, Topic};
 use headwater_core::quorum::Survivor;
 use headwater_log::planted::{self, Bug};
-use headwater_log::{Disk, PartitionKey};
+use headwater_log::{Disk, PartitionKey, link_into_quarantine};
 use serde::Serialize;
 
 use super::error::RecoveryError;
@@ -15,7 +16,7 @@ use super::offsets::{OffsetChoice, OffsetPlan, OffsetPlanner, SurvivingCopies};
 use super::report::{ProblemReport, UnreadableObject, VanishedTopic};
 use super::scan::{BucketScan, ScanOptions};
 use super::source::SourceMetadata;
-use crate::Tier;
+use crate::{Tier, VerifyDepth};
 
 /// The state of the survivor's copy of a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -36,16 +37,20 @@ pub struct QuorumRecovery {
     pub image: Image,
     /// The topics that the survivor lacked, or had with older settings.
     pub topics_from_tier: Vec<String>,
-    /// The survivor's topics that were deleted without it.
+    /// Whether the tier has uploads that an earlier recovery of this survivor did not read.
+    pub has_missed_uploads: bool,
+    /// The topics that only one of the survivor and the tier knows to be deleted.
     pub vanished_topics: Vec<VanishedTopic>,
     pub unreadable_objects: Vec<UnreadableObject>,
-    /// Missing or damaged manifests and pages.
+    /// Missing or damaged objects.
     pub problems: Vec<ProblemReport>,
     /// They replace the survivor's offsets.
     pub offsets: OffsetPlan,
     /// Whether the survivor's offsets that have no backup return to the log start.
     pub rewinds_other_offsets: bool,
     local_copies: BTreeMap<PartitionKey, LocalCopy>,
+    /// The local log of these partitions may be the only copy of records that count as tiered.
+    damaged_in_tier: Vec<PartitionKey>,
 }
 
 impl QuorumRecovery {
@@ -58,18 +63,22 @@ impl QuorumRecovery {
             own_id,
             image: own.clone(),
             topics_from_tier: Vec::new(),
+            has_missed_uploads: false,
             vanished_topics: Vec::new(),
             unreadable_objects: Vec::new(),
             problems: Vec::new(),
             offsets: OffsetPlan::default(),
             rewinds_other_offsets: false,
             local_copies: copies.collect(),
+            damaged_in_tier: Vec::new(),
         }
     }
 
-    /// Plans from the survivor's metadata and the cluster's objects, and writes nothing.
+    /// Plans from the survivor's metadata and the cluster's objects, and writes nothing. `own_digests`
+    /// is [`Survivor::digests`].
     pub async fn plan(
         own: &Image,
+        own_digests: &BTreeMap<Revision, Digest>,
         own_id: BrokerId,
         tier: &Tier,
         choice: OffsetChoice,
@@ -80,10 +89,27 @@ impl QuorumRecovery {
         let mut source =
             planted::substitute(Bug::RecoveryIgnoresBucket, source, None).unwrap_or_default();
         copies.is_stale = source.image.revision() > own.revision();
-        recovery.merge(own, &source);
+        let own_digest = own_digests.get(&source.complete_revision());
+        let has_forked = own_digest.is_some_and(|own| Some(*own) != source.snapshot_digest);
+        let was_recovered =
+            own.revision().0 / RECOVERY_GAP > source.image.revision().0 / RECOVERY_GAP;
+        recovery.merge(own, &source, has_forked);
         source.image = recovery.image.clone();
-        let scan = BucketScan::read(tier, source, ScanOptions::default()).await?;
+        let options = ScanOptions {
+            depth: Some(VerifyDepth::Length),
+            ..ScanOptions::default()
+        };
+        let scan = BucketScan::read(tier, source, options).await?;
         recovery.advance_heads(&scan)?;
+        recovery.has_missed_uploads = was_recovered && recovery.has_heads_from_before_loss(own);
+        if has_forked || recovery.has_missed_uploads {
+            // The survivor's revisions are not comparable with those of the backups.
+            copies = SurvivingCopies {
+                partitions: copies.partitions,
+                ..SurvivingCopies::default()
+            };
+            recovery.rewinds_other_offsets = choice == OffsetChoice::Consistent;
+        }
         let offsets = OffsetPlanner {
             tier,
             scan: &scan,
@@ -114,6 +140,9 @@ impl QuorumRecovery {
             revision: image.revision(),
             rewinds_others: self.rewinds_other_offsets,
         };
+        for key in self.damaged_in_tier {
+            link_into_quarantine(disk, key, &format!("recovery-{}", image.revision().0))?;
+        }
         offsets.write(disk).map_err(RecoveryError::Offsets)?;
         survivor.form_quorum(self.own_id, &image)?;
         Ok(image)
@@ -127,15 +156,21 @@ impl QuorumRecovery {
             revision: own.revision(),
             ..SurvivingCopies::default()
         };
-        for (key, partition) in own.all_partitions() {
-            if self.local_copy(key) != LocalCopy::Absent {
-                copies.partitions.insert(key);
-            }
-            if self.local_copy(key) == LocalCopy::Complete {
-                copies.complete.insert(key, partition.loss_epoch);
+        let defaults = EffectiveConfig::default();
+        for topic in own.all_topics() {
+            // An in-sync replica that does not sync can lose records in a power loss. For the
+            // groups topic, that only repeats input.
+            let keeps_output = own.groups_topic() == Some(topic.id)
+                || own.effective_config(topic, &defaults).durability != Durability::Replicated;
+            for (key, partition) in topic.keyed_partitions() {
+                if self.local_copy(key) != LocalCopy::Absent {
+                    copies.partitions.insert(key);
+                }
+                if keeps_output && self.local_copy(key) == LocalCopy::Complete {
+                    copies.complete.insert(key, partition.loss_epoch);
+                }
             }
         }
-        let defaults = EffectiveConfig::default();
         let tiered = own
             .topics()
             .filter(|topic| own.effective_config(topic, &defaults).tiering);
@@ -156,10 +191,10 @@ impl QuorumRecovery {
         copies
     }
 
-    fn merge(&mut self, own: &Image, source: &SourceMetadata) {
+    fn merge(&mut self, own: &Image, source: &SourceMetadata, has_forked: bool) {
         self.image.catch_up(&source.image);
         // The survivor's last entries may never have been committed. A snapshot always was.
-        let is_superseded = source.complete_revision() >= own.revision();
+        let is_superseded = has_forked || source.complete_revision() >= own.revision();
         if is_superseded {
             self.image.import_cluster_settings(&source.image);
         }
@@ -175,6 +210,12 @@ impl QuorumRecovery {
             if is_newer {
                 self.image.import_topic(topic);
                 self.topics_from_tier.push(topic.name.to_string());
+            } else if own.topic_by_id(topic.id).is_none() {
+                self.vanished_topics.push(VanishedTopic {
+                    topic: topic.name.to_string(),
+                    topic_id: topic.id.0,
+                    why: "the survivor's log deletes it after the newest snapshot",
+                });
             }
         }
         for topic in own.topics() {
@@ -195,7 +236,7 @@ impl QuorumRecovery {
                 });
             }
         }
-        if source.image.revision() > own.revision() {
+        if has_forked || source.image.revision() > own.revision() {
             for (key, partition) in source.image.all_partitions() {
                 if self.local_copy(key) == LocalCopy::Complete
                     && local_copy(partition, self.own_id) != LocalCopy::Complete
@@ -206,10 +247,23 @@ impl QuorumRecovery {
         }
     }
 
+    fn has_heads_from_before_loss(&self, own: &Image) -> bool {
+        own.all_partitions().any(|(key, known)| {
+            let head = self
+                .image
+                .partition(key)
+                .and_then(|partition| partition.tier);
+            head != known.tier && head.is_some_and(|head| head.leader_epoch < known.loss_epoch)
+        })
+    }
+
     /// Takes the uploads that the metadata does not record. Garbage collection would delete them.
     fn advance_heads(&mut self, scan: &BucketScan) -> Result<(), RecoveryError> {
         for scanned in &scan.partition_scans {
             self.problems.extend_from_slice(&scanned.report.problems);
+            if scanned.report.problems_total > 0 {
+                self.damaged_in_tier.push(scanned.key);
+            }
             let Some(manifest) = &scanned.manifest else {
                 continue;
             };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use headwater_core::ids::{ClusterId, Revision, TopicId};
 use headwater_core::limits::RECOVERY_GAP;
-use headwater_core::metadata::{Image, Topic};
+use headwater_core::metadata::{Digest, Image, Topic};
 use uuid::Uuid;
 
 use super::error::{RecoveryError, during};
@@ -22,6 +22,7 @@ pub struct SourceMetadata {
     /// Revision of the snapshot used, and its modification time in milliseconds since the Unix
     /// epoch.
     pub snapshot: Option<(u64, Option<i64>)>,
+    pub(super) snapshot_digest: Option<Digest>,
     /// Names of the topics that were created or changed after the snapshot.
     pub newer_topics: BTreeMap<TopicId, String>,
     /// Topics in the snapshot that have since been deleted.
@@ -77,6 +78,7 @@ impl SourceMetadata {
             }
         };
         let mut source = SourceMetadata {
+            snapshot_digest: snapshot.map(|_| image.digest()),
             image,
             snapshot,
             newer_topics: BTreeMap::new(),

@@ -8,6 +8,7 @@ use headwater_core::metadata::{
     LostWrites, RegisterBroker, Retention, TopicConfig, UpdateTopic,
 };
 use headwater_core::names::TopicName;
+use headwater_tier::Tier;
 use headwater_tier::bucket::Snapshot;
 use headwater_tier::recovery::{OffsetChoice, QuorumRecovery};
 use uuid::Uuid;
@@ -16,7 +17,7 @@ use crate::fixture::{CLUSTER, Fixture, KEY, block_on};
 
 const TOPIC: TopicId = TopicId(KEY.topic);
 
-fn cluster_with_topic() -> Image {
+pub(crate) fn cluster_with_topic() -> Image {
     let (mut image, storage) = (Image::default(), StorageId(Uuid::from_u128(1)));
     let commands = [
         Command::FormCluster(FormCluster {
@@ -40,7 +41,7 @@ fn cluster_with_topic() -> Image {
             id: TOPIC,
             name: TopicName::parse("orders", "default").unwrap(),
             default_namespace: "default".to_owned(),
-            partition_count: 1,
+            partition_count: KEY.index + 1,
             replication_factor: None,
             assignments: Vec::new(),
             config: TopicConfig::default(),
@@ -53,10 +54,36 @@ fn cluster_with_topic() -> Image {
     image
 }
 
+/// `earlier` are the images after the entries of the survivor's log.
+pub(crate) fn recover(own: &Image, earlier: &[Image], tier: &Tier) -> QuorumRecovery {
+    let digests = earlier
+        .iter()
+        .map(|image| (image.revision(), image.digest()))
+        .collect();
+    let plan = QuorumRecovery::plan(own, &digests, BrokerId(1), tier, OffsetChoice::Consistent);
+    block_on(plan).unwrap()
+}
+
+pub(crate) fn update(config: TopicConfig) -> Command {
+    Command::UpdateTopic(UpdateTopic {
+        id: TOPIC,
+        expected_revision: cluster_with_topic().topic_by_id(TOPIC).unwrap().revision,
+        partition_count: None,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config,
+    })
+}
+
 /// Recovers from a survivor that has applied `uncommitted`, while the others continued without it.
-fn recover_after(uncommitted: &Command) -> Image {
+/// In the second result, its log is longer than theirs.
+fn recover_after(uncommitted: &Command) -> [Image; 2] {
     let (mut own, mut committed) = (cluster_with_topic(), cluster_with_topic());
     own.apply(uncommitted).unwrap();
+    let mut longer = own.clone();
+    longer
+        .apply(&AllocateProducerIds { count: 1 }.into())
+        .unwrap();
     committed
         .apply(&AllocateProducerIds { count: 1 }.into())
         .unwrap();
@@ -67,32 +94,29 @@ fn recover_after(uncommitted: &Command) -> Image {
     let tier = Fixture::new().tier;
     block_on(tier.put_topic(TOPIC.0, &snapshot)).unwrap();
     block_on(tier.put_snapshot(&snapshot)).unwrap();
-    let plan = QuorumRecovery::plan(&own, BrokerId(1), &tier, OffsetChoice::Consistent);
-    block_on(plan).unwrap().image
+    [
+        recover(&own, &[], &tier).image,
+        recover(&longer, &[own], &tier).image,
+    ]
 }
 
 #[test]
 fn an_uncommitted_retention_limit_is_dropped() {
-    let image = recover_after(&Command::UpdateTopic(UpdateTopic {
-        id: TOPIC,
-        expected_revision: cluster_with_topic().topic_by_id(TOPIC).unwrap().revision,
-        partition_count: None,
-        replication_factor: None,
-        assignments: Vec::new(),
-        config: TopicConfig {
-            retention_ms: Some(Retention::Bounded(1_000)),
-            ..TopicConfig::default()
-        },
-    }));
-    assert_eq!(image.topic_by_id(TOPIC).unwrap().config.retention_ms, None);
+    for image in recover_after(&update(TopicConfig {
+        retention_ms: Some(Retention::Bounded(1_000)),
+        ..TopicConfig::default()
+    })) {
+        assert_eq!(image.topic_by_id(TOPIC).unwrap().config.retention_ms, None);
+    }
 }
 
 #[test]
 fn an_uncommitted_deletion_is_dropped() {
-    let image = recover_after(&Command::DeleteTopic(DeleteTopic {
+    for image in recover_after(&Command::DeleteTopic(DeleteTopic {
         id: TOPIC,
         tiered: true,
-    }));
-    assert!(image.topic_by_id(TOPIC).is_some());
-    assert!(image.deleted_topic(TOPIC).is_none());
+    })) {
+        assert!(image.topic_by_id(TOPIC).is_some());
+        assert!(image.deleted_topic(TOPIC).is_none());
+    }
 }

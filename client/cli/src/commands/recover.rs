@@ -116,6 +116,9 @@ impl Printable for PlanView {
                 .iter()
                 .map(|problem| format!("{}: {}", problem.object_key, problem.detail)),
         );
+        if !plan.problems.is_empty() {
+            notes.push("this disk's files of those partitions are kept in `quarantine`".to_owned());
+        }
         if plan.rewinds_other_offsets {
             notes.push("offsets that have no backup yet return to the log start, because their output may be lost".to_owned());
         }

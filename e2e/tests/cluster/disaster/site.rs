@@ -1,6 +1,6 @@
 //! A cluster with a bucket, which a test destroys and rebuilds.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use headwater_client::{Client, Position};
 use headwater_e2e::{Broker, BrokerOptions, QUICK_COMPACTION, headwater_with_home};
@@ -42,6 +42,10 @@ impl Site {
         self.brokers.last().unwrap()
     }
 
+    pub(super) fn bucket(&self) -> PathBuf {
+        self.directory.path().join("bucket")
+    }
+
     pub(super) fn run(&self, line: &str) -> String {
         self.broker().run(line)
     }
@@ -81,9 +85,7 @@ impl Site {
     pub(super) fn wait_for_bucket(&self, awaited: &str, condition: impl Fn(&Value) -> bool) {
         let cluster = json(self.broker(), "cluster info")["cluster_id"].clone();
         let snapshots = self
-            .directory
-            .path()
-            .join("bucket")
+            .bucket()
             .join(cluster.as_str().unwrap())
             .join("metadata");
         WAIT.until_blocking("the bucket has a snapshot", || snapshots.exists());

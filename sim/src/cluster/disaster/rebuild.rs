@@ -132,7 +132,14 @@ impl Simulation {
             expected.candidates.push(Arc::new(own.clone()));
         }
         let recovery = self.with_quiet_tier(self.cluster.0, async |tier| {
-            QuorumRecovery::plan(own, own_id, tier, OffsetChoice::Consistent).await
+            QuorumRecovery::plan(
+                own,
+                &survivor.digests,
+                own_id,
+                tier,
+                OffsetChoice::Consistent,
+            )
+            .await
         })?;
         self.note(format_args!(
             "{id} has {:?}, and gets {:?}",

@@ -170,7 +170,7 @@ fn next_steps(report: &RestoreReport) -> String {
         format!("nothing was written; {totals} would be restored")
     } else {
         format!(
-            "✓ {totals} restored. Records after each END are not restored. Start the broker:\n  {}",
+            "✓ {totals} restored. Records after each END are not restored. Start the broker with its old settings, such as tier.recovery_point, and these:\n  {}",
             report.start_command
         )
     }
@@ -278,7 +278,7 @@ mod tests {
              \x20 headwater cluster resume-cleanup\n\
              \n\
              ✓ 1 topic, 2 partitions, 10.0 GiB restored. Records after each END are not restored. Start \
-             the broker:\n  headwater-broker --data-dir new --set tier.url=s3://logs/prod"
+             the broker with its old settings, such as tier.recovery_point, and these:\n  headwater-broker --data-dir new --set tier.url=s3://logs/prod"
         );
         assert_eq!(ReportView(report()).table(), expected);
     }

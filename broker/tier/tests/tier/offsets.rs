@@ -1,0 +1,179 @@
+//! The offsets at which a group resumes. It reads one partition, of which the tier has 20 records.
+
+use headwater_core::group::{CommittedOffset, GroupKey, GroupOffsets, LogEnds, PartitionEnd};
+use headwater_core::ids::Revision;
+use headwater_core::metadata::{Durability, Image, TopicConfig};
+use headwater_log::PartitionKey;
+use headwater_record::LeaderEpoch;
+use headwater_tier::bucket::Snapshot;
+use headwater_tier::recovery::{OffsetChoice, OffsetPlan, RestorePlan, ScanOptions};
+use headwater_tier::{OffsetBackups, keys};
+use uuid::Uuid;
+
+use crate::fixture::{CLUSTER, EPOCH, Fixture, KEY, at, block_on};
+use crate::survivor::{cluster_with_topic, recover, update};
+
+struct Bucket {
+    fixture: Fixture,
+    image: Image,
+}
+
+impl Bucket {
+    /// Takes the committed offset and the log end of each backup, oldest first. Their times are 0, 1
+    /// and so on.
+    fn with_backups(backups: &[(u64, u64)]) -> Bucket {
+        let (mut fixture, image) = (Fixture::new(), cluster_with_topic());
+        let snapshot = Snapshot {
+            revision: image.revision().0,
+            image: image.encode().into(),
+        };
+        block_on(fixture.tier.put_topic(KEY.topic, &snapshot)).unwrap();
+        block_on(fixture.tier.put_snapshot(&snapshot)).unwrap();
+        fixture.upload_and_commit(2, 2);
+        let bucket = Bucket { fixture, image };
+        for &(committed, end) in backups {
+            bucket.back_up(committed, bucket.ends(KEY, Some((EPOCH, end))));
+        }
+        bucket
+    }
+
+    fn ends(&self, key: PartitionKey, end: Option<(LeaderEpoch, u64)>) -> LogEnds {
+        let end = end.map(|(leader_epoch, offset)| PartitionEnd {
+            offset: at(offset),
+            leader_epoch,
+        });
+        LogEnds {
+            revision: self.image.revision(),
+            partitions: [(key, end)].into(),
+        }
+    }
+
+    fn back_up(&self, committed: u64, ends: LogEnds) {
+        let group = GroupOffsets {
+            key: GroupKey::new("shop", "billing").unwrap(),
+            offsets: vec![(KEY, CommittedOffset::at(at(committed)))],
+        };
+        let (mut backups, listings) = (OffsetBackups::default(), [(0, vec![group])].into());
+        block_on(backups.write(&self.fixture.tier, &self.image, listings, ends, 0)).unwrap();
+    }
+
+    fn plan(&self, choice: OffsetChoice) -> OffsetPlan {
+        let plan = RestorePlan::plan(&self.fixture.tier, ScanOptions::default(), choice);
+        block_on(plan).unwrap().offsets
+    }
+
+    fn restored_offset(&self) -> u64 {
+        let plan = self.plan(OffsetChoice::Consistent);
+        assert!(plan.unchecked_groups.is_empty(), "{plan:?}");
+        offset(&plan)
+    }
+}
+
+fn offset(plan: &OffsetPlan) -> u64 {
+    plan.groups[0].offsets[0].1.offset.get()
+}
+
+#[test]
+fn a_group_repeats_input_if_its_only_topic_has_lost_records() {
+    let plan = Bucket::with_backups(&[(3, 10), (7, 20), (12, 21)]).plan(OffsetChoice::Consistent);
+    assert_eq!(offset(&plan), 7);
+    let repeated = &plan.repeated_records[0];
+    assert_eq!((repeated.start_offset, repeated.committed_offset), (7, 12));
+}
+
+#[test]
+fn a_group_without_a_usable_backup_resumes_at_the_log_start() {
+    let mut bucket = Bucket::with_backups(&[(12, 21)]);
+    bucket.fixture.commit(Vec::new(), 5);
+    assert_eq!(bucket.restored_offset(), 5);
+}
+
+#[test]
+fn an_earlier_backup_does_not_undo_a_reset() {
+    assert_eq!(
+        Bucket::with_backups(&[(12, 20), (3, 21)]).restored_offset(),
+        3
+    );
+}
+
+#[test]
+fn a_backup_is_usable_only_if_the_tier_reaches_each_end_in_its_epoch() {
+    let never_uploaded = PartitionKey { index: 0, ..KEY };
+    for (key, end, expected) in [
+        (KEY, Some((EPOCH, 20)), 12),
+        (KEY, Some((LeaderEpoch(EPOCH.0 - 1), 20)), 3),
+        (KEY, None, 3),
+        (never_uploaded, Some((EPOCH, 0)), 12),
+        (never_uploaded, Some((EPOCH, 1)), 3),
+    ] {
+        let bucket = Bucket::with_backups(&[(3, 10)]);
+        bucket.back_up(12, bucket.ends(key, end));
+        assert_eq!(bucket.restored_offset(), expected, "{key:?} {end:?}");
+    }
+}
+
+#[test]
+fn a_missing_topic_is_lost_only_if_the_backup_is_newer_than_the_snapshot() {
+    let missing = PartitionKey {
+        topic: Uuid::from_u128(0x71),
+        index: 0,
+    };
+    for (revisions_ahead, expected) in [(0, 12), (1, 3)] {
+        let bucket = Bucket::with_backups(&[(3, 10)]);
+        let mut ends = bucket.ends(missing, Some((EPOCH, 1)));
+        ends.revision = Revision(ends.revision.0 + revisions_ahead);
+        bucket.back_up(12, ends);
+        assert_eq!(bucket.restored_offset(), expected);
+    }
+}
+
+#[test]
+fn a_surviving_disk_counts_only_for_backups_up_to_its_revision() {
+    for (revisions_ahead, expected) in [(0, 25), (1, 3)] {
+        let bucket = Bucket::with_backups(&[(3, 10)]);
+        let mut ends = bucket.ends(KEY, Some((EPOCH, 30)));
+        ends.revision = Revision(ends.revision.0 + revisions_ahead);
+        bucket.back_up(25, ends);
+        let (own, tier) = (&bucket.image, &bucket.fixture.tier);
+        assert_eq!(offset(&recover(own, &[], tier).offsets), expected);
+    }
+}
+
+#[test]
+fn a_surviving_replica_that_does_not_sync_proves_no_output() {
+    let mut bucket = Bucket::with_backups(&[(3, 10), (25, 30)]);
+    let config = TopicConfig {
+        durability: Some(Durability::Replicated),
+        ..TopicConfig::default()
+    };
+    bucket.image.apply(&update(config)).unwrap();
+    let recovery = recover(&bucket.image, &[], &bucket.fixture.tier);
+    assert_eq!(offset(&recovery.offsets), 3);
+}
+
+#[test]
+fn the_newest_offset_is_lowered_to_the_end_and_reported_as_unchecked() {
+    let plan = Bucket::with_backups(&[(3, 10), (25, 30)]).plan(OffsetChoice::Newest);
+    assert_eq!(
+        (offset(&plan), plan.lowered_offsets[0].from_offset),
+        (20, 25)
+    );
+    assert_eq!(plan.unchecked_groups, ["shop/billing"]);
+}
+
+#[test]
+fn a_damaged_backup_is_reported_and_an_earlier_one_is_used() {
+    let bucket = Bucket::with_backups(&[(3, 10)]);
+    let object = keys::groups(CLUSTER, 0, 1);
+    block_on(
+        bucket
+            .fixture
+            .tier
+            .store()
+            .put_if_absent(&object, "damaged".into()),
+    )
+    .unwrap();
+    let plan = bucket.plan(OffsetChoice::Consistent);
+    assert_eq!(offset(&plan), 3);
+    assert_eq!(plan.unreadable_objects[0].object, object);
+}
