@@ -7,10 +7,10 @@ use std::os::fd::AsFd;
 use std::path::Path;
 use std::sync::LazyLock;
 
-/// With `HEADWATER_PORTABLE_IO` set, a debug build tests macOS's path on Linux.
+/// With `PORTABLE_DISK_IO` set, a debug build tests macOS's path on Linux.
 pub(super) static SYSCALLS: LazyLock<&dyn Syscalls> = LazyLock::new(|| {
     #[cfg(target_os = "linux")]
-    if !cfg!(debug_assertions) || std::env::var_os("HEADWATER_PORTABLE_IO").is_none() {
+    if !cfg!(debug_assertions) || std::env::var_os("PORTABLE_DISK_IO").is_none() {
         return &super::linux::Linux;
     }
     &Portable
