@@ -5,7 +5,6 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::commands::{headwater, helm, run};
-use super::settings::content_tag;
 use super::{CommandOutput, Kubernetes, NAMESPACE};
 use crate::program::repository;
 
@@ -63,26 +62,22 @@ impl Kubernetes {
 
     /// Installs or upgrades the chart with additional Helm arguments.
     pub fn upgrade(&self, arguments: &[&str]) -> CommandOutput {
-        Kubernetes::upgrade_to(repository(), &self.settings.tag, arguments)
+        let tag = format!("image.tag={}", self.settings.tag);
+        Kubernetes::upgrade_to(repository(), &[&["--set", &tag], arguments].concat())
     }
 
-    /// Installs the chart and the image of another checkout, in which `cargo xtask image` has run. The next
-    /// [`Kubernetes::install`] upgrades from it.
-    pub fn install_from(&self, checkout: &Path) {
-        let archive = checkout.join("target/headwater-image.tar");
-        self.load_image(&archive);
+    /// Installs or upgrades to the chart of a checkout with its default values, and so with its
+    /// default image tag.
+    pub fn install_defaults_of(&self, checkout: &Path) {
         INSTALLED.store(false, Ordering::Relaxed);
-        Kubernetes::upgrade_to(checkout, &content_tag(&archive), &[]).expect_success();
-        // Point the version tag back at this checkout's image.
-        self.load_image(&self.settings.archive);
+        Kubernetes::upgrade_to(checkout, &["--reset-values"]).expect_success();
     }
 
-    fn upgrade_to(checkout: &Path, tag: &str, arguments: &[&str]) -> CommandOutput {
+    fn upgrade_to(checkout: &Path, arguments: &[&str]) -> CommandOutput {
         let chart = checkout.join("charts/headwater");
         let chart = chart.to_str().expect("the clone's path is text");
-        let tag = format!("image.tag={tag}");
         let mut helm_arguments = vec!["upgrade", "--install", RELEASE, chart, "-n", NAMESPACE];
-        helm_arguments.extend(["--set", &tag, "--wait", "--timeout", HELM_TIMEOUT]);
+        helm_arguments.extend(["--wait", "--timeout", HELM_TIMEOUT]);
         helm_arguments.extend(arguments);
         helm(&helm_arguments)
     }

@@ -57,7 +57,7 @@ pub(super) fn env_var(variable: &str) -> Option<String> {
 }
 
 /// Returns the archive's content-derived tag, as opposed to its version tag.
-pub(super) fn content_tag(archive: &Path) -> String {
+fn content_tag(archive: &Path) -> String {
     let mut tar = Command::new("tar");
     tar.arg("-xOf").arg(archive).arg("manifest.json");
     let output = tar.output().expect("tar runs");

@@ -1,4 +1,4 @@
-//! Three brokers of the last release upgrade one at a time, with data, a consumer group, a tier and load.
+//! Three brokers of a release upgrade one at a time, with data, a consumer group, a tier and load.
 //!
 //! `HEADWATER_RELEASED` names the directory with that release's programs. `cargo xtask prove upgrade` builds them.
 
@@ -10,13 +10,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use headwater_e2e::Program;
+use headwater_wait::observe;
 
 use crate::admin::fleet::{Fleet, WAIT, topic};
 use crate::admin::operation::Operation;
 use crate::admin::records::{BUSY_TOPIC, IDLE_TOPICS, Records};
 
 /// The feature level that a cluster reaches automatically once all brokers are upgraded.
-const FEATURE_LEVEL: i32 = 9;
+const AUTOMATIC_LEVEL: i32 = 9;
+const COMPACTION_LEVEL: i32 = 11;
 /// Records that the group reads after each step.
 const GROUP_RECORDS: usize = 50;
 const REPORTS: [&str; 10] = [
@@ -34,13 +36,13 @@ const REPORTS: [&str; 10] = [
 
 mod long {
     #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs the programs of the last release in HEADWATER_RELEASED"]
+    #[ignore = "needs the programs of a release in HEADWATER_RELEASED"]
     async fn three_released_brokers_upgrade_one_at_a_time() {
         super::upgrade(super::released_programs_dir()).await;
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    #[ignore = "needs the programs of the last release in HEADWATER_RELEASED"]
+    #[ignore = "needs the programs of a release in HEADWATER_RELEASED"]
     async fn no_forwarded_request_fails_during_an_upgrade_or_a_rollback() {
         super::forwarded::upgrade(super::released_programs_dir().join("headwater-broker")).await;
     }
@@ -49,7 +51,7 @@ mod long {
 fn released_programs_dir() -> PathBuf {
     headwater_e2e::required_path(
         "HEADWATER_RELEASED",
-        "a directory with the programs of the last release, or run `cargo xtask prove upgrade`",
+        "a directory with the programs of a release, or run `cargo xtask prove upgrade`",
     )
 }
 
@@ -62,16 +64,14 @@ async fn upgrade(released_dir: PathBuf) {
     wait_for_tiered_segments(&fleet).await;
     let endpoint = fleet.brokers[&1].endpoint();
     let create = "topic create lagging --cleanup-policy compact --min-compaction-lag 1d";
-    let error = run(&clis[1], &endpoint, create).unwrap_err();
-    assert!(error.contains("the broker is too old"), "{error}");
+    let released_level = common_feature_level(&fleet).await;
+    if released_level < COMPACTION_LEVEL {
+        let error = run(&clis[1], &endpoint, create).unwrap_err();
+        assert!(error.contains("the broker is too old"), "{error}");
+    }
 
     for id in fleet.brokers.keys().copied().collect::<Vec<_>>() {
-        for level in feature_levels(&fleet).await {
-            assert!(
-                level < FEATURE_LEVEL,
-                "feature level {level} while a broker of the last release is running"
-            );
-        }
+        assert_eq!(feature_levels(&fleet).await, [released_level; 3]);
         Operation::Upgrade(id)
             .run_checked(&mut fleet, &mut records)
             .await;
@@ -82,7 +82,7 @@ async fn upgrade(released_dir: PathBuf) {
         }
     }
 
-    wait_for_feature_level(&fleet).await;
+    finalize(&fleet, released_level).await;
     for operation in [
         Operation::Join,
         Operation::Decommission(1),
@@ -94,7 +94,7 @@ async fn upgrade(released_dir: PathBuf) {
 }
 
 /// Moves replicas between old and upgraded brokers in both directions. Only the busy topic is
-/// moved, because of a bug in the last release: its leader loses the records of an idle partition
+/// moved, because of a bug in `cef6a7d`: its leader loses the records of an idle partition
 /// whose replica is moved away and back.
 async fn move_replicas_and_drain(fleet: &mut Fleet, records: &mut Records, upgraded: i32) {
     let ids: Vec<i32> = fleet.brokers.keys().copied().collect();
@@ -121,14 +121,27 @@ async fn move_replicas_and_drain(fleet: &mut Fleet, records: &mut Records, upgra
     }
 }
 
-async fn wait_for_feature_level(fleet: &Fleet) {
-    WAIT.until("the feature level rises", async || {
-        match feature_levels(fleet).await {
-            levels if levels == [FEATURE_LEVEL; 3] => Ok(()),
-            levels => Err(format!("the feature levels are {levels:?}")),
-        }
+/// Waits for the automatic feature level, and then raises it to the newest one.
+async fn finalize(fleet: &Fleet, released_level: i32) {
+    wait_for_feature_level(fleet, released_level.max(AUTOMATIC_LEVEL)).await;
+    let admin = fleet.client().await.admin();
+    let upgraded = admin.upgrade_cluster(None, false).await.unwrap();
+    let newest = upgraded.target_level;
+    assert!(newest > released_level, "{upgraded:?}");
+    wait_for_feature_level(fleet, newest).await;
+}
+
+async fn wait_for_feature_level(fleet: &Fleet, level: i32) {
+    WAIT.until(&format!("feature level {level}"), async || {
+        observe(feature_levels(fleet).await, |levels| *levels == [level; 3])
     })
     .await;
+}
+
+async fn common_feature_level(fleet: &Fleet) -> i32 {
+    let level = feature_levels(fleet).await.into_iter().max().unwrap();
+    wait_for_feature_level(fleet, level).await;
+    level
 }
 
 async fn feature_levels(fleet: &Fleet) -> Vec<i32> {

@@ -94,9 +94,15 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             vec![with_env(exhaustive(tests), "HEADWATER_OPERATIONS", "200")]
         }
         Proof::Upgrade => {
-            let mut tests = e2e("cluster", 1, "upgrade::");
-            tests.env(released::PROGRAMS_VARIABLE, released::programs()?);
-            vec![tests]
+            let tests = |programs| {
+                let mut tests = e2e("cluster", 1, "upgrade::");
+                tests.env(released::PROGRAMS_VARIABLE, programs);
+                tests
+            };
+            released::upgraded_programs()?
+                .into_iter()
+                .map(tests)
+                .collect()
         }
         Proof::KafkaClients => {
             // The runs against three brokers skip these modules, because they start their own

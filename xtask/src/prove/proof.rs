@@ -56,8 +56,8 @@ pub(super) enum Proof {
     Chaos,
     /// Runs 200 random admin operations with and without a tier, and reads all records after each.
     AdminOperations,
-    /// Upgrades three brokers of the last release one at a time. Builds that release, unless HEADWATER_RELEASED names
-    /// a directory with its programs.
+    /// Upgrades three brokers of each release one at a time. Builds the releases, unless HEADWATER_RELEASED names
+    /// a directory with the programs of one.
     Upgrade,
     /// Compares a follower's CPU time per metadata command at 100 and at 12,000 topics.
     MetadataCost,

@@ -1,19 +1,34 @@
-//! The last release, built from its commit for the upgrade proofs and the benchmarks.
+//! The releases, built from their commits for the upgrade proofs and the benchmarks.
 
 use std::path::PathBuf;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 
 use crate::{execute, programs};
 
-/// Commit of the last release. Clusters that run it must support a rolling upgrade to the current
-/// build.
-const RELEASED_COMMIT: &str = "cef6a7d";
+/// Commit of the last release.
+const RELEASED_COMMIT: &str = "7ea6e5f8";
+/// The releases with clusters of several brokers, which must upgrade one broker at a time.
+const UPGRADED_COMMITS: [&str; 2] = ["cef6a7d", RELEASED_COMMIT];
 pub(super) const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
 pub(super) const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
 
-/// Returns the directory with the release's programs.
+/// Returns a directory of programs for each release that the upgrade proof starts from.
+pub(super) fn upgraded_programs() -> Result<Vec<PathBuf>> {
+    if std::env::var_os(PROGRAMS_VARIABLE).is_some() {
+        return Ok(vec![programs()?]);
+    }
+    let build = |commit: &str| -> Result<PathBuf> {
+        let mut script = Command::new(crate::repository().join(".ci/released"));
+        let output = script.arg(commit).stderr(Stdio::inherit()).output()?;
+        ensure!(output.status.success(), "cannot build {commit}");
+        Ok(String::from_utf8(output.stdout)?.trim_end().into())
+    };
+    UPGRADED_COMMITS.into_iter().map(build).collect()
+}
+
+/// Returns the directory with the last release's optimised programs.
 pub(crate) fn programs() -> Result<PathBuf> {
     match std::env::var_os(PROGRAMS_VARIABLE) {
         Some(directory) => Ok(std::path::absolute(directory)?),

@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::classic_member::ClassicMember;
-use super::{FEATURE_LEVEL, feature_levels, wait_for_feature_level};
+use super::{common_feature_level, feature_levels, finalize};
 use crate::admin::fleet::{Fleet, TIMEOUT, WAIT, topic};
 
 pub(super) const TOPIC: &str = "forwarded";
@@ -72,6 +72,7 @@ pub(super) async fn upgrade(released: PathBuf) {
     }
     clients.wait_for_progress().await;
 
+    let released_level = common_feature_level(&fleet).await;
     for (id, program) in [
         (1, None),
         (2, None),
@@ -80,8 +81,7 @@ pub(super) async fn upgrade(released: PathBuf) {
         (1, None),
     ] {
         eprintln!("broker {id} restarts as {program:?}");
-        let levels = feature_levels(&fleet).await;
-        assert!(levels.iter().all(|it| *it < FEATURE_LEVEL), "{levels:?}");
+        assert_eq!(feature_levels(&fleet).await, [released_level; 3]);
         let broker = fleet.broker(id);
         let ended = broker.stop();
         assert!(ended.success(), "{ended}");
@@ -90,7 +90,7 @@ pub(super) async fn upgrade(released: PathBuf) {
         spread_leaders(&fleet).await;
         clients.wait_for_progress().await;
     }
-    wait_for_feature_level(&fleet).await;
+    finalize(&fleet, released_level).await;
     clients.wait_for_progress().await;
 
     let history = clients.stop().await;

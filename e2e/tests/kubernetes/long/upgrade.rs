@@ -2,7 +2,8 @@
 
 use headwater_crds::{Cluster, Reason};
 use headwater_e2e::kubernetes::{HasConditions as _, Kubernetes, NAMESPACE, kubectl};
-use headwater_e2e::required_path;
+use headwater_e2e::{repository, required_path};
+use k8s_openapi::jiff::Timestamp;
 use serde_json::json;
 
 use crate::multi_broker::MultiBroker;
@@ -17,16 +18,25 @@ async fn a_cluster_of_the_released_chart_is_upgraded_under_load_with_its_manifes
         "a checkout of the last release after `cargo xtask image`",
     );
     let kube = Kubernetes::start().await;
-    kube.install_from(&checkout);
+    kube.load_image(&checkout.join("target/headwater-image.tar"));
+    kube.install_defaults_of(&checkout);
     let earlier = MultiBroker::start(&kube, "earlier", "replicas: 3").await;
     let forward = kube.forward("earlier").await;
     let client = forward.client().await;
     let load = earlier.start_load(&client);
     let pods = earlier.pod_uids().await;
+    let released_images = broker_images();
 
-    kube.install();
-    let is_taken_over =
-        |it: &Cluster| it.is_ready() && it.status.as_ref().unwrap().checked_at.is_some();
+    kube.install_defaults_of(repository());
+    let upgraded_at = Timestamp::now();
+    let is_taken_over = |cluster: &Cluster| {
+        let status = cluster.status.as_ref().unwrap();
+        cluster.is_ready()
+            && status
+                .checked_at
+                .as_ref()
+                .is_some_and(|at| at.0 > upgraded_at)
+    };
     kube.await_condition(
         NAMESPACE,
         "earlier",
@@ -56,6 +66,13 @@ async fn a_cluster_of_the_released_chart_is_upgraded_under_load_with_its_manifes
         .patch_and_await_ready(json!({"version": VERSION}))
         .await;
     assert!(earlier.pod_uids().await.iter().all(|it| !pods.contains(it)));
+    let images = broker_images();
+    assert_ne!(images, released_images);
+    assert_eq!(
+        images.matches(&format!(":{VERSION};")).count(),
+        3,
+        "{images}"
+    );
     let plan = async || client.admin().upgrade_cluster(None, true).await.unwrap();
     let level = plan().await.target_level;
     earlier
@@ -64,6 +81,12 @@ async fn a_cluster_of_the_released_chart_is_upgraded_under_load_with_its_manifes
     assert_eq!(plan().await.current_level, level);
     earlier.finish_load(&client, load).await;
     earlier.discard().await;
+}
+
+fn broker_images() -> String {
+    let output = "jsonpath={range .items[*]}{.spec.containers[0].image};{end}";
+    let selector = "app.kubernetes.io/instance=earlier";
+    kubectl(&["get", "pods", "-n", NAMESPACE, "-l", selector, "-o", output]).expect_success()
 }
 
 #[tokio::test(flavor = "multi_thread")]
