@@ -1,18 +1,25 @@
+//! Exhaustive searches of the cluster's protocols. The models call the production code, and
+//! `stateright` visits every state within their bounds.
+//!
 //! `headwater-model [--small] [PREFIX]...` runs the searches whose names start with one of the
 //! prefixes, or all searches.
 
 #![allow(clippy::print_stdout, clippy::print_stderr)]
 
+mod quorum;
+mod replica;
+mod search;
+
 use std::process::ExitCode;
 use std::time::Instant;
 
-use headwater_model::{Size, searches};
+use self::search::{Report, Search, Size, check};
 
 fn main() -> ExitCode {
     let mut prefixes: Vec<String> = std::env::args().skip(1).collect();
     let is_small = prefixes.extract_if(.., |it| it == "--small").count() > 0;
     let size = if is_small { Size::Small } else { Size::Full };
-    let mut searches = searches();
+    let mut searches: Vec<Search> = quorum::searches().chain(replica::searches()).collect();
     let is_unknown = |prefix: &&String| !searches.iter().any(|it| it.name.starts_with(*prefix));
     if let Some(prefix) = prefixes.iter().find(is_unknown) {
         eprintln!("no search starts with `{prefix}`; the searches are:");

@@ -7,7 +7,7 @@ use stateright::{Checker, HasDiscoveries, Model};
 
 /// Selects the bounds of a search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Size {
+pub(crate) enum Size {
     /// Small enough for `cargo test` in a debug build.
     Small,
     /// The bounds of `cargo xtask prove model`.
@@ -15,41 +15,42 @@ pub enum Size {
 }
 
 /// A search that the binary can run by name.
-pub struct Search {
+pub(crate) struct Search {
     /// The protocol and the scenario, such as `quorum/election`.
-    pub name: String,
-    pub run: Box<dyn Fn(Size) -> Report>,
+    pub(crate) name: String,
+    pub(crate) run: Box<dyn Fn(Size) -> Report>,
 }
 
 /// The result of a search.
 #[derive(Debug)]
-pub struct Report {
-    pub bounds: String,
+pub(crate) struct Report {
+    pub(crate) bounds: String,
     /// Number of distinct states.
-    pub states: usize,
+    pub(crate) states: usize,
     /// Number of actions on the longest of the shortest paths to a state.
-    pub depth: usize,
+    pub(crate) depth: usize,
     /// A search stops soon after its first violation.
-    pub violations: Vec<Violation>,
+    pub(crate) violations: Vec<Violation>,
     /// The `sometimes` properties that no state satisfied.
-    pub unreached: Vec<&'static str>,
+    pub(crate) unreached: Vec<&'static str>,
 }
 
 /// A counterexample to an `always` property.
 #[derive(Debug)]
-pub struct Violation {
-    pub property: &'static str,
+pub(crate) struct Violation {
+    pub(crate) property: &'static str,
     /// The actions that lead to the violation, and then the violating state.
-    pub trace: Vec<String>,
+    pub(crate) trace: Vec<String>,
 }
 
 impl Report {
     /// Whether every property holds.
-    pub fn is_ok(&self) -> bool {
+    pub(crate) fn is_ok(&self) -> bool {
         self.violations.is_empty() && self.unreached.is_empty()
     }
 
-    pub fn violates(&self, property: &str) -> bool {
+    #[cfg(test)]
+    pub(crate) fn violates(&self, property: &str) -> bool {
         self.violations.iter().any(|it| it.property == property)
     }
 }
@@ -74,7 +75,7 @@ impl Display for Report {
 ///
 /// The search runs on another thread. Planted bugs are thread-local, so a model that has one must
 /// plant it in `next_state`.
-pub fn check<M>(model: M, bounds: String) -> Report
+pub(crate) fn check<M>(model: M, bounds: String) -> Report
 where
     M: Model + Send + Sync + 'static,
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
