@@ -5,6 +5,7 @@ mod damage;
 mod fixture;
 mod gc;
 mod hold;
+mod offsets;
 mod owner;
 mod read;
 mod retention;
