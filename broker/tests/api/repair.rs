@@ -75,7 +75,7 @@ pub(super) fn has_finding(harness: &Harness, reason: FindingReason) -> bool {
 }
 
 /// Stops all brokers and returns their data directories.
-async fn stop(brokers: Vec<Harness>) -> Vec<TempDir> {
+pub(super) async fn stop(brokers: Vec<Harness>) -> Vec<TempDir> {
     let stopped = brokers
         .into_iter()
         .map(|Harness { dir, broker, .. }| async {
