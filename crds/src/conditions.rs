@@ -112,7 +112,7 @@ pub enum Reason {
     Refused,
     /// Some partitions have no leader, or too few in-sync replicas to accept writes.
     PartitionsNotInSync,
-    /// The Topic has fields that need a tier, but its Cluster has no `spec.tier`.
+    /// A Topic or the topic defaults have fields that need a tier, but the Cluster has no `spec.tier`.
     TierNotEnabled,
 
     /// The Cluster of a User, or of a Topic with `spec.allow`, has no `spec.security`.

@@ -22,6 +22,7 @@ pub mod lease;
 pub mod metrics;
 pub mod program;
 mod secrets;
+mod tiering;
 pub mod topic;
 mod triggers;
 mod user;

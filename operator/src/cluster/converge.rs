@@ -14,6 +14,7 @@ use super::{
 };
 use crate::apply::{self, Ownership};
 use crate::context::Context;
+use crate::tiering::field_needing_tier;
 
 /// Reconciles the children with the spec and reports the progress.
 pub(super) async fn converge(
@@ -128,7 +129,9 @@ async fn enforce(
         outcome.readiness = upgrading;
     }
     if matches!(outcome.readiness, Readiness::Ready { .. })
-        && let Some(ignored) = lineage::reconcile(context, cluster, observed).await
+        && let Some(ignored) = lineage::reconcile(context, cluster, observed)
+            .await
+            .or_else(|| default_without_tier(cluster))
     {
         outcome.readiness = ignored;
     }
@@ -284,4 +287,15 @@ fn ready_summary(observed: &ObservedState) -> Readiness {
     Readiness::Ready {
         message: format!("{brokers}, version {version}, cluster {id}"),
     }
+}
+
+fn default_without_tier(cluster: &Cluster) -> Option<Readiness> {
+    let defaults = cluster.spec.topic_defaults.as_ref()?;
+    let field = field_needing_tier(defaults.tiering, defaults.local_retention.as_ref())?;
+    cluster.spec.tier.is_none().then(|| Readiness::Stalled {
+        reason: Reason::TierNotEnabled,
+        message: format!(
+            "spec.topicDefaults.{field} has no effect without spec.tier; add that, or remove the field"
+        ),
+    })
 }

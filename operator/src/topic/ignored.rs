@@ -4,6 +4,7 @@ use headwater_crds::{Readiness, Reason, Topic};
 
 use super::dereference::ObservedState;
 use crate::context::{ClusterLookup, cluster_not_ready};
+use crate::tiering::field_needing_tier;
 
 /// Replaces `Ready` if a field is ignored. Any other state stays, because it determines the retry.
 pub(super) fn check(topic: &Topic, observed: &ObservedState, applied: Readiness) -> Readiness {
@@ -36,18 +37,7 @@ fn first_cause(topic: &Topic, observed: &ObservedState) -> Option<Readiness> {
             return Some(cluster_not_ready(topic.cluster(), problem));
         }
     }
-    let field = field_needing_tier(topic).filter(|_| cluster.spec.tier.is_none())?;
+    let field = field_needing_tier(topic.spec.tiering, topic.spec.local_retention.as_ref())
+        .filter(|_| cluster.spec.tier.is_none())?;
     Some(stalled(Reason::TierNotEnabled, field, "tier"))
-}
-
-/// `tiering: false` is true of a cluster without a tier.
-fn field_needing_tier(topic: &Topic) -> Option<&'static str> {
-    if topic.spec.tiering == Some(true) {
-        return Some("tiering");
-    }
-    topic
-        .spec
-        .local_retention
-        .as_ref()
-        .map(|_| "localRetention")
 }

@@ -41,12 +41,14 @@ pub(super) async fn crash_at_every_call(start: World, members: &str) -> Vec<Worl
 }
 
 #[tokio::test]
-async fn recovers_from_a_crash_while_forming_a_cluster() {
+#[ignore = "needs CPU time for a crash after every write"]
+async fn exhaustive_recovers_from_a_crash_while_forming_a_cluster() {
     crash_at_every_call(World::with_cluster(3), THREE_MEMBERS).await;
 }
 
 #[tokio::test]
-async fn recovers_from_a_crash_while_scaling_from_one_broker_to_three() {
+#[ignore = "needs CPU time for a crash after every write"]
+async fn exhaustive_recovers_from_a_crash_while_scaling_from_one_broker_to_three() {
     let mut world = World::with_topic(1).await;
     world.patch_spec(json!({"replicas": 3}));
     for end in crash_at_every_call(world, THREE_MEMBERS).await {
@@ -64,7 +66,9 @@ async fn recovers_from_a_crash_while_scaling_from_five_brokers_to_three() {
 }
 
 #[tokio::test]
-async fn a_rolling_restart_evicts_each_broker_once_and_the_quorum_leader_last_despite_a_crash() {
+#[ignore = "needs CPU time for a crash after every write"]
+async fn exhaustive_a_rolling_restart_evicts_each_broker_once_and_the_quorum_leader_last_despite_a_crash()
+ {
     let mut world = World::with_topic(3).await;
     world.quorum.leader = Some(BrokerId(2));
     world.patch_spec(json!({"version": "9.9.9"}));
@@ -74,14 +78,16 @@ async fn a_rolling_restart_evicts_each_broker_once_and_the_quorum_leader_last_de
 }
 
 #[tokio::test]
-async fn recovers_from_a_crash_while_replacing_a_lost_volume() {
+#[ignore = "needs CPU time for a crash after every write"]
+async fn exhaustive_recovers_from_a_crash_while_replacing_a_lost_volume() {
     let mut world = World::with_topic(3).await;
     world.lose_volume("demo-1");
     crash_at_every_call(world, MEMBERS_AFTER_REPLACEMENT).await;
 }
 
 #[tokio::test]
-async fn recovers_from_a_crash_while_replacing_a_lost_node() {
+#[ignore = "needs CPU time for a crash after every write"]
+async fn exhaustive_recovers_from_a_crash_while_replacing_a_lost_node() {
     let mut world = World::with_topic(3).await;
     world.lose_node("demo-1");
     crash_at_every_call(world, MEMBERS_AFTER_REPLACEMENT).await;

@@ -140,6 +140,14 @@ async fn a_running_cluster_is_named_in_its_tier_and_cannot_be_restored() {
 }
 
 #[tokio::test]
+async fn a_default_that_needs_a_tier_is_not_ready_without_one() {
+    let mut world = World::ready(1).await;
+    world.patch_spec(json!({"topicDefaults": {"tiering": true}}));
+    assert_eq!(world.settle().await, "TierNotEnabled");
+    assert_eq!(add_tier(world).settle().await, "Ready");
+}
+
+#[tokio::test]
 async fn a_field_that_the_restore_did_not_have_is_never_ready() {
     let id = uuid::Uuid::max().to_string();
     let fields = json!({"clusterId": id, "exclude": [id], "time": "2026-01-01T12:00:00Z", "adopt": true, "drill": true});
