@@ -36,6 +36,24 @@ async fn a_directory_in_use_is_rejected_with_its_path() {
     );
 }
 
+#[test]
+fn a_broker_that_is_dropped_with_its_runtime_releases_its_directory_and_keeps_its_records() {
+    let runtime = || tokio::runtime::Runtime::new().unwrap();
+    let dir = runtime().block_on(async {
+        let mut harness = Harness::start().await;
+        harness.create("t", 1).await;
+        harness.produce("t", 0, &["a"]).await;
+        harness.dir
+    });
+    WAIT.until_blocking("its threads have ended", || {
+        OsDisk::open(dir.path()).is_ok()
+    });
+    runtime().block_on(async {
+        let mut harness = Harness::start_on(dir, &[]).await;
+        assert_eq!(harness.values("t", 0).await, ["a"]);
+    });
+}
+
 #[tokio::test]
 async fn a_stop_unlocks_the_directory_despite_a_slow_thread() {
     let Harness { dir, broker, .. } = Harness::start().await;

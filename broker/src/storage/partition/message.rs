@@ -65,6 +65,8 @@ pub enum Message {
     RoundDone(SyncRoundResult),
     /// Another shard reports that the data directory has failed.
     StorageFailed,
+    /// Exit the thread without closing anything, as in a crash. The next start recovers.
+    Abandon,
     /// Complete all requests, sync and close all partitions, and exit the thread.
     Stop {
         /// The first error, if any.

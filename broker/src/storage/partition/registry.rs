@@ -8,7 +8,7 @@ use parking_lot::RwLock;
 use tokio::sync::watch;
 
 use super::handle::PartitionHandle;
-use super::message::ShardMailbox;
+use super::message::{Message, ShardMailbox};
 
 /// All partitions of this broker by key, and the shards that own them.
 pub struct Registry {
@@ -67,5 +67,15 @@ impl Registry {
 
     pub fn handles(&self) -> Vec<Arc<PartitionHandle>> {
         self.partitions.read().values().cloned().collect()
+    }
+}
+
+/// A shard and its syncer hold each other's mailboxes, so the threads of a broker that is dropped
+/// without a stop would otherwise run forever.
+impl Drop for Registry {
+    fn drop(&mut self) {
+        for shard in &self.shards {
+            shard.send(Message::Abandon);
+        }
     }
 }

@@ -38,6 +38,7 @@ pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> 
         mailbox,
         replication_permits: Vec::new(),
         stopped: None,
+        is_abandoned: false,
     };
     std::thread::Builder::new()
         .name(format!("shard-{index}"))
@@ -60,6 +61,7 @@ struct ShardThread {
     /// until the replicas have been stepped and have appended the batches.
     replication_permits: Vec<ReplicationMemory>,
     stopped: Option<oneshot::Sender<Result<(), LogError>>>,
+    is_abandoned: bool,
 }
 
 impl ShardThread {
@@ -80,6 +82,9 @@ impl ShardThread {
                     break;
                 };
                 self.handle_message(message);
+            }
+            if self.is_abandoned {
+                return;
             }
             self.shard.step();
             // Release the reservations even if no replica was stepped, because the replication
@@ -129,6 +134,7 @@ impl ShardThread {
             }
             Message::RoundDone(done) => shard.on_round_done(done),
             Message::StorageFailed => shard.on_storage_failed(),
+            Message::Abandon => self.is_abandoned = true,
             Message::Stop { done } => {
                 shard.begin_stop();
                 self.stopped = Some(done);
