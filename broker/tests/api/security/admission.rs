@@ -120,22 +120,28 @@ async fn a_connection_without_a_login_is_closed_at_the_deadline() {
         }
         cases.extend(openings.into_iter().map(|it| (address, is_tls, it)));
     }
-    join_all(cases.iter().map(async |(address, is_tls, (name, bytes))| {
-        let mut stream = open(&cluster.files, *address, *is_tls, bytes).await;
-        let closed = timeout(
-            ADMISSION_TIMEOUT + Duration::from_secs(5),
-            closed(&mut stream),
-        )
-        .await;
-        assert!(closed.is_ok(), "{name} on {address}, TLS {is_tls}");
-    }))
+    // One at a time, so that each TLS handshake ends before its own deadline.
+    let mut streams = Vec::new();
+    for (address, is_tls, (_, bytes)) in &cases {
+        streams.push(open(&cluster.files, *address, *is_tls, bytes).await);
+    }
+    join_all(
+        cases
+            .iter()
+            .zip(streams)
+            .map(async |((address, is_tls, (name, _)), mut stream)| {
+                // Shorter than any other timeout that closes a connection.
+                let closed = timeout(2 * ADMISSION_TIMEOUT, closed(&mut stream)).await;
+                assert!(closed.is_ok(), "{name} on {address}, TLS {is_tls}");
+            }),
+    )
     .await;
     assert_eq!(logged_in.topics().await, Some(Vec::new()));
 }
 
-#[cfg(target_os = "linux")]
 #[tokio::test]
-async fn a_connection_without_a_login_holds_at_most_64_kib_beside_its_tls_buffers() {
+#[ignore = "needs Linux, and a broker process for each case"]
+async fn exhaustive_a_connection_without_a_login_holds_at_most_64_kib_beside_its_tls_buffers() {
     const CONNECTIONS: usize = 100;
     // rustls holds a record of up to 16 KiB twice: as it was received, and decrypted.
     const TLS_BUFFERS_KIB: usize = 32;
