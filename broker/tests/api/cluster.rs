@@ -28,6 +28,9 @@ pub(super) async fn start_with(
     dirs: Vec<TempDir>,
     extra_settings: &[(&str, &str)],
 ) -> Vec<Harness> {
+    if dirs.len() > 1 {
+        cpu_share::reserve_for_cluster();
+    }
     let first = format!("127.0.0.1:{}", port::free_port());
     let start = |(number, dir): (usize, TempDir)| {
         let first = first.clone();
@@ -82,6 +85,7 @@ async fn start_one(
 
 /// Starts a new broker that joins the cluster at `first`.
 pub(super) async fn join(first: &str, name: &str) -> Harness {
+    cpu_share::reserve_for_cluster();
     start_one(empty_dir(), name, ("false", "127.0.0.1:0", first), &[]).await
 }
 
@@ -295,6 +299,10 @@ async fn a_broker_with_diverged_metadata_reports_it_and_takes_the_leaders() {
         "{finding:?}"
     );
     wait_for_partitions(&brokers[2], "kept", |partition| partition.isr.len() == 3).await;
+
+    // The remedy is a restart.
+    let brokers = start(crate::repair::stop(brokers).await).await;
+    assert_eq!(brokers[2].broker.metadata().quorum().divergence, None);
 }
 
 /// Replaces bytes in the first frame of the metadata log, and corrects the frame's checksum.

@@ -18,6 +18,7 @@ mod cluster;
 mod command_line;
 mod compaction;
 mod consume;
+mod cpu_share;
 mod generated_clients;
 mod group_memory;
 mod groups;

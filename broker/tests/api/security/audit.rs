@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::*;
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_dialled_broker_logs_logins_denials_and_changes_but_no_records() {
     let mut cluster = TestCluster::closed(3, &[]).await;
     cluster.create("t").await;

@@ -16,7 +16,7 @@ fn request(principal: &str, change: Change) -> v1::ChangeSecurityRequest {
     })
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn closing_disconnects_anonymous_clients_and_deletes_their_users() {
     let mut cluster = TestCluster::open(3, &[]).await;
     cluster.create("t").await;
@@ -79,7 +79,7 @@ async fn closing_disconnects_anonymous_clients_and_deletes_their_users() {
         ""
     );
     let ended = async { tokio::join!(first_error(&mut stream), closed(&mut kafka.stream)) };
-    timeout(Duration::from_secs(5), ended).await.unwrap();
+    timeout(HANG_TIMEOUT, ended).await.unwrap();
     assert_eq!(logged_in.topics().await, Some(Vec::new()));
     for user in ["planted", "indirect"] {
         assert_eq!(

@@ -2,7 +2,7 @@
 
 use super::*;
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_port_serves_both_protocols_and_reveals_no_other_address() {
     let mut cluster = TestCluster::open(3, &[("listen.kafka_brokers", "all")]).await;
     cluster.create("t").await;

@@ -35,4 +35,6 @@ use self::fixture::*;
 use super::kafka::topic_name;
 use super::*;
 
-const WAIT: Wait = Wait::seconds(60).every_ms(10);
+/// Ends a test whose event never happens.
+const HANG_TIMEOUT: Duration = Duration::from_secs(60);
+const WAIT: Wait = Wait::up_to(HANG_TIMEOUT).every_ms(10);

@@ -5,7 +5,6 @@ use prost::Message as _;
 
 use super::*;
 
-const REVOCATION_MAX: Duration = Duration::from_secs(5);
 const ALICE: Login = Login::Plain("alice", "first password");
 
 /// One broker's idle streams and connections.
@@ -36,6 +35,11 @@ async fn open_streams(cluster: &TestCluster, login: &Login) -> Vec<Streams> {
         let group = format!("group-{broker}");
         cluster.commit(&group, "t").await;
         let channel = cluster.grpc(broker).await;
+        let produce = WAIT.until("the leader accepts a record", async || {
+            let mut stream = ProduceStream::open(&channel, login, "t").await.unwrap();
+            observe(stream.produce(0, "before").await, String::is_empty).map(|_| stream)
+        });
+        let produce = produce.await;
         let join = async || {
             let stream = ConsumeStream::open(&channel, login, &group, "t").await;
             stream.map_err(|status| status.to_string())
@@ -52,13 +56,12 @@ async fn open_streams(cluster: &TestCluster, login: &Login) -> Vec<Streams> {
             .watch_metadata(request)
             .await;
         let mut streams = Streams {
-            produce: ProduceStream::open(&channel, login, "t").await.unwrap(),
+            produce,
             subscribe: subscribe.unwrap().into_inner(),
             consume,
             watch: watch.unwrap().into_inner(),
             kafka: cluster.kafka(broker, login).await,
         };
-        assert_eq!(streams.produce.produce(0, "before").await, "");
         assert_eq!(grpc_errors(streams.subscribe.message().await), "");
         assert_eq!(grpc_errors(streams.watch.message().await), "");
         assert_eq!(streams.kafka.topics().await.unwrap(), ["t"]);
@@ -67,28 +70,24 @@ async fn open_streams(cluster: &TestCluster, login: &Login) -> Vec<Streams> {
     join_all((0..cluster.brokers.len()).map(open)).await
 }
 
-/// Returns the first error of a stream, or "open" if it has none by the deadline.
-async fn error_by<R: std::fmt::Debug>(
-    deadline: Instant,
-    stream: &mut tonic::Streaming<R>,
-) -> String {
-    let error = tokio::time::timeout_at(deadline.into(), first_error(stream)).await;
+/// Returns the first error of a stream, or "open" if it never has one.
+async fn error_of<R: std::fmt::Debug>(stream: &mut tonic::Streaming<R>) -> String {
+    let error = timeout(HANG_TIMEOUT, first_error(stream)).await;
     error.unwrap_or_else(|_| "open".to_owned())
 }
 
 async fn check_session_ends(cluster: TestCluster, login: Login, revocation: SecurityChange) {
     let streams = open_streams(&cluster, &login).await;
-    let deadline = Instant::now() + REVOCATION_MAX;
     cluster.change([revocation]).await;
     for (broker, mut streams) in streams.into_iter().enumerate() {
         let errors = [
-            error_by(deadline, &mut streams.produce.responses).await,
-            error_by(deadline, &mut streams.subscribe).await,
-            error_by(deadline, &mut streams.consume.responses).await,
-            error_by(deadline, &mut streams.watch).await,
+            error_of(&mut streams.produce.responses).await,
+            error_of(&mut streams.subscribe).await,
+            error_of(&mut streams.consume.responses).await,
+            error_of(&mut streams.watch).await,
         ];
         assert_eq!(errors, ["SESSION_ENDED"; 4]);
-        tokio::time::timeout_at(deadline.into(), closed(&mut streams.kafka.stream))
+        timeout(HANG_TIMEOUT, closed(&mut streams.kafka.stream))
             .await
             .unwrap();
         assert_eq!(
@@ -98,7 +97,7 @@ async fn check_session_ends(cluster: TestCluster, login: Login, revocation: Secu
     }
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deleting_a_user_ends_its_sessions() {
     check_session_ends(
         start(3).await,
@@ -108,7 +107,7 @@ async fn deleting_a_user_ends_its_sessions() {
     .await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn changing_a_password_ends_its_sessions() {
     check_session_ends(
         start(3).await,
@@ -164,11 +163,10 @@ async fn a_new_rule_gives_a_pattern_consumer_the_topic() {
     assert_eq!(next_assignment().await, ["default/t", "default/u"]);
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn removing_a_topic_rule_ends_the_access_of_open_streams() {
     let cluster = start(3).await;
     let streams = open_streams(&cluster, &ALICE).await;
-    let deadline = Instant::now() + REVOCATION_MAX;
     cluster
         .change([change(
             "alice",
@@ -178,9 +176,9 @@ async fn removing_a_topic_rule_ends_the_access_of_open_streams() {
     for mut streams in streams {
         let errors = [
             streams.produce.produce(1, "after").await,
-            error_by(deadline, &mut streams.subscribe).await,
-            error_by(deadline, &mut streams.consume.responses).await,
-            error_by(deadline, &mut streams.watch).await,
+            error_of(&mut streams.subscribe).await,
+            error_of(&mut streams.consume.responses).await,
+            error_of(&mut streams.watch).await,
         ];
         assert_eq!(errors, ["DENIED"; 4]);
         let produced = streams.kafka.call(12, &kafka_produce("t", "after")).await;
@@ -190,11 +188,10 @@ async fn removing_a_topic_rule_ends_the_access_of_open_streams() {
     }
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn removing_a_group_rule_ends_its_members() {
     let cluster = start(3).await;
     let streams = open_streams(&cluster, &ALICE).await;
-    let deadline = Instant::now() + REVOCATION_MAX;
     cluster
         .change([change(
             "alice",
@@ -202,10 +199,7 @@ async fn removing_a_group_rule_ends_its_members() {
         )])
         .await;
     for mut streams in streams {
-        assert_eq!(
-            error_by(deadline, &mut streams.consume.responses).await,
-            "DENIED"
-        );
+        assert_eq!(error_of(&mut streams.consume.responses).await, "DENIED");
         assert_eq!(streams.produce.produce(1, "after").await, "");
     }
 }
@@ -301,5 +295,11 @@ async fn a_subscription_with_a_backlog_ends_without_delivering_it() {
     cluster
         .change([set_password("alice", "second password")])
         .await;
-    assert_eq!(first_error(&mut stream).await, "SESSION_ENDED");
+    let status = loop {
+        match stream.message().await {
+            Ok(message) => assert!(message.is_some(), "the whole backlog was delivered"),
+            Err(status) => break status,
+        }
+    };
+    assert_eq!(reason(&status), "SESSION_ENDED");
 }

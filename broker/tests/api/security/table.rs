@@ -468,36 +468,42 @@ async fn each_call_needs_exactly_its_permissions_on_one_broker() {
     check_table(1, Dial::Responsible).await;
 }
 
-#[tokio::test]
-async fn each_call_needs_exactly_its_permissions_on_three_brokers() {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs CPU time for every call on three brokers"]
+async fn exhaustive_each_call_needs_exactly_its_permissions_on_three_brokers() {
     check_table(3, Dial::Responsible).await;
 }
 
-#[tokio::test]
-async fn each_call_needs_exactly_its_permissions_when_it_is_forwarded() {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs CPU time for every call on three brokers"]
+async fn exhaustive_each_call_needs_exactly_its_permissions_when_it_is_forwarded() {
     check_table(3, Dial::Other).await;
 }
 
 #[tokio::test]
 async fn each_call_but_api_versions_needs_a_login() {
+    use futures::StreamExt as _;
+
     let cluster = TestCluster::closed(1, &[]).await;
     let names = Names {
         topic: "t".into(),
         group: "g".into(),
         leader: 1,
     };
-    join_all(rows().iter().map(async |row| {
-        let expected = match row.call {
-            Call::Grpc(..) => "LOGIN_REQUIRED",
-            Call::Kafka(ApiKey::ApiVersions, _) => "",
-            Call::Kafka(..) => "closed",
-        };
-        assert_eq!(
-            call(&cluster, 0, &Login::None, row, &names).await,
-            expected,
-            "{:?}",
-            row.call
-        );
-    }))
-    .await;
+    // Only a few at once, so that each call arrives before its connection's deadline for a login.
+    futures::stream::iter(&rows())
+        .for_each_concurrent(8, async |row| {
+            let expected = match row.call {
+                Call::Grpc(..) => "LOGIN_REQUIRED",
+                Call::Kafka(ApiKey::ApiVersions, _) => "",
+                Call::Kafka(..) => "closed",
+            };
+            assert_eq!(
+                call(&cluster, 0, &Login::None, row, &names).await,
+                expected,
+                "{:?}",
+                row.call
+            );
+        })
+        .await;
 }

@@ -138,7 +138,7 @@ async fn a_service_account_needs_rules_and_a_short_token() {
 }
 
 #[cfg(feature = "clouds")]
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn discovered_keys_follow_a_rotation_and_outlast_the_issuer() {
     use axum::routing::get;
     let cluster = TestCluster::closed(3, &[]).await;
@@ -169,11 +169,11 @@ async fn discovered_keys_follow_a_rotation_and_outlast_the_issuer() {
         }
     });
     cluster
-        .change([SecurityChange::SetIssuer(issuer(
-            "id",
-            IssuerKind::Oidc,
-            &url,
-        ))])
+        .change([SecurityChange::SetIssuer(Issuer {
+            // Otherwise each fetch spends part of its timeout on parsing the system's CAs.
+            ca: std::fs::read_to_string(cluster.files.path("ca.crt")).unwrap(),
+            ..issuer("id", IssuerKind::Oidc, &url)
+        })])
         .await;
     WAIT.until("the keys are stored without a login", async || {
         cluster.brokers[1]

@@ -89,7 +89,7 @@ async fn a_missing_name_gives_the_same_error_as_a_hidden_one() {
     assert_eq!(responses[0], responses[1]);
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lists_pages_and_group_descriptions_are_filtered_on_every_broker() {
     let (cluster, login) = start(3).await;
     for broker in 0..3 {
