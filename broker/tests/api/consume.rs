@@ -6,8 +6,11 @@ use headwater_broker::runtime::limits::OVERDRAFT_HOLD_MAX;
 use headwater_proto::v1::position::Position;
 use headwater_proto::v1::subscribe_response::Message;
 use http::uri::PathAndQuery;
+use http_body_util::{BodyExt as _, Full};
+use prost::Message as _;
 use tokio_stream::StreamExt as _;
 use tonic_prost::ProstCodec;
+use tower::ServiceExt as _;
 
 use super::tier::WAIT;
 use super::*;
@@ -75,6 +78,23 @@ async fn positions_resolve_offsets_timestamps_bounds_and_last_n() {
     }
 }
 
+/// Returns a fetch that still waits after a later one with a short wait has returned.
+async fn start_long_poll(
+    harness: &mut Harness,
+    request: v1::FetchRequest,
+) -> tokio::task::JoinHandle<Result<tonic::Response<v1::FetchResponse>, Status>> {
+    let short = v1::FetchRequest {
+        max_wait_ms: 10,
+        ..request.clone()
+    };
+    let mut consumer = harness.consumer.clone();
+    let polled = tokio::spawn(async move { consumer.fetch(request).await });
+    tokio::task::yield_now().await;
+    harness.consumer.fetch(short).await.unwrap();
+    assert!(!polled.is_finished());
+    polled
+}
+
 #[tokio::test]
 async fn a_long_poll_ends_with_the_first_record_and_not_before() {
     let mut harness = Harness::start().await;
@@ -91,15 +111,12 @@ async fn a_long_poll_ends_with_the_first_record_and_not_before() {
         min_bytes: 1,
         ..v1::FetchRequest::default()
     };
-    let mut consumer = harness.consumer.clone();
-    let polled = tokio::spawn(async move { consumer.fetch(request).await });
-    tokio::time::sleep(Duration::from_millis(200)).await;
-    assert!(!polled.is_finished());
-    let produced = Instant::now();
+    let expiry = Instant::now() + Duration::from_millis(request.max_wait_ms as u64);
+    let polled = start_long_poll(&mut harness, request).await;
     harness.produce("t", 1, &["a"]).await;
     let response = polled.await.unwrap().unwrap().into_inner();
     assert!(
-        produced.elapsed() < Duration::from_secs(10),
+        Instant::now() < expiry,
         "the fetch returns before its maximum wait"
     );
     assert_eq!(response.partitions[1].records.len(), 1);
@@ -128,10 +145,7 @@ async fn a_long_poll_fails_when_its_leader_epoch_ends() {
         min_bytes: 1,
         ..v1::FetchRequest::default()
     };
-    let mut consumer = harness.consumer.clone();
-    let polled = tokio::spawn(async move { consumer.fetch(request).await });
-    // A fetch that starts after the election fails too, so a slow machine cannot fail the test.
-    tokio::time::sleep(Duration::from_millis(200)).await;
+    let polled = start_long_poll(&mut harness, request).await;
     let election = v1::ElectLeaderRequest {
         topic: "t".to_owned(),
         broker_id: super::cluster::broker_id(&harness).0 as i32,
@@ -384,6 +398,28 @@ async fn slow_subscriber(
         .into_inner()
 }
 
+/// Subscribes, and reads only the first bytes of a large response.
+async fn partly_read_subscription(harness: &Harness, topic: &str) -> tonic::body::Body {
+    let message = whole_topic(topic).encode_to_vec();
+    let frame = [&[0][..], &(message.len() as u32).to_be_bytes(), &message].concat();
+    let request = http::Request::post("/headwater.v1.ConsumerService/Subscribe")
+        .header("content-type", "application/grpc")
+        .body(tonic::body::Body::new(Full::new(Bytes::from(frame))));
+    let response = slow_channel(harness).await.oneshot(request.unwrap()).await;
+    let mut body = response.unwrap().into_body();
+    while body
+        .frame()
+        .await
+        .unwrap()
+        .unwrap()
+        .data_ref()
+        .unwrap()
+        .len()
+        < 1_000
+    {}
+    body
+}
+
 const FETCH_IN_FLIGHT: &str = "headwater_fetch_in_flight_bytes";
 
 #[tokio::test]
@@ -412,12 +448,8 @@ async fn a_response_holds_its_memory_until_the_client_has_received_it() {
         .await
         .unwrap()
         .into_inner();
-    // Longer than the interval at which the broker updates the gauge.
-    tokio::time::sleep(Duration::from_secs(3)).await;
-    WAIT.until("the memory is held", async || {
-        harness.metric(FETCH_IN_FLIGHT).await as usize >= BATCH_BYTES
-    })
-    .await;
+    // The headers have arrived, so the handler has returned the response.
+    assert!(harness.fetch_in_flight_bytes() as usize >= BATCH_BYTES);
     assert_eq!(response.next().await.unwrap().unwrap().partitions.len(), 1);
     WAIT.until("the memory is released", async || {
         harness.metric(FETCH_IN_FLIGHT).await == 0.0
@@ -480,8 +512,7 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
     .await;
     // Too little of the budget is left for another response. The second reader takes the overdraft
     // slot, which lets one response exceed the budget, and the third waits for that slot.
-    let mut second = slow_subscriber(&harness, "zeros").await;
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    let mut second = partly_read_subscription(&harness, "zeros").await;
     let mut third = slow_subscriber(&harness, "zeros").await;
     let waits = tokio::time::timeout(Duration::from_secs(2), third.next()).await;
     assert!(waits.is_err(), "two responses exceed the budget at once");
@@ -499,7 +530,7 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
         panic!("data, not {message:?}");
     };
     assert_eq!(data.records.len(), 1);
-    let ended = async { while second.next().await.unwrap().is_ok() {} };
+    let ended = async { while second.frame().await.unwrap().is_ok() {} };
     tokio::time::timeout(Duration::from_secs(10), ended)
         .await
         .expect("the holder of the overdraft slot is disconnected");

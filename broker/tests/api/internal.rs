@@ -20,6 +20,7 @@ use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_proto::v1::{ListTopicsRequest, WatchMetadataRequest};
 use headwater_wait::Wait;
 use tempfile::TempDir;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinHandle;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
@@ -37,16 +38,17 @@ type Authenticated =
 struct StartingBroker {
     dir: TempDir,
     port: u16,
+    http_port: u16,
     broker: JoinHandle<anyhow::Result<RunningBroker>>,
 }
 
-fn settings(dir: &Path, port: u16) -> Settings {
+fn settings(dir: &Path, port: u16, http_port: u16) -> Settings {
     let secret = dir.join("secret");
     std::fs::write(&secret, SECRET).unwrap();
     Settings::embedded(&[
         ("data_dir", dir.join("data").to_str().unwrap()),
         ("listen.client", "127.0.0.1:0"),
-        ("listen.http", "127.0.0.1:0"),
+        ("listen.http", &format!("127.0.0.1:{http_port}")),
         ("listen.internal", &format!("127.0.0.1:{port}")),
         ("internal.secret_file", secret.to_str().unwrap()),
         ("node_name", &format!("node-{port}")),
@@ -58,10 +60,15 @@ fn settings(dir: &Path, port: u16) -> Settings {
 }
 
 fn start_on(dir: TempDir) -> StartingBroker {
-    let port = crate::port::free_port();
-    let settings = settings(dir.path(), port);
+    let [port, http_port] = [(); 2].map(|()| crate::port::free_port());
+    let settings = settings(dir.path(), port, http_port);
     let broker = tokio::spawn(headwater_broker::start(settings));
-    StartingBroker { dir, port, broker }
+    StartingBroker {
+        dir,
+        port,
+        http_port,
+        broker,
+    }
 }
 
 fn start() -> StartingBroker {
@@ -73,10 +80,18 @@ impl StartingBroker {
     async fn channel(&self) -> Channel {
         let address = format!("http://127.0.0.1:{}", self.port);
         let endpoint = Channel::from_shared(address).unwrap();
-        Wait::seconds(5)
+        Wait::seconds(60)
             .every_ms(25)
             .until("the internal listener", async || endpoint.connect().await)
             .await
+    }
+
+    async fn readiness(&self) -> std::io::Result<String> {
+        let mut stream = tokio::net::TcpStream::connect(("127.0.0.1", self.http_port)).await?;
+        stream.write_all(b"GET /readyz HTTP/1.0\r\n\r\n").await?;
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await?;
+        Ok(response)
     }
 
     async fn authenticated(&self, secret: &str, role: &'static str) -> Authenticated {
@@ -323,7 +338,14 @@ async fn a_broker_waits_for_a_directory_that_another_broker_holds() {
     };
     let first = broker.await.unwrap().unwrap();
     let second = start_on(dir);
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    Wait::seconds(60)
+        .until("it finds the directory locked", async || {
+            second
+                .readiness()
+                .await
+                .is_ok_and(|text| text.contains("cannot open the data directory"))
+        })
+        .await;
     assert!(!second.broker.is_finished(), "it waits");
     first.stop().await.unwrap();
     tokio::time::timeout(Duration::from_secs(30), second.broker)

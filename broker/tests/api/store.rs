@@ -6,7 +6,7 @@ mod azure_server;
 use std::cell::Cell;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
@@ -285,13 +285,14 @@ async fn requests_to_a_hanging_server_time_out() {
         .unwrap();
     let store = harness.open_with("p", &options);
     harness.server.inject(Fault::every(FaultKind::Hang));
-    let started = Instant::now();
-    let error = store.put_if_absent("l", Bytes::new()).await.unwrap_err();
+    let error = tokio::select! {
+        put = store.put_if_absent("l", Bytes::new()) => put.unwrap_err(),
+        _ = default_store.stat("k") => panic!("the longer timeout has expired first"),
+    };
     assert_eq!(error.kind, StoreErrorKind::Unavailable, "{error}");
     let error = store.read("k", 0..1).await.unwrap_err();
     assert_eq!(error.kind, StoreErrorKind::Unavailable, "{error}");
     assert!(upload(&*store, "u", large_payload()).await.is_some());
-    assert!(started.elapsed() < Duration::from_secs(10));
     harness.server.clear_faults();
     assert_eq!(default_store.read("k", 0..1).await.unwrap(), "x");
 }

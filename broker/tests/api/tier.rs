@@ -102,6 +102,13 @@ impl Bucket {
         self.restart(harness).await
     }
 
+    async fn await_hung_request(&self) {
+        WAIT.until("a request hangs", async || {
+            !self.server.hung_keys().is_empty()
+        })
+        .await;
+    }
+
     /// Returns the keys of the segment objects, in order.
     fn segments(&self) -> Vec<String> {
         self.server
@@ -205,6 +212,39 @@ impl Harness {
     /// Waits until all sealed segments are in the tier.
     async fn wait_for_uploads(&mut self, topic: &str) -> Vec<v1::PartitionTierStatus> {
         self.settle_if(topic, |_| true).await
+    }
+
+    /// Tiers a new topic, and returns its id. Any upload that was due before has had its turn by then.
+    async fn tier_control_topic(&mut self) -> String {
+        let topic = self.create_with("control", 1, small_segments()).await;
+        self.fill("control", 0, 0..100).await;
+        self.settle("control").await;
+        topic.unwrap().topic_id
+    }
+
+    /// Waits until retention has deleted records of a new topic, with a partition for each shard.
+    async fn await_retention_check(&mut self) {
+        let config = v1::TopicConfig {
+            segment_bytes: Some(SEGMENT_BYTES),
+            retention_bytes: Some(SEGMENT_BYTES),
+            tiering: Some(false),
+            ..v1::TopicConfig::default()
+        };
+        self.create_with("expiring", 2, config).await.unwrap();
+        for partition in 0..2 {
+            self.fill("expiring", partition, 0..200).await;
+            WAIT.until("retention deletes a segment", async || {
+                let data = self.fetch("expiring", partition, earliest()).await.unwrap();
+                data.records.first().is_some_and(|record| record.offset > 0)
+            })
+            .await;
+        }
+    }
+
+    /// Returns the memory that fetch responses hold at this moment.
+    pub(super) fn fetch_in_flight_bytes(&self) -> u64 {
+        self.broker.facade().refresh_metrics();
+        self.broker.metrics().fetch_in_flight_bytes.get() as u64
     }
 
     async fn settle_if(

@@ -27,6 +27,8 @@ pub(super) struct State {
     /// Current and peak number of requests that [`FaultKind::Slow`] delays.
     slow_requests: usize,
     pub(super) peak_slow_requests: usize,
+    /// The keys of the requests that met [`FaultKind::Hang`].
+    pub(super) hung_keys: Vec<String>,
     uploads_started: u64,
 }
 
@@ -47,6 +49,7 @@ impl Default for State {
             ignores_conditions: false,
             slow_requests: 0,
             peak_slow_requests: 0,
+            hung_keys: Vec::new(),
             uploads_started: 0,
         }
     }
@@ -102,7 +105,10 @@ pub(super) async fn handle(state: &Arc<Mutex<State>>, request: &Request) -> Http
         Some(FaultKind::Denied) => S3Error("AccessDenied").into(),
         Some(FaultKind::ErrorCode(code)) => S3Error(code).into(),
         Some(FaultKind::HtmlPage) => html_page(),
-        Some(FaultKind::Hang) => std::future::pending().await,
+        Some(FaultKind::Hang) => {
+            state.lock().unwrap().hung_keys.push(key.clone());
+            std::future::pending().await
+        }
         Some(FaultKind::LostResponse) => {
             execute(operation);
             S3Error("InternalError").into()

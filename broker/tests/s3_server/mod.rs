@@ -157,6 +157,11 @@ impl S3Server {
         self.state.lock().unwrap().peak_slow_requests
     }
 
+    /// Returns the key of each request that has hung so far.
+    pub(crate) fn hung_keys(&self) -> Vec<String> {
+        self.state.lock().unwrap().hung_keys.clone()
+    }
+
     /// Keys of all objects, sorted.
     pub(crate) fn keys(&self) -> Vec<String> {
         self.state.lock().unwrap().objects.keys().cloned().collect()

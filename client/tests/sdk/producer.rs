@@ -304,7 +304,12 @@ async fn in_flight_batches_never_exceed_what_the_leader_remembers() {
         state.arrivals.len() >= 16
     })
     .await;
-    tokio::time::sleep(Duration::from_millis(50)).await;
+    // A round trip, in which a further batch would arrive.
+    fake.client()
+        .admin()
+        .metadata(&["t"])
+        .await
+        .expect("it responds");
     assert_eq!(fake.state().arrivals.len(), 16);
     fake.hold_acks(false);
     join_all(deliveries)

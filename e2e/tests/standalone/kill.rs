@@ -6,6 +6,7 @@ use bytes::Bytes;
 use headwater_client::types::{Durability, TopicConfig};
 use headwater_client::{ProducerConfig, ProducerRecord};
 use headwater_e2e::{Broker, Load, is_exhaustive, read_all, seed};
+use headwater_wait::Wait;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
@@ -52,7 +53,11 @@ async fn kill_under_load(kills: u32, durability: Durability) {
         restarts.push(broker.startup_time());
     }
     // Produce some more records after the last kill.
-    tokio::time::sleep(Duration::from_millis(200)).await;
+    let end = async || Some(client.admin().list_partitions("killed").await.ok()?[0].high_watermark);
+    let wait = Wait::seconds(60);
+    let before = wait.until("the broker serves", &end).await;
+    wait.until("more records", async || end().await > Some(before))
+        .await;
     let history = load.finish().await;
 
     let read = read_all(&client, "killed").await;

@@ -1,6 +1,6 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use prometheus_client::registry::Registry;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -96,20 +96,15 @@ async fn metrics_and_version_are_served_and_other_paths_are_not() {
 
 #[tokio::test]
 async fn a_stalled_client_does_not_delay_shutdown() {
-    let server = start().await;
+    let server = start_with_timeout(Duration::MAX).await;
     let mut stalled = TcpStream::connect(server.address).await.unwrap();
     stalled.write_all(b"GET /metr").await.unwrap();
     // Connections are accepted in order, so a response on a later one proves that the stalled one
     // was accepted.
     get(&server, "/livez").await;
-    let started = Instant::now();
     server.stop.send(()).unwrap();
-    server.task.await.unwrap();
-    assert!(
-        started.elapsed() < Duration::from_secs(5),
-        "{:?}",
-        started.elapsed()
-    );
+    let stopped = tokio::time::timeout(Duration::from_secs(60), server.task).await;
+    stopped.expect("it does not wait for the client").unwrap();
 }
 
 #[tokio::test]

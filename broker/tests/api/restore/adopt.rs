@@ -53,7 +53,7 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
     for number in 40..60 {
         old.fill("t", 0, number).await;
     }
-    Wait::seconds(10)
+    Wait::seconds(60)
         .until("TIER_FENCED", async || {
             observe(old.findings().await, |all| {
                 all.contains(&"TIER_FENCED".to_owned())
@@ -124,7 +124,21 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
         process_id: Uuid::new_v4(),
     };
     watch.take_over(&tier, owner).await.unwrap();
-    tokio::time::sleep(Duration::from_millis(50)).await;
+    // The store's clock is that of the file system, which may be coarse.
+    let file_time = || {
+        tempfile::tempfile()
+            .unwrap()
+            .metadata()
+            .unwrap()
+            .modified()
+            .unwrap()
+    };
+    let aged = file_time() + Duration::from_millis(2);
+    Wait::seconds(60)
+        .until("all objects are older than 1 ms", async || {
+            file_time() > aged
+        })
+        .await;
     let before = bucket.objects();
     let gc_job = |grace_ms| GcJob {
         key,

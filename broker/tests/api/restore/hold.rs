@@ -46,6 +46,22 @@ fn end_of(report: &RestoreReport, topic: usize) -> usize {
 
 const WAIT: Wait = Wait::seconds(60).every_ms(100);
 
+/// Deletes records and a topic in another cluster, and waits until it has collected the garbage.
+async fn await_deletions_without_a_hold() {
+    let bucket = Bucket::new();
+    let mut control = start_filled_cluster(&bucket).await;
+    let (cluster, kept) = (control.cluster_id().await, control.topic_id("kept").await);
+    let oldest = bucket.keys(&format!("{cluster}/{kept}/0/0000")).remove(0);
+    control.delete_records("kept", 0, 300).await;
+    control.retain_bytes("kept", 128 << 10).await;
+    control.delete_topic("gone").await;
+    WAIT.until("the garbage is deleted", async || {
+        !bucket.path(&oldest).exists() && control.running.image().deleted_topics().count() == 0
+    })
+    .await;
+    control.stop().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_restored_one_references()
  {
@@ -80,8 +96,7 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
         old.status(&["kept"]).await[0].tier_start_offset >= Some(300)
     })
     .await;
-    // Several grace periods and garbage collections pass.
-    tokio::time::sleep(Duration::from_secs(9)).await;
+    await_deletions_without_a_hold().await;
     for (prefix, before) in [segment_prefix(&kept), segment_prefix(&gone)]
         .iter()
         .zip(&before)

@@ -171,8 +171,14 @@ async fn the_old_and_the_restored_cluster_do_not_harm_each_other() {
     assert_eq!(new.values("t", 0).await, batch_values(0..end / 10 + 30));
     assert_eq!(old.values("t", 0).await, batch_values(0..60));
     // The new cluster deletes only its own objects.
+    let prefix = format!("{}/{}/0/", report.new_cluster_id, new.topic_id("t").await);
+    assert!(!bucket.keys(&prefix).is_empty());
     new.delete_topic("t").await;
-    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    crate::tier::WAIT
+        .until("its objects are deleted", async || {
+            bucket.keys(&prefix).is_empty()
+        })
+        .await;
     assert_eq!(old.values("t", 0).await, batch_values(0..60));
     new.stop().await;
     old.stop().await;

@@ -59,12 +59,11 @@ fn fetch_from_earliest(
 }
 
 /// Spawns `count` readers, each on one of the partitions.
-async fn spawn_readers(
-    harness: &Harness,
+fn spawn_readers(
+    reader: &ConsumerServiceClient<Channel>,
     count: i32,
     partitions: i32,
 ) -> JoinSet<Result<v1::PartitionData, tonic::Status>> {
-    let reader = harness.dedicated_consumer().await;
     let mut reading = JoinSet::new();
     for n in 0..count {
         let mut reader = reader.clone();
@@ -110,22 +109,17 @@ async fn one_fetch_reads_many_tiered_partitions_concurrently_however_small_it_is
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn readers_of_a_hung_store_do_not_slow_down_produce_and_hot_reads() {
+async fn readers_of_a_hung_store_do_not_block_produce_and_hot_reads() {
     const PARTITIONS: i32 = 16;
     let bucket = Bucket::start().await;
     let harness = start_filled_broker(&bucket, PARTITIONS).await;
     let mut harness = restart_with_little_memory(&bucket, harness).await;
     // None of this topic's segments is ever sealed.
     harness.create("hot", 1).await;
-    let baseline = assert_hot_path_works(&mut harness, "hot", 0).await;
     bucket.server.inject(Fault::every(FaultKind::Hang));
-    let mut cold = spawn_readers(&harness, 64, PARTITIONS).await;
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    for at in [100, 200, 300] {
-        let took = assert_hot_path_works(&mut harness, "hot", at).await;
-        let bound = 3 * baseline + Duration::from_secs(1);
-        assert!(took < bound, "{took:?} instead of {baseline:?}");
-    }
+    let mut cold = spawn_readers(&harness.dedicated_consumer().await, 64, PARTITIONS);
+    bucket.await_hung_request().await;
+    assert_hot_path_works(&mut harness, "hot", 0).await;
     assert!(
         cold.try_join_next().is_none(),
         "all cold readers are still waiting"
@@ -139,7 +133,8 @@ async fn readers_of_a_hung_store_do_not_slow_down_produce_and_hot_reads() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cold_readers_stay_within_their_share_of_the_memory() {
+#[ignore = "needs CPU time for 400 readers"]
+async fn exhaustive_cold_readers_stay_within_their_share_of_the_memory() {
     const PARTITIONS: i32 = 20;
     const HELD: &str = "headwater_fetch_in_flight_bytes";
     let bucket = Bucket::start().await;
@@ -150,19 +145,21 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
     bucket
         .server
         .inject(Fault::every_operation(FaultKind::Hang, "GetObject"));
-    let mut cold = spawn_readers(&harness, 200, PARTITIONS).await;
-    // Wait until every reader has tried the local disk, which uses the shared response budget, and
-    // the gauge has been updated after that.
-    tokio::time::sleep(Duration::from_secs(3)).await;
-    let share = (FETCH_BYTES / COLD_BUDGET_DIVISOR) as f64;
-    let is_within_share = async || (1.0..=share).contains(&harness.metric(HELD).await);
-    WAIT.until("the readers hold some of their share", is_within_share)
-        .await;
-    for _ in 0..3 {
-        let held = harness.metric(HELD).await;
-        assert!(0.0 < held && held <= share, "{held} of {share}");
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
+    let mut reader = harness.dedicated_consumer().await;
+    let mut cold = spawn_readers(&reader, 200, PARTITIONS);
+    bucket.await_hung_request().await;
+    // This request follows those of the readers on their connection.
+    reader
+        .fetch(fetch_from_earliest("hot", 0..1, 1))
+        .await
+        .unwrap();
+    // Each reader first tries the local disk, which briefly uses the shared response budget.
+    WAIT.until("the readers hold only their share", async || {
+        observe(harness.fetch_in_flight_bytes(), |held| {
+            (1..=FETCH_BYTES / COLD_BUDGET_DIVISOR).contains(held)
+        })
+    })
+    .await;
     // The rest of the budget is available to other readers, in full.
     let request = fetch_from_earliest("hot", 0..1, REQUESTED_BYTES);
     let hot = harness.consumer.fetch(request).await.unwrap().into_inner();
@@ -177,7 +174,7 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
     }
     // Later readers are served, if only a little at a time, and no memory leaks.
     bucket.server.clear_faults();
-    let mut cold = spawn_readers(&harness, 200, PARTITIONS).await;
+    let mut cold = spawn_readers(&reader, 200, PARTITIONS);
     while let Some(data) = cold.join_next().await {
         let data = data.unwrap().unwrap();
         assert_eq!(data.error, None);

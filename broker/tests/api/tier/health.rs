@@ -43,17 +43,12 @@ async fn an_outage_is_a_finding_once_it_exceeds_the_tolerance_and_until_it_ends(
         .server
         .inject(Fault::every(FaultKind::InternalError).on_key("-"));
     harness.fill("t", 0, 200..400).await;
-    tokio::time::sleep(TOLERATED / 4).await;
-    let finding = harness.finding("TIER_UNAVAILABLE").await;
-    assert!(
-        finding.is_none() || outage_started_at.elapsed() >= TOLERATED,
-        "too early"
-    );
-    WAIT.until("the finding", async || {
-        harness.finding("TIER_UNAVAILABLE").await.is_some()
-    })
-    .await;
-    let finding = harness.finding("TIER_UNAVAILABLE").await.unwrap();
+    let finding = WAIT
+        .until("the finding", async || {
+            harness.finding("TIER_UNAVAILABLE").await
+        })
+        .await;
+    assert!(outage_started_at.elapsed() >= TOLERATED, "too early");
     assert!(finding.subject.starts_with("s3://tier/p"), "{finding:?}");
     assert!(!finding.message.contains("good-secret"), "{finding:?}");
     bucket.server.clear_faults();
@@ -172,8 +167,8 @@ async fn old_upload_backlog_is_a_finding_and_in_the_metrics_until_uploaded() {
 async fn tier_becomes_reachable_again_after_a_failed_read_without_traffic() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.start_with_cold_topic(200).await;
-    // Let the startup writes finish.
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    // The writes of the startup precede this upload.
+    harness.tier_control_topic().await;
     bucket.server.inject(Fault::every(FaultKind::Denied));
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
     assert_eq!(cold.error.unwrap().reason, "TIER_UNAVAILABLE");
@@ -200,12 +195,12 @@ async fn status_responds_while_the_store_hangs() {
     bucket
         .server
         .inject(Fault::every(FaultKind::Hang).on_key("/manifest/"));
-    let requested_at = Instant::now();
     let status = harness.tier_status("t").await;
-    assert!(requested_at.elapsed() < Duration::from_secs(12));
     assert_eq!(status.len(), 4);
     assert!(
-        status.iter().all(|part| !part.last_error.is_empty()),
+        status.iter().all(|part| part
+            .last_error
+            .contains("did not return the manifest in time")),
         "{status:?}"
     );
     bucket.server.clear_faults();

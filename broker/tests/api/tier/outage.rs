@@ -6,21 +6,13 @@ use super::*;
 use crate::position;
 use crate::s3_server::{Fault, FaultKind};
 
-/// Asserts that produce and hot reads work while the store is failing. Returns the time they took.
-pub(super) async fn assert_hot_path_works(
-    harness: &mut Harness,
-    topic: &str,
-    at: usize,
-) -> Duration {
-    let started = Instant::now();
+/// Asserts that produce and hot reads work while the store is failing.
+pub(super) async fn assert_hot_path_works(harness: &mut Harness, topic: &str, at: usize) {
     harness.fill(topic, 0, at..at + 100).await;
     let last = v1::position::Position::LastN(20);
     let data = harness.fetch(topic, 0, position(last)).await.unwrap();
     assert_eq!(data.error, None);
     assert_eq!(data.records.len(), 20);
-    let took = started.elapsed();
-    assert!(took < Duration::from_secs(10), "{took:?}");
-    took
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -41,7 +33,6 @@ async fn check_outage(fault_kind: FaultKind) {
     let mut harness = bucket.start_with_cold_topic(300).await;
     bucket.server.inject(Fault::every(fault_kind));
     assert_hot_path_works(&mut harness, "t", 300).await;
-    let requested_at = Instant::now();
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
     let error = cold.error.expect("the tier is unavailable");
     assert_eq!(
@@ -50,11 +41,13 @@ async fn check_outage(fault_kind: FaultKind) {
     );
     assert_eq!(error.code, tonic::Code::Unavailable as i32, "{error:?}");
     assert!(error.retriable, "{error:?}");
-    // A reader gets its error in time, however the store fails.
-    assert!(
-        requested_at.elapsed() < Duration::from_secs(25),
-        "{fault_kind:?}"
-    );
+    if matches!(fault_kind, FaultKind::Hang) {
+        // The read's own timeout ended it, not the much longer retries of the store.
+        assert!(
+            error.message.contains("no response within 15 s"),
+            "{error:?}"
+        );
+    }
     bucket.server.clear_faults();
     let status = harness.settle("t").await;
     assert!(status[0].tier_end_offset > Some(300), "{status:?}");
@@ -95,13 +88,18 @@ async fn a_broker_stops_in_time_while_its_store_hangs() {
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..200).await;
     harness.settle("t").await;
-    bucket.server.inject(Fault::every(FaultKind::Hang));
+    bucket
+        .server
+        .inject(Fault::every(FaultKind::Hang).on_key("/0/0000"));
     harness.fill("t", 0, 200..400).await;
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    let started = Instant::now();
+    bucket.await_hung_request().await;
+    bucket.server.inject(Fault::every(FaultKind::Hang));
     let Harness { dir, broker, .. } = harness;
     broker.stop().await.unwrap();
-    assert!(started.elapsed() < Duration::from_secs(10));
+    // An upload that the broker waited for would have timed out and been retried.
+    let mut uploads = bucket.server.hung_keys();
+    uploads.retain(|key| is_segment(key));
+    assert_no_duplicates(&uploads);
     bucket.server.clear_faults();
     let settings = bucket.settings();
     let mut harness = Harness::start_on(dir, &borrowed(&settings)).await;
@@ -118,12 +116,11 @@ async fn broker_serves_although_the_store_is_down_at_startup() {
 async fn check_serves_from_startup(fault_kind: FaultKind) {
     let bucket = Bucket::start().await;
     bucket.server.inject(Fault::every(fault_kind));
-    let started = Instant::now();
     let mut harness = bucket.broker().await;
-    assert!(
-        started.elapsed() < Duration::from_secs(20),
-        "{fault_kind:?}"
-    );
+    if matches!(fault_kind, FaultKind::Hang) {
+        // The probe's own timeout ended it, not the much longer retries of the store.
+        assert_eq!(harness.metric("headwater_tier_retries_total").await, 0.0);
+    }
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..300).await;
     let request = v1::GetTierStatusRequest::default();

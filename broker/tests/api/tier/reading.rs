@@ -286,11 +286,10 @@ async fn read_ahead_prefetches_the_next_records() {
     let first = harness.consumer.fetch(request(0)).await.unwrap();
     let next = first.into_inner().partitions[0].next_offset;
     assert!(next > 0);
-    let mut reads = 0;
-    WAIT.until("the end of reading ahead", async || {
-        tokio::time::sleep(Duration::from_millis(300)).await;
-        let now = bucket.server.request_count("GetObject");
-        std::mem::replace(&mut reads, now) == now
+    // The cache receives each chunk just after it is counted here.
+    WAIT.until("the second segment is read ahead", async || {
+        let received = harness.metric("headwater_tier_received_bytes_total").await;
+        observe(received, |bytes| *bytes > 120_000.0)
     })
     .await;
     bucket

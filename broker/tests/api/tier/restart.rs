@@ -15,7 +15,11 @@ async fn tiered_records_survive_restarts_and_are_uploaded_once() {
     for round in 0..4 {
         harness.fill("t", 0, round * 200..(round + 1) * 200).await;
         // Restart at varying points of the upload.
-        tokio::time::sleep(Duration::from_millis(150 * round as u64)).await;
+        WAIT.every_ms(1)
+            .until("some segments are uploaded", async || {
+                bucket.segments().len() >= 4 * round
+            })
+            .await;
         harness = bucket.restart(harness).await;
         let all = values(0..(round + 1) * 200);
         assert_eq!(harness.values("t", 0).await, all);
@@ -28,9 +32,11 @@ async fn tiered_records_survive_restarts_and_are_uploaded_once() {
     );
     let objects = bucket.segments();
     let mut harness = bucket.restart(harness).await;
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    let control = harness.tier_control_topic().await;
     assert_eq!(harness.settle("t").await, status);
-    assert_eq!(bucket.segments(), objects);
+    let mut after = bucket.segments();
+    after.retain(|key| !key.contains(&control));
+    assert_eq!(after, objects);
     harness.broker.stop().await.unwrap();
 }
 
@@ -146,7 +152,7 @@ async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
     assert_eq!(reason(&rejected.unwrap_err()), "TIER_NOT_CONFIGURED");
     harness.fill("t", 0, 600..900).await;
     // The local copies of tiered segments are now the only readable ones.
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    harness.await_retention_check().await;
     let (rest, _, error) = harness.read_until_error("t", 0, local).await;
     assert_eq!((rest, error), (values(local as usize..900), None));
     let request = v1::DeleteTopicRequest {

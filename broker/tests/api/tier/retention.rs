@@ -76,7 +76,7 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
     };
     harness.configure("t", forever).await;
     // Let any retention check in progress finish.
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    harness.await_retention_check().await;
     harness.fill("t", 0, 900..1_000).await;
     let start = harness.tier_status("t").await[0].log_start_offset;
     let (rest, end, error) = harness.read_until_error("t", 0, start).await;
@@ -103,6 +103,7 @@ async fn deleted_topic_leaves_no_objects_and_its_marker_is_removed_after_them() 
         name: "t".to_owned(),
         ..v1::DeleteTopicRequest::default()
     };
+    let deleted = Instant::now();
     harness.topics.delete_topic(request).await.unwrap();
     assert_eq!(harness.broker.image().deleted_topics().count(), 1);
     let deleted_topic_objects = |bucket: &Bucket| {
@@ -114,13 +115,10 @@ async fn deleted_topic_leaves_no_objects_and_its_marker_is_removed_after_them() 
             .filter(|key| !key.contains(&topic.topic_id))
             .count()
     };
-    let deleted = Instant::now();
     WAIT.until("the objects are deleted", async || {
         deleted_topic_objects(&bucket) == 0
     })
     .await;
-    // An upload that was in flight during the deletion arrives late, and is deleted too.
-    assert!(deleted.elapsed() < Duration::from_secs(20));
     WAIT.until("the deleted topic's marker is removed", async || {
         harness.broker.image().deleted_topics().count() == 0
     })

@@ -60,7 +60,10 @@ async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
     let segments = bucket.segments();
     let before = harness.tier_status("t").await[0].tier_end_offset;
     harness.fill("t", 0, 300..500).await;
-    tokio::time::sleep(Duration::from_secs(2)).await;
+    // Meanwhile, a broker that owns its tier starts, uploads and commits.
+    let mut control = Harness::start_with(&FS).await;
+    control.tier_control_topic().await;
+    control.broker.stop().await.unwrap();
     assert_eq!(bucket.segments(), segments);
     assert_eq!(harness.tier_status("t").await[0].tier_end_offset, before);
     let read = harness.values("t", 0).await;
@@ -91,12 +94,12 @@ async fn broker_yields_the_tier_to_a_later_one_on_a_copy_of_its_directory() {
         .await;
     // The original broker notices its successor within a minute, and in any case before it commits
     // a head or deletes anything.
-    WAIT.until("it detects its successor", async || {
-        original.fill("t", 0, 200..300).await;
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        original.finding("TIER_SUPERSEDED").await.is_some()
-    })
-    .await;
+    WAIT.every_ms(1_000)
+        .until("it detects its successor", async || {
+            original.fill("t", 0, 200..300).await;
+            original.finding("TIER_SUPERSEDED").await.is_some()
+        })
+        .await;
     assert_superseded(&bucket, &mut original).await;
     copy.fill("t", 0, 200..400).await;
     copy.settle("t").await;

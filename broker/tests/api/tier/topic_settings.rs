@@ -15,8 +15,7 @@ async fn disabling_and_enabling_tiering_leaves_no_gap_or_overlap() {
     };
     harness.configure("t", tiering(false)).await;
     harness.fill("t", 0, 300..700).await;
-    // Long enough for several upload checks.
-    tokio::time::sleep(Duration::from_secs(2)).await;
+    harness.tier_control_topic().await;
     let off = harness.tier_status("t").await[0].clone();
     assert!(!off.tiering);
     assert_eq!(off.tier_end_offset, before.tier_end_offset);

@@ -1,8 +1,8 @@
 //! Produce and consume round trips, and exit codes.
 
 use std::io::{BufRead, BufReader, Read};
+use std::net::TcpListener;
 use std::process::Stdio;
-use std::time::Duration;
 
 use crate::broker::{Broker, interrupt, quickstart};
 use crate::port::free_port;
@@ -387,12 +387,14 @@ fn doctor_and_health_are_green_and_perf_measures() {
 #[test]
 fn doctor_waits_for_a_broker_that_is_still_starting() {
     let endpoint = format!("127.0.0.1:{}", free_port());
+    let placeholder = TcpListener::bind(&endpoint).expect("the port is free");
     let doctor = {
         let endpoint = endpoint.clone();
         std::thread::spawn(move || run(&["doctor", "--wait", "1m", "--endpoint", &endpoint]))
     };
-    // Wait so that the doctor's first attempt finds no broker.
-    std::thread::sleep(Duration::from_millis(500));
+    // The doctor's first attempt finds no broker.
+    drop(placeholder.accept().expect("the doctor connects"));
+    drop(placeholder);
     let dir = tempfile::tempdir().expect("a directory");
     let mut broker = quickstart(dir.path(), &endpoint)
         .stdout(Stdio::null())

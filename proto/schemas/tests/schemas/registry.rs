@@ -1,7 +1,8 @@
 //! Requests, caching and failures.
 
 use std::net::TcpListener;
-use std::time::Duration;
+
+use headwater_wait::Wait;
 
 use crate::mock::{MockRegistry, schema_response};
 use crate::{assert_fails, client, fetch, parse, root, subject};
@@ -17,7 +18,12 @@ async fn schemas_are_cached_and_failures_expire() {
         assert_fails(registry.schema(2).await, "has no schema 2");
     }
     assert_eq!(mock.requests().len(), 2);
-    tokio::time::sleep(Duration::from_secs(5)).await;
+    Wait::seconds(60)
+        .until("the failure expires", async || {
+            assert_fails(registry.schema(2).await, "has no schema 2");
+            mock.requests().len() > 2
+        })
+        .await;
     // Spawned, because callers need the future to be `Send`.
     let again = tokio::spawn(async move { registry.schema(1).await.and(registry.schema(2).await) });
     assert_fails(again.await.unwrap(), "has no schema 2");

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use headwater_core::metadata::Durability;
 use headwater_core::node::{OpenReplica, Session, TieredRange};
 use headwater_core::replica::{Input, ReplicaConfig};
@@ -115,6 +116,26 @@ impl Fixture {
             .send(Message::Input(self.handle.key, tiered.into()));
     }
 
+    /// Waits until the shard has stepped after all earlier messages. Returns whether it is syncing.
+    fn await_step(&self) -> bool {
+        // One step cannot take all of these.
+        for _ in 0..SHARD_MESSAGES_PER_STEP_MAX {
+            self.shard
+                .send(Message::Inspect(self.handle.key, Box::new(|_| {})));
+        }
+        let (reply, health) = oneshot::channel();
+        self.shard.send(Message::Health(reply));
+        !health.blocking_recv().unwrap().syncing_for.is_zero()
+    }
+
+    /// Runs a retention check, and waits for the writes that it starts.
+    fn tick(&self) {
+        self.shard
+            .send(Message::Input(self.handle.key, Input::Tick));
+        WAIT.until_blocking("the shard is idle", || !self.await_step());
+        self.await_step();
+    }
+
     fn view(&self) -> LogView {
         self.handle.published().unwrap().view.clone()
     }
@@ -168,8 +189,7 @@ fn on_a_full_disk_only_local_copies_of_tiered_segments_are_deleted() {
     }
     fixture.storage.mark_full();
     fixture.assert_rejected();
-    // Wait for several ticks.
-    std::thread::sleep(Duration::from_millis(500));
+    fixture.tick();
     let start = fixture.view().local_start();
     assert_eq!(start, Offset::ZERO, "nothing is in the tier");
     let before = fixture.size_bytes();
@@ -191,7 +211,7 @@ fn on_a_full_disk_only_local_copies_of_tiered_segments_are_deleted() {
     fixture.append().unwrap();
     // With free space again, local retention applies, which is unbounded here.
     fixture.set_tier_end(40);
-    std::thread::sleep(Duration::from_millis(500));
+    fixture.tick();
     assert_eq!(fixture.view().local_start(), local);
 }
 
@@ -313,7 +333,7 @@ fn closing_a_partition_waits_for_syncs_of_its_files() {
         let (done, mut close_done) = oneshot::channel();
         let key = fixture.handle.key;
         fixture.shard.send(Message::Close { key, done });
-        std::thread::sleep(Duration::from_millis(200));
+        fixture.await_step();
         assert!(
             close_done.try_recv().is_err(),
             "a sync of its directories is in flight"
@@ -343,13 +363,16 @@ fn a_shard_with_pending_writes_stops_after_a_storage_failure() {
         WAIT.until_blocking("a directory is synced", || {
             gate.reached.load(Ordering::SeqCst)
         });
-        scope.spawn(|| delete(2));
-        std::thread::sleep(Duration::from_millis(200));
+        let mut second = Box::pin(fixture.handle.delete_records(Some(Offset::new(2))));
+        assert!((&mut second).now_or_never().is_none());
+        fixture.await_step();
         scope.spawn(|| fixture.storage.fail_with("planned"));
         WAIT.until_blocking("it has failed", || fixture.storage.has_failed());
         drop(gate_guard);
         let (done, mut stopped) = oneshot::channel();
         fixture.shard.send(Message::Stop { done });
         WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());
+        WAIT.until_blocking("its outcome", || (&mut second).now_or_never())
+            .unwrap_err();
     });
 }

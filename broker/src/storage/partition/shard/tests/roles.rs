@@ -128,7 +128,7 @@ fn a_log_is_not_truncated_while_its_sync_mark_may_still_be_raised() {
     // This append is acknowledged even though the write of its sync mark is blocked.
     fixture.append().unwrap();
     fixture.truncate(3, 1);
-    std::thread::sleep(Duration::from_millis(200));
+    fixture.await_step();
     assert_eq!(fixture.view().end(), Offset::new(2));
     drop(gate_guard);
     fixture.wait_for_log_end(1);
