@@ -23,6 +23,29 @@ async fn cluster() -> [FakeBroker; 3] {
     [first, second, third]
 }
 
+/// Returns a client that has reached all three brokers. Until then, a slow dial makes it use
+/// forwarding.
+async fn connected_client(first: &FakeBroker) -> headwater_client::Client {
+    let client = first.client();
+    for id in [3, 2, 1] {
+        first.state().coordinator = id;
+        Wait::seconds(60)
+            .until("a direct connection", async || {
+                let member = client
+                    .group("g")
+                    .topic("t")
+                    .build()
+                    .await
+                    .expect("it joins");
+                let is_direct = member.member_id() == format!("at-{id}");
+                member.close().await.expect("it leaves");
+                is_direct
+            })
+            .await;
+    }
+    client
+}
+
 /// Sends `count` records to each partition, each record in a separate batch.
 async fn send(producer: &Producer, from: usize, count: usize) -> Vec<Delivery> {
     let mut deliveries = Vec::new();
@@ -73,7 +96,7 @@ async fn read(consumer: &mut Consumer, count: usize) -> Vec<Vec<String>> {
 #[tokio::test]
 async fn records_go_to_the_leaders_of_their_partitions() {
     let brokers = cluster().await;
-    let producer = producer(&brokers[0].client());
+    let producer = producer(&connected_client(&brokers[0]).await);
     await_stored(send(&producer, 0, 20).await).await;
     assert_stored_in_order(&brokers[0], 20);
     let state = brokers[0].state();
@@ -220,13 +243,13 @@ async fn the_delivery_timeout_bounds_the_search_for_a_leader() {
         .expect("in time")
         .expect_err("the partition has no leader");
     assert!(matches!(error, Error::DeliveryTimeout { .. }), "{error}");
-    let record = ProducerRecord::new("t", "kept").partition(0);
-    producer
-        .send(record)
-        .await
-        .expect("it is accepted")
-        .await
-        .expect("other leaders are there");
+    // The short timeout also applies to these records.
+    Wait::seconds(60)
+        .until("another leader stores a record", async || {
+            let record = ProducerRecord::new("t", "kept").partition(0);
+            producer.send(record).await.expect("it is accepted").await
+        })
+        .await;
 }
 
 #[tokio::test]
@@ -271,8 +294,9 @@ async fn a_conditional_append_finds_the_leader() {
 #[tokio::test]
 async fn a_member_joins_its_group_at_the_coordinator_and_follows_it() {
     let [first, mut second, third] = cluster().await;
+    let client = connected_client(&first).await;
     first.state().coordinator = 2;
-    let group = first.client().group("g").topic("t");
+    let group = client.group("g").topic("t");
     let consumer = group.build().await.expect("it joins");
     assert_eq!(consumer.member_id(), "at-2");
     first.state().coordinator = 3;
@@ -285,6 +309,21 @@ async fn a_member_joins_its_group_at_the_coordinator_and_follows_it() {
         .await;
     consumer.close().await.expect("it leaves");
     drop(third);
+}
+
+#[tokio::test]
+async fn a_first_join_is_repeated_only_if_the_session_has_ended() {
+    let fake = FakeBroker::start(1).await;
+    let join_after = async |reason| {
+        let fault = crate::fake::status(tonic::Code::Unauthenticated, reason, &[], true);
+        fake.state().join_faults.push_back(fault);
+        fake.client().group("g").topic("t").build().await
+    };
+    let consumer = join_after("SESSION_ENDED").await.expect("it joins");
+    assert_eq!(consumer.member_id(), "at-1");
+    consumer.close().await.expect("it leaves");
+    let failed = join_after("LOGIN_FAILED").await;
+    assert!(failed.is_err_and(|error| error.reason() == "LOGIN_FAILED"));
 }
 
 #[tokio::test]

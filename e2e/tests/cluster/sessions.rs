@@ -11,7 +11,7 @@ use crate::home::Home;
 use crate::load::Load;
 use crate::reader::Reader;
 
-const SESSION_MAX: Duration = Duration::from_secs(4);
+const SESSION_MAX: Duration = Duration::from_secs(2);
 
 /// Waits until records are committed after every open session has expired.
 async fn outlast_a_session(cluster: &Cluster) {

@@ -68,7 +68,10 @@ impl ConsumerService for Consumer {
         request: Request<tonic::Streaming<v1::ConsumeRequest>>,
     ) -> Result<Response<Self::ConsumeStream>, Status> {
         let id = super::broker_id_if_direct(&request, self.1);
-        let state = self.0.state();
+        let mut state = self.0.state();
+        if let Some(fault) = state.join_faults.pop_front() {
+            return Ok(Response::new(Box::pin(futures::stream::iter([Err(fault)]))));
+        }
         if id.is_some_and(|id| id != state.coordinator) {
             let address = &state.brokers[state.coordinator as usize - 1];
             let details = [("leader_address", address.as_str())];

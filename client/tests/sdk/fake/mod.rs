@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
+pub(crate) use consume::status;
 use headwater_client::{Client, ClientConfig};
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
@@ -82,6 +83,8 @@ pub(crate) struct State {
     /// Each subscription message consumes the next status in this queue. A status other than `Ok`
     /// ends the stream.
     pub(crate) subscribe_faults: VecDeque<tonic::Status>,
+    /// Each attempt to join a group fails with the next status in this queue.
+    pub(crate) join_faults: VecDeque<tonic::Status>,
     pub(crate) subscriptions: Vec<v1::SubscribeRequest>,
     /// Maximum batches per subscription message.
     pub(crate) batches_per_message_max: usize,
@@ -164,6 +167,7 @@ impl FakeBroker {
             next_producer: 1,
             named_producers: HashMap::new(),
             subscribe_faults: VecDeque::new(),
+            join_faults: VecDeque::new(),
             subscriptions: Vec::new(),
             batches_per_message_max: 1,
         };
