@@ -1,6 +1,7 @@
 //! Consumers with a rack read from the broker there, and from the leaders while it is cut off,
 //! frozen or dead.
 
+use std::process::Command;
 use std::time::Duration;
 
 use headwater_client::{
@@ -9,6 +10,7 @@ use headwater_client::{
 use headwater_e2e::{Broker, Process, Tool, require};
 use headwater_wait::observe;
 use rustix::process::{Pid, Signal, kill_process};
+use tempfile::NamedTempFile;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -67,6 +69,7 @@ impl Rounds {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for 127.0.0.2")]
 async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
     let link = watch::Sender::new(true);
     let (mut brokers, _secret, _) = start(link.subscribe()).await;
@@ -105,7 +108,7 @@ async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs kcat"]
-async fn kcat_reads_from_the_follower_and_after_a_restart_avoids_one_that_is_cut_off() {
+async fn kcat_reads_from_the_follower_until_it_is_cut_off() {
     require(&[Tool::Kcat]);
     let link = watch::Sender::new(true);
     let (brokers, _secret, _) = start(link.subscribe()).await;
@@ -113,15 +116,19 @@ async fn kcat_reads_from_the_follower_and_after_a_restart_avoids_one_that_is_cut
     create_topic(&client).await;
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let (_, port) = brokers[0].setting("listen.kafka").rsplit_once(':').unwrap();
+    let start_kcat = || {
+        let [output, log] = [(); 2].map(|()| NamedTempFile::new().unwrap());
+        let mut command = kcat(port.parse().unwrap());
+        command.args(["-Xclient.rack=zone-3", "-dfetch", "-f", "%s %p\n"]);
+        command
+            .stdout(output.reopen().unwrap())
+            .stderr(log.reopen().unwrap());
+        (Process::start(&mut command).unwrap(), output, log)
+    };
     let mut expected = Vec::new();
-    // Each round starts kcat again, because librdkafka 2.0 stays on a follower that has failed.
-    let mut round = async |value| {
+    let mut round = async |value, output: &NamedTempFile| {
         produce(&producer, value).await;
         expected.extend((0..PARTITIONS).map(|partition| format!("{value} {partition}")));
-        let output = tempfile::NamedTempFile::new().unwrap();
-        let mut command = kcat(port.parse().unwrap());
-        command.args(["-Xclient.rack=zone-3", "-f", "%s %p\n"]);
-        let _kcat = Process::start(command.stdout(output.reopen().unwrap())).unwrap();
         WAIT.until("kcat prints each record once", async || {
             let printed = std::fs::read_to_string(output.path()).unwrap();
             let mut lines: Vec<String> = printed.lines().map(str::to_owned).collect();
@@ -130,11 +137,30 @@ async fn kcat_reads_from_the_follower_and_after_a_restart_avoids_one_that_is_cut
         })
         .await;
     };
-    round(0).await;
+    let (_kcat, output, log) = start_kcat();
+    round(0, &output).await;
     let follower_bytes = brokers[2].metric(FOLLOWER_BYTES);
     assert!(follower_bytes > 0.0);
     link.send_replace(false);
     wait_until_third_is_deposed(&brokers).await;
-    round(1).await;
+    WAIT.until("the follower rejects the running kcat", async || {
+        let log = std::fs::read_to_string(log.path()).unwrap();
+        log.lines()
+            .any(|line| line.contains("/3:") && line.contains("Not leader for partition"))
+    })
+    .await;
+    if kcat_stays_on_a_failed_follower() {
+        let (_restarted, output, _log) = start_kcat();
+        round(1, &output).await;
+    } else {
+        round(1, &output).await;
+    }
     assert!(brokers[2].metric(FOLLOWER_BYTES) <= follower_bytes);
+}
+
+/// librdkafka up to 2.0 does not return to the leader after `NOT_LEADER_OR_FOLLOWER`.
+fn kcat_stays_on_a_failed_follower() -> bool {
+    let version = Command::new("kcat").arg("-V").output().unwrap().stdout;
+    let version = String::from_utf8(version).unwrap();
+    version.contains("librdkafka 1.") || version.contains("librdkafka 2.0.")
 }
