@@ -32,6 +32,7 @@ fn lag(broker: &Broker) -> u64 {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for /dev/full")]
 fn records_that_a_full_disk_rejects_are_not_committed() {
     let broker = start();
     produce(&broker, "one", 10, "");

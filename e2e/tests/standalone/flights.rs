@@ -29,6 +29,7 @@ fn a_year_of_flights_round_trips() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for /proc")]
 fn a_day_of_flights_compacts_to_one_record_per_key() {
     compact(&sample_day(), 1, false);
 }

@@ -37,6 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for /proc")]
     fn cpu_time_and_memory_are_measured() {
         let pid = std::process::id();
         let before = cpu_seconds(pid).unwrap();

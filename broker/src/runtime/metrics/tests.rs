@@ -127,6 +127,7 @@ fn observations_are_exported_with_their_units() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for /proc")]
 fn the_process_reports_its_cpu_time_memory_and_files() {
     let mut registry = Registry::default();
     Metrics::register(&mut registry);

@@ -84,9 +84,8 @@ fn imported_context_skips_a_dead_pod_and_fails_over() {
 }
 
 /// The Kafka port cannot be changed, so the test listens on a unique loopback IP address instead.
-/// Only Linux provides such addresses by default.
-#[cfg(target_os = "linux")]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for 127.0.0.0/8")]
 fn kafka_port_fails_over_to_a_responsive_pod() {
     let replying = |text: &'static str| {
         spawn_server(move |mut stream| stream.write_all(text.as_bytes()).unwrap())
