@@ -139,9 +139,9 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         Proof::Console => vec![script("examples/check"), e2e("console", 1, "")],
         Proof::Compare => vec![e2e("smoke", 1, "")],
         Proof::OperatorCrashes => {
-            vec![exhaustive(cargo(
-                "test -p headwater-operator --lib -- crashes:: simulation::",
-            ))]
+            let mut tests = cargo("test -p headwater-operator --lib");
+            tests.args(["--", "--include-ignored", "crashes::", "simulation::"]);
+            vec![exhaustive(tests)]
         }
         Proof::Operator => vec![xtask("image"), e2e("kubernetes", 4, "--skip long::")],
         Proof::Kubernetes => {

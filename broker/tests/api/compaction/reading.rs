@@ -249,7 +249,8 @@ async fn check_progress(harness: &mut Harness, in_tier: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_broker_serves_a_compacted_partition_in_every_form() {
+#[ignore = "needs CPU time for every form on three brokers"]
+async fn exhaustive_every_broker_serves_a_compacted_partition_in_every_form() {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let mut brokers = cluster::start_with(dirs.into(), &QUICK).await;
     create_compacted(&mut brokers[0]).await;

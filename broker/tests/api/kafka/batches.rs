@@ -253,7 +253,8 @@ async fn a_header_name_that_is_not_utf8_is_accepted_and_read() {
 }
 
 #[tokio::test]
-async fn highly_compressible_batches_are_accepted_and_found_by_time() {
+#[ignore = "needs CPU time for large batches"]
+async fn exhaustive_highly_compressible_batches_are_accepted_and_found_by_time() {
     let (mut harness, mut kafka) = start(&[]).await;
     for codec in CODECS {
         let topic = codec.to_string();

@@ -70,7 +70,8 @@ async fn produce_with_retries(broker: &Harness, request: &ProduceRequest) {
 /// Each broker has the 512 MiB memory limit of a default pod, and forwards part of its request to
 /// the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
+#[ignore = "needs CPU time for requests of 100 MiB"]
+async fn exhaustive_requests_of_100_mib_pass_through_two_brokers_at_once() {
     const PARTITIONS: i32 = 100;
     let mut brokers = cluster::start([(); 2].map(|()| cluster::empty_dir()).into()).await;
     brokers[0].create("t", PARTITIONS).await;

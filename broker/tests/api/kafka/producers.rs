@@ -118,7 +118,8 @@ async fn after_a_leader_change_an_unknown_producer_resumes_with_its_retry() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hundred_thousand_producers_write_and_the_first_keeps_its_deduplication() {
+#[ignore = "needs CPU time for 100,000 producers"]
+async fn exhaustive_a_hundred_thousand_producers_write_and_the_first_keeps_its_deduplication() {
     const PRODUCERS: i64 = 100_000;
     const IN_FLIGHT: i64 = 1_000;
     let (mut harness, mut kafka) = start(&[]).await;
