@@ -56,3 +56,46 @@ fn every_crate_is_documented_and_listed_in_the_architecture_doc() {
     }
     expect_none("undocumented crates", &findings);
 }
+
+/// `test = false` and `doctest = false` save build time, but would silently skip a new test.
+#[test]
+fn no_manifest_disables_existing_tests() {
+    let repository = crate::repository();
+    let metadata = MetadataCommand::new()
+        .manifest_path(repository.join("Cargo.toml"))
+        .no_deps()
+        .exec()
+        .unwrap();
+    let files = files();
+    let mut findings = Vec::new();
+    for target in metadata
+        .packages
+        .iter()
+        .flat_map(|package| &package.targets)
+    {
+        let entry = target.src_path.strip_prefix(repository).unwrap();
+        let root = if target.is_lib() {
+            entry.parent().unwrap()
+        } else {
+            entry
+        };
+        for (path, text) in files.iter().filter(|(path, _)| path.starts_with(root)) {
+            let skips_tests = !target.test && (text.contains("#[test]") || text.contains("::test"));
+            if skips_tests || (target.is_lib() && !target.doctest && has_doctest(text)) {
+                findings.push(path.display().to_string());
+            }
+        }
+    }
+    expect_none("files whose tests Cargo.toml disables", &findings);
+}
+
+fn has_doctest(text: &str) -> bool {
+    text.lines()
+        .map(str::trim_start)
+        .filter_map(|line| {
+            line.strip_prefix("/// ```")
+                .or(line.strip_prefix("//! ```"))
+        })
+        .step_by(2)
+        .any(|language| matches!(language, "" | "rust" | "no_run"))
+}
