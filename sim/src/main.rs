@@ -1,25 +1,27 @@
 //! Runs the simulator on a range of seeds and reports the failures.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
+use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, RandomState};
 use std::ops::{ControlFlow, Range};
 use std::process::ExitCode;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use anyhow::ensure;
-use clap::{Parser, Subcommand, value_parser};
+use anyhow::Context as _;
+use clap::{Parser, Subcommand, ValueEnum as _, value_parser};
 use headwater_core::limits::TOPIC_PARTITIONS_MAX;
 use headwater_log::planted::Bug;
-use headwater_sim::cluster::bugs::{BUGS, COMPACTION_BUGS, DISASTER_BUGS, TRANSACTION_BUGS};
-use headwater_sim::cluster::{
-    Counts, FIRST_COMPACTION_SEED, FIRST_DISASTER_SEED, FIRST_TRANSACTION_SEED, run,
-};
+use headwater_sim::cluster::{Counts, Profile, bugs, run};
 use headwater_sim::{scale, seeds};
 
-/// From this many seeds on, every fault and every command must occur. Seeds with disasters leave some out.
-const SEEDS_WITH_FULL_COVERAGE: u64 = 500;
-/// Several failures are collected, because they may have different causes.
-const FAILURES_MAX: usize = 40;
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// A run of this many seeds over all profiles implies `--coverage`.
+const SEEDS_WITH_FULL_COVERAGE: u64 = 2_000;
+/// New seeds are short enough to read, and two runs practically never overlap.
+const NEW_SEEDS_END: u64 = 1_000_000_000_000;
 
 /// Simulates whole clusters under seeded fault injection.
 #[derive(Parser)]
@@ -27,10 +29,13 @@ const FAILURES_MAX: usize = 40;
 struct Args {
     #[command(subcommand)]
     mode: Option<Mode>,
-    /// Number of seeds to run.
+    /// Each seed runs with one of these profiles [default: all, or the one that suits the bug].
+    #[arg(long, value_delimiter = ',')]
+    profile: Vec<Profile>,
+    /// Number of seeds to run, or to try for each bug.
     #[arg(long, default_value_t = 1_000)]
     seeds: u64,
-    /// The first seed. Those from 1000001 on have compacted topics, from 2000001 on racks, from 3000001 on transactions, and from 4000001 on disasters [default: 1, or the first seed that can find the bug].
+    /// The first seed [default: a random one].
     #[arg(long)]
     first: Option<u64>,
     /// Run only this seed.
@@ -39,13 +44,16 @@ struct Args {
     /// Start no seed after this many minutes.
     #[arg(long)]
     minutes: Option<u64>,
+    /// Fail if some fault or command never occurred.
+    #[arg(long, conflicts_with = "bug")]
+    coverage: bool,
     /// Print the event trace.
     #[arg(long)]
     trace: bool,
     /// Plant each of these bugs, or "all", and search for a seed that finds it.
     #[arg(long, value_delimiter = ',')]
     bug: Vec<String>,
-    /// Print the bugs that can be planted.
+    /// Print the bugs that can be planted, each with the check that finds it.
     #[arg(long)]
     list_bugs: bool,
     /// Number of threads [default: one per CPU].
@@ -68,23 +76,42 @@ enum Mode {
 }
 
 impl Args {
-    fn range(&self, default_first: u64) -> Range<u64> {
-        let first = self.first.unwrap_or(default_first);
-        let (first, count) = self.seed.map_or((first, self.seeds), |seed| (seed, 1));
-        first..first.saturating_add(count)
+    /// Draws new seeds, unless the arguments name some.
+    fn range(&self) -> Range<u64> {
+        let draw = || RandomState::new().hash_one(0) % NEW_SEEDS_END;
+        let first = self.seed.or(self.first).unwrap_or_else(draw);
+        first..first.saturating_add(self.seed.map_or(self.seeds, |_| 1))
     }
-}
 
-/// Returns each bug with its name and the seed at which a search starts.
-fn bugs() -> impl Iterator<Item = (&'static str, Bug, u64)> {
-    let lists = [
-        (BUGS, 1),
-        (COMPACTION_BUGS, FIRST_COMPACTION_SEED),
-        (TRANSACTION_BUGS, FIRST_TRANSACTION_SEED),
-        (DISASTER_BUGS, FIRST_DISASTER_SEED),
-    ]
-    .into_iter();
-    lists.flat_map(|(bugs, first)| bugs.iter().map(move |(name, bug)| (*name, *bug, first)))
+    fn profile(&self, seed: u64) -> Profile {
+        if self.profile.is_empty() {
+            Profile::for_seed(Profile::value_variants(), seed)
+        } else {
+            Profile::for_seed(&self.profile, seed)
+        }
+    }
+
+    fn bugs(&self) -> anyhow::Result<Vec<Bug>> {
+        let mut chosen = Vec::new();
+        for name in &self.bug {
+            if name == "all" {
+                chosen.extend(bugs::SIMULATED.iter().map(|(bug, ..)| *bug));
+            } else {
+                let bug = bugs::all().find(|bug| bugs::name(*bug) == *name);
+                chosen.push(
+                    bug.with_context(|| format!("no bug is called {name}; see --list-bugs"))?,
+                );
+            }
+        }
+        Ok(chosen)
+    }
+
+    fn check_time(&self, started: Instant) -> ControlFlow<()> {
+        match self.minutes {
+            Some(minutes) if started.elapsed().as_secs() / 60 >= minutes => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(()),
+        }
+    }
 }
 
 fn main() -> anyhow::Result<ExitCode> {
@@ -103,24 +130,13 @@ fn main() -> anyhow::Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
     if args.list_bugs {
-        bugs().for_each(|(name, ..)| println!("{name}"));
+        list_bugs();
         return Ok(ExitCode::SUCCESS);
-    }
-    for name in &args.bug {
-        let is_known = name == "all" || bugs().any(|(known, ..)| known == name);
-        ensure!(is_known, "no bug is called {name}; see --list-bugs");
     }
     let has_passed = if args.bug.is_empty() {
         run_seeds(&args)
     } else {
-        // A violation is a panic, and here it is the expected result.
-        std::panic::set_hook(Box::new(|_| {}));
-        let is_chosen = |name: &str| args.bug.iter().any(|it| it == name || it == "all");
-        let chosen = bugs().filter(|(name, ..)| is_chosen(name));
-        chosen
-            .filter(|(name, bug, first)| !find_bug(&args, name, *bug, args.range(*first)))
-            .count()
-            == 0
+        find_bugs(&args, args.bugs()?)
     };
     Ok(ExitCode::from(u8::from(!has_passed)))
 }
@@ -136,77 +152,132 @@ fn run_scale(size: scale::Size) {
     );
 }
 
+fn replay_command(profile: Profile, seed: u64) -> String {
+    format!("cargo run -p headwater-sim --release -- --profile {profile} --seed {seed} --trace")
+}
+
 /// Prints the failures and the coverage. Returns whether all seeds have passed.
 fn run_seeds(args: &Args) -> bool {
-    let (started, mut seed_count, mut failure_count) = (Instant::now(), 0, 0);
-    let time_limit = args
-        .minutes
-        .map(|it| Duration::from_secs(it.saturating_mul(60)));
-    let mut counts = Counts::default();
-    let run = |seed| run(seed, None, args.trace);
-    seeds::each(args.range(1), args.threads, run, |seed, outcome| {
+    let (started, range) = (Instant::now(), args.range());
+    println!(
+        "running --first {} --seeds {}",
+        range.start,
+        range.end - range.start
+    );
+    let (mut counts, mut failed) = (Counts::default(), Vec::new());
+    let mut profiles: BTreeMap<Profile, (u64, Duration)> = BTreeMap::new();
+    let run = |seed| {
+        (
+            Instant::now(),
+            run(args.profile(seed), seed, None, args.trace),
+        )
+    };
+    seeds::each(range, args.threads, run, |seed, (seed_started, outcome)| {
         print!("{}", outcome.trace.text());
         counts.add(&outcome.counts);
-        seed_count += 1;
+        let profile = args.profile(seed);
+        let (count, duration) = profiles.entry(profile).or_default();
+        *count += 1;
+        *duration += seed_started.elapsed();
         if let Some(failure) = outcome.failure {
-            println!("seed {seed} fails {failure}");
-            failure_count += 1;
+            println!("--profile {profile} --seed {seed} fails {failure}");
+            failed.push(replay_command(profile, seed));
         }
-        if failure_count < FAILURES_MAX && time_limit.is_none_or(|it| started.elapsed() < it) {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
+        args.check_time(started)
     });
-    let seconds = started.elapsed().as_secs_f64();
-    println!("{counts}{seed_count:>12}  seeds in {seconds:.1} s");
-    let missing = counts.missing();
-    if failure_count > 0 {
-        println!("{failure_count} seeds failed; repeat one with --seed SEED --trace");
-        false
-    } else if seed_count >= SEEDS_WITH_FULL_COVERAGE
-        && args.range(1).start < FIRST_DISASTER_SEED
-        && !missing.is_empty()
-    {
-        println!(
-            "these faults and commands never occurred: {}",
-            missing.join(", ")
-        );
-        false
-    } else {
-        println!("no invariant was violated");
-        true
+    let seed_count: u64 = profiles.values().map(|(count, _)| count).sum();
+    println!(
+        "{counts}{seed_count:>12}  seeds in {:.1?}",
+        started.elapsed()
+    );
+    for (profile, (count, duration)) in profiles {
+        println!("{count:>12}    {profile} in {duration:.1?}");
+    }
+    if !failed.is_empty() {
+        println!("{} seeds failed:\n{}", failed.len(), failed.join("\n"));
+        return false;
+    }
+    println!("no invariant was violated");
+    let is_large = args.profile.is_empty() && seed_count >= SEEDS_WITH_FULL_COVERAGE;
+    if args.coverage || is_large {
+        let missing = counts.missing().join(", ");
+        if !missing.is_empty() {
+            println!("these faults and commands never occurred: {missing}");
+            return false;
+        }
+        println!("every fault and command has occurred");
+    }
+    true
+}
+
+fn list_bugs() {
+    for (bug, profile, _) in bugs::SIMULATED {
+        println!("{:36}--profile {profile}", bugs::name(*bug));
+    }
+    for (path, tested) in bugs::TESTED {
+        for bug in *tested {
+            println!("{:36}{path}", bugs::name(*bug));
+        }
     }
 }
 
-/// Prints the first seed that fails with the bug and passes without it. Returns whether there is one.
-fn find_bug(args: &Args, name: &str, bug: Bug, range: Range<u64>) -> bool {
-    let mut found = Vec::new();
-    let run = |seed| {
-        let outcome = run(seed, Some(bug), args.trace);
-        let unplanted = outcome.failure.as_ref().map(|_| run(seed, None, false));
-        (outcome, unplanted.and_then(|it| it.failure))
+/// Returns whether all bugs were found.
+fn find_bugs(args: &Args, chosen: Vec<Bug>) -> bool {
+    // A violation is a panic, and here it is the expected result.
+    std::panic::set_hook(Box::new(|_| {}));
+    let count = chosen.len();
+    let missed = chosen.into_iter().filter(|bug| !find_bug(args, *bug));
+    let missed: Vec<String> = missed.map(bugs::name).collect();
+    println!("{} of {count} bugs were found", count - missed.len());
+    if !missed.is_empty() {
+        println!("not found: {}", missed.join(","));
+    }
+    missed.is_empty()
+}
+
+/// Tries the bug's hint first, unless the arguments name seeds or profiles.
+fn find_bug(args: &Args, bug: Bug) -> bool {
+    let listed = bugs::SIMULATED.iter().find(|(listed, ..)| *listed == bug);
+    let Some(&(_, profile, hint)) = listed.filter(|_| args.profile.is_empty()) else {
+        return search(args, bug, None, args.range());
     };
+    let tries_hint = args.seed.or(args.first).is_none();
+    (tries_hint && search(args, bug, Some(profile), hint..hint + 1))
+        || search(args, bug, Some(profile), args.range())
+}
+
+/// Stops at the first seed that fails with the bug and passes without it. Returns whether there is one.
+fn search(args: &Args, bug: Bug, profile: Option<Profile>, range: Range<u64>) -> bool {
+    let (name, started, mut is_found) = (bugs::name(bug), Instant::now(), false);
+    let run = |seed| {
+        let profile = profile.unwrap_or_else(|| args.profile(seed));
+        let outcome = run(profile, seed, Some(bug), args.trace);
+        let unplanted = outcome
+            .failure
+            .as_ref()
+            .and_then(|_| run(profile, seed, None, false).failure);
+        (profile, outcome, unplanted)
+    };
+    let (first, mut count) = (range.start, 0_u64);
     seeds::each(
-        range.clone(),
+        range,
         args.threads,
         run,
-        |seed, (outcome, unplanted)| {
+        |seed, (profile, outcome, unplanted)| {
             print!("{}", outcome.trace.text());
-            match unplanted {
-                Some(failure) => println!("seed {seed} fails without the bug {failure}"),
-                None => found.extend(outcome.failure.map(|failure| (seed, failure))),
+            count += 1;
+            if let Some(failure) = unplanted {
+                println!("--profile {profile} --seed {seed} fails without a bug {failure}");
+            } else if let Some(failure) = outcome.failure {
+                println!("--bug {name} --profile {profile} --seed {seed} fails {failure}");
+                is_found = true;
+                return ControlFlow::Break(());
             }
-            if found.is_empty() {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
+            args.check_time(started)
         },
     );
-    match found.iter().min() {
-        Some((seed, failure)) => println!("{name}: seed {seed} fails {failure}"),
-        None => println!("{name}: not found by the seeds {range:?}"),
+    if !is_found {
+        println!("--bug {name} --first {first} --seeds {count} finds nothing");
     }
-    !found.is_empty()
+    is_found
 }

@@ -1,146 +1,192 @@
-//! The bugs that can be planted.
+//! The check that finds each planted bug.
 
 use headwater_log::planted::Bug;
 
-/// The bugs that any seed can find, with their command-line names.
-pub const BUGS: &[(&str, Bug)] = &[
-    ("high-watermark-ahead", Bug::HighWatermarkAhead),
-    ("divergence-ignored", Bug::DivergenceIgnored),
-    ("joins-behind", Bug::JoinsBehind),
-    ("session-ignored", Bug::SessionIgnored),
-    ("serves-at-once", Bug::ServesAtOnce),
-    ("resumes-behind", Bug::ResumesBehind),
-    ("reported-address-kept", Bug::ReportedAddressKept),
-    ("recipient-unchecked", Bug::RecipientUnchecked),
-    ("forwarded-outcome-assumed", Bug::ForwardedOutcomeAssumed),
-    ("connection-shared", Bug::ConnectionShared),
-    ("late-registration-accepted", Bug::LateRegistrationAccepted),
-    (
-        "bootstrap-with-old-incarnation",
-        Bug::BootstrapWithOldIncarnation,
-    ),
-    ("mark-outlives-replica", Bug::MarkOutlivesReplica),
-    ("bounds-sent-once", Bug::BoundsSentOnce),
-    ("durability-change-ignored", Bug::DurabilityChangeIgnored),
-    ("move-trusts-stored-isr", Bug::MoveTrustsStoredIsr),
-    ("live-copies-ignored", Bug::LiveCopiesIgnored),
-    ("vote-unwritten", Bug::VoteUnwritten),
-    ("stale-fetch-after-move", Bug::StaleFetchAfterMove),
-    (
-        "delete-records-on-leader-only",
-        Bug::DeleteRecordsOnLeaderOnly,
-    ),
-    (
-        "removed-voter-does-not-campaign",
-        Bug::RemovedVoterDoesNotCampaign,
-    ),
-    ("any-message-renews-session", Bug::AnyMessageRenewsSession),
-    (
-        "truncation-below-start-ignored",
-        Bug::TruncationBelowStartIgnored,
-    ),
-    ("group-response-uncommitted", Bug::GroupResponseUncommitted),
-    ("group-any-connection", Bug::GroupAnyConnection),
-    ("group-grant-unreleased", Bug::GroupGrantUnreleased),
-    ("group-release-unconfirmed", Bug::GroupReleaseUnconfirmed),
-    ("group-commit-unchecked", Bug::GroupCommitUnchecked),
-    ("group-added-is-nowhere", Bug::GroupAddedIsNowhere),
-    ("group-start-early", Bug::GroupStartEarly),
-    ("group-rewrite-forgets", Bug::GroupRewriteForgets),
-    ("group-timers-forgotten", Bug::GroupTimersForgotten),
-    ("classic-commit-unchecked", Bug::ClassicCommitUnchecked),
-    (
-        "classic-generation-unwritten",
-        Bug::ClassicGenerationUnwritten,
-    ),
-    ("drop-before-head", Bug::DropBeforeHead),
-    ("skip-verify", Bug::SkipVerify),
-    ("skip-verify-manifest", Bug::SkipVerifyManifest),
-    ("head-of-any-epoch", Bug::HeadOfAnyEpoch),
-    ("head-of-any-parent", Bug::HeadOfAnyParent),
-    ("reuse-upload", Bug::ReuseUpload),
-    ("sweep-by-listing", Bug::SweepByListing),
-    ("sweep-forgets-replaced", Bug::SweepForgetsReplaced),
-    ("sweep-forgets-uploads", Bug::SweepForgetsUploads),
-    ("sweep-forgets-grace", Bug::SweepForgetsGrace),
-    ("sweep-at-once", Bug::SweepAtOnce),
-    ("owner-ignored", Bug::OwnerIgnored),
-    ("owner-of-any-epoch", Bug::OwnerOfAnyEpoch),
-    ("manifest-taken", Bug::ManifestTaken),
-    ("page-twice", Bug::PageTwice),
-    ("upload-from-start", Bug::UploadFromStart),
-    ("manifest-gap", Bug::ManifestGap),
-    ("rejected-leaves-gap", Bug::RejectedLeavesGap),
-    ("retain-counts-twice", Bug::RetainCountsTwice),
-    ("retain-counts-gone", Bug::RetainCountsGone),
-    ("read-skips-crc", Bug::ReadSkipsCrc),
-    ("upload-unsynced", Bug::UploadUnsynced),
-    ("start-not-durable", Bug::StartNotDurable),
-    ("fence-ignored", Bug::FenceIgnored),
-    ("frame-unsynced", Bug::FrameUnsynced),
-    ("checkpoint-unsynced", Bug::CheckpointUnsynced),
-    ("lease-ignored", Bug::LeaseIgnored),
-    ("sweep-held-up", Bug::SweepHeldUp),
-    ("sweep-forgets-abandoned", Bug::SweepForgetsAbandoned),
-    ("tier-start-ignored", Bug::TierStartIgnored),
-    ("retired-owner-is-foreign", Bug::RetiredOwnerIsForeign),
-    ("unknown-epoch-keeps-log", Bug::UnknownEpochKeepsLog),
+use super::Profile::{self, Compaction, Disasters, Replication, Tier, Transactions};
+
+/// The bugs that the simulator must find, each with a profile and a seed that has found it. The seed
+/// is only a hint, because any change of timing alters its run.
+pub const SIMULATED: &[(Bug, Profile, u64)] = &[
+    (Bug::HighWatermarkAhead, Replication, 1),
+    (Bug::DivergenceIgnored, Replication, 1),
+    (Bug::SessionIgnored, Replication, 1),
+    (Bug::ServesAtOnce, Replication, 1),
+    (Bug::ResumesBehind, Replication, 1),
+    (Bug::ReportedAddressKept, Replication, 1),
+    (Bug::RecipientUnchecked, Replication, 1),
+    (Bug::ForwardedOutcomeAssumed, Replication, 1),
+    (Bug::ConnectionShared, Replication, 1),
+    (Bug::LateRegistrationAccepted, Replication, 1),
+    (Bug::BootstrapWithOldIncarnation, Replication, 1),
+    (Bug::MarkOutlivesReplica, Replication, 1),
+    (Bug::BoundsSentOnce, Replication, 1),
+    (Bug::DurabilityChangeIgnored, Replication, 1),
+    (Bug::MoveTrustsStoredIsr, Replication, 1),
+    (Bug::LiveCopiesIgnored, Replication, 1),
+    (Bug::AnyMessageRenewsSession, Replication, 13),
+    (Bug::GroupResponseUncommitted, Replication, 1),
+    (Bug::GroupAnyConnection, Replication, 1),
+    (Bug::GroupGrantUnreleased, Replication, 1),
+    (Bug::GroupReleaseUnconfirmed, Replication, 1),
+    (Bug::GroupCommitUnchecked, Replication, 1),
+    (Bug::GroupAddedIsNowhere, Replication, 1),
+    (Bug::GroupStartEarly, Replication, 1),
+    (Bug::GroupRewriteForgets, Replication, 1),
+    (Bug::GroupTimersForgotten, Replication, 1),
+    (Bug::ClassicCommitUnchecked, Replication, 1),
+    (Bug::ClassicGenerationUnwritten, Replication, 1),
+    (Bug::DropBeforeHead, Tier, 1),
+    (Bug::SkipVerify, Tier, 1),
+    (Bug::SkipVerifyManifest, Tier, 1),
+    (Bug::HeadOfAnyEpoch, Tier, 1),
+    (Bug::HeadOfAnyParent, Tier, 1),
+    (Bug::ReuseUpload, Tier, 1),
+    (Bug::SweepByListing, Tier, 1),
+    (Bug::SweepForgetsReplaced, Tier, 1),
+    (Bug::SweepForgetsUploads, Tier, 1),
+    (Bug::SweepForgetsGrace, Tier, 1),
+    (Bug::SweepAtOnce, Tier, 1),
+    (Bug::OwnerOfAnyEpoch, Tier, 1),
+    (Bug::ManifestTaken, Tier, 1),
+    (Bug::PageTwice, Tier, 1),
+    (Bug::UploadFromStart, Tier, 1),
+    (Bug::ManifestGap, Tier, 1),
+    (Bug::RejectedLeavesGap, Tier, 1),
+    (Bug::RetainCountsTwice, Tier, 1),
+    (Bug::RetainCountsGone, Tier, 1),
+    (Bug::ReadSkipsCrc, Tier, 1),
+    (Bug::UploadUnsynced, Tier, 1),
+    (Bug::StartNotDurable, Tier, 1),
+    (Bug::FenceIgnored, Tier, 1),
+    (Bug::FrameUnsynced, Replication, 1),
+    (Bug::CheckpointUnsynced, Replication, 1),
+    (Bug::LeaseIgnored, Tier, 1),
+    (Bug::SweepForgetsAbandoned, Tier, 1),
+    (Bug::TierStartIgnored, Tier, 1),
+    (Bug::RetiredOwnerIsForeign, Tier, 10),
+    (Bug::EraseEndIgnoresAbsent, Compaction, 1_000_011),
+    (Bug::EraseEndFromStored, Compaction, 1_000_005),
+    (Bug::TombstoneAgeIgnored, Compaction, 1_000_031),
+    (Bug::FillerNotSplit, Compaction, 1_000_009),
+    (Bug::SegmentNameReused, Compaction, 1_000_005),
+    (Bug::ReplacedSegmentUnlinkedEarly, Compaction, 1_000_003),
+    (Bug::FillerDropsProducer, Compaction, 1_000_003),
+    (Bug::ConsumerEpochReleases, Compaction, 1_000_039),
+    (Bug::ConsumerUnseenStaysRevoking, Compaction, 1_000_003),
+    (Bug::NoEnrolment, Transactions, 3_000_001),
+    (Bug::EnrolmentSerialIgnored, Transactions, 3_000_012),
+    (Bug::MarkerSerialIgnored, Transactions, 3_000_003),
+    (Bug::StableBeforeCommit, Transactions, 3_000_001),
+    (Bug::SnapshotKeepsLaterTransactions, Transactions, 3_000_001),
+    (Bug::AbortsOfOneSegment, Transactions, 3_000_001),
+    (Bug::MissingAbortIndexIsEmpty, Transactions, 3_000_009),
+    (Bug::MarkerErasedEarly, Transactions, 3_000_002),
+    (Bug::UploadUnstable, Transactions, 3_000_004),
+    (Bug::PendingOffsetsIgnored, Transactions, 3_000_028),
+    (Bug::OffsetsSerialIgnored, Transactions, 3_000_003),
+    (Bug::RewriteForgetsTransactions, Transactions, 3_000_001),
+    (Bug::MarkersBeforeDecision, Transactions, 3_000_027),
+    (Bug::LostMarkerIgnored, Transactions, 1),
+    (Bug::CoordinatorIgnoresLoss, Transactions, 1),
+    (Bug::RestoreDropsDefaults, Disasters, 4_000_001),
+    (Bug::RecoveryIgnoresBucket, Disasters, 4_000_001),
+    (Bug::RestoreTakesNewestOffsets, Disasters, 4_000_003),
+    (Bug::UntilTrustsAppendTime, Disasters, 4_000_069),
 ];
 
-/// The bugs that only the seeds with compaction and shared groups can find.
-pub const COMPACTION_BUGS: &[(&str, Bug)] = &[
-    ("erase-end-ignores-absent", Bug::EraseEndIgnoresAbsent),
-    ("erase-end-from-stored", Bug::EraseEndFromStored),
-    ("tombstone-age-ignored", Bug::TombstoneAgeIgnored),
-    ("filler-not-split", Bug::FillerNotSplit),
-    ("segment-name-reused", Bug::SegmentNameReused),
+/// The bugs that a test or the model plants and finds, by source file. Few seeds reach them, or none.
+pub const TESTED: &[(&str, &[Bug])] = &[
+    ("broker/log/tests/log/damage.rs", &[Bug::TrustOldIndex]),
     (
-        "replaced-segment-unlinked-early",
-        Bug::ReplacedSegmentUnlinkedEarly,
+        "broker/tier/src/partition/tests.rs",
+        &[Bug::SweepForgetsPages],
     ),
-    ("filler-drops-producer", Bug::FillerDropsProducer),
-    ("consumer-epoch-releases", Bug::ConsumerEpochReleases),
     (
-        "consumer-unseen-stays-revoking",
-        Bug::ConsumerUnseenStaysRevoking,
+        "broker/tier/tests/tier/compaction/faults.rs",
+        &[
+            Bug::SweepForgetsCompacted,
+            Bug::TierFillerOverlaps,
+            Bug::TierPassSkipsStep,
+        ],
+    ),
+    ("broker/tier/tests/tier/gc.rs", &[Bug::SweepHeldUp]),
+    (
+        "broker/tier/tests/tier/owner.rs",
+        &[Bug::OwnerIgnored, Bug::OwnerOfAnyHistory],
+    ),
+    (
+        "broker/tier/tests/tier/retention.rs",
+        &[Bug::RetainCountsOverlap],
+    ),
+    (
+        "sim/model/src/quorum/tests.rs",
+        &[
+            Bug::VoteUnwritten,
+            Bug::RemovedVoterDoesNotCampaign,
+            Bug::CommitsEarlierTerm,
+            Bug::VoteComparesLength,
+            Bug::OutgoingVotersIgnored,
+        ],
+    ),
+    (
+        "sim/model/src/replica/tests.rs",
+        &[
+            Bug::JoinsBehind,
+            Bug::StaleFetchAfterMove,
+            Bug::UnknownEpochKeepsLog,
+            Bug::DeleteRecordsOnLeaderOnly,
+            Bug::TruncationBelowStartIgnored,
+            Bug::EligibleOutlivesCommits,
+            Bug::LostWritesStayEligible,
+            Bug::RepairKeepsEpoch,
+        ],
     ),
 ];
 
-/// The bugs that only the seeds with transactions can find.
-pub const TRANSACTION_BUGS: &[(&str, Bug)] = &[
-    ("no-enrolment", Bug::NoEnrolment),
-    ("enrolment-serial-ignored", Bug::EnrolmentSerialIgnored),
-    ("marker-serial-ignored", Bug::MarkerSerialIgnored),
-    ("stable-before-commit", Bug::StableBeforeCommit),
-    (
-        "snapshot-keeps-later-transactions",
-        Bug::SnapshotKeepsLaterTransactions,
-    ),
-    ("aborts-of-one-segment", Bug::AbortsOfOneSegment),
-    (
-        "missing-abort-index-is-empty",
-        Bug::MissingAbortIndexIsEmpty,
-    ),
-    ("marker-erased-early", Bug::MarkerErasedEarly),
-    ("upload-unstable", Bug::UploadUnstable),
-    ("pending-offsets-ignored", Bug::PendingOffsetsIgnored),
-    ("offsets-serial-ignored", Bug::OffsetsSerialIgnored),
-    (
-        "rewrite-forgets-transactions",
-        Bug::RewriteForgetsTransactions,
-    ),
-    ("markers-before-decision", Bug::MarkersBeforeDecision),
-    ("lost-marker-ignored", Bug::LostMarkerIgnored),
-    ("coordinator-ignores-loss", Bug::CoordinatorIgnoresLoss),
-];
+/// Returns the name for the command line, such as `skip-verify`.
+pub fn name(bug: Bug) -> String {
+    let mut name = String::new();
+    for letter in format!("{bug:?}").chars() {
+        if letter.is_uppercase() && !name.is_empty() {
+            name.push('-');
+        }
+        name.push(letter.to_ascii_lowercase());
+    }
+    name
+}
 
-/// The bugs that only the seeds with disasters can find.
-pub const DISASTER_BUGS: &[(&str, Bug)] = &[
-    ("restore-drops-defaults", Bug::RestoreDropsDefaults),
-    ("recovery-ignores-bucket", Bug::RecoveryIgnoresBucket),
-    (
-        "restore-takes-newest-offsets",
-        Bug::RestoreTakesNewestOffsets,
-    ),
-    ("until-trusts-append-time", Bug::UntilTrustsAppendTime),
-];
+pub fn all() -> impl Iterator<Item = Bug> {
+    let tested = TESTED.iter().flat_map(|(_, bugs)| *bugs).copied();
+    SIMULATED.iter().map(|(bug, ..)| *bug).chain(tested)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(path: &str) -> String {
+        std::fs::read_to_string(format!("{}/../{path}", env!("CARGO_MANIFEST_DIR"))).expect(path)
+    }
+
+    #[test]
+    fn every_planted_bug_has_one_check() {
+        let source = read("broker/log/src/planted.rs");
+        let (_, body) = source.split_once("pub enum Bug {\n").unwrap();
+        let lines = body.lines().map(str::trim).take_while(|line| *line != "}");
+        let mut declared: Vec<&str> = lines.filter(|line| !line.starts_with("//")).collect();
+        let mut listed: Vec<String> = all().map(|bug| format!("{bug:?},")).collect();
+        declared.sort_unstable();
+        listed.sort_unstable();
+        assert_eq!(listed, declared);
+    }
+
+    #[test]
+    fn each_listed_file_plants_its_bugs() {
+        for (path, bugs) in TESTED {
+            let source = read(path);
+            for bug in *bugs {
+                assert!(source.contains(&format!("Bug::{bug:?}")), "{path}: {bug:?}");
+            }
+        }
+    }
+}

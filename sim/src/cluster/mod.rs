@@ -28,7 +28,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use headwater_log::planted::{self, Bug};
 
 pub use self::check::Counts;
-pub use self::scenario::{FIRST_COMPACTION_SEED, FIRST_DISASTER_SEED, FIRST_TRANSACTION_SEED};
+pub use self::scenario::Profile;
 use self::simulation::Simulation;
 use crate::trace::Trace;
 
@@ -40,9 +40,9 @@ pub struct Outcome {
 }
 
 /// Runs a seed, optionally with a planted bug. Violations are caught as panics.
-pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
+pub fn run(profile: Profile, seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
     planted::plant(bug);
-    let mut simulation = Simulation::new(seed, keep_trace);
+    let mut simulation = Simulation::new(profile, seed, keep_trace);
     let result = catch_unwind(AssertUnwindSafe(|| simulation.run()));
     planted::plant(None);
     let failure = result.err().map(|panic| {

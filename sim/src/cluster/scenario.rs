@@ -3,26 +3,24 @@
 
 mod compaction;
 mod disasters;
+mod profile;
 mod transactions;
 
 use clap::ValueEnum as _;
 
 pub(super) use self::compaction::CompactionScenario;
-pub use self::compaction::FIRST_COMPACTION_SEED;
-pub use self::disasters::FIRST_DISASTER_SEED;
 pub(super) use self::disasters::RECOVERY_POINT_MS;
-pub use self::transactions::FIRST_TRANSACTION_SEED;
+pub use self::profile::Profile;
 pub(super) use self::transactions::TransactionScenario;
 use super::admin::{Action, CommandKind};
 use super::faults::Fault;
 use crate::rng::Rng;
 
-/// Each multiple of this number is a seed with [`Scenario::with_churn`]. It is even, so these seeds
-/// have a tier.
+/// Each multiple of this number is a seed with [`Scenario::with_churn`].
 const CHURN_SEED_INTERVAL: u64 = 8;
 
-/// In the seeds from this one on, brokers and consumers have racks.
-const FIRST_RACK_SEED: u64 = 2_000_001;
+/// One in this many seeds of [`Profile::Mixed`] has disasters.
+const DISASTER_SEED_INTERVAL: u64 = 5;
 
 #[derive(Clone, Debug)]
 pub(super) struct Scenario {
@@ -88,29 +86,33 @@ pub(super) struct MessageFaults {
 }
 
 impl Scenario {
-    pub(super) fn for_seed(seed: u64, rng: &mut Rng) -> Scenario {
+    pub(super) fn for_seed(profile: Profile, seed: u64, rng: &mut Rng) -> Scenario {
         let (mut scenario, mut extra) = (Scenario::generate(rng), Rng::new(seed.reverse_bits()));
-        if seed >= FIRST_DISASTER_SEED {
-            return scenario.with_disasters(seed, &mut extra);
+        let is_mixed = profile == Profile::Mixed;
+        scenario.has_racks = is_mixed;
+        if profile == Profile::Disasters
+            || (is_mixed && seed.is_multiple_of(DISASTER_SEED_INTERVAL))
+        {
+            return scenario.with_disasters(profile, seed, &mut extra);
         }
+        scenario.has_refused_connections = seed % 3 != 1;
         if seed.is_multiple_of(CHURN_SEED_INTERVAL) {
             scenario = scenario.with_churn(&mut extra);
         }
-        let has_transactions = seed >= FIRST_TRANSACTION_SEED;
-        if seed >= FIRST_COMPACTION_SEED {
-            if matches!(seed % 4, 1 | 2) {
-                scenario = scenario.with_unstable_replicas(&mut extra);
-            }
-            if !has_transactions || extra.below(2) == 0 {
-                scenario = scenario.with_compaction(&mut extra);
-            }
+        if matches!(profile, Profile::Replication | Profile::Tier) {
+            return scenario;
         }
-        scenario.has_refused_connections = seed % 3 != 1;
-        scenario.has_racks = seed >= FIRST_RACK_SEED;
-        if has_transactions {
-            scenario = scenario.with_transactions(seed, &mut extra);
+        if matches!(seed % 4, 1 | 2) {
+            scenario = scenario.with_unstable_replicas(&mut extra);
         }
-        scenario
+        if profile != Profile::Transactions || extra.below(2) == 0 {
+            scenario = scenario.with_compaction(&mut extra);
+        }
+        if profile == Profile::Compaction {
+            scenario.has_racks = extra.below(2) == 0;
+            return scenario;
+        }
+        scenario.with_transactions(seed, &mut extra)
     }
 
     /// Returns the rack of the broker or consumer with this number, or an empty string.

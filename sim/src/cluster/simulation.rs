@@ -16,7 +16,7 @@ use super::groups::{GroupEvent, Groups};
 use super::machine::{Machine, MachineId};
 use super::network::{Envelope, Network};
 use super::process::{ProcessId, Timer};
-use super::scenario::{MessageFaults, Scenario};
+use super::scenario::{MessageFaults, Profile, Scenario};
 use super::stream::{Direction, StreamId, Streams};
 use super::tier::TierWorld;
 use super::transactions::{TransactionEvent, Transactions};
@@ -97,12 +97,12 @@ pub(super) struct Simulation {
 }
 
 impl Simulation {
-    pub(super) fn new(seed: u64, keeps_trace: bool) -> Simulation {
+    pub(super) fn new(profile: Profile, seed: u64, keeps_trace: bool) -> Simulation {
         let mut rng = Rng::new(seed);
         Simulation {
             now_ms: 0,
             shared_now_ms: Rc::default(),
-            scenario: Scenario::for_seed(seed, &mut rng),
+            scenario: Scenario::for_seed(profile, seed, &mut rng),
             rng,
             queue: BTreeMap::new(),
             event_count: 0,
@@ -120,7 +120,7 @@ impl Simulation {
             consumers: Vec::new(),
             groups: Groups::default(),
             transactions: Transactions::default(),
-            tier: TierWorld::for_seed(seed),
+            tier: profile.has_tier(seed).then(|| TierWorld::for_seed(seed)),
             disasters: Disasters::default(),
             check: Checker::default(),
         }

@@ -2,7 +2,7 @@
 
 use headwater_log::planted::Bug;
 
-use super::{FIRST_DISASTER_SEED, FIRST_TRANSACTION_SEED, run};
+use super::{Profile, run};
 
 /// Seeds that a debug build runs within seconds.
 const SEEDS: u64 = 6;
@@ -10,13 +10,17 @@ const SEEDS: u64 = 6;
 #[test]
 fn clusters_keep_their_promises() {
     for seed in 1..=SEEDS {
-        assert_eq!(run(seed, None, false).failure, None, "seed {seed}");
+        let profile = [Profile::Tier, Profile::Replication][seed as usize % 2];
+        assert_eq!(run(profile, seed, None, false).failure, None, "seed {seed}");
     }
 }
 
 #[test]
 fn a_seed_gives_the_same_trace_to_the_byte() {
-    let (first, second) = (run(1_000, None, true), run(1_000, None, true));
+    let (first, second) = (
+        run(Profile::Tier, 1_000, None, true),
+        run(Profile::Tier, 1_000, None, true),
+    );
     assert!(first.trace.lines() > 100);
     assert!(first.trace.text() == second.trace.text());
 }
@@ -25,16 +29,26 @@ fn a_seed_gives_the_same_trace_to_the_byte() {
 #[test]
 fn a_planted_bug_fails_a_seed_that_passes_without_it() {
     let fails = |seed| {
-        run(seed, Some(Bug::HighWatermarkAhead), false)
-            .failure
-            .is_some()
+        run(
+            Profile::Replication,
+            seed,
+            Some(Bug::HighWatermarkAhead),
+            false,
+        )
+        .failure
+        .is_some()
     };
-    assert!((1..=SEEDS).any(fails));
+    assert!((1..=SEEDS).step_by(2).any(fails));
 }
 
 #[test]
 fn a_stable_end_that_passes_an_uncommitted_marker_is_found() {
-    let outcome = run(FIRST_TRANSACTION_SEED, Some(Bug::StableBeforeCommit), false);
+    let outcome = run(
+        Profile::Transactions,
+        3_000_001,
+        Some(Bug::StableBeforeCommit),
+        false,
+    );
     let failure = outcome.failure.unwrap_or_default();
     assert!(failure.contains("has the stable end"), "{failure}");
 }
@@ -42,19 +56,32 @@ fn a_stable_end_that_passes_an_uncommitted_marker_is_found() {
 /// A tiered object of this seed lists an aborted transaction whose later offsets are lost and reused.
 #[test]
 fn a_lost_abort_hides_no_later_transaction() {
-    assert_eq!(run(FIRST_TRANSACTION_SEED + 63, None, false).failure, None);
+    assert_eq!(
+        run(Profile::Transactions, 3_000_064, None, false).failure,
+        None
+    );
 }
 
 #[test]
 fn a_cluster_returns_from_two_disasters() {
-    assert_eq!(run(FIRST_DISASTER_SEED, None, false).failure, None);
+    assert_eq!(
+        run(Profile::Disasters, 4_000_001, None, false).failure,
+        None
+    );
 }
 
 #[test]
 fn a_restore_that_drops_the_topic_defaults_is_found() {
-    let seeds = FIRST_DISASTER_SEED..FIRST_DISASTER_SEED + SEEDS;
-    let mut failures =
-        seeds.filter_map(|seed| run(seed, Some(Bug::RestoreDropsDefaults), false).failure);
+    let seeds = 1..=SEEDS;
+    let mut failures = seeds.filter_map(|seed| {
+        run(
+            Profile::Disasters,
+            seed,
+            Some(Bug::RestoreDropsDefaults),
+            false,
+        )
+        .failure
+    });
     let failure = failures.next().unwrap_or_default();
     assert!(failure.contains("has other settings"), "{failure}");
 }

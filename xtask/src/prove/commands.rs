@@ -51,12 +51,13 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
     };
     let exhaustive = |command: Command| with_env(command, EXHAUSTIVE_VARIABLE, "1");
     Ok(match proof {
-        Proof::ClusterSimulation => vec![
-            simulator(1, seeds),
-            simulator(FIRST_COMPACTION_SEED, seeds.div_ceil(3)),
-            simulator(FIRST_RACK_SEED, seeds.div_ceil(10)),
-            simulator(FIRST_TRANSACTION_SEED, seeds.div_ceil(6)),
-            simulator(FIRST_DISASTER_SEED, seeds.div_ceil(10)),
+        Proof::ClusterSimulation => vec![simulator(seeds, &[])],
+        // `sim/src/cluster/bugs.rs` names the check for each bug.
+        Proof::PlantedBugs => vec![
+            simulator(seeds, &["--bug=all"]),
+            cargo("test -p headwater-sim --lib bugs::"),
+            cargo("test -p headwater-log -p headwater-tier"),
+            cargo("test -p headwater-model --features search is_found"),
         ],
         Proof::Scale => vec![scale(1_000, 100), scale(10, 10_000)],
         Proof::Model => vec![
@@ -172,19 +173,12 @@ fn kafka_proofs(filters: &str) -> Vec<Command> {
     ]
 }
 
-/// See `sim/README.md`.
-const FIRST_COMPACTION_SEED: u64 = 1_000_001;
-const FIRST_RACK_SEED: u64 = 2_000_001;
-const FIRST_TRANSACTION_SEED: u64 = 3_000_001;
-const FIRST_DISASTER_SEED: u64 = 4_000_001;
-
-fn simulator(first: u64, seeds: u64) -> Command {
+/// The simulator draws new seeds, and prints them.
+fn simulator(seeds: u64, arguments: &[&str]) -> Command {
     let mut command = cargo("run -p headwater-sim");
-    command.args([
-        "--",
-        &format!("--first={first}"),
-        &format!("--seeds={seeds}"),
-    ]);
+    command
+        .args(["--", &format!("--seeds={seeds}")])
+        .args(arguments);
     command
 }
 

@@ -25,8 +25,10 @@ const PACKAGING_SOURCES: &[&str] = &["xtask/src", "LICENSE"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Proof {
-    /// Simulates whole clusters, half of them with a tier.
+    /// Simulates whole clusters with new seeds, over all profiles.
     ClusterSimulation,
+    /// Plants each known bug. The simulator, the model or a test must find it.
+    PlantedBugs,
     /// Simulates the metadata of 100 brokers with 100,000 partitions, and prints its cost. Needs several GiB of memory.
     Scale,
     /// Visits every state of the quorum and of replication within fixed bounds.
@@ -99,7 +101,9 @@ impl Proof {
     /// Returns the paths whose changes require running this proof.
     pub(super) fn inputs(self) -> Vec<&'static str> {
         match self {
-            Proof::ClusterSimulation => [DETERMINISTIC_SOURCES, &["sim"]].concat(),
+            Proof::ClusterSimulation | Proof::PlantedBugs => {
+                [DETERMINISTIC_SOURCES, &["sim"]].concat()
+            }
             Proof::Scale => vec!["broker/core", "sim/src/scale"],
             Proof::Model => vec!["broker/core", "broker/log", "sim/model"],
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],

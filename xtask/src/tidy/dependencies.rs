@@ -269,7 +269,15 @@ const TABLE: &[Rule] = &[
             "headwater-tier",
         ],
         // Nothing with its own threads, clocks or randomness.
-        external: Only(&["anyhow", "async-trait", "bytes", "clap", "futures", "uuid"]),
+        external: Only(&[
+            "anyhow",
+            "async-trait",
+            "bytes",
+            "clap",
+            "futures",
+            "mimalloc",
+            "uuid",
+        ]),
     },
     Rule {
         krate: "headwater-model",

@@ -7,9 +7,6 @@ use crate::cluster::admin::{Action, CommandKind};
 use crate::cluster::faults::Fault;
 use crate::rng::Rng;
 
-/// The seeds from this one on compact their topics. Those below draw nothing for compaction.
-pub const FIRST_COMPACTION_SEED: u64 = 1_000_001;
-
 #[derive(Clone, Copy, Debug)]
 pub(in crate::cluster) struct CompactionScenario {
     pub(in crate::cluster) limits: CompactionLimits,

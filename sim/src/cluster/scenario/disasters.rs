@@ -1,19 +1,16 @@
 //! The parameters of a run whose cluster is destroyed.
 
-use super::Scenario;
+use super::{Profile, Scenario};
 use crate::cluster::admin::{Action, CommandKind};
 use crate::cluster::faults::Fault;
 use crate::rng::Rng;
 
-/// The seeds from this one on have disasters. Those below draw nothing for them.
-pub const FIRST_DISASTER_SEED: u64 = 4_000_001;
-
-/// The brokers' `tier.recovery_point` in these seeds.
+/// The brokers' `tier.recovery_point` in a run with disasters.
 pub(in crate::cluster) const RECOVERY_POINT_MS: u64 = 10_000;
 
 impl Scenario {
     /// Leaves out the faults and commands that lose records, so that only a disaster explains a loss.
-    pub(super) fn with_disasters(mut self, seed: u64, rng: &mut Rng) -> Scenario {
+    pub(super) fn with_disasters(mut self, profile: Profile, seed: u64, rng: &mut Rng) -> Scenario {
         self.faults.retain(|fault| {
             !matches!(
                 fault,
@@ -54,10 +51,10 @@ impl Scenario {
             has_refused_connections: rng.below(3) > 0,
             ..self
         };
-        if rng.below(2) == 0 {
+        if profile == Profile::Mixed || rng.below(2) == 0 {
             scenario = scenario.with_compaction(rng);
         }
-        if rng.below(4) > 0 {
+        if profile == Profile::Mixed || rng.below(4) > 0 {
             // Only the producers are drawn, because some of those seeds have losses or no faults.
             scenario.transactions = scenario.clone().with_transactions(seed, rng).transactions;
         }

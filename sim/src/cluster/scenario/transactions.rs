@@ -5,9 +5,6 @@ use crate::cluster::admin::{Action, CommandKind};
 use crate::cluster::faults::Fault;
 use crate::rng::Rng;
 
-/// The seeds from this one on have transactions. Those below draw nothing for them.
-pub const FIRST_TRANSACTION_SEED: u64 = 3_000_001;
-
 /// Each multiple of this number has no faults of brokers, messages or the tier. It is odd, so half of
 /// these seeds have a tier.
 const HEALTHY_SEED_INTERVAL: u64 = 9;
@@ -45,7 +42,7 @@ impl Scenario {
     }
 
     pub(super) fn with_transactions(mut self, seed: u64, rng: &mut Rng) -> Scenario {
-        self.has_racks = rng.below(2) == 0;
+        self.has_racks |= rng.below(2) == 0;
         if let Some(compaction) = &mut self.compaction {
             // A topic that awaits the upgrade would also keep transactions from starting.
             compaction.is_upgraded_late = false;

@@ -27,7 +27,6 @@ pub(super) use self::process::CommitReply;
 use self::process::{Task, TierProcess};
 use self::runtime::{Runtime, SPEEDUP};
 use super::process::ProcessId;
-use super::scenario::FIRST_DISASTER_SEED;
 use super::simulation::Simulation;
 use crate::bucket::Bucket;
 use crate::rng::Rng;
@@ -55,11 +54,7 @@ pub(super) struct TierWorld {
 }
 
 impl TierWorld {
-    /// Returns a tier for an even seed, and for one with disasters.
-    pub(super) fn for_seed(seed: u64) -> Option<TierWorld> {
-        if !seed.is_multiple_of(2) && seed < FIRST_DISASTER_SEED {
-            return None;
-        }
+    pub(super) fn for_seed(seed: u64) -> TierWorld {
         let mut rng = Rng::new(!seed);
         let settings = TierSettings {
             shares_disk: rng.below(3) == 0,
@@ -75,14 +70,14 @@ impl TierWorld {
         let runtime = Runtime::new(rng);
         runtime.after(1_000, Simulation::inject_store_outage);
         runtime.after(1_000, Simulation::start_cold_reader);
-        Some(TierWorld {
+        TierWorld {
             settings,
             runtime,
             bucket: Bucket::default(),
             check,
             processes: BTreeMap::new(),
             tasks: BTreeMap::new(),
-        })
+        }
     }
 
     pub(super) fn advance_to(&self, now_ms: u64) {

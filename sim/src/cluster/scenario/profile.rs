@@ -1,0 +1,45 @@
+//! Profiles: the features that a run may use. Its seed draws everything else.
+
+use std::fmt;
+
+use clap::ValueEnum;
+
+use crate::rng::Rng;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub enum Profile {
+    /// The quorum, replicas and groups, without a tier.
+    Replication,
+    /// The same with a tier.
+    Tier,
+    /// Compacted topics, and groups that mix protocols. Some seeds have a tier or racks.
+    Compaction,
+    /// Transactions and copy jobs. Some seeds have a tier, compaction or racks.
+    Transactions,
+    /// The cluster is destroyed twice, and restored or recovered.
+    Disasters,
+    /// A tier, compaction, transactions and racks at once. Some seeds also have disasters.
+    Mixed,
+}
+
+impl Profile {
+    /// Picks one of `profiles`. Taking turns would tie it to the seed's remainders, which select scenarios.
+    pub fn for_seed(profiles: &[Profile], seed: u64) -> Profile {
+        *Rng::new(seed.rotate_left(32)).choose(profiles)
+    }
+
+    pub(in crate::cluster) fn has_tier(self, seed: u64) -> bool {
+        match self {
+            Profile::Replication => false,
+            Profile::Compaction | Profile::Transactions => seed.is_multiple_of(2),
+            Profile::Tier | Profile::Disasters | Profile::Mixed => true,
+        }
+    }
+}
+
+impl fmt::Display for Profile {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let value = self.to_possible_value().expect("no profile is hidden");
+        formatter.write_str(value.get_name())
+    }
+}
