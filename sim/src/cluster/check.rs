@@ -7,6 +7,7 @@ mod health;
 mod history;
 mod liveness;
 mod metadata;
+mod progress;
 mod recovery;
 mod replicas;
 mod transactions;

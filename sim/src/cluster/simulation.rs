@@ -25,10 +25,6 @@ use crate::trace::Trace;
 
 /// Producers continue for this long after the last fault.
 const SETTLE_MS: u64 = 3_000;
-/// Deadline for the recovery, including the operator's remedies and the consumers' backlog.
-const RECOVERY_MS: u64 = 300_000;
-/// Transactions add records, and a consumer may read thousands of tiny objects from the tier again.
-const TRANSACTIONS_RECOVERY_MS: u64 = 900_000;
 const SUPERVISION_INTERVAL_MS: u64 = 500;
 
 pub(super) enum Event {
@@ -158,7 +154,6 @@ impl Simulation {
 
     /// Ends the faults, and runs until the cluster has recovered.
     pub(super) fn recover(&mut self) {
-        let start_ms = self.now_ms;
         self.phase = Phase::Settling;
         self.end_faults();
         self.end_group_faults();
@@ -166,15 +161,7 @@ impl Simulation {
         self.end_tier_faults();
         self.run_until(self.now_ms + SETTLE_MS);
         self.phase = Phase::Draining;
-        let transactions = self.scenario.transactions;
-        let recovery_ms = transactions.map_or(RECOVERY_MS, |_| TRANSACTIONS_RECOVERY_MS);
-        while let Err(missing) = self.has_recovered() {
-            let is_in_time = self.now_ms < start_ms + recovery_ms;
-            assert!(is_in_time, "the cluster does not recover: {missing}");
-            self.note(format_args!("not recovered: {missing}"));
-            self.apply_remedies();
-            self.run_until(self.now_ms + 1_000);
-        }
+        self.await_recovery();
         self.note(format_args!("the cluster has recovered"));
     }
 

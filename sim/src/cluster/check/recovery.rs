@@ -3,13 +3,46 @@
 use headwater_core::metadata::{AdminState, Partition};
 use headwater_log::PartitionKey;
 
+use super::progress::RecoveryProgress;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
+/// The error describes what is missing.
+type Stage = fn(&mut Simulation) -> Result<(), String>;
+
+/// Each stage requires the earlier ones.
+const STAGES: [Stage; 7] = [
+    Simulation::have_brokers_recovered,
+    Simulation::have_partitions_recovered,
+    Simulation::have_clients_finished,
+    |simulation| simulation.check_groups_recovered(),
+    Simulation::have_transactions_ended,
+    Simulation::has_tier_recovered,
+    Simulation::has_compaction_finished,
+];
+
 impl Simulation {
-    /// Checks that brokers are live, partitions have leaders, full ISRs and equal replicas, and no
-    /// client is waiting. The error describes what is missing.
-    pub(in crate::cluster) fn has_recovered(&mut self) -> Result<(), String> {
+    /// Applies the operator's remedies until all stages are complete at once.
+    pub(in crate::cluster) fn await_recovery(&mut self) {
+        let mut progress = RecoveryProgress::default();
+        while let Some((stage, missing)) = self.first_incomplete_stage() {
+            assert!(
+                !self.is_stalled(&mut progress, stage),
+                "the recovery makes no progress: {missing}"
+            );
+            self.note(format_args!("not recovered: {missing}"));
+            self.apply_remedies();
+            self.run_until(self.now_ms + 1_000);
+        }
+        self.audit_transactions();
+    }
+
+    fn first_incomplete_stage(&mut self) -> Option<(usize, String)> {
+        let mut stages = STAGES.iter().enumerate();
+        stages.find_map(|(index, stage)| Some((index, stage(self).err()?)))
+    }
+
+    fn have_brokers_recovered(&mut self) -> Result<(), String> {
         let image = self.check.image.clone();
         for id in self.machine_ids() {
             let serving = self
@@ -28,6 +61,12 @@ impl Simulation {
                 return Err(format!("{broker:?}"));
             }
         }
+        Ok(())
+    }
+
+    /// Checks that partitions have leaders, full ISRs and equal replicas.
+    fn have_partitions_recovered(&mut self) -> Result<(), String> {
+        let image = self.check.image.clone();
         if image.is_cleanup_paused() {
             return Err("cleanup is paused".to_owned());
         }
@@ -43,23 +82,22 @@ impl Simulation {
                 self.has_replica_recovered(id, key, partition)?;
             }
         }
+        Ok(())
+    }
+
+    fn have_clients_finished(&mut self) -> Result<(), String> {
         if let Some(producer) = self.producers.iter().find(|it| it.is_waiting()) {
             return Err(format!("a producer of {:?} waits", producer.key));
         }
         for consumer in &self.consumers {
             let (key, end) = (consumer.key, self.check.history(consumer.key).end);
-            if consumer.position < end && image.partition(key).is_some() {
+            if consumer.position < end && self.check.image.partition(key).is_some() {
                 return Err(format!(
                     "a consumer of {key:?} is at {}, not {end}",
                     consumer.position
                 ));
             }
         }
-        self.check_groups_recovered()?;
-        self.have_transactions_ended()?;
-        self.has_tier_recovered()?;
-        self.has_compaction_finished()?;
-        self.audit_transactions();
         Ok(())
     }
 

@@ -80,6 +80,17 @@ pub(super) struct Transactions {
     ledger: Ledger,
 }
 
+impl Transactions {
+    /// Returns the time for which an abandoned transaction may stay open.
+    pub(super) fn timeout_ms_max(&self) -> u64 {
+        self.jobs
+            .iter()
+            .map(|job| job.timeout_ms)
+            .max()
+            .map_or(0, u64::from)
+    }
+}
+
 impl Simulation {
     pub(super) fn schedule_transactions(&mut self) {
         if self.scenario.transactions.is_some() {

@@ -1,0 +1,82 @@
+//! Bounds a recovery by its progress. A backlog may take any time, but it must keep shrinking.
+
+use std::collections::BTreeMap;
+
+use headwater_core::ids::BrokerId;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use crate::cluster::machine::MachineId;
+use crate::cluster::simulation::Simulation;
+
+/// Covers a pause of 35 s that outlasts the other faults, and a failover.
+const STALL_MS_MAX: u64 = 60_000;
+
+/// An offset in a partition that rises during a recovery.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cursor {
+    Consumer(usize),
+    InSync(BrokerId),
+    LogEnd(MachineId),
+    CompactedEnd(MachineId),
+    TierEnd,
+    TierCompactedEnd,
+}
+
+/// Only a new maximum counts, and only within the backlog. A cluster that repeats work, or keeps
+/// writing, therefore stalls too.
+#[derive(Default)]
+pub(super) struct RecoveryProgress {
+    /// The committed ends when the recovery began.
+    backlog: BTreeMap<PartitionKey, Offset>,
+    cursors: BTreeMap<(PartitionKey, Cursor), Offset>,
+    stage: Option<usize>,
+    advanced_ms: u64,
+}
+
+impl Simulation {
+    /// Whether a recovery that is at `stage` has made no progress for too long.
+    pub(super) fn is_stalled(&mut self, progress: &mut RecoveryProgress, stage: usize) -> bool {
+        if progress.stage < Some(stage) {
+            (progress.stage, progress.advanced_ms) = (Some(stage), self.now_ms);
+        }
+        for (key, cursor, offset) in self.cursors() {
+            let end = *progress
+                .backlog
+                .entry(key)
+                .or_insert(self.check.committed_end(key));
+            let highest = progress.cursors.entry((key, cursor)).or_default();
+            if *highest < offset.min(end) {
+                (*highest, progress.advanced_ms) = (offset.min(end), self.now_ms);
+            }
+        }
+        self.now_ms - progress.advanced_ms > STALL_MS_MAX + self.transactions.timeout_ms_max()
+    }
+
+    fn cursors(&mut self) -> Vec<(PartitionKey, Cursor, Offset)> {
+        let consumers = self.consumers.iter().enumerate();
+        let mut cursors: Vec<_> = consumers
+            .map(|(index, consumer)| (consumer.key, Cursor::Consumer(index), consumer.position))
+            .collect();
+        for (key, partition) in self.check.image.clone().all_partitions() {
+            let mut add = |cursor, offset| cursors.push((key, cursor, offset));
+            for broker in &partition.isr {
+                add(Cursor::InSync(*broker), Offset::MAX);
+            }
+            if let Some(head) = partition.tier {
+                add(Cursor::TierEnd, head.end);
+                add(Cursor::TierCompactedEnd, head.compacted_end);
+            }
+            for id in self.machine_ids() {
+                if let Some(state) = self.serving(id).and_then(|it| it.replicas.state(key)) {
+                    add(Cursor::LogEnd(id), state.view.end());
+                    add(
+                        Cursor::CompactedEnd(id),
+                        state.view.compaction().compacted_end,
+                    );
+                }
+            }
+        }
+        cursors
+    }
+}
