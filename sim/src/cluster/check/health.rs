@@ -57,14 +57,13 @@ impl Simulation {
             self.is_usable(consumer.server(), key) && !self.awaits_store(key, position);
         let exists = self.check.image.partition(key).is_some();
         let history = self.check.history(key);
-        let is_intact = !history.is_abandoned && history.damaged_on.is_none();
         let end = match isolation {
             Isolation::Uncommitted => history.end,
             // A replica may hold an open transaction that the history lacks.
             Isolation::Committed if history.may_lose() || history.has_gap => Offset::ZERO,
             Isolation::Committed => history.first_open(Offset::ZERO).unwrap_or(history.end),
         };
-        let is_waiting = exists && is_reachable && is_intact && position < end;
+        let is_waiting = exists && is_reachable && !history.is_abandoned && position < end;
         let current = (position, self.now_ms);
         let read = self.check.health.reads.entry(index).or_insert(current);
         if !is_waiting || read.0 != position {

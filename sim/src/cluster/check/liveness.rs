@@ -179,7 +179,8 @@ impl Simulation {
             .filter(|id| self.machine(**id).broker.is_none());
         let is_blocked = 2 * joining.count() > machines.len() || self.awaits_other_replica(key);
         let history = self.check.history(key);
-        let is_exempt = history.is_abandoned || history.damaged_on.is_some() || is_blocked;
+        let is_exempt = history.is_abandoned || is_blocked;
+        let damaged_on = history.damaged_on;
         // An operator who keeps draining its brokers can keep the leadership moving.
         let replica = |id: &BrokerId| (*id, image.broker(*id).map(|it| it.admin_state));
         let replicas = partition.replicas.iter().map(replica).collect();
@@ -196,9 +197,12 @@ impl Simulation {
             return;
         }
         self.assert_reported_unhealthy(key, "commits nothing");
-        let Some(brokers) = self.undisturbed_majority(RECORDS_BOUND_MS) else {
+        let Some(mut brokers) = self.undisturbed_majority(RECORDS_BOUND_MS) else {
             return;
         };
+        // No follower can copy past the damage, so the intact replicas must suffice.
+        let damaged = damaged_on.and_then(|id| self.machine(id).broker);
+        brokers.retain(|id| Some(*id) != damaged);
         let may_lead = |(id, since_ms): (&BrokerId, &u64)| {
             brokers.contains(id) && self.now_ms - since_ms >= RECORDS_BOUND_MS
         };
