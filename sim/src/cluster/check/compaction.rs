@@ -15,7 +15,7 @@ use headwater_core::node::PublishedState;
 use headwater_core::replica::LogMatch;
 use headwater_log::compact::CompactionConfig;
 use headwater_log::{LogView, PartitionKey};
-use headwater_record::{Batch, LeaderEpoch, Offset, StoredRecord, batches};
+use headwater_record::{Batch, Offset, StoredRecord, batches};
 
 use super::{History, Isolation, records_of};
 use crate::cluster::machine::MachineId;
@@ -92,9 +92,13 @@ impl Simulation {
         }
         let is_counted = self.was_always_counted(id, key);
         let history = self.check.history(key);
-        if state.leading_epoch.is_some() {
-            history.compaction.has_former_replica_led |= !is_counted;
-            let erase_end = &mut history.compaction.disk_erase_end;
+        if let Some(epoch) = state.leading_epoch {
+            let compaction = &mut history.compaction;
+            if compaction.leader_epoch < epoch && !is_counted {
+                compaction.unerased_end = compaction.disk_erase_end;
+            }
+            compaction.leader_epoch = compaction.leader_epoch.max(epoch);
+            let erase_end = &mut compaction.disk_erase_end;
             *erase_end = state.view.compaction().erase_end.max(*erase_end);
         }
         if state.log_match != LogMatch::MustCopyAgain
@@ -103,7 +107,8 @@ impl Simulation {
         {
             return;
         }
-        let event = if history.loss_epoch > LeaderEpoch::default() {
+        let predates_loss = state.view.last_epoch().unwrap_or_default() < history.loss_epoch;
+        let event = if predates_loss {
             "compaction: replicas copied again after a loss"
         } else {
             let (end, progress) = (state.view.end(), state.view.compaction());
@@ -232,32 +237,31 @@ impl Simulation {
         let is_counted = self.was_always_counted(id, key);
         let mut records = self.tiered_records(key, view.log_start()..view.local_start());
         let history = self.check.history(key);
-        let is_current = is_counted && !history.compaction.has_former_replica_led;
-        if is_current && history.loss_epoch == LeaderEpoch::default() {
+        if is_counted {
             let erase_end = history.compaction.disk_erase_end;
             let source = format!("{id} holds {key:?} below the erase end {erase_end}");
             history.check_deleted(
                 local.iter().filter(|it| it.record.value.is_some()),
-                erase_end,
+                history.compaction.unerased_end..erase_end,
                 &source,
             );
         }
         records.extend(local);
-        history.check_deleted(&records, end, &format!("{id} serves {key:?}"));
+        history.check_deleted(&records, Offset::ZERO..end, &format!("{id} serves {key:?}"));
         records
     }
 }
 
 impl History {
-    /// Checks that these records leave no value for a key that was finally deleted below `end`.
+    /// Checks that these records leave no value for a key that was finally deleted at one of `offsets`.
     pub(in crate::cluster) fn check_deleted<'a>(
         &self,
         records: impl IntoIterator<Item = &'a StoredRecord>,
-        end: Offset,
+        offsets: Range<Offset>,
         source: &str,
     ) {
         let table = self.table_of(records);
-        for (tombstone, key) in self.compaction.final_tombstones(Offset::ZERO..end) {
+        for (tombstone, key) in self.compaction.final_tombstones(offsets) {
             if let Some(offset) = table.get(key) {
                 panic!("{source} with the value at {offset}, which {tombstone} has deleted");
             }

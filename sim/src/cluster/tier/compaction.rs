@@ -37,7 +37,7 @@ impl Simulation {
         let source = format!("{head:?} serves {key:?}");
         self.check
             .history(key)
-            .check_deleted(&records, head.end, &source);
+            .check_deleted(&records, Offset::ZERO..head.end, &source);
     }
 
     /// Returns the records that the newest head has at these offsets.

@@ -24,10 +24,15 @@ pub(in crate::cluster) struct CompactionHistory {
     pub(in crate::cluster) tier_erase_end: Offset,
     /// Below this offset, records may have been removed in favour of others that were then lost.
     pub(in crate::cluster) loss_end: Offset,
+    /// The values below `loss_end` that no lost record had replaced.
+    unaffected: BTreeSet<Offset>,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
-    /// Whether one of them has led, so that others may have copied its old records.
-    pub(in crate::cluster) has_former_replica_led: bool,
+    /// The erase end when one of them last became the leader. Others may have copied its values for
+    /// the tombstones below.
+    pub(in crate::cluster) unerased_end: Offset,
+    /// The latest epoch whose leader was observed.
+    pub(in crate::cluster) leader_epoch: LeaderEpoch,
     /// The erase end at the last time that each machine's log was empty.
     pub(in crate::cluster) erase_ends_when_empty: BTreeMap<MachineId, Offset>,
     latest: BTreeMap<Bytes, Offset>,
@@ -70,12 +75,18 @@ impl CompactionHistory {
 
     pub(in crate::cluster) fn may_be_removed(&self, offset: Offset) -> bool {
         let is_replaceable = self.finals.get(&offset).is_none_or(Option::is_some);
-        offset < self.compacted_end && (is_replaceable || offset < self.loss_end)
+        offset < self.compacted_end && (is_replaceable || self.is_affected_by_loss(offset))
+    }
+
+    fn is_affected_by_loss(&self, offset: Offset) -> bool {
+        offset < self.loss_end && !self.unaffected.contains(&offset)
     }
 
     fn finals_in(&self, offsets: Range<Offset>) -> impl Iterator<Item = (&Offset, &Option<Bytes>)> {
-        let start = offsets.start.max(self.loss_end).min(offsets.end);
-        self.finals.range(start..offsets.end)
+        let finals = self
+            .finals
+            .range(offsets.start.min(offsets.end)..offsets.end);
+        finals.filter(|(offset, _)| !self.is_affected_by_loss(**offset))
     }
 
     pub(super) fn add(&mut self, batch: &Batch) {
@@ -104,6 +115,10 @@ impl CompactionHistory {
         let position = |it: &Batch| (it.header().leader_epoch, it.header().base_offset);
         self.lost
             .extend(lost.into_iter().map(|it| (position(&it), it)));
+        let values = self
+            .finals_in(Offset::ZERO..end)
+            .filter(|(_, deleted)| deleted.is_none());
+        self.unaffected = values.map(|(offset, _)| *offset).collect();
         self.loss_end = self.loss_end.max(end);
         self.disk_erase_end = self.disk_erase_end.min(end);
         self.latest.clear();
