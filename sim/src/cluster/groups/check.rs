@@ -5,7 +5,7 @@ mod offsets;
 mod ownership;
 mod rewrite;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::group::classic::Request as ClassicRequest;
 use headwater_core::group::consumer::MemberEpoch;
@@ -51,9 +51,12 @@ pub(super) struct GroupCheck {
     initial_partitions: BTreeMap<TopicId, u32>,
     /// The time at which each member's last request reached a broker.
     last_request_ms: BTreeMap<MemberId, u64>,
-    /// The number of losses in the group's log. Epochs repeat after one, so they no longer order the
-    /// owners of a partition.
+    /// The number of losses in the group's log.
     loss_count: usize,
+    /// The time of the last one. Epochs repeat after it, so earlier ones are not comparable.
+    last_loss: Sequence,
+    /// The partitions whose commits were all lost, so that a member may start at the log end.
+    reset_partitions: BTreeSet<PartitionKey>,
 }
 
 impl GroupCheck {
@@ -67,12 +70,15 @@ impl GroupCheck {
         for start in losses.skip(self.loss_count) {
             self.loss_count += 1;
             self.offsets.forget_from(start);
+            self.last_loss = self.next_sequence();
+            self.ownership = OwnershipCheck::default();
+            self.generations = GenerationCheck::default();
+            self.initial_partitions.clear();
+            let read = self.consumed.keys();
+            self.reset_partitions
+                .extend(read.filter(|key| self.offsets.acknowledged(**key).is_none()));
         }
         self.offsets.log_end = end;
-    }
-
-    pub(super) fn has_lost_records(&self) -> bool {
-        self.loss_count > 0
     }
 
     /// Returns the offset of the last acknowledged commit.
@@ -107,9 +113,6 @@ impl GroupCheck {
                 self.offsets
                     .check_read(*partition, committed, exchange.arrived);
             }
-        }
-        if self.has_lost_records() {
-            return now;
         }
         self.generations.on_response(exchange, now);
         match (exchange.request, exchange.result) {
@@ -194,7 +197,7 @@ impl GroupCheck {
 
     /// Records that a member reads a partition under an assignment.
     pub(super) fn acquire(&mut self, partition: PartitionKey, reader: &Reader) {
-        if !self.has_lost_records() {
+        if reader.assigned >= self.last_loss {
             self.ownership.acquire(partition, reader);
         }
     }
@@ -214,7 +217,9 @@ impl GroupCheck {
         let first = if is_added { Offset::ZERO } else { start };
         let consumed = *self.consumed.entry(partition).or_insert(first);
         assert!(
-            start <= consumed || self.offsets.is_edited() || self.has_lost_records(),
+            start <= consumed
+                || self.offsets.is_edited()
+                || self.reset_partitions.contains(&partition),
             "records {consumed} to {start} of {partition:?} are skipped"
         );
     }

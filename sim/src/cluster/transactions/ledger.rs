@@ -10,7 +10,6 @@ use std::ops::Range;
 
 use headwater_core::group;
 use headwater_core::ids::PartitionIdx;
-use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::transaction::{Decision, Producer, Serial, TransactionOutcome};
 use headwater_log::PartitionKey;
 use headwater_record::{Marker, Offset};
@@ -32,6 +31,8 @@ pub(super) struct Transaction {
     pub(super) copied: Option<Range<Offset>>,
     /// The serial under which the group holds its offset.
     pub(super) offsets_serial: Option<Serial>,
+    /// The records of its offset in the group's log.
+    offset_records: Option<CoordinatorRecords>,
     /// Whether the producer has asked for a commit. All its batches are then acknowledged.
     pub(super) may_commit: bool,
     outcome: Option<TransactionOutcome>,
@@ -52,6 +53,7 @@ impl Transaction {
     pub(super) fn new(
         job: usize,
         records: CoordinatorRecords,
+        offset_records: Option<CoordinatorRecords>,
         producer: Producer,
         copied: Option<Range<Offset>>,
     ) -> Transaction {
@@ -61,6 +63,7 @@ impl Transaction {
             producer,
             copied,
             offsets_serial: None,
+            offset_records,
             may_commit: false,
             outcome: None,
         }
@@ -266,22 +269,10 @@ impl Simulation {
                 .filter(|(_, it)| it.job == job)
                 .map(|(number, _)| number)
                 .collect();
-            // A job repeats or skips the input of a lost commit, which shifts all its later copies.
-            let offsets = CoordinatorRecords {
-                partition: source.group.partition(GROUPS_TOPIC_PARTITIONS),
-                earlier_losses: 0,
-                end: Offset::MAX,
-            };
-            if self.may_be_lost(offsets)
-                || numbers.iter().any(|number| {
-                    self.follows_late_request(*number) || self.may_have_lost_decision(*number)
-                })
-            {
-                self.check.counts.count("transactions: exempt copies");
-                continue;
-            }
             let start = self.transactions.jobs[job].first_position;
-            let end = self.check_copied_ranges(start.unwrap_or_default(), &numbers);
+            let Some(end) = self.check_copied_ranges(start.unwrap_or_default(), &numbers) else {
+                continue;
+            };
             let position = self.transactions.instances[self.transactions.jobs[job].newest].position;
             assert_eq!(
                 position,
@@ -295,10 +286,34 @@ impl Simulation {
         }
     }
 
-    /// Returns the end of the copied offsets.
-    fn check_copied_ranges(&mut self, start: Offset, numbers: &[usize]) -> Offset {
-        let mut committed = Vec::new();
+    fn may_have_lost_offset(&mut self, number: usize) -> bool {
+        let ledger = &self.transactions.ledger;
+        let transaction = &ledger.transactions[number];
+        let Some(written) = transaction.offset_records else {
+            return false;
+        };
+        let marker = transaction
+            .offsets_serial
+            .and_then(|serial| ledger.ended_offsets.get(&(transaction.producer.id, serial)))
+            .filter(|marker| marker.earlier_losses == written.earlier_losses);
+        self.may_be_lost(marker.copied().unwrap_or(written))
+    }
+
+    /// Returns the end of the copied offsets, unless no commit follows the last exempt transaction.
+    fn check_copied_ranges(&mut self, start: Offset, numbers: &[usize]) -> Option<Offset> {
+        let mut end = Some(start);
         for &number in numbers {
+            if self.follows_late_request(number)
+                || self.may_have_lost_decision(number)
+                || self.may_have_lost_offset(number)
+            {
+                // The next commit may repeat or skip this transaction's input.
+                self.check
+                    .counts
+                    .count("transactions: exempt from the check of copies");
+                end = None;
+                continue;
+            }
             let ledger = &self.transactions.ledger;
             let transaction = &ledger.transactions[number];
             let serial = transaction
@@ -308,13 +323,16 @@ impl Simulation {
                 self.check_outcome(number, outcome, "its group");
             }
             let transaction = &self.transactions.ledger.transactions[number];
-            if transaction.outcome == Some(TransactionOutcome::Commit) {
-                committed.extend(transaction.copied.clone().map(|it| (number, it)));
+            if let (Some(TransactionOutcome::Commit), Some(copied)) =
+                (transaction.outcome, &transaction.copied)
+            {
+                assert!(
+                    end.is_none_or(|end| end == copied.start),
+                    "transaction {number} copies {copied:?} after {end:?}"
+                );
+                end = Some(copied.end);
             }
         }
-        committed.into_iter().fold(start, |end, (number, copied)| {
-            assert_eq!(copied.start, end, "transaction {number} copies {copied:?}");
-            copied.end
-        })
+        end
     }
 }

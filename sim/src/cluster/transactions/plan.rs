@@ -119,11 +119,14 @@ impl Simulation {
                 Step::Write(batches)
             });
         }
+        let mut offset_records = None;
         if let Some((source, copied)) = source
             .zip(copied.as_ref())
             .filter(|_| !aborts || self.rng.below(2) == 0)
         {
-            let participant = Participant::Offsets(source.group.partition(GROUPS_TOPIC_PARTITIONS));
+            let partition = source.group.partition(GROUPS_TOPIC_PARTITIONS);
+            offset_records = Some(self.future_records(partition));
+            let participant = Participant::Offsets(partition);
             steps.extend(is_v1.then(|| Step::Enrol(vec![participant])));
             steps.push(Step::CommitOffset(participant, copied.end));
         }
@@ -141,7 +144,7 @@ impl Simulation {
         }));
         let records = self.future_records(self.transactions.instances[index].id.partition());
         let instance = &mut self.transactions.instances[index];
-        let transaction = Transaction::new(instance.job, records, producer, copied);
+        let transaction = Transaction::new(instance.job, records, offset_records, producer, copied);
         self.transactions.ledger.transactions.push(transaction);
         (instance.steps, instance.transaction) = (steps.into(), Some(number));
     }

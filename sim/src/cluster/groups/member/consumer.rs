@@ -87,7 +87,7 @@ impl ConsumerMember {
         let is_settled =
             self.epoch == response.epoch && self.pending.is_none() && !self.must_report;
         assert!(
-            !is_settled || response.revoking.is_empty() || context.check.has_lost_records(),
+            !is_settled || response.revoking.is_empty(),
             "{} will never report on {:?}",
             self.id,
             response.revoking
