@@ -121,6 +121,11 @@ impl Quorum {
             return;
         }
         if !is_rejected {
+            // A follower reports its own commit index for a snapshot. That exceeds this log if a
+            // majority of the disks was restored from old copies.
+            if match_index > self.log.last().index {
+                return;
+            }
             follower.match_index = follower.match_index.max(match_index);
             follower.next_index = follower.next_index.max(match_index + 1);
             follower.snapshot_sent_ms = None;
@@ -131,7 +136,7 @@ impl Quorum {
             // `match_index` may drop below a previously acknowledged index, because the follower's
             // disk may have been restored from an old copy.
             follower.match_index = follower.match_index.min(match_index);
-            follower.next_index = match_index + 1;
+            follower.next_index = match_index.saturating_add(1);
         }
     }
 

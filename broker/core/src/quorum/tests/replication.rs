@@ -121,3 +121,23 @@ fn a_new_leader_rejects_proposals_until_it_has_applied_a_long_inherited_log() {
     script.settle(&[2, 3]);
     script.write(2);
 }
+
+#[test]
+fn a_response_beyond_the_leaders_log_commits_nothing() {
+    let mut script = Script::stable(3);
+    let (term, last) = (script.term(1), script.write(1).index);
+    for (match_index, is_rejected) in [(last + 1, false), (u64::MAX, false), (u64::MAX, true)] {
+        for follower in [2, 3] {
+            script.inject(
+                follower,
+                1,
+                term,
+                Body::AppendResponse {
+                    match_index,
+                    is_rejected,
+                },
+            );
+        }
+        assert_eq!(script.broker(1).commit_index, last - 1);
+    }
+}
