@@ -1,5 +1,6 @@
 //! Tests of the tier against a fault-free store: round trips, and containment of corruption.
 
+mod aborted;
 mod compaction;
 mod damage;
 mod fixture;

@@ -363,3 +363,43 @@ fn a_late_copy_of_a_lost_marker_does_not_end_the_next_transaction() {
     harness.append(marker(0, 1));
     assert_eq!(markers(&harness), [(Abort, None)]);
 }
+
+#[test]
+fn an_unclean_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
+    for (has_marker, local_start) in [(true, 0), (false, 2)] {
+        let mut harness = leader();
+        harness.run(Input::Configure(ReplicaConfig {
+            tiering: true,
+            ..config(Durability::Fsync)
+        }));
+        open(&mut harness, 0, 1);
+        if has_marker {
+            end(&mut harness, 1, Commit, None);
+        }
+        harness.run(support::follow_after_loss(5, 5));
+        harness.run(Input::Tiered {
+            start: Offset::ZERO,
+            end: Offset::new(2),
+            compacted_end: Offset::ZERO,
+            eager_local_deletion: false,
+        });
+        harness.run(Input::Lead {
+            unclean: Some(UncleanElection {
+                loss_epoch: LeaderEpoch(5),
+                tier_epoch: LeaderEpoch(1),
+                record_epoch: Some(LeaderEpoch(1)),
+            }),
+            successors: None,
+            epoch: LeaderEpoch(6),
+            partition_epoch: 1,
+            in_sync: Vec::new(),
+            followers: Vec::new(),
+            absent: Vec::new(),
+        });
+        let log = harness.replica.log();
+        assert_eq!(
+            (log.log_start().get(), log.local_start().get()),
+            (0, local_start)
+        );
+    }
+}
