@@ -141,7 +141,7 @@ impl Coordinator {
             self.sessions_start_ms = now_ms;
         }
         self.context = *context;
-        let log_bytes = self.outbox.log_bytes();
+        let (log_end, log_bytes) = (self.outbox.end(), self.outbox.log_bytes());
         for input in inputs {
             self.apply(input);
         }
@@ -150,7 +150,28 @@ impl Coordinator {
             self.fire_transaction_timers();
             self.rewrite(log_bytes);
         }
+        self.check_invariants(log_end);
         self.outbox.take()
+    }
+
+    /// Runs in every build, and visits no group. The conditions hold for any replayed log.
+    fn check_invariants(&self, end_before: Offset) {
+        let (rewritten_from, end) = (self.rewritten_from, self.outbox.end());
+        assert!(
+            end_before <= end,
+            "the log end has moved back from {end_before} to {end}"
+        );
+        let rewrite_start = self.rewrite.as_ref().map_or(end, |it| it.start);
+        assert!(
+            [rewritten_from, rewrite_start, end].is_sorted(),
+            "the rewrites at {rewritten_from} and {rewrite_start} and the log end {end} are out of order"
+        );
+        assert!(
+            self.timers.len() <= self.groups.count(),
+            "a timer has no group"
+        );
+        self.outbox.check_invariants();
+        self.check_transaction_invariants();
     }
 
     /// Shuts down after a failed append or a loss of leadership. All pending requests are rejected,

@@ -106,6 +106,18 @@ impl Outbox {
         self.log_bytes -= bytes;
     }
 
+    /// Asserts that each held output waits for a record that is written and not yet committed.
+    pub(super) fn check_invariants(&self) {
+        let (high_watermark, end) = (self.high_watermark, self.end_offset);
+        let bounds = [self.held.first_key_value(), self.held.last_key_value()];
+        for (&offset, _) in bounds.into_iter().flatten() {
+            assert!(
+                high_watermark < offset && offset <= end,
+                "an output waits for {offset}, with the high watermark {high_watermark} and the log end {end}"
+            );
+        }
+    }
+
     /// Takes the outputs that are ready.
     pub(super) fn take(&mut self) -> Vec<Output> {
         self.end_batch();

@@ -460,6 +460,10 @@ impl Groups {
             .range::<GroupKey, _>((after.map_or(Unbounded, Excluded), Unbounded))
     }
 
+    pub(super) fn count(&self) -> usize {
+        self.groups.len()
+    }
+
     /// Approximate memory use of all groups. The encoded form is smaller.
     pub(super) fn bytes(&self) -> usize {
         self.bytes

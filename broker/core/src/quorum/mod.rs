@@ -35,6 +35,7 @@ mod follower;
 #[cfg(test)]
 mod golden;
 mod hard_state;
+mod invariants;
 mod leader;
 mod log;
 mod maintenance;
@@ -321,6 +322,7 @@ impl Quorum {
         context: &Context,
         inputs: impl IntoIterator<Item = Input>,
     ) -> Result<Vec<Output>, MetadataError> {
+        let before = self.watermarks();
         if self.election_timeout_ms == 0 {
             self.send_time_offset_ms = context.random / 2;
             self.reset_election_timer(context);
@@ -345,6 +347,7 @@ impl Quorum {
         self.send_timeout_now(context);
         self.last_confirmed_ms = self.last_confirmed_ms.max(self.confirmed_ms(context));
         self.renew_lease(context);
+        self.check_invariants(before);
         Ok(std::mem::take(&mut self.outputs))
     }
 

@@ -25,6 +25,7 @@ mod disposal;
 mod durability;
 mod fetch;
 mod follower;
+mod invariants;
 mod leader;
 mod local;
 mod messages;
@@ -126,6 +127,7 @@ impl Replica {
         context: &StepContext,
         inputs: impl IntoIterator<Item = Input>,
     ) -> Vec<Output> {
+        let before = self.watermarks();
         let mut outputs = Vec::new();
         if let Role::Leader(leader) = &mut self.role {
             leader.enforce_lease(&self.local, context, &mut outputs);
@@ -164,7 +166,7 @@ impl Replica {
             outputs.insert(0, Output::Publish);
             self.published = published;
         }
-        self.check_invariants();
+        self.check_invariants(before);
         outputs
     }
 
@@ -467,24 +469,6 @@ impl Replica {
     pub fn close(mut self) -> Result<(), LogError> {
         self.local.committed.persist(&self.local.log)?;
         self.local.log.close()
-    }
-
-    fn check_invariants(&self) {
-        let PublishedState {
-            log_start,
-            local_start,
-            high_watermark,
-            end,
-            ..
-        } = self.published;
-        assert!(
-            log_start <= local_start && local_start <= end,
-            "log start {log_start}, local start {local_start} and log end {end} are out of order"
-        );
-        assert!(
-            high_watermark <= end,
-            "high watermark {high_watermark} is beyond the log end {end}"
-        );
     }
 }
 

@@ -91,6 +91,10 @@ impl TransactionalIds {
         self.active.get(&producer_id)
     }
 
+    pub(super) fn active_count(&self) -> usize {
+        self.active.len()
+    }
+
     pub(super) fn active_ids(&self) -> impl Iterator<Item = &TransactionalId> {
         self.active.values()
     }

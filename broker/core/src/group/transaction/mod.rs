@@ -92,6 +92,20 @@ impl Transactions {
 }
 
 impl Coordinator {
+    /// A transaction without a timer would never end, and would block its partitions' readers.
+    pub(super) fn check_transaction_invariants(&self) {
+        let timers = &self.transaction_timers;
+        assert!(
+            self.transactions.ids.active_count() <= timers.progress.len(),
+            "an open or ending transaction has no timer"
+        );
+        assert_eq!(
+            timers.progress.len(),
+            timers.deadlines.len(),
+            "each transaction's timer has one deadline"
+        );
+    }
+
     /// Writes a change to the log and applies it. Returns the offset after its record.
     fn write_transaction(&mut self, change: Change) -> Offset {
         let end = self.outbox.write(encode(&change), self.context.now.wall_ms);

@@ -141,3 +141,11 @@ fn a_response_beyond_the_leaders_log_commits_nothing() {
         assert_eq!(script.broker(1).commit_index, last - 1);
     }
 }
+
+#[test]
+#[should_panic(expected = "are out of order")]
+fn a_step_panics_if_an_uncommitted_entry_is_applied() {
+    let mut script = Script::stable(3);
+    script.broker_mut(2).commit_index -= 1;
+    script.advance(2, 1);
+}
