@@ -34,7 +34,7 @@ pub struct Filter {
     /// For each producer, the offset from which its markers stay.
     markers: BTreeMap<i64, Offset>,
     aborted: AbortedTransactions,
-    /// An unreadable batch below this offset is removed.
+    /// An unreadable batch below this offset holds back no tombstone.
     deleted_end: Offset,
     result: PassResult,
 }
@@ -141,7 +141,8 @@ impl Filter {
                 self.result.removed_records += u64::from(removed);
                 Some(thinned)
             }
-            _ if header.end_offset() <= self.deleted_end => Some(self.filler(header)),
+            // A new replica copies the whole segment, and may keep a lower start than this one.
+            _ if header.end_offset() <= self.deleted_end => None,
             Ok(Retained::Some(_)) | Err(_) => {
                 self.mark_unreadable(header.base_offset);
                 None

@@ -502,3 +502,34 @@ fn with_retention_only_segments_of_one_segment_time_are_merged() {
         assert_eq!(log.segment_count(), segment_count, "{log:?}");
     }
 }
+
+#[test]
+fn an_undecodable_batch_below_the_local_start_keeps_its_records_for_a_new_replica() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(compacted());
+    let mut large = BatchBuilder::new(Compression::Lz4);
+    let record = Record {
+        key: Some("1".into()),
+        value: Some(vec![b'0'; 1_000].into()),
+        ..Record::default()
+    };
+    large.push(&record).unwrap();
+    for batch in [
+        large.build().unwrap(),
+        keyed(&[(2, Some(1))]),
+        keyed(&[(2, Some(2))]),
+    ] {
+        fixture.append(&mut log, &batch);
+    }
+    seal(&fixture, &mut log);
+    log.drop_local(Offset::new(1)).unwrap().run().unwrap();
+    let first_copied = |log: &Log| log.view().read_copy(Offset::ZERO, 1).unwrap().bytes;
+    let original = first_copied(&log);
+
+    let mut request = request(&log);
+    request.limits.decoded_bytes_max = 200;
+    let pass = log.start_pass(request, log.end());
+    assert_eq!(finish(&mut log, pass).unwrap().first_unreadable, None);
+    assert_eq!(rows(&log.view()), [(2, 2, Some(2))]);
+    assert_eq!(first_copied(&log), original);
+}
