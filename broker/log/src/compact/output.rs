@@ -61,6 +61,12 @@ impl OutputSegment {
         }
     }
 
+    /// Adds unindexed bytes before the first batch, which starts at `end`.
+    pub(super) fn push_damage(&mut self, bytes: &[u8], end: Offset) {
+        self.offsets.end = end;
+        self.buffer.extend_from_slice(bytes);
+    }
+
     fn append(&mut self, batch: &Batch) {
         let relative_offset = batch.header().base_offset.since(self.offsets.start);
         let position = self.size_bytes();

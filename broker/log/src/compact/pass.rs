@@ -84,6 +84,8 @@ impl From<LogError> for PassError {
 #[derive(Clone, Debug)]
 struct Input {
     offsets: Range<Offset>,
+    /// Above `offsets.start` if deleted records are damaged. No repair replaces those.
+    readable_start: Offset,
     size_bytes: u64,
     /// It is damaged, and is left for the repair.
     is_skipped: bool,
@@ -101,6 +103,12 @@ enum Position {
     /// The batches below `filtered_end` are known to be unchanged.
     Copy {
         next: Offset,
+        filtered_end: Offset,
+    },
+    /// The bytes below [`Input::readable_start`] are copied as they are. A new replica skips damage,
+    /// but would take a filler in its place for compacted records.
+    CopyDamage {
+        size_bytes: u64,
         filtered_end: Offset,
     },
 }
@@ -136,10 +144,12 @@ impl Log {
         let inputs = view.sealed_segments(request.limit).map(|segment| {
             let offsets = segment.base_offset()..segment.end_offset();
             let overlaps = |it: &Range<Offset>| it.start < offsets.end && offsets.start < it.end;
+            let readable_start = offsets.start.max(self.shared.deleted_damage_end());
             Input {
+                readable_start,
                 is_skipped: offsets.is_empty()
                     || damaged.iter().any(overlaps)
-                    || offsets.start < self.shared.deleted_damage_end(),
+                    || readable_start > offsets.start.max(view.deleted_end()),
                 size_bytes: segment.size_bytes(),
                 offsets,
             }
@@ -209,6 +219,10 @@ impl Work {
                     Position::Copy { next, filtered_end } => {
                         self.copy(&mut filter, &input, next, filtered_end)?
                     }
+                    Position::CopyDamage {
+                        size_bytes,
+                        filtered_end,
+                    } => self.copy_damage(&input, size_bytes, filtered_end)?,
                 };
                 Ok((Phase::Rewrite(filter, position), step))
             }
@@ -309,7 +323,7 @@ impl Work {
         input: &Input,
         next: Offset,
     ) -> Result<(Position, PassStep), PassError> {
-        let mut next = next.max(input.offsets.start);
+        let mut next = next.max(input.readable_start);
         let output = self.output.as_ref();
         if output.is_none() && input.offsets.end <= self.deleted_end() {
             self.inputs.pop_front();
@@ -348,10 +362,11 @@ impl Work {
         next: Offset,
         filtered_end: Offset,
     ) -> Result<(Position, PassStep), PassError> {
-        let mut output = match self.output.take() {
-            Some(output) => output,
-            None => self.create_output(next)?,
-        };
+        if next < input.readable_start {
+            let size_bytes = self.view.position_of(input.readable_start)?;
+            return self.copy_damage(input, size_bytes, filtered_end);
+        }
+        let mut output = self.take_output(next)?;
         let (batches, read_bytes) = self.read_for(filter, next)?;
         for batch in batches {
             let is_filtered = batch.header().base_offset < filtered_end;
@@ -367,6 +382,30 @@ impl Work {
             position = Position::Probe(next);
         }
         Ok((position, worked(read_bytes, written_bytes)))
+    }
+
+    /// Only the first segment has deleted records, so the output starts with these bytes.
+    fn copy_damage(
+        &mut self,
+        input: &Input,
+        size_bytes: u64,
+        filtered_end: Offset,
+    ) -> Result<(Position, PassStep), PassError> {
+        let mut output = self.take_output(input.offsets.start)?;
+        let (next, start) = (input.readable_start, output.size_bytes());
+        let end = size_bytes.min(start + self.request.step_bytes.max(1) as u64);
+        output.push_damage(&self.view.read_unverified(next, start..end)?, next);
+        let written_bytes = output.write(&*self.env.disk, self.request.free_bytes_min)?;
+        self.output = Some(output);
+        let position = if end < size_bytes {
+            Position::CopyDamage {
+                size_bytes,
+                filtered_end,
+            }
+        } else {
+            Position::Copy { next, filtered_end }
+        };
+        Ok((position, worked(end - start, written_bytes)))
     }
 
     fn is_small(&self, input: &Input) -> bool {
@@ -394,7 +433,11 @@ impl Work {
             && (self.config.retention_ms.is_none() || span_ms <= self.config.retention_roll_ms())
     }
 
-    fn create_output(&mut self, base: Offset) -> Result<OutputSegment, PassError> {
+    /// Creates an output at `base` if there is none.
+    fn take_output(&mut self, base: Offset) -> Result<OutputSegment, PassError> {
+        if let Some(output) = self.output.take() {
+            return Ok(output);
+        }
         let fence = &self.shared.compaction;
         let _lock = fence
             .lock_for(self.generation)

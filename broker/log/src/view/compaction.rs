@@ -1,7 +1,9 @@
 //! The part of a view that compaction uses.
 
+use std::ops::Range;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use headwater_record::Offset;
 
 use super::{LogView, ReadSlice, Snapshot};
@@ -72,6 +74,34 @@ impl LogView {
         bytes_max: usize,
     ) -> Result<ReadSlice, LogError> {
         self.0.read(from, self.0.end, bytes_max)
+    }
+
+    /// Returns the byte position of the batch at `offset` in its segment.
+    pub(crate) fn position_of(&self, offset: Offset) -> Result<u64, LogError> {
+        let view = &*self.0;
+        let found = view.segment_view_for(offset).and_then(|it| {
+            let file = it.file()?;
+            let start = it.segment.locate(&view.env, &view.epochs, offset)?;
+            it.scan_to(&file, start, offset)
+        });
+        Ok(found.map_err(|error| view.classify_error(error, offset))?.0)
+    }
+
+    /// Reads exactly these bytes of the segment that contains `offset`.
+    pub(crate) fn read_unverified(
+        &self,
+        offset: Offset,
+        positions: Range<u64>,
+    ) -> Result<Bytes, LogError> {
+        let (view, len) = (&*self.0, (positions.end - positions.start) as usize);
+        let read = view.segment_view_for(offset).and_then(|it| {
+            let bytes = it.reader(&it.file()?, len).get(positions.start, len)?;
+            if bytes.len() < len {
+                return Err(view.report_damage(offset..it.end));
+            }
+            Ok(bytes)
+        });
+        read.map_err(|error| view.classify_error(error, offset))
     }
 
     /// Returns a view that no longer keeps the segments below `offset` from being unlinked. `offset`

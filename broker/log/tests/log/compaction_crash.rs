@@ -2,9 +2,10 @@
 
 use crate::common::{Fixture, KEY};
 use crate::compaction::{
-    Row, compact, compacted, file_names, filled, finish, latest, live, rows, start,
+    Row, compact, compacted, file_names, filled, finish, latest, live, request, rows, start,
 };
 use headwater_log::Log;
+use headwater_log::compact::{PassError, PassRequest};
 use headwater_log::sim::{Fault, SimDisk, Survival};
 use headwater_record::Offset;
 
@@ -142,5 +143,47 @@ fn a_flipped_bit_in_the_compaction_file_loses_no_progress() {
         damaged.disk.corrupt(&path, byte, 3);
         let (reopened, _) = damaged.reopen(compacted(), false);
         assert_eq!(reopened.compaction(), log.compaction(), "byte {byte}");
+    }
+}
+
+#[test]
+fn damage_among_deleted_records_holds_back_no_pass() {
+    // In the first batch's length, in its records, and in the second batch.
+    for (position, damage_end) in [(9, 3), (100, 3), (300, 6)] {
+        let fixture = Fixture::new();
+        let mut log = filled(&fixture);
+        log.advance_start(Offset::new(6)).unwrap().run().unwrap();
+        let history = rows(&log.view());
+        let segment = Log::dir(KEY).join(format!("{:020}.log", 0));
+        fixture.disk.corrupt(&segment, position, 1);
+        let compact_fully = |log: &mut Log| {
+            // The first pass of a process may end when it finds the damage.
+            for is_first in [true, false, false] {
+                let request = PassRequest {
+                    step_bytes: 250,
+                    ..request(log)
+                };
+                let pass = log.start_pass(request, log.end());
+                match finish(log, pass) {
+                    Err(PassError::Cancelled) if is_first => {}
+                    result => assert_eq!(result.unwrap().first_unreadable, None),
+                }
+                log.raise_erase_end(Offset::MAX);
+            }
+            assert_eq!(rows(&log.view()), live(&history));
+            assert_eq!(
+                (log.copy_start().get(), log.damaged()),
+                (damage_end, vec![])
+            );
+        };
+        fixture.disk.record_snapshots();
+        compact_fully(&mut log);
+        for (seed, image) in (0..).zip(fixture.disk.take_snapshots()) {
+            let fixture = Fixture::on(image.crash(Survival::Seeded(seed)));
+            let (mut log, report) = fixture.reopen(compacted(), false);
+            assert_eq!(report.damaged, [], "image {seed}");
+            assert_eq!(live(&rows(&log.view())), live(&history), "image {seed}");
+            compact_fully(&mut log);
+        }
     }
 }
