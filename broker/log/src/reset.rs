@@ -1,6 +1,7 @@
 //! Resets a follower's log when the leader's local log starts after the follower's end.
 
 use crate::LogError;
+use crate::epochs::Epochs;
 use crate::files;
 use crate::log::Log;
 use crate::producers::Producers;
@@ -90,12 +91,14 @@ impl Log {
     /// Clears the leader epoch history. If the broker crashes before the new local start is
     /// durable, recovery rebuilds the history from the old batches.
     fn clear_epochs(&mut self) -> Result<(), LogError> {
-        Arc::make_mut(&mut self.epochs).truncate(Offset::ZERO);
         self.writable_epoch = None;
         self.epochs_version += 1;
-        let bytes = self.epochs.encode();
+        let bytes = Epochs::default().encode();
         let disk = &*self.env.disk;
         self.shared
-            .write_epochs(disk, self.key, self.epochs_version, &bytes)
+            .write_epochs(disk, self.key, self.epochs_version, &bytes)?;
+        // After a failed write, views still verify the old records against their epochs.
+        self.epochs = Arc::default();
+        Ok(())
     }
 }

@@ -67,6 +67,19 @@ impl Log {
         if self.synced_end > end {
             self.env.marks.lower(self.key, end)?;
         }
+        // The end, the segments and the epochs change together. Otherwise a view that is taken after
+        // an error would report the records in between as damaged.
+        let segments = Arc::make_mut(&mut self.segments);
+        let removed = segments.split_off(last_retained + 1);
+        let active = Arc::clone(self.active());
+        self.end = end;
+        if end <= self.synced_end {
+            self.synced_end = end;
+            self.synced_position = (active.base_offset(), position);
+        }
+        for job in &mut self.sync_jobs {
+            job.is_stale = true;
+        }
         let epochs = Arc::make_mut(&mut self.epochs);
         epochs.truncate(end);
         self.writable_epoch = None;
@@ -79,12 +92,9 @@ impl Log {
         // Remove producer snapshots before segments: after a crash, no snapshot may describe
         // records that were truncated.
         self.remove_producer_snapshots(|offset, _| offset > end)?;
-        let segments = Arc::make_mut(&mut self.segments);
-        let removed = segments.split_off(last_retained + 1);
         for segment in removed.iter().rev() {
             segment.remove_files(&self.env)?;
         }
-        let active = Arc::clone(self.active());
         active.remove_index_files(&self.env)?;
         let file = active.open(&self.env)?;
         let path = active.log_path();
@@ -96,16 +106,8 @@ impl Log {
         self.unsynced_segments
             .retain(|(segment, _)| segment.base_offset() < end);
         self.unsynced_dir_entry = None;
-        for job in &mut self.sync_jobs {
-            job.is_stale = true;
-        }
         active.set_end(end, position);
         active.set_index(None);
-        self.end = end;
-        if end <= self.synced_end {
-            self.synced_end = end;
-            self.synced_position = (active.base_offset(), position);
-        }
         self.shared.clip_damage(self.local_start, end);
         if let Some(write) = self.append_times.truncate(end) {
             self.write_append_marker(write);

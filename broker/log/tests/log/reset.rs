@@ -1,7 +1,7 @@
 //! Logs of followers that fell behind and are reset to their leader's start.
 
 use crate::common::{Fixture, KEY, batch, config, offsets};
-use headwater_log::sim::{SimDisk, Survival};
+use headwater_log::sim::{Fault, SimDisk, Survival};
 use headwater_log::{Log, LogError, MarkState, RecoveryReport};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -140,4 +140,35 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
 
 fn reopen_copy(disk: &SimDisk) -> (Log, RecoveryReport) {
     Fixture::on(disk.snapshot()).reopen(config(), false)
+}
+
+#[test]
+fn an_error_at_any_call_of_a_reset_or_truncation_makes_no_record_look_damaged() {
+    for is_reset in [true, false] {
+        for call in 0.. {
+            let fixture = Fixture::new();
+            let mut log = lagging_log(&fixture);
+            fixture.start_epoch(&mut log, 9);
+            fixture.append(&mut log, &batch(3, 0));
+            let fault = fixture.disk.inject(Fault::every().after(call).times(1));
+            let result = if is_reset {
+                log.reset_to(LOG_START, LOCAL_START, &[])
+            } else {
+                log.truncate(Offset::new(6))
+            };
+            if fixture.disk.trigger_count(fault) == 0 {
+                assert!(result.is_ok() && call > 5);
+                break;
+            }
+            let view = log.view();
+            let mut next = view.local_start();
+            while next < view.end() {
+                let read = view.read(next, Offset::MAX, 1 << 20);
+                next = read
+                    .unwrap_or_else(|error| panic!("call {call}: {error}"))
+                    .next_offset;
+            }
+            assert_eq!((next, log.damaged()), (log.end(), vec![]), "call {call}");
+        }
+    }
 }
