@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use headwater_core::compaction::{CompactionBudget, Compactor};
 use headwater_core::ids::{PartitionIdx, Peer};
-use headwater_core::metadata::Identity;
+use headwater_core::metadata::{Identity, RegisterBroker};
 use headwater_core::node::{IsrProposals, Reconciler, Session, Storage};
 use headwater_core::peer::{AddressBook, Discovery};
 
@@ -61,7 +61,9 @@ pub(super) struct Process {
     rack: String,
     addresses: AddressBook,
     /// `Some` if the process has started as a member of a quorum.
-    discovery: Option<Discovery>,
+    /// With the registration of the start. A later one would name an unconfirmed incarnation, and so
+    /// count as another process.
+    discovery: Option<(Discovery, RegisterBroker)>,
     /// `None` once the logs are open.
     startup: Option<Startup>,
     /// `None` while the broker joins the cluster.

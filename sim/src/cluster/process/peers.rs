@@ -119,7 +119,8 @@ impl Simulation {
                 Backend::Local(_) => BTreeSet::new(),
             };
             let (own_id, address) = (metadata.own_id, Some(&*process.address));
-            process.discovery = Some(Discovery::new(own_id, address, &configured, &logged));
+            let discovery = Discovery::new(own_id, address, &configured, &logged);
+            process.discovery = Some((discovery, process.registration()));
             self.query_identities(id);
         }
     }
@@ -134,7 +135,7 @@ impl Simulation {
     fn query_identities(&mut self, id: MachineId) -> Option<()> {
         let process = self.process(id)?;
         let (from, metadata) = (process.id, process.metadata.as_ref()?);
-        let discovery = process.discovery.as_mut()?;
+        let (discovery, _) = process.discovery.as_mut()?;
         let addresses = discovery.query_addresses(&metadata.image, &metadata.status);
         for target in self.machines_at(&addresses) {
             self.send(id, target, Message::Identify(from));
@@ -146,9 +147,10 @@ impl Simulation {
     /// Ends a round of the discovery with its join request, and begins the next.
     pub(super) fn continue_discovery(&mut self, id: MachineId) -> Option<()> {
         let process = self.process(id)?;
-        let request = Message::Join(process.id, process.registration());
+        let (discovery, registration) = process.discovery.as_mut()?;
+        let request = Message::Join(process.id, registration.clone());
         let status = &process.metadata.as_ref()?.status;
-        let addresses = process.discovery.as_mut()?.join_addresses(status);
+        let addresses = discovery.join_addresses(status);
         let targets = self.machines_at(&addresses);
         if !targets.is_empty() {
             self.check
@@ -175,5 +177,39 @@ impl Simulation {
         if let Some(member) = Discovery::member(self.cluster, (self.cluster, broker)) {
             self.record_address(id, member, address);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_core::ids::IncarnationId;
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::cluster::Profile;
+    use crate::cluster::scenario::MessageFaults;
+
+    #[test]
+    fn a_join_request_during_the_confirmation_of_an_incarnation_keeps_the_registration() {
+        let mut simulation = Simulation::new(Profile::Replication, 1, false);
+        simulation.scenario.faults.clear();
+        simulation.scenario.messages = MessageFaults::default();
+        simulation.add_machine();
+        simulation.add_machine();
+        simulation.run_until(5_000);
+        let id = MachineId(1);
+        let registered = simulation.serving(id).unwrap().registration;
+
+        // No round of the discovery has seen a leader.
+        simulation.metadata(id).unwrap().status.leader = None;
+        simulation.start_discovery(id);
+        let identity = &mut simulation.process(id).unwrap().identity;
+        identity
+            .begin_incarnation(IncarnationId(Uuid::from_u128(7)), 0)
+            .unwrap();
+        simulation.continue_discovery(id);
+        simulation.run_until(8_000);
+        let broker = simulation.check.image.broker(registered.broker).unwrap();
+        assert_eq!(broker.peer(), registered);
     }
 }
