@@ -41,6 +41,8 @@ pub(super) struct Exchange<'a> {
 #[derive(Debug, Default)]
 pub(super) struct GroupCheck {
     sequence: Sequence,
+    /// The sequence before the last arrival of each millisecond.
+    arrivals: BTreeMap<u64, Sequence>,
     offsets: OffsetCheck,
     ownership: OwnershipCheck,
     generations: GenerationCheck,
@@ -93,10 +95,17 @@ impl GroupCheck {
     }
 
     pub(super) fn on_arrival(&mut self, request: &Request, now_ms: u64) -> Sequence {
+        self.arrivals.insert(now_ms, self.sequence);
         for member in senders(request) {
             self.last_request_ms.insert(member.clone(), now_ms);
         }
         self.next_sequence()
+    }
+
+    /// Returns a sequence that precedes all events since `time_ms`.
+    pub(super) fn sequence_at(&self, time_ms: u64) -> Sequence {
+        let last = self.arrivals.range(..time_ms).next_back();
+        last.map_or(0, |(_, sequence)| *sequence)
     }
 
     /// Checks a response at the moment at which the broker sends it. `topology` is the newest.

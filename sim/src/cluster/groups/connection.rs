@@ -1,9 +1,10 @@
 //! Requests from the clients of groups to the brokers, and their responses.
 
-use headwater_core::group::{Input, Rejection, Request, Response};
+use headwater_core::group::{Input, Rejection, Request, Response, classic};
+use headwater_core::limits::QUORUM_SESSION_MS;
 use headwater_core::replica::Ticket;
 
-use super::check::{Exchange, Sequence};
+use super::check::{Exchange, GroupCheck, Sequence};
 use super::consumers::Delivery;
 use super::faults::GroupFault;
 use super::member::{Protocol, Reply};
@@ -50,6 +51,22 @@ impl Call {
         );
         if is_read && self.sender.is_none() {
             self.arrived = 0;
+        }
+    }
+
+    /// Checks a heartbeat against the group as its deposed coordinator knew it. That coordinator
+    /// responds without a write, so it cannot learn of its successor's joins before its lease ends.
+    pub(super) fn allow_stale_heartbeat(&mut self, check: &GroupCheck, deposed_ms: u64) {
+        let is_heartbeat = matches!(
+            self.query,
+            Query::Group(
+                Request::Heartbeat(_)
+                    | Request::Consumer(_)
+                    | Request::Classic(classic::Request::Heartbeat(_))
+            )
+        );
+        if is_heartbeat && self.arrived_ms < deposed_ms + QUORUM_SESSION_MS {
+            self.arrived = self.arrived.min(check.sequence_at(deposed_ms));
         }
     }
 }
@@ -231,3 +248,6 @@ pub(in crate::cluster) fn list_all(ticket: Ticket) -> Input {
         max: usize::MAX,
     }
 }
+
+#[cfg(test)]
+mod tests;

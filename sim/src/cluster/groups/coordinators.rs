@@ -44,6 +44,8 @@ struct Slot {
     /// The time since which the coordinator has been able to expire members without a break.
     available_since_ms: u64,
     last_step_ms: u64,
+    /// The last step at which the newest metadata named this broker as the coordinator.
+    last_current_ms: u64,
 }
 
 impl Coordinators {
@@ -62,6 +64,7 @@ impl Coordinators {
             own_calls: BTreeMap::new(),
             available_since_ms: 0,
             last_step_ms: 0,
+            last_current_ms: 0,
         };
         Coordinators {
             slots: (0..GROUPS_TOPIC_PARTITIONS).map(slot).collect(),
@@ -315,6 +318,8 @@ impl Simulation {
         };
         let key = group::partition_key(&image, partition);
         let is_stopping = self.accepting(broker).is_none();
+        let current = group::coordinator_of(&self.check.image, partition);
+        let is_current = current.and_then(|it| self.machine_of(it)) == Some(broker);
         let now_ms = self.now_ms;
         let coordinators = self.coordinators(broker).expect("the broker is running");
         coordinators.update_topology(&image);
@@ -326,6 +331,10 @@ impl Simulation {
             slot.available_since_ms = now_ms;
         }
         slot.last_step_ms = now_ms;
+        if is_current {
+            slot.last_current_ms = now_ms;
+        }
+        let last_current_ms = slot.last_current_ms;
         slot.inputs.extend(is_stopping.then_some(DriverInput::Stop));
         let available_since_ms = slot.available_since_ms;
         for output in slot.driver.step(&context, slot.inputs.drain(..)) {
@@ -366,9 +375,10 @@ impl Simulation {
                         drop(reply.send(result));
                     } else if let Some(mut call) = slot.calls.remove(&ticket) {
                         // A deposed coordinator serves until it learns of that, or its lease ends.
-                        let current = group::coordinator_of(&self.check.image, partition);
-                        if current.and_then(|it| self.machine_of(it)) != Some(broker) {
+                        if !is_current {
                             call.allow_stale_read();
+                            let check = &self.groups.groups[call.group].check;
+                            call.allow_stale_heartbeat(check, last_current_ms);
                         }
                         self.respond_to_group_call(call, result, available_since_ms);
                     }
