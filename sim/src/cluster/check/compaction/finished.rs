@@ -128,6 +128,17 @@ impl Simulation {
             if let Some(producer) = header.producer.filter(|it| {
                 !header.is_marker() && !history.is_forgotten(batch) && compared.insert(it.id)
             }) {
+                // A pass keeps only a producer's last batches, and a loss may have removed those.
+                let mut lost = history.lost_batches().filter_map(|it| it.header().producer);
+                if header.base_offset
+                    < history
+                        .compaction
+                        .loss_end
+                        .min(history.compaction.compacted_end)
+                    && lost.any(|it| it.id == producer.id)
+                {
+                    continue;
+                }
                 assert_eq!(
                     known.get(&producer.id).copied(),
                     header.last_sequence(),
