@@ -190,7 +190,7 @@ impl Simulation {
         };
         machine.disk.record_snapshots();
         let result = work(process);
-        let states = machine.disk.take_snapshots();
+        let states = machine.disk.finish_snapshots();
         if !self.rng.per_mille(5 * (states.len() as u64).pow(2)) {
             return Some(result);
         }

@@ -24,13 +24,18 @@ mod tier;
 mod transactions;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::LazyLock;
 
+use headwater_core::metadata::EffectiveConfig;
 use headwater_log::planted::{self, Bug};
 
 pub use self::check::Counts;
 pub use self::scenario::Profile;
 use self::simulation::Simulation;
 use crate::trace::Trace;
+
+/// Parsed once, because the checks need them for each partition of each image.
+static BUILT_IN_DEFAULTS: LazyLock<EffectiveConfig> = LazyLock::new(EffectiveConfig::default);
 
 pub struct Outcome {
     /// The invariant violation, if any.

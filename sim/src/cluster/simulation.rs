@@ -67,7 +67,8 @@ pub(super) struct Simulation {
     /// `now_ms`, for the machines' clocks.
     pub(super) shared_now_ms: Rc<Cell<u64>>,
     pub(super) rng: Rng,
-    queue: BTreeMap<(u64, u32, u64), Event>,
+    /// Events are large, and the map moves its values.
+    queue: BTreeMap<(u64, u32, u64), Box<Event>>,
     event_count: u64,
     keeps_trace: bool,
     pub(super) trace: Trace,
@@ -189,7 +190,7 @@ impl Simulation {
             };
             let ((time_ms, ..), event) = next.remove_entry();
             self.set_time(time_ms);
-            self.handle(event);
+            self.handle(*event);
         }
         self.set_time(end_ms);
     }
@@ -239,7 +240,7 @@ impl Simulation {
             self.rng.bits() as u32,
             self.next_id(),
         );
-        self.queue.insert(key, event);
+        self.queue.insert(key, Box::new(event));
     }
 
     /// Returns a positive number that is unique within the run.

@@ -95,6 +95,11 @@ impl SimDisk {
             .unwrap_or_default()
     }
 
+    /// Like `take_snapshots`, and records no further ones.
+    pub fn finish_snapshots(&self) -> Vec<SimDisk> {
+        self.lock().snapshots.take().unwrap_or_default()
+    }
+
     pub fn inject(&self, fault: Fault) -> FaultId {
         self.lock().faults.inject(fault)
     }
@@ -234,7 +239,16 @@ impl State {
     }
 
     fn write(&mut self, file: NodeId, bytes: &[u8], position: u64) -> io::Result<()> {
-        let free_pages = self.free_pages();
+        // Counting the free pages visits every file, and most writes need no new page.
+        let allocated = self
+            .tree
+            .content(file)
+            .fitting_bytes(position, bytes.len(), 0);
+        let free_pages = if allocated < bytes.len() {
+            self.free_pages()
+        } else {
+            0
+        };
         let content = self.tree.content(file);
         let fitting = content.fitting_bytes(position, bytes.len(), free_pages);
         content.write(&bytes[..fitting], position);

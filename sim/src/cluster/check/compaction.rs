@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::EffectiveConfig;
 use headwater_core::node::PublishedState;
 use headwater_core::replica::LogMatch;
 use headwater_log::compact::CompactionConfig;
@@ -18,6 +17,7 @@ use headwater_log::{LogView, PartitionKey};
 use headwater_record::{Batch, Offset, StoredRecord, batches};
 
 use super::{History, Isolation, records_of};
+use crate::cluster::BUILT_IN_DEFAULTS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::LocalPartition;
 use crate::cluster::simulation::{Phase, Simulation};
@@ -44,10 +44,7 @@ struct Version {
 impl Simulation {
     fn compaction_config(&self, key: PartitionKey) -> Option<CompactionConfig> {
         let image = &self.check.image;
-        image.compaction_config(
-            image.topic_by_id(TopicId(key.topic))?,
-            &EffectiveConfig::default(),
-        )
+        image.compaction_config(image.topic_by_id(TopicId(key.topic))?, &BUILT_IN_DEFAULTS)
     }
 
     /// Returns the partitions whose producers write keys.

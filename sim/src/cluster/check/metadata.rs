@@ -4,11 +4,12 @@
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::{Durability, EffectiveConfig, Image, Partition};
+use headwater_core::metadata::{Durability, Image, Partition};
 use headwater_core::quorum::Status;
 use headwater_log::PartitionKey;
 
 use super::history::holds;
+use crate::cluster::BUILT_IN_DEFAULTS;
 use crate::cluster::admin::check_security;
 use crate::cluster::simulation::Simulation;
 
@@ -104,7 +105,7 @@ impl Simulation {
             after.eligible.is_empty() || after.isr.len() < topic.min_in_sync() as usize,
             "{key:?} can commit without its eligible replicas: {after:?}"
         );
-        let config = image.effective_config(topic, &EffectiveConfig::default());
+        let config = image.effective_config(topic, &BUILT_IN_DEFAULTS);
         let history = self.check.history(key);
         history.has_unsynced_commits |= config.durability == Durability::Replicated;
         history.has_synced_commits |= config.durability == Durability::Fsync;

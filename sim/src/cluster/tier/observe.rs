@@ -10,6 +10,7 @@ use headwater_tier::Retention;
 
 use super::TierWorld;
 use super::check::History;
+use crate::cluster::BUILT_IN_DEFAULTS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::ProcessId;
 use crate::cluster::simulation::Simulation;
@@ -59,9 +60,8 @@ impl Simulation {
     /// Without tiering, the replicas apply retention themselves.
     pub(in crate::cluster) fn allow_local_retention(&mut self, key: PartitionKey) {
         let limits = topic_config(&self.check.image, key).map(|it| it.retention_limits());
-        if limits.is_some_and(|it| {
-            it != EffectiveConfig::default().retention_limits() && it != (None, None)
-        }) {
+        if limits.is_some_and(|it| it != BUILT_IN_DEFAULTS.retention_limits() && it != (None, None))
+        {
             self.check.history(key).deletable_end = Offset::MAX;
         }
     }
@@ -130,5 +130,5 @@ impl Simulation {
 
 pub(super) fn topic_config(image: &Image, key: PartitionKey) -> Option<EffectiveConfig> {
     let topic = image.topic_by_id(TopicId(key.topic))?;
-    Some(image.effective_config(topic, &EffectiveConfig::default()))
+    Some(image.effective_config(topic, &BUILT_IN_DEFAULTS))
 }

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use headwater_core::group::{self, GroupOffsets, LogEnds, Response};
 use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
-use headwater_core::metadata::{EffectiveConfig, Image};
+use headwater_core::metadata::Image;
 use headwater_tier::{GroupListings, OffsetBackups, Tier, TierState};
 
 use super::runtime::Runtime;
+use crate::cluster::BUILT_IN_DEFAULTS;
 use crate::cluster::groups::list_all;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::{Process, ProcessId};
@@ -133,7 +134,7 @@ fn local_ends(process: &Process) -> Option<LogEnds> {
     let leader_end = |key| serving.replicas.state(key)?.leader_end();
     Some(LogEnds::local(
         &metadata.image,
-        &EffectiveConfig::default(),
+        &BUILT_IN_DEFAULTS,
         false,
         leader_end,
     ))

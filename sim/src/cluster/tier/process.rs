@@ -8,7 +8,7 @@ use futures::FutureExt as _;
 use futures::channel::oneshot;
 use futures::future::BoxFuture;
 use futures::task::{ArcWake, waker};
-use headwater_core::metadata::{Applied, Command, EffectiveConfig};
+use headwater_core::metadata::{Applied, Command};
 use headwater_core::node::ProposalError;
 use headwater_core::replica::Replica;
 use headwater_log::PartitionKey;
@@ -21,6 +21,7 @@ use super::faults::TierFault;
 use super::host::{Published, SimHost};
 use super::runtime::{SPEEDUP, TaskWaker, lock};
 use super::store::StoreClient;
+use crate::cluster::BUILT_IN_DEFAULTS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::{Caller, ProcessId};
 use crate::cluster::scenario::RECOVERY_POINT_MS;
@@ -113,7 +114,7 @@ impl Simulation {
                 registration,
                 url: "simulated".to_owned(),
                 is_private: false,
-                defaults: EffectiveConfig::default(),
+                defaults: BUILT_IN_DEFAULTS.clone(),
                 commit_interval_ms: 1_000,
                 recovery_point_ms,
                 retention_check_interval_ms: world.settings.retention_check_interval_ms,
