@@ -105,6 +105,10 @@ impl Simulation {
         {
             findings.push(Finding::new(FindingReason::PartitionOffline, "", ""));
         }
+        let mut states = replicas.partitions.values().filter_map(|it| it.published());
+        if states.any(|state| state.view.is_damaged()) {
+            findings.push(Finding::new(FindingReason::DataLoss, "", ""));
+        }
         Some(findings.into_iter().collect())
     }
 
