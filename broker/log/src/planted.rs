@@ -243,6 +243,14 @@ mod choice {
         PLANTED.set(bug);
     }
 
+    /// Asserts that `test` panics while the bug is planted.
+    pub fn assert_found(bug: Bug, test: fn()) {
+        plant(Some(bug));
+        let result = std::panic::catch_unwind(test);
+        plant(None);
+        assert!(result.is_err(), "the test passes with {bug:?}");
+    }
+
     /// Returns `right`, or `wrong` if this bug is planted.
     pub fn substitute<T>(bug: Bug, right: T, wrong: T) -> T {
         if PLANTED.get() == Some(bug) {
@@ -263,7 +271,7 @@ mod choice {
 }
 
 #[cfg(feature = "planted")]
-pub use choice::{plant, substitute, unless};
+pub use choice::{assert_found, plant, substitute, unless};
 
 /// Returns `right`: bugs cannot be planted without the feature.
 #[cfg(not(feature = "planted"))]

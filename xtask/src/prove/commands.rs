@@ -56,6 +56,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         Proof::PlantedBugs => vec![
             simulator(seeds, &["--bug=all"]),
             cargo("test -p headwater-sim --lib bugs::"),
+            cargo("test -p headwater-core --features planted --lib is_found"),
             cargo("test -p headwater-log -p headwater-tier"),
             cargo("test -p headwater-model --features search is_found"),
         ],

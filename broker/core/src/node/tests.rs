@@ -115,3 +115,18 @@ fn a_single_broker_that_has_confirmed_an_incarnation_stays_registered_when_anoth
         Standing::Live
     );
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::LateRegistrationAccepted,
+        a_delayed_registration_does_not_displace_a_later_process,
+    );
+    planted::assert_found(
+        Bug::BootstrapWithOldIncarnation,
+        a_single_broker_that_has_confirmed_an_incarnation_stays_registered_when_another_joins,
+    );
+}

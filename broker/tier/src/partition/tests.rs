@@ -434,3 +434,15 @@ fn paused_cleanup_stops_retention_and_garbage_collection_but_not_uploads() {
         "{resumed:?}"
     );
 }
+
+#[test]
+fn each_planted_bug_is_found() {
+    planted::assert_found(
+        Bug::SweepAtOnce,
+        garbage_collection_waits_for_the_grace_period_and_keeps_heads_replaced_within_it,
+    );
+    planted::assert_found(
+        Bug::SweepForgetsAbandoned,
+        objects_of_an_abandoned_manifest_are_kept_until_the_head_changes,
+    );
+}

@@ -124,3 +124,14 @@ fn an_epoch_that_the_member_never_received_is_fenced() {
         Err(Rejection::UnknownMember { .. })
     ));
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::ConsumerEpochReleases,
+        a_partition_moves_only_after_its_kafka_owner_has_reported_the_release,
+    );
+}

@@ -305,3 +305,14 @@ fn oversized_offset_metadata_is_rejected() {
     let rejected = Rejection::MetadataTooLong { bytes: 4_097 };
     assert_eq!(response, Response::Partitions(vec![Err(rejected)]));
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::GroupCommitUnchecked,
+        a_regained_partition_rejects_commits_from_an_earlier_epoch,
+    );
+}

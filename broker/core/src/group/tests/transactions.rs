@@ -506,3 +506,18 @@ fn a_loss_retires_the_producer_id_and_keeps_a_decision() {
         assert_eq!(harness.producer(new), Producer { id: 8, epoch: 0 });
     }
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::PendingOffsetsIgnored,
+        pending_offsets_apply_only_with_the_commit_and_late_ones_are_rejected,
+    );
+    planted::assert_found(
+        Bug::MarkersBeforeDecision,
+        markers_follow_the_committed_decision_and_the_response_follows_the_markers,
+    );
+}

@@ -534,3 +534,14 @@ fn segments_left_by_a_stop_are_reclaimed_at_the_next_start() {
         (segment_start(3), 1)
     );
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::TierStartIgnored,
+        a_new_leader_adopts_the_start_of_the_tier_before_it_serves,
+    );
+}

@@ -403,3 +403,18 @@ fn an_unclean_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
         );
     }
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::EnrolmentSerialIgnored,
+        a_marker_that_overtakes_the_enrolment_rejects_the_batch,
+    );
+    planted::assert_found(
+        Bug::LostMarkerIgnored,
+        a_lost_marker_is_replaced_at_the_next_batch_marker_or_owner_check,
+    );
+}

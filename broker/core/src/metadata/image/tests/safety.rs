@@ -112,3 +112,14 @@ fn a_power_loss_soon_after_a_change_to_fsync_ends_eligibility() {
         assert_eq!(partition_state(&image), expected, "{confirmations}");
     }
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::DurabilityChangeIgnored,
+        a_power_loss_soon_after_a_change_to_fsync_ends_eligibility,
+    );
+}

@@ -123,3 +123,14 @@ fn a_damaged_replica_goes_offline_in_a_new_leader_epoch() {
         assert_eq!(image.partition(KEY).unwrap().leader_epoch.0, before.0 + 1);
     }
 }
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::LiveCopiesIgnored,
+        a_replacement_copies_the_log_of_a_former_replica,
+    );
+}
