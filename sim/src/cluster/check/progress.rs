@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_core::ids::BrokerId;
+use headwater_core::transaction::limits::OWNER_CHECK_MS;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
@@ -50,7 +51,21 @@ impl Simulation {
                 (*highest, progress.advanced_ms) = (offset.min(end), self.now_ms);
             }
         }
-        self.now_ms - progress.advanced_ms > STALL_MS_MAX + self.transactions.timeout_ms_max()
+        self.now_ms - progress.advanced_ms > STALL_MS_MAX + self.open_transaction_ms_max()
+    }
+
+    /// A transaction that its coordinator has lost has no timeout. It stays open for up to two rounds
+    /// of the search for its owner.
+    fn open_transaction_ms_max(&self) -> u64 {
+        let mut histories = self.check.histories.values();
+        let may_have_orphans = self.scenario.transactions.is_some()
+            && histories.any(|it| it.is_internal && it.has_lost());
+        let search_ms = if may_have_orphans {
+            2 * OWNER_CHECK_MS
+        } else {
+            0
+        };
+        self.transactions.timeout_ms_max().max(search_ms)
     }
 
     fn cursors(&mut self) -> Vec<(PartitionKey, Cursor, Offset)> {
