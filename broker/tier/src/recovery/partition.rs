@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::point_in_time;
 use super::report::{PartitionReport, ProblemReport};
 use crate::bucket::{self, Newest};
+use crate::limits::MANIFEST_NUMBERS_TRIED_MAX;
 use crate::{
     Entry, Head, Manifest, ObjectProblem, ProblemKind, Tier, TierError, VerifyDepth, keys,
 };
@@ -86,6 +87,10 @@ pub(super) async fn scan(
         value: found,
         skipped,
     } = bucket::newest_manifest(old.store(), old.cluster(), key).await?;
+    let found = match found {
+        Some(newest) => Some(longest_sibling(old, newest, committed).await?),
+        None => None,
+    };
     let mut problems = Problems::default();
     for (object, reason) in skipped {
         problems.add_manifest_problem(
@@ -188,6 +193,50 @@ pub(super) async fn scan(
         exceeds_time,
         seed,
     })
+}
+
+/// Returns the longest complete manifest with the parent and the leader epoch of `newest`. A commit
+/// that has timed out may still have made it the head, after its leader has written a shorter one.
+async fn longest_sibling(
+    old: &Tier,
+    newest: Manifest,
+    committed: Option<Head>,
+) -> Result<Manifest, TierError> {
+    let first = newest.parent.unwrap_or(0).saturating_add(1);
+    let first = first.max(committed.map_or(0, |head| head.number));
+    let numbers = (first..newest.number).rev();
+    let mut longest = newest;
+    for number in numbers.take(MANIFEST_NUMBERS_TRIED_MAX as usize) {
+        let other = match old.manifest(longest.key, number).await {
+            Ok(other) => other,
+            Err(error) if error.is_store_failure() => return Err(error),
+            Err(_) => continue,
+        };
+        let is_sibling =
+            (other.parent, other.leader_epoch) == (longest.parent, longest.leader_epoch);
+        if is_sibling && other.end > longest.end && is_complete(old, &other).await? {
+            longest = Manifest::clone(&other);
+        }
+    }
+    Ok(longest)
+}
+
+/// Whether all objects exist. Those of a manifest that never became the head are collected.
+async fn is_complete(old: &Tier, manifest: &Manifest) -> Result<bool, TierError> {
+    let mut problems = Problems::default();
+    for entry in read_entries(old, manifest, &mut problems).await? {
+        match old
+            .store()
+            .stat(&entry.object_key(manifest.key))
+            .await
+            .map_err(TierError::from)
+        {
+            Ok(_) => {}
+            Err(error) if error.is_store_failure() => return Err(error),
+            Err(_) => return Ok(false),
+        }
+    }
+    Ok(problems.count == 0)
 }
 
 /// Returns all readable entries, oldest first.

@@ -89,6 +89,23 @@ fn a_group_without_a_usable_backup_resumes_at_the_log_start() {
 }
 
 #[test]
+fn a_shorter_manifest_does_not_hide_the_records_of_a_late_commit() {
+    let mut bucket = Bucket::with_backups(&[(7, 20), (12, 30)]);
+    let fixture = &mut bucket.fixture;
+    let (parent, upload) = (fixture.head, fixture.upload(20));
+    let object = upload.entry.object_key(KEY);
+    // The first commit times out, and takes effect after the leader has written another manifest.
+    fixture.commit(vec![upload], 0);
+    fixture.head = parent;
+    fixture.commit(Vec::new(), 0);
+    assert_eq!(bucket.restored_offset(), 12);
+
+    // If the second one becomes the head instead, the upload is garbage.
+    block_on(bucket.fixture.tier.store().delete(&object)).unwrap();
+    assert_eq!(bucket.restored_offset(), 7);
+}
+
+#[test]
 fn an_earlier_backup_does_not_undo_a_reset() {
     assert_eq!(
         Bucket::with_backups(&[(12, 20), (3, 21)]).restored_offset(),
