@@ -17,18 +17,15 @@ const STEPS: [(&str, &str); 7] = [
     ),
     (
         "clippy",
-        "clippy --locked --workspace --all-targets -- -D warnings",
+        "clippy --locked --workspace --features headwater-model/search --all-targets -- -D warnings",
     ),
     ("tests", "test --locked --workspace"),
     // Built alone, because stateright would change the features of the broker's dependencies.
     (
-        "clippy of the models",
-        "clippy --locked -p headwater-model --features search --all-targets -- -D warnings",
-    ),
-    (
         "small exhaustive searches",
         "test --locked -p headwater-model --features search",
     ),
+    ("documentation", "doc --locked --workspace --no-deps"),
 ];
 
 /// Stops at the first step that fails.
@@ -36,7 +33,9 @@ pub(crate) fn run() -> Result<()> {
     for (name, arguments) in STEPS {
         eprintln!("=== {name}");
         let start = Instant::now();
-        crate::execute(crate::cargo().args(arguments.split(' ')))
+        let mut cargo = crate::cargo();
+        cargo.env("RUSTDOCFLAGS", "-D warnings");
+        crate::execute(cargo.args(arguments.split(' ')))
             .with_context(|| format!("check failed: {name}"))?;
         eprintln!("=== {name}: passed in {} s", start.elapsed().as_secs());
     }
