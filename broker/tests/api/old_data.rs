@@ -285,7 +285,8 @@ async fn a_closed_broker_of_level_11_opens_and_continues_to_compact() {
                 let listed = harness.topics.list_partitions(request).await.unwrap();
                 let progress = listed.into_inner().partitions[0].compaction.unwrap();
                 observe(progress, |it| {
-                    (it.compacted_end_offset, it.in_tier) == (9, topic == "stock")
+                    // The last record is older than `segment_ms`, so a pass may already cover it.
+                    (9..=10).contains(&it.compacted_end_offset) && it.in_tier == (topic == "stock")
                 })
             })
             .await;
