@@ -45,7 +45,7 @@ fn the_compatibility_tests_are_frozen() {
 
 #[test]
 fn the_test_of_every_release_is_compiled() {
-    let main = read(&format!("{TESTS}/main.rs"));
+    let main = read(format!("{TESTS}/main.rs"));
     for (release, _) in CHECKSUMS
         .iter()
         .filter_map(|(name, _)| name.split_once('/'))
