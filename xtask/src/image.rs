@@ -9,16 +9,18 @@
 
 mod archive;
 mod layout;
+mod libraries;
 
 pub(crate) use archive::{architecture, sha256};
 
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
+use cargo_metadata::Metadata;
 use clap::Args;
 
 use crate::programs::{self, Build, Profile, format_megabytes};
-use crate::tree;
+use crate::tree::{self, Tree};
 
 /// Name in a registry. Container runtimes read it as `docker.io/headwater/headwater`.
 const REPOSITORY: &str = "headwater/headwater";
@@ -42,26 +44,18 @@ pub(crate) struct Image {
     /// Build with LTO, as for a release: brokers use less CPU, but the build takes much longer.
     #[arg(long)]
     dist: bool,
+    /// Packs this `headwater` program and its shared libraries, to test a debug build. Do not
+    /// distribute such an image: it lacks the licence texts.
+    #[arg(long, conflicts_with_all = ["no_build", "dist"], value_parser = |path: &str| headwater_settings::expand_home(path))]
+    program: Option<PathBuf>,
 }
 
 /// Builds, packs and writes the image. The last two lines on stdout are for scripts.
 pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
     let workspace = programs::workspace(repository)?;
-    let profile = if arguments.dist {
-        Profile::Dist
-    } else {
-        Profile::Release
-    };
-    let build = if arguments.no_build {
-        Build::Reuse(profile)
-    } else {
-        Build::Run(profile)
-    };
-    let binary = programs::binary(build, &workspace)?;
+    let files = files(arguments, &workspace)?;
     let created = programs::package_timestamp()?;
     let version = programs::version(&workspace)?;
-    let mut files = layout::files(binary);
-    crate::licenses::install(&mut files)?;
     let image = archive::Image {
         architecture: archive::architecture(std::env::consts::ARCH)?,
         layer: tree::pack(&files, "", created)?,
@@ -72,7 +66,7 @@ pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
     let packed = archive::pack(image)?;
     eprintln!("image: {}", format_megabytes(packed.bytes.len()));
     ensure!(
-        packed.bytes.len() <= ARCHIVE_BYTES_MAX,
+        arguments.program.is_some() || packed.bytes.len() <= ARCHIVE_BYTES_MAX,
         "the image is larger than {}: find out what grew before raising the limit",
         format_megabytes(ARCHIVE_BYTES_MAX)
     );
@@ -89,6 +83,28 @@ pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
     println!("archive: {}", output.display());
     println!("image: docker.io/{}", packed.content_tag);
     Ok(())
+}
+
+fn files(arguments: &Image, workspace: &Metadata) -> Result<Tree> {
+    if let Some(program) = &arguments.program {
+        let mut files = layout::files(programs::stripped(program)?);
+        libraries::install(program, &mut files)?;
+        return Ok(files);
+    }
+    let profile = if arguments.dist {
+        Profile::Dist
+    } else {
+        Profile::Release
+    };
+    let build = if arguments.no_build {
+        Build::Reuse(profile)
+    } else {
+        Build::Run(profile)
+    };
+    let binary = programs::binary(build, workspace)?;
+    let mut files = layout::files(binary);
+    crate::licenses::install(&mut files)?;
+    Ok(files)
 }
 
 #[cfg(test)]

@@ -67,7 +67,12 @@ pub(crate) fn binary(build: Build, workspace: &Metadata) -> Result<Vec<u8>> {
         .target_directory
         .join(target())
         .join(profile.name());
-    let bytes = stripped(output_dir.join(BINARY).as_std_path())?;
+    let path = output_dir.join(BINARY);
+    let bytes = stripped(path.as_std_path())?;
+    ensure!(
+        is_static(&bytes).with_context(|| format!("{path} is not a 64-bit ELF program"))?,
+        "{path} needs a dynamic loader, which it may not find: build it without --no-build"
+    );
     eprintln!("{BINARY}: {}", format_megabytes(bytes.len()));
     Ok(bytes)
 }
@@ -155,7 +160,7 @@ pub(crate) fn format_megabytes(bytes: usize) -> String {
 
 /// Returns a copy of a binary without debug information and symbols. Symbols alone are a fifth of
 /// its size, and a panic reports its file and line without them.
-fn stripped(path: &Path) -> Result<Vec<u8>> {
+pub(crate) fn stripped(path: &Path) -> Result<Vec<u8>> {
     let scratch = tempfile::tempdir()?;
     let copy = scratch.path().join("stripped");
     ensure!(path.is_file(), "{} has not been built", path.display());
@@ -165,15 +170,7 @@ fn stripped(path: &Path) -> Result<Vec<u8>> {
         .status()
         .context("starting `strip`, which comes with a C compiler (package binutils)")?;
     ensure!(status.success(), "strip has failed on {}", path.display());
-    let bytes = std::fs::read(&copy)?;
-    let is_static = is_static(&bytes)
-        .with_context(|| format!("{} is not a 64-bit ELF program", path.display()))?;
-    ensure!(
-        is_static,
-        "{} needs a dynamic loader, which it may not find: build it without --no-build",
-        path.display()
-    );
-    Ok(bytes)
+    Ok(std::fs::read(&copy)?)
 }
 
 /// Type of the ELF program header that names the dynamic loader.
