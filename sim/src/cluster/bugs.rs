@@ -17,7 +17,6 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::ForwardedOutcomeAssumed, Replication, 5_285),
     (Bug::ConnectionShared, Replication, 2_197),
     (Bug::MarkOutlivesReplica, Replication, 7_460),
-    (Bug::BoundsSentOnce, Replication, 1),
     (Bug::MoveTrustsStoredIsr, Replication, 7_339),
     (Bug::AnyMessageRenewsSession, Replication, 997),
     (Bug::GroupResponseUncommitted, Replication, 806_751_587_176),
@@ -113,6 +112,10 @@ pub const TESTED: &[(&str, &[Bug])] = &[
             Bug::LateRegistrationAccepted,
             Bug::BootstrapWithOldIncarnation,
         ],
+    ),
+    (
+        "broker/core/src/replica/tests/readers.rs",
+        &[Bug::BoundsSentOnce],
     ),
     (
         "broker/core/src/replica/tests/tier.rs",

@@ -20,8 +20,8 @@ impl LeaderPartition for Published {
     fn watch(&self, _: usize) {}
 }
 
-/// Returns the high watermarks that two fetches at the log end get without delay.
-fn prompt_high_watermarks(has_readers: bool) -> Vec<Offset> {
+/// Returns the high watermarks that two fetches at the log end get, before or after the delay.
+fn high_watermarks(has_readers: bool, is_delay_over: bool) -> Vec<Offset> {
     let leader = leader_with(&[], &[3]);
     let role = crate::role::Role::Lead {
         epoch: LeaderEpoch(1),
@@ -45,7 +45,13 @@ fn prompt_high_watermarks(has_readers: bool) -> Vec<Offset> {
     let (mut session, throttle) = (FetchSession::new(FOLLOWER.broker), MoveThrottle::new(1));
     let respond = |()| {
         session.add_fetch(update, |_| Some(Published(published.clone())));
-        let planned = session.plan_response(0, &Image::default(), &throttle)?;
+        let image = Image::default();
+        let planned = session.plan_response(0, &image, &throttle).or_else(|| {
+            if is_delay_over {
+                session.expire_deferred();
+            }
+            session.plan_response(0, &image, &throttle)
+        })?;
         let response = session.complete(&planned, planned.read(1), leader.now, &throttle)?;
         Some(response.high_watermark)
     };
@@ -54,6 +60,23 @@ fn prompt_high_watermarks(has_readers: bool) -> Vec<Offset> {
 
 #[test]
 fn only_a_follower_with_readers_gets_a_new_high_watermark_without_delay() {
-    assert_eq!(prompt_high_watermarks(false), []);
-    assert_eq!(prompt_high_watermarks(true), [at(3)]);
+    assert_eq!(high_watermarks(false, false), []);
+    assert_eq!(high_watermarks(true, false), [at(3)]);
+}
+
+/// The follower may have ignored the first response.
+#[test]
+fn a_repeated_fetch_gets_the_high_watermark_again() {
+    assert_eq!(high_watermarks(false, true), [at(3), at(3)]);
+}
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::BoundsSentOnce,
+        a_repeated_fetch_gets_the_high_watermark_again,
+    );
 }
