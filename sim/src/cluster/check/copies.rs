@@ -24,6 +24,7 @@ impl Simulation {
     pub(super) fn check_running_replica_remains(
         &mut self,
         key: PartitionKey,
+        previous: &Image,
         before: &Partition,
         after: &Partition,
     ) {
@@ -34,7 +35,12 @@ impl Simulation {
         {
             return;
         }
-        let mut removed = before.isr.iter().filter(|id| !after.replicas.contains(id));
+        // A broker that was fenced or has registered again within the step had left the ISR.
+        let image = self.check.image.clone();
+        let epoch = |image: &Image, id| image.broker(id).filter(|it| !it.fenced).map(|it| it.epoch);
+        let mut removed = before.isr.iter().filter(|id| {
+            !after.replicas.contains(id) && epoch(previous, **id) == epoch(&image, **id)
+        });
         assert!(
             !removed.any(|id| self.is_responsive(*id))
                 || after.replicas.iter().any(|id| self.is_responsive(*id)),

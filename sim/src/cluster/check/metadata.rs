@@ -121,7 +121,7 @@ impl Simulation {
         }
         history.on_metadata(before, after);
         if let Some(before) = before {
-            self.check_running_replica_remains(key, before, after);
+            self.check_running_replica_remains(key, previous, before, after);
             if after.leader.is_some() && after.leader != before.leader {
                 self.check.counts.count("leader elections");
                 self.trigger_action(key);
