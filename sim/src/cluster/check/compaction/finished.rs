@@ -121,6 +121,7 @@ impl Simulation {
         let active = replica
             .map(|it| it.log().active_producers())
             .unwrap_or_default();
+        let local_start = replica.map(|it| it.log().view().local_start());
         let known: BTreeMap<i64, i32> = active.iter().map(|it| (it.id, it.last_sequence)).collect();
         let (history, mut compared) = (self.check.history(key), BTreeSet::new());
         for batch in history.batches.values().rev().take(COMPARED_BATCHES) {
@@ -128,13 +129,12 @@ impl Simulation {
             if let Some(producer) = header.producer.filter(|it| {
                 !header.is_marker() && !history.is_forgotten(batch) && compared.insert(it.id)
             }) {
-                // A pass keeps only a producer's last batches, and a loss may have removed those.
+                // A pass and the snapshot at the local start keep only a producer's last batches,
+                // and a loss may have removed those.
                 let mut lost = history.lost_batches().filter_map(|it| it.header().producer);
-                if header.base_offset
-                    < history
-                        .compaction
-                        .loss_end
-                        .min(history.compaction.compacted_end)
+                let removed_end = local_start.max(Some(history.compaction.compacted_end));
+                if header.base_offset < history.compaction.loss_end
+                    && Some(header.base_offset) < removed_end
                     && lost.any(|it| it.id == producer.id)
                 {
                     continue;
