@@ -40,7 +40,7 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) first_epoch: LeaderEpoch,
     /// The end of the records that have returned after it.
     inherited_end: Offset,
-    /// The outcomes of the batches that were in the tier at that disaster. They need no marker.
+    /// The outcomes of the batches that were in the tier at a disaster or loss. They need no marker.
     tiered_outcomes: BTreeMap<Offset, TransactionOutcome>,
     /// The latest leader epoch that a replica has started.
     pub(super) started_epoch: LeaderEpoch,

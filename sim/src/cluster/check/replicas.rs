@@ -128,10 +128,14 @@ impl Simulation {
         if may_lose {
             // After an earlier loss, the history may start beyond the end of this log.
             let end = end.min(state.view.end());
+            let starts_at_tier_end = head.is_some_and(|it| it.end == state.view.local_start());
+            if starts_at_tier_end && end == state.view.local_start() {
+                history.keep_tiered_outcomes(end);
+            }
             history.truncate(end, state.view.log_start());
             let loss_end = &mut history.compaction.loss_end;
             *loss_end = state.view.end().max(*loss_end);
-            if head.is_some_and(|it| it.end == state.view.local_start()) {
+            if starts_at_tier_end {
                 history.forget_producers();
             }
             if end < committed_end {

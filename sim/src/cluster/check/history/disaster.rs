@@ -27,13 +27,10 @@ impl History {
         end: Offset,
         tier_end: Offset,
     ) {
-        let outcomes = old.transactions.outcomes.range(..tier_end);
-        self.tiered_outcomes = outcomes
-            .map(|(offset, outcome)| (*offset, *outcome))
-            .collect();
         (self.batches, self.end, self.offsets) = (old.batches, old.end, old.offsets);
         (self.resume_points, self.losses) = (old.resume_points, old.losses);
         (self.transactions, self.inherited_end) = (old.transactions, end);
+        self.keep_tiered_outcomes(tier_end);
         self.truncate(end, Offset::ZERO);
         self.forget_producers();
         (self.first_epoch, self.started_epoch) = (epoch, epoch);

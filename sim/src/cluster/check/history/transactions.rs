@@ -113,6 +113,12 @@ impl History {
         }
     }
 
+    /// An upload applies the outcomes to its batches, so they survive the loss of their markers.
+    pub(in crate::cluster) fn keep_tiered_outcomes(&mut self, tier_end: Offset) {
+        let outcomes = self.transactions.outcomes.range(..tier_end);
+        self.tiered_outcomes.extend(outcomes);
+    }
+
     /// Returns the first batch from `from` on whose transaction has never had a marker.
     pub(in crate::cluster) fn first_open(&self, from: Offset) -> Option<Offset> {
         let offsets = self.transactions.open.values().flatten().copied();
