@@ -116,7 +116,7 @@ impl Simulation {
     /// Returns the time for which the fault disturbs the victim.
     pub(super) fn inject_random_fault(&mut self, victim: MachineId) -> u64 {
         let is_enabled = !self.scenario.faults.is_empty() && self.phase == Phase::Faults;
-        if !is_enabled || self.machine(victim).is_removed {
+        if !is_enabled || self.disasters.awaits_snapshot || self.machine(victim).is_removed {
             return 0;
         }
         let fault = *self.rng.choose(&self.scenario.faults);

@@ -48,6 +48,7 @@ pub(super) struct Disasters {
     edited_groups: BTreeSet<GroupKey>,
     /// The time at which the operator ends the pause of the cleanup.
     resume_ms: u64,
+    pub(super) awaits_snapshot: bool,
 }
 
 enum Method {
@@ -84,9 +85,7 @@ impl Simulation {
             };
             let last_part_ms = self.rng.below(duration_ms / 2);
             self.run_until(self.now_ms + duration_ms - last_part_ms);
-            self.wait_until("the bucket has no snapshot", |simulation| {
-                simulation.bucket_snapshot().is_some()
-            });
+            self.await_snapshot();
             let is_idle = !is_early && self.rng.below(6) == 0;
             if is_idle {
                 self.recover();
@@ -103,6 +102,15 @@ impl Simulation {
             self.restart_tier_faults();
             self.begin_load();
         }
+    }
+
+    /// Brokers get no new faults meanwhile: if each election triggers a power loss, none can upload.
+    fn await_snapshot(&mut self) {
+        self.disasters.awaits_snapshot = true;
+        self.wait_until("the bucket has no snapshot", |simulation| {
+            simulation.bucket_snapshot().is_some()
+        });
+        self.disasters.awaits_snapshot = false;
     }
 
     /// Draws the method, and runs the cluster's last `duration_ms`.
