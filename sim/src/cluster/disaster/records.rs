@@ -99,7 +99,7 @@ impl Simulation {
         self.record_lost_batches(&history, end);
         self.check
             .history(key)
-            .inherit(history, epoch, end, tier_end);
+            .inherit(history, epoch, start..end, tier_end);
         if let Some(head) = head {
             self.check_inherited_objects(key, head);
         }

@@ -1,5 +1,7 @@
 //! Continues a history in the cluster that a restore or a recovery has built.
 
+use std::ops::Range;
+
 use headwater_log::LogView;
 use headwater_record::{LeaderEpoch, Offset, TransactionOutcome};
 
@@ -24,17 +26,18 @@ impl History {
         &mut self,
         old: History,
         epoch: LeaderEpoch,
-        end: Offset,
+        Range { start, end }: Range<Offset>,
         tier_end: Offset,
     ) {
         (self.batches, self.end, self.offsets) = (old.batches, old.end, old.offsets);
         (self.resume_points, self.losses) = (old.resume_points, old.losses);
         (self.transactions, self.inherited_end) = (old.transactions, end);
         self.keep_tiered_outcomes(tier_end);
-        self.truncate(end, Offset::ZERO);
+        // An empty log may start inside the first batch that it lacks.
+        self.truncate(end, if end < start { start } else { Offset::ZERO });
         self.forget_producers();
         (self.first_epoch, self.started_epoch) = (epoch, epoch);
-        self.deletable_end = old.deletable_end.min(end);
+        self.deletable_end = old.deletable_end.min(self.end);
         let (compaction, old) = (&mut self.compaction, old.compaction);
         // The tier removes a record only in favour of another in the tier.
         compaction.loss_end = Offset::ZERO;
