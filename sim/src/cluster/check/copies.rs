@@ -35,11 +35,14 @@ impl Simulation {
         {
             return;
         }
-        // A broker that was fenced or has registered again within the step had left the ISR.
+        // A broker that is fenced or impaired, or has registered again, may first have left the ISR.
         let image = self.check.image.clone();
-        let epoch = |image: &Image, id| image.broker(id).filter(|it| !it.fenced).map(|it| it.epoch);
         let mut removed = before.isr.iter().filter(|id| {
-            !after.replicas.contains(id) && epoch(previous, **id) == epoch(&image, **id)
+            let brokers = previous.broker(**id).zip(image.broker(**id));
+            !after.replicas.contains(id)
+                && brokers.is_some_and(|(old, new)| {
+                    old.epoch == new.epoch && !new.fenced && new.impairment.is_none()
+                })
         });
         assert!(
             !removed.any(|id| self.is_responsive(*id))
