@@ -68,6 +68,8 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) is_abandoned: bool,
     /// Whether the records are those of group coordinators.
     pub(in crate::cluster) is_internal: bool,
+    /// The committed end after each rewrite of a coordinator's state, by its first offset.
+    rewrite_ends: BTreeMap<Offset, Offset>,
     /// The machine whose replica has a flipped bit.
     pub(in crate::cluster) damaged_on: Option<MachineId>,
     /// Records below this offset may have been deleted.
@@ -186,7 +188,9 @@ impl History {
         let offsets = end..std::mem::replace(&mut self.end, end);
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
         if !offsets.is_empty() {
+            let lacks_rewrite = self.rewrite_ends.get(&log_start) > Some(&end);
             self.losses.push(Loss {
+                state_start: if lacks_rewrite { Offset::ZERO } else { end },
                 offsets,
                 batches: lost.clone(),
             });

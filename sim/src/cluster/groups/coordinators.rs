@@ -393,6 +393,7 @@ impl Simulation {
                     self.flush(broker);
                     let state = state.as_ref().expect("the replica serves");
                     check_log_start(state, start, &context.step);
+                    self.check.history(key()).record_rewrite(start);
                     if self.has_group_fault(GroupFault::CoordinatorCrash, 200) {
                         let delay_ms = self.rng.below(20);
                         self.after_group_event(delay_ms, GroupEvent::Crash(broker));

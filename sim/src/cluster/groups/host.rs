@@ -24,7 +24,7 @@ impl Simulation {
         for group in &mut self.groups.groups {
             if let Some(key) = group::partition_key(&image, group.partition()) {
                 let history = self.check.history(key);
-                let starts = history.losses.iter().map(|loss| loss.offsets.start);
+                let starts = history.losses.iter().map(|loss| loss.state_start);
                 group.check.observe_log(history.end, starts);
             }
         }

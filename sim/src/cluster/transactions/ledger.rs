@@ -124,7 +124,7 @@ impl Simulation {
         group::partition_key(&self.check.image, records.partition).is_some_and(|key| {
             let history = self.check.history(key);
             let mut later = history.losses.iter().skip(records.earlier_losses);
-            history.is_abandoned || later.any(|loss| loss.offsets.start < records.end)
+            history.is_abandoned || later.any(|loss| loss.state_start < records.end)
         })
     }
 

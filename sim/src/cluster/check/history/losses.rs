@@ -10,6 +10,9 @@ use super::History;
 /// The records that one election has discarded. Later records reuse their offsets.
 pub(in crate::cluster) struct Loss {
     pub(in crate::cluster) offsets: Range<Offset>,
+    /// The first record of a coordinator whose effect may be lost. A follower can have its leader's
+    /// log start without the rewrite that replaces the deleted records.
+    pub(in crate::cluster) state_start: Offset,
     pub(in crate::cluster) batches: Vec<Batch>,
 }
 
@@ -17,6 +20,11 @@ impl History {
     /// Notes that an operator has requested an unclean election. It excuses one loss.
     pub(in crate::cluster) fn accept_loss(&mut self) {
         self.accepted_loss_count += 1;
+    }
+
+    /// Notes that a coordinator has committed a rewrite of its state from `start` on.
+    pub(in crate::cluster) fn record_rewrite(&mut self, start: Offset) {
+        self.rewrite_ends.insert(start, self.end);
     }
 
     pub(in crate::cluster) fn has_lost(&self) -> bool {
