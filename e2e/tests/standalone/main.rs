@@ -1,6 +1,7 @@
 //! A single broker process, with real clients and tools.
 #![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
+mod container;
 mod disk_full;
 mod flights;
 mod groups;
