@@ -41,7 +41,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("README.md", "cargo ", ".ci/run executes these lines"),
     ("README.md", "export PATH", "this test sets PATH itself"),
     ("CONTRIBUTING.md", "", "these commands start the tests and generators"),
-    ("", "cargo xtask ", "takes minutes; .ci/run builds the image and runs a short benchmark"),
+    ("", "cargo xtask ", "takes minutes; the proofs build the image and the packages"),
     ("", "helm ", "needs Kubernetes; e2e/tests/kubernetes installs, upgrades and uninstalls"),
     ("", "kubectl ", "needs Kubernetes; e2e/tests/kubernetes tests the operations, not these lines"),
     ("", "headwater k8s ", "needs Kubernetes; kubernetes.rs runs it against a mock"),
