@@ -19,6 +19,8 @@ struct State {
     bucket: Bucket,
     now_ms: u64,
     reads: BTreeMap<String, u64>,
+    /// The time as of which each of these prefixes is listed.
+    frozen_listings: BTreeMap<String, u64>,
 }
 
 impl QuietStore {
@@ -58,6 +60,12 @@ impl QuietStore {
     /// Overwrites or removes an object.
     pub fn damage(&self, key: &str, bytes: Option<Bytes>) {
         self.lock().bucket.damage(key, bytes);
+    }
+
+    /// Makes the listings of exactly this prefix omit later changes.
+    pub fn freeze_listing(&self, prefix: String) {
+        let now_ms = self.now_ms();
+        self.lock().frozen_listings.insert(prefix, now_ms);
     }
 
     /// Returns the number of reads of an object.
@@ -109,7 +117,8 @@ impl Store for QuietStore {
         limit: usize,
     ) -> Result<Vec<ListedObject>, StoreError> {
         let state = self.lock();
-        Ok(state.bucket.list(prefix, after, limit, state.now_ms))
+        let as_of_ms = state.frozen_listings.get(prefix).unwrap_or(&state.now_ms);
+        Ok(state.bucket.list(prefix, after, limit, *as_of_ms))
     }
 
     async fn delete(&self, key: &str) -> Result<(), StoreError> {

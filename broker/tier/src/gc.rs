@@ -2,7 +2,7 @@
 //! candidates. One is deleted only if no live manifest references it and it is older than the grace
 //! period by the store's clock.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 
 use bytes::Bytes;
 use headwater_log::PartitionKey;
@@ -12,9 +12,9 @@ use uuid::Uuid;
 use crate::error::TierError;
 use crate::fence::FenceWatch;
 use crate::keys::{self, PartitionObject};
-use crate::limits::LIST_PAGE_SIZE;
+use crate::limits::{LIST_PAGE_SIZE, MANIFEST_NUMBERS_TRIED_MAX};
 use crate::manifest::Manifest;
-use crate::store::{ListedObject, ObjectMeta};
+use crate::store::{ListedObject, ObjectMeta, StoreErrorKind};
 use crate::tier::Tier;
 
 /// On average, one in this many collections also cleans up leftover clock objects.
@@ -166,19 +166,8 @@ impl Tier {
             return Ok(false);
         };
         let head = self.manifest(job.key, number).await?;
-        let prefix = keys::partition_prefix(self.cluster(), job.key);
-        let manifests = keys::manifest_prefix(self.cluster(), job.key);
-        let after = keys::manifest(self.cluster(), job.key, number);
         let mut is_found = false;
-        for listed in self
-            .store()
-            .list(&manifests, Some(&after), LIST_PAGE_SIZE)
-            .await?
-        {
-            let parsed = keys::parse_in_partition(&listed.key, &prefix);
-            let Some(PartitionObject::Manifest(number)) = parsed else {
-                continue;
-            };
+        for number in self.manifests_after(job.key, number).await? {
             let added = async {
                 let manifest = self.manifest(job.key, number).await?;
                 if manifest.leader_epoch >= head.leader_epoch {
@@ -193,6 +182,38 @@ impl Tier {
             }
         }
         Ok(is_found)
+    }
+
+    /// Returns the numbers of the manifests above `head`. A listing may be stale, but writers take
+    /// consecutive numbers, so a request for the next one finds what it omits.
+    async fn manifests_after(
+        &self,
+        key: PartitionKey,
+        head: u64,
+    ) -> Result<BTreeSet<u64>, TierError> {
+        let prefix = keys::partition_prefix(self.cluster(), key);
+        let manifests = keys::manifest_prefix(self.cluster(), key);
+        let object = |number| keys::manifest(self.cluster(), key, number);
+        let mut numbers = BTreeSet::new();
+        for listed in self
+            .store()
+            .list(&manifests, Some(&object(head)), LIST_PAGE_SIZE)
+            .await?
+        {
+            if let Some(PartitionObject::Manifest(number)) =
+                keys::parse_in_partition(&listed.key, &prefix)
+            {
+                numbers.insert(number);
+            }
+        }
+        for number in head + 1..=head + MANIFEST_NUMBERS_TRIED_MAX {
+            match self.store().stat(&object(number)).await {
+                Ok(_) => numbers.insert(number),
+                Err(error) if error.kind == StoreErrorKind::NotFound => break,
+                Err(error) => return Err(error.into()),
+            };
+        }
+        Ok(numbers)
     }
 
     /// Deletes clock and probe objects left behind by a lost response or a stopped broker. Nothing

@@ -9,7 +9,7 @@ pub fn partition_prefix(cluster: Uuid, key: PartitionKey) -> String {
     format!("{cluster}/{}/{}/", key.topic, key.index)
 }
 
-pub(crate) fn manifest_prefix(cluster: Uuid, key: PartitionKey) -> String {
+pub fn manifest_prefix(cluster: Uuid, key: PartitionKey) -> String {
     format!("{}manifest/", partition_prefix(cluster, key))
 }
 

@@ -196,7 +196,7 @@ pub(super) async fn scan(
 }
 
 /// Returns the longest complete manifest with the parent and the leader epoch of `newest`. A commit
-/// that has timed out may still have made it the head, after its leader has written a shorter one.
+/// that has timed out may still have made it the head, after its leader has written another.
 async fn longest_sibling(
     old: &Tier,
     newest: Manifest,
@@ -214,7 +214,11 @@ async fn longest_sibling(
         };
         let is_sibling =
             (other.parent, other.leader_epoch) == (longest.parent, longest.leader_epoch);
-        if is_sibling && other.end > longest.end && is_complete(old, &other).await? {
+        if is_sibling
+            && other.end >= longest.end
+            && is_complete(old, &other).await?
+            && (other.end > longest.end || !is_complete(old, &longest).await?)
+        {
             longest = Manifest::clone(&other);
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use headwater_log::planted::{self, Bug};
-use headwater_tier::{GcJob, GcReport, TierError};
+use headwater_tier::{GcJob, GcReport, TierError, keys};
 use uuid::Uuid;
 
 use crate::fixture::{CLUSTER, Fixture, KEY, block_on, encoded_batches};
@@ -80,7 +80,20 @@ fn recent_heads_and_uploads_in_progress_are_kept() {
 
 #[test]
 fn a_repeated_upload_is_kept_while_a_restore_would_use_it() {
-    let mut fixture = Fixture::new();
+    assert_repeated_upload_is_kept(Fixture::new());
+}
+
+#[test]
+fn a_repeated_upload_is_kept_if_the_listing_omits_its_manifest() {
+    let fixture = Fixture::new();
+    fixture
+        .store
+        .freeze_listing(keys::manifest_prefix(CLUSTER, KEY));
+    fixture.store.wait(1);
+    assert_repeated_upload_is_kept(fixture);
+}
+
+fn assert_repeated_upload_is_kept(mut fixture: Fixture) {
     fixture.upload_and_commit(1, 1);
     let (parent, first, repeated) = (fixture.head, fixture.upload(10), fixture.upload(10));
     // The first commit times out, and takes effect after the retry has written its manifest.

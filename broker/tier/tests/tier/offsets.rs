@@ -106,6 +106,25 @@ fn a_shorter_manifest_does_not_hide_the_records_of_a_late_commit() {
 }
 
 #[test]
+fn a_collected_retry_does_not_hide_the_records_of_a_late_commit() {
+    let mut fixture = Bucket::with_backups(&[]).fixture;
+    let (parent, first, repeated) = (fixture.head, fixture.upload(20), fixture.upload(20));
+    let object = repeated.entry.object_key(KEY);
+    let head = fixture.commit(vec![first], 0);
+    fixture.head = parent;
+    fixture.commit(vec![repeated], 0);
+    block_on(fixture.tier.store().delete(&object)).unwrap();
+    let plan = RestorePlan::plan(
+        &fixture.tier,
+        ScanOptions::default(),
+        OffsetChoice::Consistent,
+    );
+    let scans = block_on(plan).unwrap().scan.partition_scans;
+    let scan = scans.into_iter().find(|scan| scan.key == KEY).unwrap();
+    assert_eq!(scan.manifest.unwrap().number, head.number);
+}
+
+#[test]
 fn an_earlier_backup_does_not_undo_a_reset() {
     assert_eq!(
         Bucket::with_backups(&[(12, 20), (3, 21)]).restored_offset(),
