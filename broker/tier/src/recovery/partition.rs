@@ -146,7 +146,8 @@ pub(super) async fn scan(
         // Compaction has removed the values that later records replace, so those must stay.
         let mut truncated = manifest.clone();
         let end_min = manifest.compacted_end.max(manifest.mapped_end);
-        truncated.truncate(end.max(end_min), &entries);
+        let kept_end = point_in_time::batch_boundary(old, &manifest, end.max(end_min)).await?;
+        truncated.truncate(kept_end, &entries);
         if truncated.check().is_ok() {
             manifest = truncated;
         }

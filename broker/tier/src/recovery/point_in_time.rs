@@ -66,6 +66,27 @@ pub(super) async fn cut_at(
     Ok(cut)
 }
 
+/// Rounds up to the end of a batch. A batch that reaches beyond a partition's end would make readers
+/// skip the next records.
+pub(super) async fn batch_boundary(
+    tier: &Tier,
+    manifest: &Manifest,
+    offset: Offset,
+) -> Result<Offset, TierError> {
+    if offset <= manifest.start || offset >= manifest.end {
+        return Ok(offset);
+    }
+    let read = tier.read(manifest.key, manifest.number, offset, offset.plus(1), 1);
+    match read.await {
+        Ok(slice) => {
+            let split = headers(&slice.bytes).find(|header| header.base_offset < offset);
+            Ok(split.map_or(offset, |header| header.end_offset()))
+        }
+        Err(error) if error.is_store_failure() => Err(error),
+        Err(_) => Ok(offset),
+    }
+}
+
 /// Reads the batches between the marks. Returns the later mark, if the object has it.
 async fn scan(
     tier: &Tier,

@@ -7,7 +7,7 @@ use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 use headwater_tier::bucket::Snapshot;
 use headwater_tier::recovery::{OffsetChoice, OffsetPlan, RestorePlan, ScanOptions};
-use headwater_tier::{OffsetBackups, keys};
+use headwater_tier::{Manifest, OffsetBackups, keys};
 use uuid::Uuid;
 
 use crate::fixture::{CLUSTER, EPOCH, Fixture, KEY, at, block_on};
@@ -122,6 +122,27 @@ fn a_collected_retry_does_not_hide_the_records_of_a_late_commit() {
     let scans = block_on(plan).unwrap().scan.partition_scans;
     let scan = scans.into_iter().find(|scan| scan.key == KEY).unwrap();
     assert_eq!(scan.manifest.unwrap().number, head.number);
+}
+
+#[test]
+fn a_point_in_time_keeps_the_whole_batch_in_which_compaction_has_stopped() {
+    for (compacted_end, end) in [(5, 5), (7, 10), (11, 15)] {
+        let mut fixture = Bucket::with_backups(&[]).fixture;
+        let object = keys::manifest(CLUSTER, KEY, fixture.head.unwrap().number);
+        let mut manifest = Manifest::decode(&fixture.store.get(&object).unwrap()).unwrap();
+        manifest.compacted_end = at(compacted_end);
+        manifest.entries[0].latest_append_ms = Some(0);
+        fixture.store.damage(&object, Some(manifest.encode()));
+        fixture.clear_caches();
+        let options = ScanOptions {
+            until_ms: Some(-1),
+            ..ScanOptions::default()
+        };
+        let plan = RestorePlan::plan(&fixture.tier, options, OffsetChoice::Consistent);
+        let scans = block_on(plan).unwrap().scan.partition_scans;
+        let scan = scans.into_iter().find(|scan| scan.key == KEY).unwrap();
+        assert_eq!(scan.seed.end, at(end));
+    }
 }
 
 #[test]
