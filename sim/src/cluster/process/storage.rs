@@ -141,6 +141,7 @@ impl Simulation {
     }
 
     fn execute(&mut self, id: MachineId, effect: Effect) {
+        let has_disk_error = self.machine(id).faults.has_disk_error;
         let Some(serving) = self.serving(id) else {
             return;
         };
@@ -150,7 +151,10 @@ impl Simulation {
                 serving.replication.wake(&partition);
                 let shards = serving.replicas.shards.iter();
                 let replicas = shards.filter_map(|it| it.shard.replica(partition.key));
-                replicas.for_each(|replica| check_open_transactions(id, replica.log()));
+                // A failed truncation leaves the log unusable, and opening it rebuilds the state.
+                if !has_disk_error {
+                    replicas.for_each(|replica| check_open_transactions(id, replica.log()));
+                }
                 self.observe_replica(id, &partition);
             }
             Effect::Fetch(leader, key, fetch) => {
