@@ -218,6 +218,17 @@ impl QuorumRecovery {
                 });
             }
         }
+        for stored in &source.topics_without_objects {
+            // The survivor keeps such a topic. Its own settings may be outdated, and delete records.
+            if let Some(known) = own
+                .topic_by_id(stored.id)
+                .filter(|known| is_superseded && known.config != stored.config)
+            {
+                let mut topic = stored.clone();
+                topic.partitions.clone_from(&known.partitions);
+                self.image.import_topic(&topic);
+            }
+        }
         for topic in own.topics() {
             // Missing objects alone prove no deletion. The broker quarantines the local records.
             let is_in_snapshot = source.image.topic_by_id(topic.id).is_some()

@@ -27,6 +27,8 @@ pub struct SourceMetadata {
     pub newer_topics: BTreeMap<TopicId, String>,
     /// Topics in the snapshot that have since been deleted.
     pub vanished_topics: Vec<VanishedTopic>,
+    /// Those of them that only lack their objects, as the snapshot has them.
+    pub(super) topics_without_objects: Vec<Topic>,
     /// Unreadable objects for which an older version was used.
     pub unreadable_objects: Vec<UnreadableObject>,
 }
@@ -83,6 +85,7 @@ impl SourceMetadata {
             snapshot,
             newer_topics: BTreeMap::new(),
             vanished_topics: Vec::new(),
+            topics_without_objects: Vec::new(),
             unreadable_objects: unread,
         };
         let images = topic_images.iter().filter_map(|(_, image)| image.as_ref());
@@ -136,17 +139,17 @@ impl SourceMetadata {
         }
         // A topic's object is written before any snapshot that contains the topic, and is the last
         // to be deleted. A missing object thus means a deleted topic.
-        let deleted: Vec<_> = self
+        self.topics_without_objects = self
             .image
             .topics()
             .filter(|topic| !topic_images.iter().any(|(id, _)| *id == topic.id.0))
-            .map(|topic| (topic.id, topic.name.to_string()))
+            .cloned()
             .collect();
-        for (id, name) in deleted {
-            self.image.remove_topic(id);
+        for topic in &self.topics_without_objects {
+            self.image.remove_topic(topic.id);
             self.vanished_topics.push(VanishedTopic {
-                topic: name,
-                topic_id: id.0,
+                topic: topic.name.to_string(),
+                topic_id: topic.id.0,
                 why: "it was deleted after the snapshot",
             });
         }

@@ -120,3 +120,21 @@ fn an_uncommitted_deletion_is_dropped() {
         assert!(image.deleted_topic(TOPIC).is_none());
     }
 }
+
+#[test]
+fn a_topic_without_objects_gets_the_settings_of_a_newer_snapshot() {
+    let (own, mut newer) = (cluster_with_topic(), cluster_with_topic());
+    let forever = TopicConfig {
+        retention_ms: Some(Retention::Unbounded),
+        ..TopicConfig::default()
+    };
+    newer.apply(&update(forever.clone())).unwrap();
+    let snapshot = Snapshot {
+        revision: newer.revision().0,
+        image: newer.encode().into(),
+    };
+    let tier = Fixture::new().tier;
+    block_on(tier.put_snapshot(&snapshot)).unwrap();
+    let image = recover(&own, &[], &tier).image;
+    assert_eq!(image.topic_by_id(TOPIC).unwrap().config, forever);
+}
