@@ -162,12 +162,13 @@ impl OffsetPlanner<'_> {
     /// Whether a topic that existed at `revision` was deleted later, as opposed to being lost.
     fn is_deleted(&self, topic: TopicId, revision: Revision) -> bool {
         let source = &self.scan.source;
-        source.image.topic_by_id(topic).is_none()
-            && (revision <= source.complete_revision().max(self.copies.revision)
-                || source
-                    .vanished_topics
-                    .iter()
-                    .any(|vanished| vanished.topic_id == topic.0))
+        // A survivor keeps its copy of a vanished topic, which must not rewind the groups further.
+        source
+            .vanished_topics
+            .iter()
+            .any(|vanished| vanished.topic_id == topic.0)
+            || (source.image.topic_by_id(topic).is_none()
+                && revision <= source.complete_revision().max(self.copies.revision))
     }
 
     /// Adds a group with the lower of its newest and its earlier offsets. Without an earlier one it

@@ -197,6 +197,20 @@ fn a_surviving_disk_counts_only_for_backups_up_to_its_revision() {
 }
 
 #[test]
+fn a_deleted_topic_that_the_survivor_keeps_rewinds_no_group() {
+    let bucket = Bucket::with_backups(&[]);
+    let mut ends = bucket.ends(KEY, Some((EPOCH, 30)));
+    ends.revision.0 += 1;
+    bucket.back_up(25, ends);
+    let Fixture { store, tier, .. } = &bucket.fixture;
+    let prefix = format!("{CLUSTER}/{}/", KEY.topic);
+    for object in store.keys().iter().filter(|it| it.starts_with(&prefix)) {
+        store.damage(object, None);
+    }
+    assert_eq!(offset(&recover(&bucket.image, &[], tier).offsets), 25);
+}
+
+#[test]
 fn a_surviving_replica_that_does_not_sync_proves_no_output() {
     let mut bucket = Bucket::with_backups(&[(3, 10), (25, 30)]);
     let config = TopicConfig {
