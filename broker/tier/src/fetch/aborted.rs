@@ -46,15 +46,19 @@ impl Tier {
                 });
             };
             // After an accepted loss, the offsets beyond the object may belong to other transactions.
+            // A transaction that an earlier object has as committed may have been aborted since.
             let aborted = footer
                 .aborted
                 .as_slice()
                 .iter()
                 .map(|it| AbortedTransaction {
+                    first_offset: it.first_offset.max(searched_end),
                     marker_offset: it.marker_offset.min(entry.end),
                     ..*it
                 });
-            found.extend(aborted.filter(|it| it.overlaps(&offsets)));
+            found.extend(
+                aborted.filter(|it| it.first_offset < it.marker_offset && it.overlaps(&offsets)),
+            );
             searched_end = entry.end;
         }
         Ok(found.into_iter().collect())

@@ -46,13 +46,24 @@ impl SegmentSource for Source {
 
 #[test]
 fn an_abort_whose_offsets_were_lost_and_reused_hides_nothing_in_a_later_object() {
+    assert_hides_only_in_listing_objects([true, false]);
+}
+
+#[test]
+fn an_abort_that_replaces_a_lost_commit_hides_nothing_in_an_earlier_object() {
+    assert_hides_only_in_listing_objects([false, true]);
+}
+
+/// Reads two objects at once. `lists_abort` says which of them list an abort that spans both.
+fn assert_hides_only_in_listing_objects(lists_abort: [bool; 2]) {
     let mut fixture = Fixture::new();
     let lost = AbortedTransaction {
         producer_id: PRODUCER.id,
         first_offset: at(0),
         marker_offset: at(5),
     };
-    let uploaded = [(0, Some(lost)), (1, None)].map(|(base, aborted)| {
+    let uploaded = [0, 1].map(|base| {
+        let aborted = lists_abort[base as usize].then_some(lost);
         let job = UploadJob {
             key: KEY,
             leader_epoch: EPOCH,
@@ -69,5 +80,5 @@ fn an_abort_whose_offsets_were_lost_and_reused_hides_nothing_in_a_later_object()
         .read_committed(KEY, head.number, at(0), at(2), 1 << 20);
     let bytes = block_on(read).unwrap().bytes;
     let is_hidden: Vec<bool> = headers(&bytes).map(|it| it.is_filler()).collect();
-    assert_eq!(is_hidden, [true, false]);
+    assert_eq!(is_hidden, lists_abort);
 }
