@@ -7,6 +7,9 @@ use super::progress::RecoveryProgress;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
+/// A prime, so that the polls do not keep meeting the same periodic write before its commit.
+const POLL_INTERVAL_MS: u64 = 997;
+
 /// The error describes what is missing.
 type Stage = fn(&mut Simulation) -> Result<(), String>;
 
@@ -32,7 +35,7 @@ impl Simulation {
             );
             self.note(format_args!("not recovered: {missing}"));
             self.apply_remedies();
-            self.run_until(self.now_ms + 1_000);
+            self.run_until(self.now_ms + POLL_INTERVAL_MS);
         }
         self.audit_transactions();
     }
