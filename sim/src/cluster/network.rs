@@ -135,6 +135,10 @@ impl Simulation {
                 delay_ms += lateness_ms;
             }
             self.schedule(delay_ms, arrival);
+        } else if let Event::Arrive(envelope) = arrival
+            && matches!(envelope.message, Message::Rpc(_) | Message::RpcResult(_))
+        {
+            self.check.lost_call_ms = self.now_ms;
         }
     }
 
