@@ -20,6 +20,7 @@ use super::messages::{Output, StepContext};
 #[derive(Debug)]
 pub(super) struct Follower {
     pub(super) epoch: LeaderEpoch,
+    loss_epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
     pub(super) log_match: LogMatch,
@@ -31,9 +32,10 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    pub(super) fn new(epoch: LeaderEpoch, is_leaving: bool) -> Follower {
+    pub(super) fn new(epoch: LeaderEpoch, loss_epoch: LeaderEpoch, is_leaving: bool) -> Follower {
         Follower {
             epoch,
+            loss_epoch,
             is_leaving,
             log_match: LogMatch::Unknown,
             pending_truncation: None,
@@ -173,7 +175,7 @@ impl Follower {
                     local.log.raise_referenced_end(records.high_watermark);
                 }
                 match local.append(batch, epoch, now) {
-                    Ok(_) => {}
+                    Ok(_) => local.prefer_tiered_outcome(batch, self.loss_epoch),
                     Err(error) if error.is_full() => return false,
                     Err(error) => {
                         local.storage_failed(error, outputs);

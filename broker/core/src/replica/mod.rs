@@ -347,7 +347,7 @@ impl Replica {
         }
         self.local.conflicts_with_tier = false;
         self.local.cancel_pending_start();
-        self.role = Role::Follower(Box::new(Follower::new(epoch, is_leaving)));
+        self.role = Role::Follower(Box::new(Follower::new(epoch, loss_epoch, is_leaving)));
         self.local.reclaim_leftovers(outputs);
     }
 

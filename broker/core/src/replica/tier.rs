@@ -14,7 +14,7 @@ use std::ops::Range;
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{LocalRetention, LogError, LogView, SealedSegment};
-use headwater_record::{LeaderEpoch, Offset};
+use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::local::LocalLog;
 use super::messages::{Output, StepContext};
@@ -144,6 +144,18 @@ impl LocalLog {
         let oldest_open = self.log.transactions().oldest_first().next();
         if oldest_open.is_some_and(|open| open.first_offset < tier_end) {
             self.tier_outcomes_end = tier_end;
+        }
+    }
+
+    /// Handles a replicated batch. If it is a marker that may replace a lost one, the tier may have
+    /// another outcome, so a follower drops its copies of the tiered batches, as its leader has.
+    pub(super) fn prefer_tiered_outcome(&mut self, batch: &Batch, loss_epoch: LeaderEpoch) {
+        let (header, tier_end) = (batch.header(), self.tier_range.end);
+        if let Some(first) = batch.marker().and_then(|marker| marker.first_offset)
+            && first < tier_end
+            && self.log.epoch_at(first).unwrap_or_default() < loss_epoch.min(header.leader_epoch)
+        {
+            self.tier_outcomes_end = self.tier_outcomes_end.max(tier_end.min(header.base_offset));
         }
     }
 

@@ -1,8 +1,10 @@
 //! Deletion of local copies that are in the tier, and retention of those that are not.
 
 use headwater_log::sim::{Fault, SimOp};
+use headwater_record::{Marker, TransactionOutcome};
 
 use super::follower::FOLLOWER;
+use super::support::{at, follow_after_loss};
 use super::*;
 
 const RECORDS_PER_SEGMENT: u64 = 10;
@@ -476,7 +478,7 @@ fn an_unclean_leader_discards_records_that_follow_the_tier_with_an_earlier_epoch
         let mut harness = replica_with_segments(tiered_config(), 4);
         harness.run(tier_head_with_eager_deletion(2));
         assert_eq!(harness.replica.log().local_start(), segment_start(2));
-        harness.run(super::support::follow_after_loss(5, 5));
+        harness.run(follow_after_loss(5, 5));
         harness.step([Input::Lead {
             successors: Some(Vec::new()),
             unclean: Some(crate::replica::UncleanElection {
@@ -533,6 +535,48 @@ fn segments_left_by_a_stop_are_reclaimed_at_the_next_start() {
         (log.local_start(), log.segment_count()),
         (segment_start(3), 1)
     );
+}
+
+#[test]
+fn a_follower_drops_tiered_batches_whose_marker_may_replace_a_lost_one() {
+    let producer = ProducerIdentity {
+        id: 7,
+        epoch: 0,
+        base_sequence: 0,
+    };
+    let records = batch_of(3, Some(producer)).with_transactional(true);
+    let abort = Marker {
+        producer_id: producer.id,
+        producer_epoch: producer.epoch,
+        outcome: TransactionOutcome::Abort,
+        serial: 0,
+        first_offset: Some(at(0)),
+        oldest_open: None,
+    };
+    for (loss_epoch, tier_end, local_start) in [(2, 3, 3), (1, 3, 0), (2, 0, 0)] {
+        let mut follower = Harness::open(Arc::new(SimDisk::new(8)), tiered_config());
+        follower.run(Input::Tiered {
+            start: at(0),
+            end: at(tier_end),
+            compacted_end: at(0),
+            eager_local_deletion: false,
+        });
+        follower.run(follow_after_loss(2, loss_epoch));
+        let batches = [
+            records.stamped(at(0), LeaderEpoch(1)),
+            abort.to_batch(START_MS).stamped(at(3), LeaderEpoch(2)),
+        ];
+        follower.run(Input::Replicate(FetchedRecords {
+            leader_epoch: LeaderEpoch(2),
+            batches: batches.into(),
+            append_time_ms: START_MS,
+            high_watermark: at(4),
+            log_start: at(0),
+            erase_end: at(0),
+        }));
+        let log = follower.replica.log();
+        assert_eq!((log.local_start(), log.end()), (at(local_start), at(4)));
+    }
 }
 
 #[cfg(feature = "planted")]
