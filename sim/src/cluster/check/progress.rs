@@ -33,6 +33,9 @@ pub(super) struct RecoveryProgress {
     cursors: BTreeMap<(PartitionKey, Cursor), Offset>,
     stage: Option<usize>,
     advanced_ms: u64,
+    /// The number of objects from before `advanced_ms`, and the last time at which it changed.
+    old_object_count: usize,
+    collected_ms: u64,
 }
 
 impl Simulation {
@@ -51,7 +54,12 @@ impl Simulation {
                 (*highest, progress.advanced_ms) = (offset.min(end), self.now_ms);
             }
         }
-        self.now_ms - progress.advanced_ms > STALL_MS_MAX + self.open_transaction_ms_max()
+        let count = self.objects_older_than(progress.advanced_ms);
+        if std::mem::replace(&mut progress.old_object_count, count) != count {
+            progress.collected_ms = self.now_ms;
+        }
+        let stalled_ms = self.now_ms - progress.advanced_ms.max(progress.collected_ms);
+        stalled_ms > STALL_MS_MAX + self.open_transaction_ms_max()
     }
 
     /// A transaction that its coordinator has lost has no timeout. It stays open for up to two rounds

@@ -54,6 +54,14 @@ impl Simulation {
         Ok(())
     }
 
+    /// Counts the objects in the bucket that were written before a time of the simulation.
+    pub(in crate::cluster) fn objects_older_than(&self, time_ms: u64) -> usize {
+        let objects = self.tier.iter().flat_map(|world| world.bucket.objects(""));
+        objects
+            .filter(|(_, object)| object.written_ms < time_ms * SPEEDUP)
+            .count()
+    }
+
     fn has_uploaded(&mut self, key: PartitionKey, partition: &Partition) -> Result<(), String> {
         let is_tiered = topic_config(&self.check.image, key).is_some_and(|it| it.tiering);
         let leader = partition.leader.and_then(|it| self.machine_of(it));
