@@ -22,6 +22,7 @@ enum Cursor {
     CompactedEnd(MachineId),
     TierEnd,
     TierCompactedEnd,
+    TierEraseEnd,
 }
 
 /// Only a new maximum counts, and only within the backlog. A cluster that repeats work, or keeps
@@ -89,6 +90,10 @@ impl Simulation {
             if let Some(head) = partition.tier {
                 add(Cursor::TierEnd, head.end);
                 add(Cursor::TierCompactedEnd, head.compacted_end);
+                add(
+                    Cursor::TierEraseEnd,
+                    self.check.history(key).compaction.tier_erase_end,
+                );
             }
             for id in self.machine_ids() {
                 if let Some(state) = self.serving(id).and_then(|it| it.replicas.state(key)) {
