@@ -7,6 +7,7 @@ mod replicas;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Partition;
 use headwater_log::{PartitionKey, crc32c};
@@ -34,8 +35,8 @@ pub(super) struct TierCheck {
     uploaded: BTreeSet<String>,
     /// Objects of which a read was corrupted.
     pub(super) corrupted_in_transit: BTreeSet<String>,
-    /// Objects that were damaged in the store.
-    pub(super) damaged: BTreeSet<String>,
+    /// Objects that were damaged in the store, with their earlier contents.
+    pub(super) damaged: BTreeMap<String, Bytes>,
     /// Prefixes of which a listing was stale.
     pub(super) stale_prefixes: BTreeSet<String>,
     /// The time at which each topic was deleted.
@@ -140,7 +141,7 @@ impl TierCheck {
             "{head:?} is committed in {epoch:?}"
         );
         let (manifest, entries, objects) = read_head(bucket, self.cluster, key, head);
-        for object in objects.difference(&self.damaged) {
+        for object in objects.iter().filter(|it| !self.damaged.contains_key(*it)) {
             assert!(
                 bucket.get(object).is_some(),
                 "{head:?} references the missing {object}"

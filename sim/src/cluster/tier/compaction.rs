@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use bytes::Bytes;
 use headwater_log::PartitionKey;
 use headwater_record::{Offset, StoredRecord, batches};
 use headwater_tier::Head;
@@ -56,37 +55,16 @@ impl Simulation {
             .unwrap_or_default();
         for entry in partition.iter().flat_map(|it| &it.entries) {
             let served = entry.start.max(start).max(offsets.start)..entry.end.min(offsets.end);
-            let object = world.bucket.get(&entry.object_key(key));
-            if let Some(object) = object.filter(|_| !served.is_empty()) {
-                let stored = intact_records(&object.bytes, entry.segment_bytes as usize);
+            let object = entry.object_key(key);
+            // Readers stop at damage. To skip it would hide tombstones that they cannot miss.
+            let undamaged = world.check.damaged.get(&object);
+            let bytes = undamaged.or_else(|| Some(&world.bucket.get(&object)?.bytes));
+            if let Some(bytes) = bytes.filter(|_| !served.is_empty()) {
+                let stored = batches(bytes.slice(..entry.segment_bytes as usize));
+                let stored = stored.flatten().flat_map(|it| records_of(&it));
                 records.extend(stored.filter(|it| served.contains(&it.offset)));
             }
         }
         records
-    }
-}
-
-/// The last phase of a run truncates objects, so one may be shorter than its segment.
-fn intact_records(object: &Bytes, segment_bytes: usize) -> impl Iterator<Item = StoredRecord> {
-    let segment = object.slice(..object.len().min(segment_bytes));
-    batches(segment).flatten().flat_map(|it| records_of(&it))
-}
-
-#[cfg(test)]
-mod tests {
-    use headwater_record::{BatchBuilder, Compression, Record};
-
-    use super::*;
-
-    #[test]
-    fn an_audit_reads_the_whole_batches_of_a_truncated_object() {
-        let mut builder = BatchBuilder::new(Compression::None);
-        builder.push(&Record::default()).unwrap();
-        let batch = builder.build().unwrap();
-        let segment = Bytes::from(batch.bytes().repeat(2));
-        for length in 0..=segment.len() {
-            let count = intact_records(&segment.slice(..length), segment.len()).count();
-            assert_eq!(count, length / batch.bytes().len());
-        }
     }
 }

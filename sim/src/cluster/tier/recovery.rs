@@ -126,8 +126,8 @@ impl Simulation {
             _ => Some(bytes.slice(..runtime.within(0, bytes.len() as u64 - 1) as usize)),
         };
         runtime.record_fault(TierFault::ObjectDamaged);
+        world.check.damaged.insert(object.clone(), bytes.clone());
         world.bucket.damage(&object, damaged);
-        world.check.damaged.insert(object.clone());
         let tier = Arc::new(world.open("an operator".to_owned(), world.check.cluster));
         let (from, isolation) = (entry.start.max(head.start), self.random_isolation());
         let request = ReadRequest {

@@ -74,7 +74,7 @@ impl TierCheck {
         let is_justified = match error {
             _ if !self.is_readable(request, now_ms) => true,
             TierError::Store(error) => error.is_transient(),
-            TierError::DataLoss { range, object, .. } if self.damaged.contains(object) => {
+            TierError::DataLoss { range, object, .. } if self.damaged.contains_key(object) => {
                 let mut entries = self.partitions[&request.key].entries.iter();
                 let entry = entries.find(|entry| entry.object_key(request.key) == *object);
                 range.contains(&request.from)
