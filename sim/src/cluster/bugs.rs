@@ -43,7 +43,6 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::SweepForgetsReplaced, Tier, 4),
     (Bug::SweepForgetsUploads, Tier, 2_406),
     (Bug::SweepForgetsGrace, Tier, 9_218),
-    (Bug::OwnerOfAnyEpoch, Tier, 50),
     (Bug::ManifestTaken, Tier, 4_652),
     (Bug::PageTwice, Tier, 12),
     (Bug::UploadFromStart, Tier, 665_902_939_482),
@@ -145,7 +144,11 @@ pub const TESTED: &[(&str, &[Bug])] = &[
     ("broker/tier/tests/tier/gc.rs", &[Bug::SweepHeldUp]),
     (
         "broker/tier/tests/tier/owner.rs",
-        &[Bug::OwnerIgnored, Bug::OwnerOfAnyHistory],
+        &[
+            Bug::OwnerIgnored,
+            Bug::OwnerOfAnyEpoch,
+            Bug::OwnerOfAnyHistory,
+        ],
     ),
     (
         "broker/tier/tests/tier/retention.rs",

@@ -108,6 +108,14 @@ fn older_process_cannot_take_over_from_the_owner() {
 }
 
 #[test]
+fn a_takeover_by_an_older_process_is_found() {
+    planted::assert_found(
+        Bug::OwnerOfAnyEpoch,
+        older_process_cannot_take_over_from_the_owner,
+    );
+}
+
+#[test]
 fn corrupt_owner_object_is_ignored() {
     let fixture = Fixture::new();
     fixture.watch_with_epoch(7).unwrap();
