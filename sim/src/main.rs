@@ -1,6 +1,7 @@
 //! Runs the simulator on a range of seeds and reports the failures.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::ops::{ControlFlow, Range};
@@ -22,6 +23,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const SEEDS_WITH_FULL_COVERAGE: u64 = 2_000;
 /// New seeds are short enough to read, and two runs practically never overlap.
 const NEW_SEEDS_END: u64 = 1_000_000_000_000;
+
+/// Bounds the memory for the order of a run.
+const ORDERED_SEEDS_MAX: usize = 100_000;
 
 /// Simulates whole clusters under seeded fault injection.
 #[derive(Parser)]
@@ -89,6 +93,15 @@ impl Args {
         } else {
             Profile::for_seed(&self.profile, seed)
         }
+    }
+
+    /// Returns a permutation of `range` in which the profiles with the most features come first,
+    /// because they fail most often. A run that may end early keeps its profiles mixed.
+    fn order(&self, range: Range<u64>) -> impl Fn(u64) -> u64 + use<> {
+        let count = self.minutes.map_or(ORDERED_SEEDS_MAX, |_| 0);
+        let mut seeds: Vec<u64> = range.clone().take(count).collect();
+        seeds.sort_by_key(|seed| Reverse(self.profile(*seed)));
+        move |turn| *seeds.get((turn - range.start) as usize).unwrap_or(&turn)
     }
 
     fn bugs(&self) -> anyhow::Result<Vec<Bug>> {
@@ -166,13 +179,16 @@ fn run_seeds(args: &Args) -> bool {
     );
     let (mut counts, mut failed) = (Counts::default(), Vec::new());
     let mut profiles: BTreeMap<Profile, (u64, Duration)> = BTreeMap::new();
-    let run = |seed| {
+    let seed_at = args.order(range.clone());
+    let run = |turn| {
+        let seed = seed_at(turn);
         (
             Instant::now(),
             run(args.profile(seed), seed, None, args.trace),
         )
     };
-    seeds::each(range, args.threads, run, |seed, (seed_started, outcome)| {
+    seeds::each(range, args.threads, run, |turn, (seed_started, outcome)| {
+        let seed = seed_at(turn);
         print!("{}", outcome.trace.text());
         counts.add(&outcome.counts);
         let profile = args.profile(seed);
