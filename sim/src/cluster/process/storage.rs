@@ -141,7 +141,7 @@ impl Simulation {
     }
 
     fn execute(&mut self, id: MachineId, effect: Effect) {
-        let has_disk_error = self.machine(id).faults.has_disk_error;
+        let may_disk_fail = self.machine(id).may_disk_fail();
         let Some(serving) = self.serving(id) else {
             return;
         };
@@ -152,7 +152,7 @@ impl Simulation {
                 let shards = serving.replicas.shards.iter();
                 let replicas = shards.filter_map(|it| it.shard.replica(partition.key));
                 // A failed truncation leaves the log unusable, and opening it rebuilds the state.
-                if !has_disk_error {
+                if !may_disk_fail {
                     replicas.for_each(|replica| check_open_transactions(id, replica.log()));
                 }
                 self.observe_replica(id, &partition);
