@@ -436,12 +436,14 @@ impl Simulation {
                 );
                 let number = instance.transaction.expect("a transaction is open");
                 // With version 1, a late enrolment may have opened another transaction since the
-                // first attempt.
-                if step_outcome.is_some() && (version == Version::V2 || !is_retry) {
+                // first attempt. The error, and an abort after it, would concern that one.
+                let is_ambiguous = version == Version::V1 && is_retry;
+                if step_outcome.is_some() && !is_ambiguous {
                     self.check_outcome(number, TransactionOutcome::Abort, "an error");
                 }
                 match step_outcome {
                     Some(TransactionOutcome::Abort) => self.replace_steps(index, [Step::Init]),
+                    Some(_) if is_ambiguous => self.replace_steps(index, [Step::Init]),
                     _ => self.abort_after_error(index),
                 }
             }
