@@ -36,6 +36,8 @@ pub(in crate::cluster) struct History {
     acknowledged: BTreeMap<BatchId, Offset>,
     /// The process that acknowledges in each leader epoch.
     acknowledgers: BTreeMap<LeaderEpoch, ProcessId>,
+    /// The highest base sequence of each producer that a leader has acknowledged without its followers.
+    pub(super) acknowledged_sequences: BTreeMap<i64, i32>,
     /// The first leader epoch after the last disaster.
     pub(in crate::cluster) first_epoch: LeaderEpoch,
     /// The end of the records that have returned after it.
@@ -251,6 +253,15 @@ impl History {
     ) {
         let first = *self.acknowledgers.entry(epoch).or_insert(process);
         assert_eq!(first, process, "two processes lead in epoch {}", epoch.0);
+        if let Some(producer) = request
+            .batch
+            .header()
+            .producer
+            .filter(|_| request.acks != Acks::All)
+        {
+            let highest = self.acknowledged_sequences.entry(producer.id).or_default();
+            *highest = producer.base_sequence.max(*highest);
+        }
         if request.acks == Acks::All && self.covers(epoch) && !self.is_in_gap(offset) {
             let (id, committed) = (request.id, self.offsets.get(&request.id));
             assert_eq!(

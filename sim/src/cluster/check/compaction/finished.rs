@@ -133,10 +133,13 @@ impl Simulation {
                 // and a loss may have removed those.
                 let mut lost = history.lost_batches().filter_map(|it| it.header().producer);
                 let removed_end = local_start.max(Some(history.compaction.compacted_end));
-                if header.base_offset < history.compaction.loss_end
-                    && Some(header.base_offset) < removed_end
-                    && lost.any(|it| it.id == producer.id)
-                {
+                let has_lost = header.base_offset < history.compaction.loss_end
+                    && lost.any(|it| it.id == producer.id);
+                // With `acks=1`, so may a clean election.
+                let is_outrun = !known.contains_key(&producer.id)
+                    && history.acknowledged_sequences.get(&producer.id).copied()
+                        > header.last_sequence();
+                if Some(header.base_offset) < removed_end && (has_lost || is_outrun) {
                     continue;
                 }
                 assert_eq!(
