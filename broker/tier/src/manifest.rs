@@ -204,6 +204,8 @@ impl Manifest {
         if self.start == self.end && self.pages.is_empty() && self.entries.is_empty() {
             self.start = self.start.max(entry.start);
             self.end = self.start;
+            // After an unclean election, the deleted records may have had later epochs than these.
+            self.epochs = Epochs::default();
         }
         assert_eq!(entry.start, self.end, "entries are contiguous");
         self.epochs.extend(epochs, entry.start);
