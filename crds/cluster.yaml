@@ -1881,6 +1881,14 @@ spec:
                     nullable: true
                     pattern: ^[a-z0-9]+$
                     type: string
+                  addressing:
+                    description: |-
+                      `path` puts the bucket into the path of a request, and `virtual` into its host name. Valid only
+                      for `s3`. Defaults to `path`.
+                    maxLength: 7
+                    nullable: true
+                    pattern: ^(path|virtual)$
+                    type: string
                   backend:
                     description: 'Object storage protocol: `s3` (including MinIO, Ceph, R2 and others), `gcs` or `azblob`.'
                     enum:
@@ -1922,6 +1930,15 @@ spec:
                     nullable: true
                     pattern: ^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:]+\])(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*/?$
                     type: string
+                  kmsKey:
+                    description: |-
+                      Id, ARN or alias of the KMS key that encrypts new objects. Valid only for `s3`. Defaults to the
+                      bucket's own encryption.
+                    maxLength: 2048
+                    minLength: 1
+                    nullable: true
+                    pattern: ^[A-Za-z0-9:/._-]+$
+                    type: string
                   prefix:
                     description: |-
                       Prefix of all object keys, such as `headwater/prod`, without a leading or trailing slash.
@@ -1953,6 +1970,18 @@ spec:
                     nullable: true
                     pattern: ^[A-Za-z0-9-]+$
                     type: string
+                  storageClass:
+                    description: |-
+                      S3 storage class of new segments, such as `INTELLIGENT_TIERING`. Valid only for `s3`. Defaults
+                      to the store's standard class.
+                    maxLength: 64
+                    minLength: 1
+                    nullable: true
+                    pattern: ^[A-Z0-9_-]+$
+                    type: string
+                    x-kubernetes-validations:
+                    - message: spec.tier.storageClass must be readable without a restore; use GLACIER_IR or STANDARD_IA
+                      rule: '!(self in [''GLACIER'', ''DEEP_ARCHIVE''])'
                 required:
                 - backend
                 - bucket
@@ -1962,6 +1991,10 @@ spec:
                   rule: self.backend != 's3' || has(self.region) || has(self.endpoint)
                 - message: spec.tier.region is for backend s3 only; remove it
                   rule: self.backend == 's3' || !has(self.region)
+                - message: spec.tier.kmsKey, storageClass and addressing are for backend s3 only; remove them
+                  rule: self.backend == 's3' || !(has(self.kmsKey) || has(self.storageClass) || has(self.addressing))
+                - message: spec.tier.addressing virtual needs a bucket without `.`, and an endpoint with a host name; use path
+                  rule: '!has(self.addressing) || self.addressing == ''path'' || (!self.bucket.contains(''.'') && !(has(self.endpoint) && self.endpoint.matches(''^https?://([[]|[0-9.]+([:/]|$))'')))'
                 - message: spec.tier.account is for backend azblob only; remove it
                   rule: self.backend == 'azblob' || !has(self.account)
                 - message: 'spec.tier.account is required for backend azblob without credentialsSecret: the storage account cannot be determined otherwise'

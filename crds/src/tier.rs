@@ -20,6 +20,8 @@ use crate::settings::{AMOUNT_MAX, TIME};
 #[x_kube(
     validation = Rule::new("self.backend != 's3' || has(self.region) || has(self.endpoint)").message("spec.tier.region is required for backend s3 without endpoint, such as eu-central-1"),
     validation = Rule::new("self.backend == 's3' || !has(self.region)").message("spec.tier.region is for backend s3 only; remove it"),
+    validation = Rule::new("self.backend == 's3' || !(has(self.kmsKey) || has(self.storageClass) || has(self.addressing))").message("spec.tier.kmsKey, storageClass and addressing are for backend s3 only; remove them"),
+    validation = Rule::new("!has(self.addressing) || self.addressing == 'path' || (!self.bucket.contains('.') && !(has(self.endpoint) && self.endpoint.matches('^https?://([[]|[0-9.]+([:/]|$))')))").message("spec.tier.addressing virtual needs a bucket without `.`, and an endpoint with a host name; use path"),
     validation = Rule::new("self.backend == 'azblob' || !has(self.account)").message("spec.tier.account is for backend azblob only; remove it"),
     validation = Rule::new("self.backend != 'azblob' || has(self.account) || has(self.credentialsSecret)").message("spec.tier.account is required for backend azblob without credentialsSecret: the \
          storage account cannot be determined otherwise")
@@ -59,6 +61,22 @@ pub struct TierSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64), regex(pattern = r"^[A-Za-z0-9-]+$"))]
     pub region: Option<String>,
+    /// Id, ARN or alias of the KMS key that encrypts new objects. Valid only for `s3`. Defaults to the
+    /// bucket's own encryption.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 2048), regex(pattern = r"^[A-Za-z0-9:/._-]+$"))]
+    pub kms_key: Option<String>,
+    /// S3 storage class of new segments, such as `INTELLIGENT_TIERING`. Valid only for `s3`. Defaults
+    /// to the store's standard class.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64), regex(pattern = r"^[A-Z0-9_-]+$"))]
+    #[x_kube(validation = Rule::new("!(self in ['GLACIER', 'DEEP_ARCHIVE'])").message("spec.tier.storageClass must be readable without a restore; use GLACIER_IR or STANDARD_IA"))]
+    pub storage_class: Option<String>,
+    /// `path` puts the bucket into the path of a request, and `virtual` into its host name. Valid only
+    /// for `s3`. Defaults to `path`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 7), regex(pattern = r"^(path|virtual)$"))]
+    pub addressing: Option<String>,
     /// Storage account name. Valid only for `azblob`. Defaults to the key `account_name` of the
     /// credentials Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -126,6 +144,9 @@ impl TierSpec {
             ("region", &self.region),
             ("endpoint", &self.endpoint),
             ("account", &self.account),
+            ("kms_key", &self.kms_key),
+            ("storage_class", &self.storage_class),
+            ("addressing", &self.addressing),
         ];
         let mut separator = '?';
         for (name, value) in options {
@@ -187,6 +208,11 @@ mod tests {
         check(
             "{backend: s3, bucket: logs, prefix: a/b, region: us-east-1, endpoint: 'http://minio:9000'}",
             "s3://logs/a/b?region=us-east-1&endpoint=http://minio:9000",
+            &["access_key_id", "secret_access_key"],
+        );
+        check(
+            "{backend: s3, bucket: logs, kmsKey: alias/a, storageClass: STANDARD_IA, addressing: virtual}",
+            "s3://logs?kms_key=alias/a&storage_class=STANDARD_IA&addressing=virtual",
             &["access_key_id", "secret_access_key"],
         );
         check(

@@ -16,6 +16,7 @@ pub struct QuietStore(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
+    checksum: Option<fn(&[u8]) -> u32>,
     bucket: Bucket,
     now_ms: u64,
     reads: BTreeMap<String, u64>,
@@ -24,6 +25,11 @@ struct State {
 }
 
 impl QuietStore {
+    /// Makes each later upload return this function of its bytes.
+    pub fn report_checksums(&self, checksum: fn(&[u8]) -> u32) {
+        self.lock().checksum = Some(checksum);
+    }
+
     fn lock(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -142,14 +148,17 @@ impl ObjectWriter for QuietWriter {
         Ok(())
     }
 
-    async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(mut self: Box<Self>) -> Result<Option<u32>, StoreError> {
         let mut state = self.store.lock();
         let now_ms = state.now_ms;
+        let checksum = state.checksum.map(|checksum| checksum(&self.bytes));
         state
             .bucket
             .put(&self.key, self.bytes.split().freeze(), now_ms);
-        Ok(())
+        Ok(checksum)
     }
 
-    async fn abort(self: Box<Self>) {}
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        Ok(())
+    }
 }

@@ -373,15 +373,15 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
     },
     Key {
         name: "tier.upload_concurrency",
-        default: "2",
+        default: "auto",
         form: Some(Form::Count(1, 64)),
-        help: "Concurrent segment uploads. Each uses 16 MiB of memory.",
+        help: "Concurrent segment uploads. Each uses 16 to 21 MiB of memory. auto: 2 to 32, by the memory limit.",
     },
     Key {
         name: "tier.cache_bytes",
-        default: "16MiB",
+        default: "auto",
         form: Some(Form::Size(4 * MIB, TIB)),
-        help: "Size of the read cache for the tier.",
+        help: "Size of the read cache for the tier. auto: 16MiB to 512MiB, by the memory limit.",
     },
     Key {
         name: "tier.commit_interval",

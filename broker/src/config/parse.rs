@@ -23,7 +23,7 @@ use crate::runtime::limits::{
     CLIENT_PORT, JOURNAL_BLOCK_BYTES_MAX, KAFKA_PORT, TIER_BACKLOG_TOLERATED,
     TIER_FAILING_TOLERATED, TLS_RELOAD_INTERVAL, WEB_PORT,
 };
-use crate::runtime::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
+use crate::runtime::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit, TierSize};
 use crate::runtime::tls::{InternalTls, TlsSettings};
 
 /// Properties of the host, from which `auto` values are derived.
@@ -64,7 +64,6 @@ impl Settings {
         let disk_guard = disk_guard(&reader)?;
         let topics = topics(&reader)?;
         let limits = limits(&reader)?;
-        let tier = tier(&reader)?;
         let tls = tls(&reader)?;
         let limit = match reader.number_or_auto("memory.limit_bytes")? {
             Some(bytes) => MemoryLimit {
@@ -79,11 +78,10 @@ impl Settings {
             has_tls: tls.is_some(),
             message_bytes_max: topics.config.message_bytes_max.into(),
             fetch_bytes_max: limits.fetch_bytes_max as u64,
-            tier_cache_bytes: tier.as_ref().map_or(0, |tier| tier.cache_bytes),
-            tier_uploads: tier
-                .as_ref()
-                .map_or(0, |tier| tier.upload_concurrency as u64),
+            tier_min: tier_size(&reader, TierSize::AUTO_MIN)?,
+            tier_max: tier_size(&reader, TierSize::AUTO_MAX)?,
         };
+        let memory = MemorySplit::divide(&limit, &needs)?;
         let settings = Settings {
             data_dir: reader.text("data_dir", data_dir)?,
             node_name: reader
@@ -123,14 +121,14 @@ impl Settings {
             storage: storage(&reader, machine)?,
             disk_guard,
             topics,
-            tier,
+            tier: tier(&reader, memory.tier)?,
             offsets_retention: reader.time("groups.offsets_retention")?,
             first_rebalance_delay: reader.time("groups.first_rebalance_delay")?,
             transaction_timeout_max: reader.time("transactions.timeout_max")?,
             validate_batches: reader.number::<i64>("produce.validate_batches")? == 1,
             reclaim_leadership: reader.number::<i64>("replication.reclaim_leadership")? == 1,
             move_bytes_per_second: reader.number("replication.move_bytes_per_second")?,
-            memory: MemorySplit::divide(&limit, &needs)?,
+            memory,
             limits,
             logging: logging(&reader)?,
         };
@@ -396,7 +394,25 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
     })
 }
 
-fn tier(reader: &Reader<'_>) -> Result<Option<Tier>, ConfigError> {
+/// Returns the configured size of the tier, with `auto` for the settings that have that value.
+fn tier_size(reader: &Reader<'_>, auto: TierSize) -> Result<TierSize, ConfigError> {
+    let auto = match reader.text("tier.url", |url| Ok(url.to_owned()))?.as_str() {
+        "none" => return Ok(TierSize::default()),
+        // A directory has the page cache, and no latency that more uploads could hide.
+        url if url.starts_with("fs:") => TierSize::AUTO_MIN,
+        _ => auto,
+    };
+    Ok(TierSize {
+        cache_bytes: reader
+            .number_or_auto("tier.cache_bytes")?
+            .unwrap_or(auto.cache_bytes),
+        uploads: reader
+            .number_or_auto("tier.upload_concurrency")?
+            .unwrap_or(auto.uploads),
+    })
+}
+
+fn tier(reader: &Reader<'_>, size: TierSize) -> Result<Option<Tier>, ConfigError> {
     let unless_none = |text: &str| Ok((text != "none").then(|| text.to_owned()));
     let Some(url) = reader.text("tier.url", unless_none)? else {
         return Ok(None);
@@ -412,8 +428,8 @@ fn tier(reader: &Reader<'_>) -> Result<Option<Tier>, ConfigError> {
     Ok(Some(Tier {
         url,
         credentials_dir: reader.text("tier.credentials_dir", optional_path)?,
-        upload_concurrency: reader.number("tier.upload_concurrency")?,
-        cache_bytes: reader.number("tier.cache_bytes")?,
+        upload_concurrency: size.uploads as usize,
+        cache_bytes: size.cache_bytes,
         commit_interval: reader
             .time("tier.commit_interval")?
             .min(recovery_point.unwrap_or(Duration::MAX) / 10),

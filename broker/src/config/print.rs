@@ -60,6 +60,12 @@ fn resolved_auto(name: &str, settings: &Settings) -> String {
         "node_name" => format!(": {}", settings.node_name),
         "storage.shards" => format!(": {}", settings.storage.shard_count),
         "memory.limit_bytes" => format!(": {}", format_size(settings.memory.limit.bytes)),
+        "tier.upload_concurrency" if settings.tier.is_some() => {
+            format!(": {}", settings.memory.tier.uploads)
+        }
+        "tier.cache_bytes" if settings.tier.is_some() => {
+            format!(": {}", format_size(settings.memory.tier.cache_bytes))
+        }
         _ => String::new(),
     }
 }

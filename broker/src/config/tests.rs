@@ -521,6 +521,7 @@ fn every_key_changes_the_settings() {
         ("tier.url", "fs:"),
         ("tier.credentials_dir", "/other"),
         ("tier.upload_concurrency", "7"),
+        ("tier.cache_bytes", "7MiB"),
     ];
     let secured = [
         ("tls.cert_file", "a"),

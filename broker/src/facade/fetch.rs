@@ -27,7 +27,7 @@ use crate::runtime::limits::FETCH_GAP_READS_MAX;
 use crate::runtime::memory::{ResponseMemory, SessionMemory};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadFormat};
-use crate::storage::partition::read::{PartitionRef, ResolvedPosition};
+use crate::storage::partition::read::{ColdRange, PartitionRef, ResolvedPosition};
 use crate::storage::partition::wait::Waiter;
 
 /// A fetch of several partitions.
@@ -44,6 +44,8 @@ pub struct FetchRequest<P = Route> {
     /// Closes the reader's connection if its unread response holds memory that other requests are
     /// waiting for.
     pub reader: CloseHandle,
+    /// The partitions that the reader is going to fetch after these, for the tier to read ahead.
+    pub upcoming: Vec<ColdRange>,
 }
 
 /// The state of one partition in an in-flight fetch.
@@ -189,6 +191,7 @@ impl Broker {
             wait,
             format,
             reader,
+            upcoming,
         } = request;
         let deadline = Instant::now() + wait.min(self.settings.limits.fetch_wait_max);
         let mut draining = self.draining();
@@ -204,11 +207,17 @@ impl Broker {
                 Some(traffic) => traffic,
                 None => {
                     let traffic;
-                    (reads, traffic) = blocking(move || hot::read_all(reads, bytes_max)).await;
+                    let needs_disk = reads.iter().any(|read| read.cold_range().is_none());
+                    let read = move || hot::read_all(reads, bytes_max);
+                    (reads, traffic) = if needs_disk {
+                        blocking(read).await
+                    } else {
+                        read()
+                    };
                     traffic
                 }
             };
-            self.read_cold(&mut reads, &mut traffic, bytes_max, &mut memory)
+            self.read_cold(&mut reads, &upcoming, &mut traffic, bytes_max, &mut memory)
                 .await;
             reads.iter_mut().for_each(PartitionRead::check_epoch);
             let may_skip = format != ReadFormat::Stored && gap_reads < FETCH_GAP_READS_MAX;

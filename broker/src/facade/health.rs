@@ -1,5 +1,6 @@
 //! Health findings: problems, their causes and their remedies.
 
+mod backlog;
 mod offline_commands;
 mod recovery_point;
 mod resolve;
@@ -260,15 +261,9 @@ impl Broker {
                 format!("requests to the object store have been failing for {seconds} s: {error}");
             findings.push(tier_finding(Reason::TierUnavailable, message));
         }
-        if let Some(backlog_since_ms) = status.backlog_since_ms
-            && elapsed_since(backlog_since_ms) >= tier.settings.backlog_tolerated
-        {
-            let message = format!(
-                "{} sealed segments, {} MiB, are waiting for upload, the oldest for {} min",
-                status.backlog_segments,
-                status.backlog_bytes >> 20,
-                elapsed_since(backlog_since_ms).as_secs() / 60
-            );
+        let waited = status.backlog_since_ms.map(elapsed_since);
+        if status.shortfall.is_some() || waited >= Some(tier.settings.backlog_tolerated) {
+            let message = self.describe_backlog(status, waited.unwrap_or_default());
             findings.push(tier_finding(Reason::TierBacklog, message));
         }
         let image = self.image();

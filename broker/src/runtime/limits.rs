@@ -279,8 +279,16 @@ pub const SHARD_MESSAGES_PER_STEP_MAX: usize = 1_024;
 /// requested.
 pub const TIER_READS_MAX: usize = 16;
 
-/// Maximum concurrent read-aheads. More would only evict each other from the cache.
-pub const TIER_READ_AHEADS_MAX: usize = 4;
+/// Maximum tasks that read ahead. Each read starts one, which lives until its requests have ended.
+pub const TIER_READ_AHEADS_MAX: usize = 128;
+
+/// A fetch divides its response evenly among at most this many partitions that need the tier. Of
+/// more, it serves those whose turn it is: small shares would multiply the requests.
+pub const COLD_PARTITIONS_SHARED_MAX: usize = 32;
+
+/// A fetch starts no further tier read after this time, so that it ends before a client's request
+/// timeout of 30 s even if the last read times out.
+pub const COLD_FETCH_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Timeout of a tier read, after which the reader gets a retryable error. It is far below the
 /// shortest garbage collection grace period (`headwater_tier::limits::GRACE_MS_MIN`), so no object
@@ -316,10 +324,14 @@ pub const REPORT_BYTES_MAX: usize = 32 << 20;
 
 /// Maximum concurrent manifest writes, retention checks and garbage collections, over all
 /// partitions.
-pub const TIER_SMALL_REQUESTS_MAX: usize = 16;
+pub const TIER_SMALL_REQUESTS_MAX: usize = 32;
 
-/// Duration of object store failures after which a finding is raised.
-pub const TIER_FAILING_TOLERATED: Duration = Duration::from_secs(30);
+/// Duration of object store failures after which a finding is raised. An idle broker sends a request
+/// every 10 s, so it reports a hanging store within 30 s.
+pub const TIER_FAILING_TOLERATED: Duration = Duration::from_secs(15);
+
+/// A request to the object store counts as failing once it has had no response for this long.
+pub const TIER_SILENCE_TOLERATED: Duration = Duration::from_secs(10);
 
 /// Age of the upload backlog after which a finding is raised.
 pub const TIER_BACKLOG_TOLERATED: Duration = Duration::from_secs(15 * 60);

@@ -22,7 +22,7 @@ pub use requests::{IngestBudget, PeerBudget};
 pub use responses::{ResponseBudget, ResponseMemory, SessionMemory};
 pub use split::{
     BASELINE_BYTES, CONNECTION_BYTES, IN_FLIGHT_BYTES_MIN, LimitSource, MemoryLimit,
-    MemoryLimitTooSmall, MemoryNeeds, MemorySplit, PARTITION_BYTES, UPLOAD_BYTES,
+    MemoryLimitTooSmall, MemoryNeeds, MemorySplit, PARTITION_BYTES, TierSize, UPLOAD_BYTES,
 };
 
 /// The shares from which requests and responses reserve memory.

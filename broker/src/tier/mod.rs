@@ -3,7 +3,6 @@
 
 mod host;
 mod monitored;
-mod read_ahead;
 mod replica;
 pub(crate) mod settings;
 pub mod store;
@@ -19,10 +18,11 @@ use headwater_tier::{
 use tokio::sync::Semaphore;
 
 pub use host::{HostParts, drive};
-pub use read_ahead::ReadAhead;
 
 use self::settings::Tier as Settings;
-use crate::runtime::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
+use crate::runtime::limits::{
+    TIER_PROBE_TIMEOUT, TIER_READ_AHEADS_MAX, TIER_READS_MAX, TIER_SILENCE_TOLERATED,
+};
 use crate::tier::monitored::MonitoredStore;
 use crate::tier::store::{StoreMetrics, StoreOptions};
 
@@ -51,8 +51,8 @@ pub struct BrokerTier {
     /// Limits concurrent reads from the tier. The limit is separate from that of other work, so
     /// that a consumer of old data blocks nothing else.
     pub read_permits: Semaphore,
-    /// Prefetches data for sequential readers.
-    pub read_ahead: ReadAhead,
+    /// Limits the tasks that read ahead, which would pile up on a store that hangs.
+    pub read_ahead_permits: Arc<Semaphore>,
 }
 
 impl BrokerTier {
@@ -77,7 +77,11 @@ impl BrokerTier {
             meta_bytes,
         };
         let state = Arc::new(TierState::default());
-        let store: Arc<dyn Store> = Arc::new(MonitoredStore::new(store, state.clone()));
+        let store: Arc<dyn Store> = Arc::new(MonitoredStore::new(
+            store,
+            state.clone(),
+            TIER_SILENCE_TOLERATED,
+        ));
         let tier = BrokerTier {
             shares_disk: store::shares_disk(&settings.url, data_dir),
             is_private: store::is_private(&settings.url, data_dir),
@@ -85,7 +89,7 @@ impl BrokerTier {
             fence: Arc::default(),
             state,
             read_permits: Semaphore::new(TIER_READS_MAX),
-            read_ahead: ReadAhead::new(limits.chunk_bytes),
+            read_ahead_permits: Arc::new(Semaphore::new(TIER_READ_AHEADS_MAX)),
             tier: Arc::new(Tier::new(store, cluster.0, limits)),
             settings: settings.clone(),
         };

@@ -3,13 +3,16 @@
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use headwater_tier::{
     ListedObject, ObjectMeta, ObjectWriter, RequestKind, Store, StoreError, StoreErrorKind,
     TierState,
 };
+use tokio::time::timeout;
 
 use super::store::PART_BYTES;
 use crate::runtime::clock::wall_ms;
@@ -17,64 +20,110 @@ use crate::runtime::clock::wall_ms;
 /// A store that reports its results to [`TierState`].
 pub(super) struct MonitoredStore {
     store: Arc<dyn Store>,
+    monitor: Monitor,
+}
+
+#[derive(Clone)]
+struct Monitor {
     state: Arc<TierState>,
+    silence_tolerated: Duration,
 }
 
 impl MonitoredStore {
-    pub(super) fn new(store: Arc<dyn Store>, state: Arc<TierState>) -> MonitoredStore {
-        MonitoredStore { store, state }
+    pub(super) fn new(
+        store: Arc<dyn Store>,
+        state: Arc<TierState>,
+        silence_tolerated: Duration,
+    ) -> MonitoredStore {
+        let monitor = Monitor {
+            state,
+            silence_tolerated,
+        };
+        MonitoredStore { store, monitor }
     }
 }
 
-/// Records a result. `NotFound` and `Exists` count as successful responses.
-fn record<T>(
-    state: &TierState,
-    request_kind: RequestKind,
-    result: Result<T, StoreError>,
-) -> Result<T, StoreError> {
-    match &result {
-        Err(error)
-            if !matches!(
-                error.kind,
-                StoreErrorKind::NotFound | StoreErrorKind::Exists
-            ) =>
-        {
-            state.record_failure(request_kind, error, wall_ms());
+type Call<'a, T> = BoxFuture<'a, Result<T, StoreError>>;
+
+impl Monitor {
+    /// Runs a call that sends a request.
+    async fn request<T>(
+        &self,
+        kind: RequestKind,
+        key: &str,
+        call: Call<'_, T>,
+    ) -> Result<T, StoreError> {
+        let result = self.call(kind, key, call).await;
+        if result.is_ok() {
+            self.state.record_success(kind, wall_ms());
         }
-        _ => state.record_success(request_kind, wall_ms()),
+        result
     }
-    result
+
+    /// Runs a call whose prompt success proves nothing, because it may have sent no request. Silence
+    /// is recorded at once: the attempts of a request take minutes to time out.
+    async fn call<T>(
+        &self,
+        kind: RequestKind,
+        key: &str,
+        mut call: Call<'_, T>,
+    ) -> Result<T, StoreError> {
+        let started_ms = wall_ms();
+        let result = match timeout(self.silence_tolerated, &mut call).await {
+            Ok(Ok(prompt)) => return Ok(prompt),
+            Ok(failed) => failed,
+            Err(_) => {
+                let detail = format!("no response within {} s", self.silence_tolerated.as_secs());
+                let action = if kind == RequestKind::Read {
+                    "read"
+                } else {
+                    "write"
+                };
+                let error = StoreError::new(StoreErrorKind::Unavailable, action, key, detail);
+                self.state.record_failure(kind, &error, started_ms);
+                call.await
+            }
+        };
+        match &result {
+            Err(error)
+                if !matches!(
+                    error.kind,
+                    StoreErrorKind::NotFound | StoreErrorKind::Exists
+                ) =>
+            {
+                self.state.record_failure(kind, error, wall_ms());
+            }
+            _ => self.state.record_success(kind, wall_ms()),
+        }
+        result
+    }
 }
 
 #[async_trait]
 impl Store for MonitoredStore {
     async fn create(&self, key: &str) -> Result<Box<dyn ObjectWriter>, StoreError> {
-        // Success proves nothing yet: no request has been sent.
-        let created = self.store.create(key).await;
-        let writer = match created {
-            Err(_) => record(&self.state, RequestKind::Write, created)?,
-            Ok(writer) => writer,
-        };
+        let create = self.store.create(key);
         Ok(Box::new(MonitoredWriter {
-            writer,
-            state: self.state.clone(),
+            writer: self.monitor.call(RequestKind::Write, key, create).await?,
+            monitor: self.monitor.clone(),
+            key: key.to_owned(),
             sent_bytes: 0,
         }))
     }
 
     async fn put_if_absent(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
-        let put = self.store.put_if_absent(key, bytes).await;
-        record(&self.state, RequestKind::Write, put)
+        let put = self.store.put_if_absent(key, bytes);
+        self.monitor.request(RequestKind::Write, key, put).await
     }
 
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
-        let read = self.store.read(key, range).await;
-        record(&self.state, RequestKind::Read, read)
+        let read = self.store.read(key, range);
+        self.monitor.request(RequestKind::Read, key, read).await
     }
 
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
-        let stat = self.store.stat(key).await;
-        record(&self.state, RequestKind::Read, stat)
+        let stat = self.store.stat(key);
+        self.monitor.request(RequestKind::Read, key, stat).await
     }
 
     async fn list(
@@ -83,24 +132,25 @@ impl Store for MonitoredStore {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<ListedObject>, StoreError> {
-        let listed = self.store.list(prefix, after, limit).await;
-        record(&self.state, RequestKind::Read, listed)
+        let list = self.store.list(prefix, after, limit);
+        self.monitor.request(RequestKind::Read, prefix, list).await
     }
 
     async fn directories(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
-        let directories = self.store.directories(prefix).await;
-        record(&self.state, RequestKind::Read, directories)
+        let list = self.store.directories(prefix);
+        self.monitor.request(RequestKind::Read, prefix, list).await
     }
 
     async fn delete(&self, key: &str) -> Result<(), StoreError> {
-        let deleted = self.store.delete(key).await;
-        record(&self.state, RequestKind::Write, deleted)
+        let delete = self.store.delete(key);
+        self.monitor.request(RequestKind::Write, key, delete).await
     }
 }
 
 struct MonitoredWriter {
     writer: Box<dyn ObjectWriter>,
-    state: Arc<TierState>,
+    monitor: Monitor,
+    key: String,
     sent_bytes: usize,
 }
 
@@ -118,22 +168,17 @@ impl MonitoredWriter {
 impl ObjectWriter for MonitoredWriter {
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError> {
         self.sent_bytes += bytes.len();
-        let written = self.writer.write(bytes).await;
-        match written {
-            // Success proves nothing: the bytes may only have been buffered.
-            Ok(()) => Ok(()),
-            failed => record(&self.state, self.request_kind(), failed),
-        }
+        let (kind, write) = (self.request_kind(), self.writer.write(bytes));
+        self.monitor.call(kind, &self.key, write).await
     }
 
-    async fn close(self: Box<Self>) -> Result<(), StoreError> {
-        let request_kind = self.request_kind();
-        let closed = self.writer.close().await;
-        record(&self.state, request_kind, closed)
+    async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError> {
+        let (kind, close) = (self.request_kind(), self.writer.close());
+        self.monitor.request(kind, &self.key, close).await
     }
 
-    async fn abort(self: Box<Self>) {
-        self.writer.abort().await;
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        self.writer.abort().await
     }
 }
 
@@ -144,6 +189,28 @@ mod tests {
     use super::*;
 
     #[tokio::test]
+    async fn a_silent_request_is_failing_until_its_response_arrives() {
+        let monitor = Monitor {
+            state: Arc::default(),
+            silence_tolerated: Duration::ZERO,
+        };
+        let (respond, response) = tokio::sync::oneshot::channel();
+        let call = monitor.call(
+            RequestKind::Multipart,
+            "k",
+            Box::pin(async { response.await.unwrap() }),
+        );
+        let store = async {
+            let wait = headwater_wait::Wait::seconds(60);
+            wait.until("the failure", async || monitor.state.is_failing())
+                .await;
+            respond.send(Ok(())).unwrap();
+        };
+        tokio::join!(call, store).0.unwrap();
+        assert!(!monitor.state.is_failing());
+    }
+
+    #[tokio::test]
     async fn successful_reads_do_not_hide_failing_writes() {
         let state = Arc::new(TierState::default());
         let failing = |state: &TierState| state.status().failing_since_ms.is_some();
@@ -151,7 +218,7 @@ mod tests {
         let disk = headwater_log::OsDisk::open_shared(dir.path()).unwrap();
         let host = Arc::new(InlineHost::new(|_| Some(0)));
         let store = FsStore::open(Arc::new(disk), host, uuid::Uuid::new_v4());
-        let store = MonitoredStore::new(Arc::new(store), state.clone());
+        let store = MonitoredStore::new(Arc::new(store), state.clone(), Duration::MAX);
         assert!(store.read("a/b", 0..1).await.is_err());
         assert!(
             !failing(&state),

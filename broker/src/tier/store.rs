@@ -8,6 +8,7 @@
 //!
 //! `clouds/response.rs` classifies a cloud's responses.
 
+pub mod check;
 #[cfg(feature = "clouds")]
 mod clouds;
 #[cfg(not(feature = "clouds"))]
@@ -57,14 +58,15 @@ pub struct StoreOptions {
     pub retry_delay_min: Duration,
     /// Maximum backoff before a retry.
     pub retry_delay_max: Duration,
-    /// Maximum concurrent read, list and stat requests.
+    /// Maximum concurrent read, list and stat requests. Above the limits of reads and read-ahead
+    /// together, so that a replay cannot hold back the verification of uploads.
     pub reads_max: usize,
     /// Maximum concurrent writes and deletions. Separate from reads, so that uploads never block
     /// consumers.
     pub writes_max: usize,
     /// Part size of a multipart upload.
     pub part_bytes: usize,
-    /// Maximum parts of one object in flight. One more is buffered in memory.
+    /// Maximum parts of one object in flight. Two more are buffered in memory.
     pub parts_in_flight_max: usize,
     /// Interval between checks of the credential files for changes.
     pub credentials_check_interval: Duration,
@@ -77,8 +79,8 @@ impl Default for StoreOptions {
             retries_max: 4,
             retry_delay_min: Duration::from_millis(200),
             retry_delay_max: Duration::from_secs(10),
-            reads_max: 64,
-            writes_max: 32,
+            reads_max: 128,
+            writes_max: 64,
             part_bytes: PART_BYTES,
             parts_in_flight_max: 2,
             credentials_check_interval: Duration::from_secs(10),

@@ -477,6 +477,7 @@ async fn a_fetch_holds_no_memory_while_it_waits_for_its_first_record() {
         bytes_max: MIB,
     };
     let mut fetch = Box::pin(broker.fetch(FetchRequest {
+        upcoming: Vec::new(),
         entries: vec![Ok(entry)],
         bytes_min: 1,
         bytes_max: MIB,

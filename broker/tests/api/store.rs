@@ -2,6 +2,10 @@
 
 mod azure;
 mod azure_server;
+mod check;
+mod google;
+mod google_server;
+mod s3;
 
 use std::cell::Cell;
 use std::path::Path;
@@ -57,10 +61,17 @@ impl Harness {
 async fn upload(store: &dyn Store, key: &str, bytes: Bytes) -> Option<StoreErrorKind> {
     let mut writer = store.create(key).await.unwrap();
     if let Err(error) = writer.write(bytes).await {
-        writer.abort().await;
+        drop(writer.abort().await);
         return Some(error.kind);
     }
     writer.close().await.err().map(|error| error.kind)
+}
+
+/// Uploads an object, and returns the store's checksum.
+async fn checksum_of(store: &dyn Store, key: &str, bytes: &Bytes) -> Option<u32> {
+    let mut writer = store.create(key).await.unwrap();
+    writer.write(bytes.clone()).await.unwrap();
+    writer.close().await.unwrap()
 }
 
 fn large_payload() -> Bytes {
@@ -333,7 +344,7 @@ async fn an_upload_that_fails_or_is_aborted_leaves_no_parts() {
     assert!(upload(&*store, "denied", large_payload()).await.is_some());
     let mut writer = store.create("aborted").await.unwrap();
     writer.write(large_payload()).await.unwrap();
-    writer.abort().await;
+    writer.abort().await.unwrap();
     assert_eq!(harness.server.pending_upload_count(), 0);
     assert!(harness.server.keys().is_empty());
 }

@@ -9,6 +9,7 @@ mod outage;
 mod positions;
 mod progress;
 mod reading;
+mod replay;
 mod restart;
 mod retention;
 mod same_disk;

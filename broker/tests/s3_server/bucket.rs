@@ -5,8 +5,9 @@ use std::ops::{Bound, Range};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use bytes::{Bytes, BytesMut};
-use http::{HeaderName, Method, StatusCode, header};
+use http::{HeaderMap, HeaderName, Method, StatusCode, header};
 use serde::{Deserialize, Serialize};
 
 use super::fault::{Fault, FaultKind};
@@ -16,12 +17,16 @@ use super::response::{HttpResponse, S3Error, html_page, no_content, with_body, x
 /// Minimum size of every part except the last.
 const PART_BYTES_MIN: usize = 5 << 20;
 
+const CHECKSUM: &str = "x-amz-checksum-crc32c";
+
 /// The bucket's contents and the injected faults.
 pub(super) struct State {
     pub(super) objects: BTreeMap<String, StoredObject>,
     pub(super) uploads: BTreeMap<String, BTreeMap<u32, Bytes>>,
     pub(super) faults: Vec<Fault>,
     pub(super) request_counts: BTreeMap<&'static str, u64>,
+    /// The headers of the last request of each operation.
+    pub(super) last_headers: BTreeMap<&'static str, HeaderMap>,
     pub(super) page_size: usize,
     pub(super) ignores_conditions: bool,
     /// Current and peak number of requests that [`FaultKind::Slow`] delays.
@@ -45,6 +50,7 @@ impl Default for State {
             uploads: BTreeMap::new(),
             faults: Vec::new(),
             request_counts: BTreeMap::new(),
+            last_headers: BTreeMap::new(),
             page_size: 1000,
             ignores_conditions: false,
             slow_requests: 0,
@@ -94,6 +100,7 @@ pub(super) async fn handle(state: &Arc<Mutex<State>>, request: &Request) -> Http
     let fault_kind = {
         let mut state = state.lock().unwrap();
         *state.request_counts.entry(name).or_default() += 1;
+        state.last_headers.insert(name, request.headers.clone());
         state
             .faults
             .iter_mut()
@@ -104,6 +111,17 @@ pub(super) async fn handle(state: &Arc<Mutex<State>>, request: &Request) -> Http
         Some(FaultKind::Throttled) => S3Error("SlowDown").into(),
         Some(FaultKind::Denied) => S3Error("AccessDenied").into(),
         Some(FaultKind::ErrorCode(code)) => S3Error(code).into(),
+        Some(FaultKind::ErrorInBody) => {
+            let mut response = HttpResponse::from(S3Error("InternalError"));
+            *response.status_mut() = StatusCode::OK;
+            response
+        }
+        Some(FaultKind::SwappedParts) => {
+            for parts in state.lock().unwrap().uploads.values_mut() {
+                parts.extend([(1, parts[&2].clone()), (2, parts[&1].clone())]);
+            }
+            execute(operation)
+        }
         Some(FaultKind::HtmlPage) => html_page(),
         Some(FaultKind::Hang) => {
             state.lock().unwrap().hung_keys.push(key.clone());
@@ -156,7 +174,11 @@ impl State {
     fn put_object(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         check_crc32c(request)?;
         let etag = self.put(request, request.body.clone())?;
-        Ok(with_headers(Bytes::new(), [(header::ETAG, etag)]))
+        let checksum = (
+            HeaderName::from_static(CHECKSUM),
+            request.header(CHECKSUM).to_owned(),
+        );
+        Ok(with_headers(Bytes::new(), [(header::ETAG, etag), checksum]))
     }
 
     fn begin_upload(&mut self, _: &Request) -> Result<HttpResponse, S3Error> {
@@ -199,22 +221,26 @@ impl State {
         struct CompleteMultipartUploadResult {
             #[serde(rename = "ETag")]
             etag: String,
+            #[serde(rename = "ChecksumCRC32C")]
+            checksum: String,
         }
         let completion: CompleteMultipartUpload =
             quick_xml::de::from_reader(&*request.body).map_err(|_| S3Error("MalformedXML"))?;
         let id = &request.query["uploadId"];
         let uploaded = self.uploads.get(id).ok_or(S3Error("NoSuchUpload"))?;
-        let mut bytes = BytesMut::new();
+        let (mut bytes, mut checksums) = (BytesMut::new(), Vec::new());
         for (index, Part { number }) in completion.parts.iter().enumerate() {
             let part = uploaded.get(number).ok_or(S3Error("InvalidPart"))?;
             if index + 1 < completion.parts.len() && part.len() < PART_BYTES_MIN {
                 return Err(S3Error("EntityTooSmall"));
             }
             bytes.extend_from_slice(part);
+            checksums.extend(crc32c::crc32c(part).to_be_bytes());
         }
         let etag = self.put(request, bytes.freeze())?;
         self.uploads.remove(id);
-        Ok(xml(&CompleteMultipartUploadResult { etag }))
+        let checksum = format!("{}-{}", encoded_crc32c(&checksums), completion.parts.len());
+        Ok(xml(&CompleteMultipartUploadResult { etag, checksum }))
     }
 
     fn abort_upload(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
@@ -366,13 +392,15 @@ fn parse_range(text: &str, length: usize) -> Option<Range<usize>> {
     (start < end).then_some(start..end)
 }
 
+pub(crate) fn encoded_crc32c(bytes: &[u8]) -> String {
+    BASE64_STANDARD.encode(crc32c::crc32c(bytes).to_be_bytes())
+}
+
 /// Rejects a body that was corrupted in transit.
 fn check_crc32c(request: &Request) -> Result<(), S3Error> {
-    use base64::Engine as _;
-    let sum = crc32c::crc32c(&request.body).to_be_bytes();
-    match request.header("x-amz-checksum-crc32c") {
+    match request.header(CHECKSUM) {
         "" => Err(S3Error("InvalidRequest")),
-        declared if declared == base64::prelude::BASE64_STANDARD.encode(sum) => Ok(()),
+        declared if declared == encoded_crc32c(&request.body) => Ok(()),
         _ => Err(S3Error("BadDigest")),
     }
 }

@@ -13,6 +13,10 @@ pub(crate) enum FaultKind {
     Denied,
     /// The given S3 error code. The operation is not executed.
     ErrorCode(&'static str),
+    /// 200 with an error document, as when a completion fails after its headers were sent.
+    ErrorInBody,
+    /// Swaps the first two parts of each upload, and then executes the operation.
+    SwappedParts,
     /// 200 with an HTML page, as from a login portal or a proxy.
     HtmlPage,
     /// Never responds. The operation is not executed.

@@ -8,6 +8,7 @@ mod fault;
 mod request;
 mod response;
 
+pub(crate) use bucket::encoded_crc32c;
 pub(crate) use fault::{Fault, FaultKind};
 
 use std::net::SocketAddr;
@@ -150,6 +151,18 @@ impl S3Server {
             .get(operation)
             .copied()
             .unwrap_or_default()
+    }
+
+    /// Returns a header of the last request for an S3 operation.
+    pub(crate) fn last_header(&self, operation: &str, name: &str) -> Option<String> {
+        let state = self.state.lock().unwrap();
+        Some(
+            state.last_headers[operation]
+                .get(name)?
+                .to_str()
+                .unwrap()
+                .to_owned(),
+        )
     }
 
     /// Returns the peak number of concurrently delayed requests since faults were last cleared.

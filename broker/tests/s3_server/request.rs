@@ -48,9 +48,16 @@ impl Request {
             .map(|(name, value)| (decoded(name), decoded(value)))
             .collect();
         let bucket_and_key = path.strip_prefix('/').unwrap_or(&path);
-        let (bucket, key) = bucket_and_key
-            .split_once('/')
-            .unwrap_or((bucket_and_key, ""));
+        let is_virtual_hosted = parts.headers["host"]
+            .as_bytes()
+            .starts_with(format!("{BUCKET}.").as_bytes());
+        let (bucket, key) = if is_virtual_hosted {
+            (BUCKET, bucket_and_key)
+        } else {
+            bucket_and_key
+                .split_once('/')
+                .unwrap_or((bucket_and_key, ""))
+        };
         let request = Request {
             method: parts.method,
             key: key.to_owned(),

@@ -1,26 +1,47 @@
-//! The cache of segment data. It first evicts the chunks that a reader has finished.
+//! The cache of segment data.
 //!
-//! Consumers read sequentially. A policy that favours recent or frequent hits keeps finished
-//! chunks, and evicts prefetched chunks before they are read.
+//! A chunk stays until its reader has passed it or has left. If such chunks fill the cache, a new
+//! one is not admitted: to evict one of them would fetch its bytes twice.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use uuid::Uuid;
 
+use crate::limits::UNREAD_CHUNK_MS_MAX;
+
 /// The memory of an entry without its data.
 const ENTRY_BYTES: u64 = 256;
 
-/// An unfinished chunk outranks finished ones until the cache has turned over this many times. Its
-/// reader has then probably left.
-const PROTECTED_TURNOVERS: u64 = 4;
+/// An object's upload id and the position of the chunk's first byte.
+type ChunkKey = (Uuid, u64);
 
-/// An object's upload id and the chunk's number.
-type ChunkKey = (Uuid, u32);
+/// A range of an object that is fetched in one request.
+pub(crate) struct Chunk {
+    pub(crate) range: Range<u64>,
+    /// Locked while the chunk loads, so that concurrent readers share the request.
+    bytes: futures::lock::Mutex<Option<Bytes>>,
+}
 
-/// Locked while the chunk loads, so that concurrent readers share one request.
-type Slot = Arc<futures::lock::Mutex<Option<Bytes>>>;
+impl Chunk {
+    /// If a load fails or is cancelled, the next reader runs its own.
+    pub(crate) async fn get_or_load<E>(
+        &self,
+        load: impl Future<Output = Result<Bytes, E>>,
+    ) -> Result<Bytes, E> {
+        let mut slot = self.bytes.lock().await;
+        match &*slot {
+            Some(bytes) => Ok(bytes.clone()),
+            None => Ok(slot.insert(load.await?).clone()),
+        }
+    }
+
+    fn weight(&self) -> u64 {
+        self.range.end - self.range.start + ENTRY_BYTES
+    }
+}
 
 pub(crate) struct ChunkCache {
     capacity_bytes: u64,
@@ -29,18 +50,25 @@ pub(crate) struct ChunkCache {
 
 #[derive(Default)]
 struct State {
-    entries: HashMap<ChunkKey, Entry>,
-    /// The lowest rank is evicted first.
-    by_rank: BTreeSet<(u64, ChunkKey)>,
-    /// The clock from which ranks are taken.
-    inserted_bytes: u64,
+    /// The chunks of an object do not overlap.
+    entries: BTreeMap<ChunkKey, Entry>,
+    unread: Queue,
+    finished: Queue,
+    use_count: u64,
+    now_ms: u64,
+}
+
+#[derive(Default)]
+struct Queue {
+    by_last_use: BTreeMap<u64, ChunkKey>,
     bytes: u64,
 }
 
 struct Entry {
-    slot: Slot,
-    rank: u64,
-    bytes: u64,
+    chunk: Arc<Chunk>,
+    is_finished: bool,
+    last_use: u64,
+    last_use_ms: u64,
 }
 
 impl ChunkCache {
@@ -53,56 +81,80 @@ impl ChunkCache {
 
     /// Includes the chunks that are not loaded yet.
     pub(crate) fn bytes(&self) -> u64 {
-        self.lock().bytes
+        self.lock().bytes()
     }
 
-    /// Returns a chunk of at most `bytes`. If a load fails or is cancelled, the next reader runs its
-    /// own.
-    pub(crate) async fn get_or_load<E>(
+    /// Returns how much one reader may hold: as much as is still free. `n` readers thus settle at
+    /// `1 / (n + 1)` of the cache each, which leaves a share for the next one.
+    pub(crate) fn share_bytes(&self) -> u64 {
+        (self.capacity_bytes - self.lock().unread.bytes).min(self.capacity_bytes / 2)
+    }
+
+    /// Returns the chunk that contains `position`.
+    pub(crate) fn get(&self, object: Uuid, position: u64) -> Option<Arc<Chunk>> {
+        self.lock().get(object, position)
+    }
+
+    /// Returns the chunk that contains the start of `range`, or adds one that ends within `range`.
+    ///
+    /// # Errors
+    /// If there is no space. The chunk can be loaded all the same.
+    pub(crate) fn get_or_insert(
         &self,
-        key: ChunkKey,
-        bytes: u64,
-        load: impl Future<Output = Result<Bytes, E>>,
-    ) -> Result<Bytes, E> {
-        let slot = self.slot(key, bytes + ENTRY_BYTES);
-        let mut slot = slot.lock().await;
-        match &*slot {
-            Some(chunk) => Ok(chunk.clone()),
-            None => Ok(slot.insert(load.await?).clone()),
-        }
-    }
-
-    pub(crate) fn remove(&self, key: ChunkKey) {
-        self.lock().remove(key);
-    }
-
-    /// Records that a reader has passed a chunk. Other readers find it until its space is needed.
-    pub(crate) fn finish(&self, key: ChunkKey) {
+        object: Uuid,
+        range: Range<u64>,
+    ) -> Result<Arc<Chunk>, Arc<Chunk>> {
         let mut state = self.lock();
-        if let Some(entry) = state.remove(key) {
-            let rank = state.inserted_bytes;
-            state.insert(key, Entry { rank, ..entry });
+        if let Some(chunk) = state.get(object, range.start) {
+            return Ok(chunk);
         }
-    }
-
-    fn slot(&self, key: ChunkKey, bytes: u64) -> Slot {
-        let mut state = self.lock();
-        let slot = state.remove(key).map(|it| it.slot).unwrap_or_else(|| {
-            state.inserted_bytes += bytes;
-            Slot::default()
+        let key = (object, range.start);
+        let next = state.entries.range(key..(object, range.end)).next();
+        let chunk = Arc::new(Chunk {
+            range: range.start..next.map_or(range.end, |((_, start), _)| *start),
+            bytes: futures::lock::Mutex::default(),
         });
-        let entry = Entry {
-            slot: slot.clone(),
-            rank: state.inserted_bytes + PROTECTED_TURNOVERS * self.capacity_bytes,
-            bytes,
-        };
-        state.insert(key, entry);
-        while state.bytes > self.capacity_bytes
-            && let Some((_, lowest)) = state.by_rank.pop_first()
-        {
-            state.remove(lowest);
+        if state.unread.bytes + chunk.weight() > self.capacity_bytes {
+            return Err(chunk);
         }
-        slot
+        state.insert(key, chunk.clone(), false);
+        while state.bytes() > self.capacity_bytes
+            && let Some((_, oldest)) = state.finished.by_last_use.pop_first()
+        {
+            state.remove(oldest);
+        }
+        Ok(chunk)
+    }
+
+    /// Records that a reader has passed `range`. Other readers find the chunks that end within it
+    /// until their space is needed.
+    pub(crate) fn finish(&self, object: Uuid, range: Range<u64>) {
+        let mut state = self.lock();
+        for chunk in state.overlapping(object, &range) {
+            if chunk.range.end <= range.end {
+                state.insert((object, chunk.range.start), chunk, true);
+            }
+        }
+    }
+
+    pub(crate) fn remove(&self, object: Uuid, range: Range<u64>) {
+        let mut state = self.lock();
+        for chunk in state.overlapping(object, &range) {
+            state.remove((object, chunk.range.start));
+        }
+    }
+
+    /// Advances the cache's clock, and finishes the chunks whose readers have left.
+    pub(crate) fn expire(&self, now_ms: u64) {
+        let mut state = self.lock();
+        state.now_ms = now_ms;
+        while let Some((_, &key)) = state.unread.by_last_use.first_key_value()
+            && let Some(entry) = state.entries.get(&key)
+            && entry.last_use_ms + UNREAD_CHUNK_MS_MAX < now_ms
+        {
+            let chunk = entry.chunk.clone();
+            state.insert(key, chunk, true);
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -111,17 +163,57 @@ impl ChunkCache {
 }
 
 impl State {
-    fn insert(&mut self, key: ChunkKey, entry: Entry) {
-        self.by_rank.insert((entry.rank, key));
-        self.bytes += entry.bytes;
+    fn bytes(&self) -> u64 {
+        self.unread.bytes + self.finished.bytes
+    }
+
+    fn queue(&mut self, is_finished: bool) -> &mut Queue {
+        if is_finished {
+            &mut self.finished
+        } else {
+            &mut self.unread
+        }
+    }
+
+    fn get(&mut self, object: Uuid, position: u64) -> Option<Arc<Chunk>> {
+        let last = self
+            .entries
+            .range((object, 0)..=(object, position))
+            .next_back();
+        let (&key, entry) = last.filter(|(_, entry)| position < entry.chunk.range.end)?;
+        let (chunk, is_finished) = (entry.chunk.clone(), entry.is_finished);
+        self.insert(key, chunk.clone(), is_finished);
+        Some(chunk)
+    }
+
+    fn overlapping(&self, object: Uuid, range: &Range<u64>) -> Vec<Arc<Chunk>> {
+        let before_end = self.entries.range((object, 0)..(object, range.end)).rev();
+        let chunks = before_end.map(|(_, entry)| entry.chunk.clone());
+        chunks.take_while(|it| range.start < it.range.end).collect()
+    }
+
+    /// Adds a chunk, or moves it, to the end of a queue.
+    fn insert(&mut self, key: ChunkKey, chunk: Arc<Chunk>, is_finished: bool) {
+        self.remove(key);
+        self.use_count += 1;
+        let entry = Entry {
+            chunk,
+            is_finished,
+            last_use: self.use_count,
+            last_use_ms: self.now_ms,
+        };
+        let queue = self.queue(is_finished);
+        queue.by_last_use.insert(entry.last_use, key);
+        queue.bytes += entry.chunk.weight();
         self.entries.insert(key, entry);
     }
 
-    fn remove(&mut self, key: ChunkKey) -> Option<Entry> {
-        let entry = self.entries.remove(&key)?;
-        self.by_rank.remove(&(entry.rank, key));
-        self.bytes -= entry.bytes;
-        Some(entry)
+    fn remove(&mut self, key: ChunkKey) {
+        if let Some(entry) = self.entries.remove(&key) {
+            let queue = self.queue(entry.is_finished);
+            queue.by_last_use.remove(&entry.last_use);
+            queue.bytes -= entry.chunk.weight();
+        }
     }
 }
 
@@ -132,63 +224,62 @@ mod tests {
     use futures::FutureExt as _;
 
     use super::*;
-    use crate::limits::CHUNK_BYTES;
 
-    /// Returns whether the chunk had to be loaded.
-    fn read(cache: &ChunkCache, key: ChunkKey) -> bool {
-        let mut is_loaded = false;
-        let load = async {
-            is_loaded = true;
-            Ok::<_, ()>(Bytes::new())
-        };
-        assert!(
-            cache
-                .get_or_load(key, CHUNK_BYTES, load)
-                .now_or_never()
-                .is_some()
-        );
+    const OBJECT: Uuid = Uuid::nil();
+
+    fn admit(cache: &ChunkCache, range: Range<u64>) -> Option<Range<u64>> {
+        let chunk = cache.get_or_insert(OBJECT, range).ok();
         assert!(cache.bytes() <= cache.capacity_bytes);
-        is_loaded
+        chunk.map(|it| it.range.clone())
+    }
+
+    fn full_cache() -> ChunkCache {
+        let cache = ChunkCache::new(2 * (10 + ENTRY_BYTES));
+        admit(&cache, 0..10).unwrap();
+        admit(&cache, 10..20).unwrap();
+        cache
     }
 
     #[test]
-    fn readers_of_different_speeds_load_each_chunk_once_despite_read_ahead() {
-        let (cache, mut loads, mut positions) = (ChunkCache::new(16 * CHUNK_BYTES), 0, [0; 4]);
-        for reader in [0, 1, 1, 2, 2, 2, 3, 3, 3, 3].repeat(20) {
-            let (object, first) = (Uuid::from_u128(reader as u128), positions[reader]);
-            loads += (first..first + 3)
-                .filter(|it| read(&cache, (object, *it)))
-                .count();
-            cache.finish((object, first));
-            positions[reader] += 1;
-        }
-        assert_eq!(loads, 200 + 4 * 2);
+    fn only_a_finished_chunk_is_evicted() {
+        let cache = full_cache();
+        cache.finish(OBJECT, 10..19);
+        assert_eq!((admit(&cache, 20..30), cache.share_bytes()), (None, 0));
+        cache.finish(OBJECT, 19..20);
+        assert!(cache.get(OBJECT, 19).is_some());
+        assert_eq!(admit(&cache, 20..30), Some(20..30));
+        assert!(cache.get(OBJECT, 9).is_some() && cache.get(OBJECT, 10).is_none());
     }
 
     #[test]
     fn abandoned_chunks_are_eventually_evicted() {
-        let cache = ChunkCache::new(16 * CHUNK_BYTES);
-        for number in 0..100 {
-            read(&cache, (Uuid::nil(), number));
-            if number >= 15 {
-                cache.finish((Uuid::nil(), number));
-            }
-        }
-        assert!(!(90..100).any(|number| read(&cache, (Uuid::nil(), number))));
+        let cache = full_cache();
+        cache.expire(UNREAD_CHUNK_MS_MAX);
+        cache.get(OBJECT, 0).unwrap();
+        assert_eq!(admit(&cache, 20..30), None);
+        cache.expire(UNREAD_CHUNK_MS_MAX + 1);
+        assert_eq!(admit(&cache, 20..30), Some(20..30));
+        assert_eq!(admit(&cache, 30..40), None);
+    }
+
+    #[test]
+    fn chunks_do_not_overlap() {
+        let cache = ChunkCache::new(1 << 20);
+        assert_eq!(admit(&cache, 10..20), Some(10..20));
+        assert_eq!(admit(&cache, 15..25), Some(10..20));
+        assert_eq!(admit(&cache, 5..25), Some(5..10));
     }
 
     #[test]
     fn a_failed_cancelled_or_removed_chunk_is_loaded_again() {
-        let (cache, key) = (ChunkCache::new(CHUNK_BYTES), (Uuid::nil(), 0));
-        let get = |loaded| cache.get_or_load(key, 1, ready(loaded)).now_or_never();
+        let cache = ChunkCache::new(1 << 20);
+        let chunk = || cache.get_or_insert(OBJECT, 0..1).ok().unwrap();
+        let get = |loaded| chunk().get_or_load(ready(loaded)).now_or_never();
         assert_eq!(get(Err(())), Some(Err(())));
-        assert_eq!(
-            cache.get_or_load::<()>(key, 1, pending()).now_or_never(),
-            None
-        );
+        assert_eq!(chunk().get_or_load::<()>(pending()).now_or_never(), None);
         assert_eq!(get(Ok("a".into())), Some(Ok("a".into())));
         assert_eq!(get(Ok("b".into())), Some(Ok("a".into())));
-        cache.remove(key);
+        cache.remove(OBJECT, 0..1);
         assert_eq!(cache.bytes(), 0);
         assert_eq!(get(Ok("b".into())), Some(Ok("b".into())));
     }

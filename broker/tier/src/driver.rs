@@ -16,6 +16,7 @@ mod poll;
 mod probe;
 mod snapshots;
 mod superseded;
+mod trend;
 mod untiered;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -38,6 +39,7 @@ use self::deleted::TopicDeletions;
 use self::partition_state::PartitionState;
 use self::snapshots::Snapshots;
 use self::superseded::SupersededObjects;
+use self::trend::BacklogTrend;
 use crate::fence::FenceWatch;
 use crate::limits::{CONFIRMED_AGE_MS_MAX, TAKE_OVER_WAIT_MS, TICK_MS_MAX};
 use crate::members::{Members, Owner};
@@ -123,6 +125,7 @@ pub struct Driver {
     writes_in_flight: BTreeMap<TopicId, usize>,
     /// Number of uploads in flight or waiting for their turn.
     upload_count: usize,
+    trend: BacklogTrend,
     /// Partitions whose pass waits for the broker's permit, in the order of their turns.
     compaction_queue: VecDeque<PartitionKey>,
     /// Partitions to poll before the next tick.
@@ -156,6 +159,7 @@ impl Driver {
             next_hold_check_at_ms: 0,
             writes_in_flight: BTreeMap::new(),
             upload_count: 0,
+            trend: BacklogTrend::default(),
             compaction_queue: VecDeque::new(),
             woken: BTreeSet::new(),
             wake_at_ms: None,
@@ -227,6 +231,7 @@ impl Driver {
     }
 
     async fn tick(&mut self) {
+        self.parts.tier.chunks.expire(self.parts.now_ms());
         self.commit();
         let image = self.refresh_image();
         let (state, broker) = (&self.parts.state, self.parts.settings.registration.broker);
@@ -265,7 +270,7 @@ impl Driver {
         self.is_checking_holds = false;
     }
 
-    fn publish_status(&self) {
+    fn publish_status(&mut self) {
         let (mut backlog, mut garbage) = (Backlog::default(), 0);
         let mut uploading = BTreeMap::new();
         for (&key, partition_state) in &self.partitions {
@@ -276,7 +281,8 @@ impl Driver {
                 uploading.insert(key, segments);
             }
         }
-        self.parts.state.set_backlog(backlog);
+        let shortfall = self.trend.observe(backlog, self.parts.now_ms());
+        self.parts.state.set_backlog(backlog, shortfall);
         self.parts.state.set_pending(garbage, uploading);
         self.parts.host.record(Measurement::Backlog(backlog));
         let tiered = self.partitions.values().filter(|it| it.tiering);

@@ -6,14 +6,13 @@ mod time;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_log::limits::BATCH_BYTES_MAX;
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Epochs, PartitionKey, ReadSlice};
 use headwater_record::{Batch, BatchHeader, Offset};
 
 use crate::error::TierError;
-use crate::limits::{CHUNK_BYTES, CHUNK_CONCURRENCY};
+use crate::limits::{CHUNK_BYTES, CHUNK_BYTES_MAX, INDEX_INTERVAL_BYTES, READ_CHUNKS_MAX};
 use crate::manifest::{Entry, Location, Manifest, locate};
 use crate::object::{Footer, IndexEntry};
 use crate::store::{StoreError, StoreErrorKind};
@@ -22,7 +21,10 @@ use crate::tier::Tier;
 impl Tier {
     /// Reads whole batches, starting with the one that contains `from` and omitting those that
     /// start at or above `limit`. Returns at most `bytes_max` but at least one batch, or nothing at
-    /// `limit`. Every batch is verified against its CRC and context. A read can span objects.
+    /// `limit`. Every batch is verified against its CRC and context.
+    ///
+    /// A read ends with a chunk, unless the next one was read ahead and fits. The cache thus need not
+    /// keep a remainder for each partition.
     ///
     /// # Errors
     /// [`TierError::DataLoss`] if the object that contains `from` is missing, or truncated or
@@ -35,6 +37,7 @@ impl Tier {
         limit: Offset,
         bytes_max: usize,
     ) -> Result<ReadSlice, TierError> {
+        let sequential_bytes = self.read_ahead.begin_read(key, from);
         let manifest = self.manifest(key, manifest_number).await?;
         let mut pieces: Vec<Bytes> = Vec::new();
         let (mut at, mut bytes) = (from, 0);
@@ -46,26 +49,40 @@ impl Tier {
                 end: manifest.end,
             });
         }
-        while at < limit.min(manifest.end) && (bytes < bytes_max || pieces.is_empty()) {
+        while at < limit.min(manifest.end)
+            && (bytes < bytes_max || pieces.is_empty())
+            && pieces.len() < READ_CHUNKS_MAX
+        {
             let read = async {
                 let entry = self.entry_at(&manifest, at).await?;
-                let object = self.open_object(&manifest, entry).await;
                 let remaining = bytes_max.saturating_sub(bytes);
+                let follows_tiny_object =
+                    at == entry.start && (bytes as u64) < INDEX_INTERVAL_BYTES;
+                let fits = || {
+                    self.cached_bytes_at(&entry, at)
+                        .is_some_and(|it| it <= remaining as u64)
+                };
+                if !(pieces.is_empty() || follows_tiny_object || fits()) {
+                    return Ok(None);
+                }
+                let object = self.open_object(&manifest, entry).await;
                 let read = object.read(at, limit.min(entry.end), remaining, pieces.is_empty());
-                Ok(trim_filler(read.await?, entry.start))
+                Ok(Some(trim_filler(read.await?, entry.start)))
             };
             match read.await {
-                Ok(slice) if slice.next_offset == at => break,
-                Ok(slice) => {
+                Ok(Some(slice)) if slice.next_offset != at => {
                     at = slice.next_offset;
                     bytes += slice.bytes.len();
                     pieces.push(slice.bytes);
                 }
+                Ok(_) => break,
                 // Return the batches read so far. The next read reports the error.
                 Err(_) if !pieces.is_empty() => break,
                 Err(error) => return Err(error),
             }
         }
+        self.read_ahead
+            .end_read(key, at, sequential_bytes + bytes as u64);
         let bytes = match <[Bytes; 1]>::try_from(pieces) {
             // Copy a small slice: it would keep the whole chunk in memory even after the cache
             // evicts it.
@@ -79,31 +96,10 @@ impl Tier {
         })
     }
 
-    /// Prefetches up to `bytes` of the object that contains `from`, and the start of the next
-    /// object if that reaches the end. Best effort.
-    pub async fn read_ahead(
-        &self,
-        key: PartitionKey,
-        manifest_number: u64,
-        from: Offset,
-        bytes: u64,
-    ) {
-        let prefetch = async {
-            let manifest = self.manifest(key, manifest_number).await?;
-            let entry = self.entry_at(&manifest, from).await?;
-            let object = self.open_object(&manifest, entry).await;
-            let position = u64::from(object.locate(from).0.position);
-            object.chunks(position, bytes as usize).await?;
-            if position + bytes >= entry.segment_bytes && entry.end < manifest.end {
-                let next = self.entry_at(&manifest, entry.end).await?;
-                let object = self.open_object(&manifest, next).await;
-                object.chunks(0, CHUNK_BYTES as usize).await?;
-            }
-            Ok::<(), TierError>(())
-        };
-        if let Err(error) = prefetch.await {
-            tracing::debug!(%error, "read-ahead failed");
-        }
+    /// Returns the size of the rest of the chunk at `offset`, if that is cached or being loaded.
+    fn cached_bytes_at(&self, entry: &Entry, offset: Offset) -> Option<u64> {
+        let position = u64::from(self.cached_footer(entry)?.locate(offset).0.position);
+        Some(self.chunks.get(entry.upload_id, position)?.range.end - position)
     }
 
     pub(crate) async fn entry_at(
@@ -194,8 +190,8 @@ impl ObjectReader<'_> {
         bytes_max: usize,
         at_least_one: bool,
     ) -> Result<ReadSlice, TierError> {
-        let (index_entry, next) = self.locate(from);
-        let read = self.read_at(index_entry, next, from, limit, bytes_max, at_least_one);
+        let (index_entry, _) = self.locate(from);
+        let read = self.read_at(index_entry, from, limit, bytes_max, at_least_one);
         match read.await {
             // A chunk may have been corrupted in transit: fetch it again from the store.
             Err(TierError::DataLoss { range, .. }) => {
@@ -204,8 +200,9 @@ impl ObjectReader<'_> {
                     object = self.entry.object_key(self.key),
                     "data read from the tier failed verification; retrying"
                 );
-                self.evict_chunks(index_entry, bytes_max);
-                self.read_at(index_entry, next, from, limit, bytes_max, at_least_one)
+                let suspect = u64::from(index_entry.position)..self.interval_end(from);
+                self.tier.chunks.remove(self.entry.upload_id, suspect);
+                self.read_at(index_entry, from, limit, bytes_max, at_least_one)
                     .await
             }
             read => read,
@@ -215,7 +212,6 @@ impl ObjectReader<'_> {
     async fn read_at(
         &self,
         index_entry: IndexEntry,
-        next: Option<u32>,
         from: Offset,
         limit: Offset,
         bytes_max: usize,
@@ -226,19 +222,13 @@ impl ObjectReader<'_> {
             .base_offset
             .plus(u64::from(index_entry.relative_offset));
         let mut position = u64::from(index_entry.position);
-        // Upper bound on the distance from the index entry to the batch that contains `from`.
-        let skip_bytes_max = match next {
-            _ if offset == from => 0,
-            Some(next) => u64::from(next).saturating_sub(position),
-            None => CHUNK_BYTES,
-        };
-        let mut window = self
-            .read_bytes(position, skip_bytes_max as usize + bytes_max)
-            .await?;
+        let mut window = Bytes::new();
         // Skip to the batch that contains `from`, reading only headers.
         let header = loop {
             if window.len() < BatchHeader::SIZE_BYTES {
-                window = self.read_bytes(position, CHUNK_BYTES as usize).await?;
+                window = self
+                    .read_bytes(position, BatchHeader::SIZE_BYTES, bytes_max)
+                    .await?;
             }
             let header = self.header(&window, offset).ok_or_else(|| {
                 self.data_loss(
@@ -251,11 +241,7 @@ impl ObjectReader<'_> {
             }
             position += header.size_bytes as u64;
             offset = header.end_offset();
-            window = if header.size_bytes <= window.len() {
-                window.slice(header.size_bytes..)
-            } else {
-                self.read_bytes(position, CHUNK_BYTES as usize).await?
-            };
+            window = window.slice(header.size_bytes.min(window.len())..);
         };
         if header.size_bytes > bytes_max && !at_least_one {
             return Ok(ReadSlice {
@@ -263,10 +249,10 @@ impl ObjectReader<'_> {
                 next_offset: from,
             });
         }
-        let wanted = header.size_bytes.max(bytes_max);
-        let remaining = (self.entry.segment_bytes - position) as usize;
-        if window.len() < wanted.min(remaining) {
-            window = self.read_bytes(position, wanted).await?;
+        if window.len() < header.size_bytes {
+            window = self
+                .read_bytes(position, header.size_bytes, bytes_max)
+                .await?;
         }
         let first_offset = offset;
         let mut valid_bytes = 0;
@@ -286,23 +272,25 @@ impl ObjectReader<'_> {
             let range = first_offset.max(self.entry.start)..header.end_offset().min(self.entry.end);
             return Err(self.data_loss(range, "fails verification"));
         }
-        self.finish_chunks(index_entry, offset);
+        let end = if offset < self.entry.end {
+            position + valid_bytes as u64
+        } else {
+            self.entry.segment_bytes
+        };
+        self.tier
+            .chunks
+            .finish(self.entry.upload_id, u64::from(index_entry.position)..end);
         Ok(ReadSlice {
             bytes: window.slice(..valid_bytes),
             next_offset: offset,
         })
     }
 
-    /// Releases the chunks from `start` on that a read at `next_offset` does not need.
-    fn finish_chunks(&self, start: IndexEntry, next_offset: Offset) {
-        let end = if next_offset < self.entry.end {
-            u64::from(self.locate(next_offset).0.position) / CHUNK_BYTES
-        } else {
-            self.entry.segment_bytes.div_ceil(CHUNK_BYTES)
-        };
-        for number in u64::from(start.position) / CHUNK_BYTES..end {
-            self.tier.finish_chunk(&self.entry, number as u32);
-        }
+    /// Returns the position at which the index interval with `offset` ends.
+    fn interval_end(&self, offset: Offset) -> u64 {
+        self.locate(offset)
+            .1
+            .map_or(self.entry.segment_bytes, u64::from)
     }
 
     /// Returns the header at the start of `bytes`, if it is valid for the batch at `offset`.
@@ -343,43 +331,34 @@ impl ObjectReader<'_> {
         Batch::verify(bytes.slice(..header.size_bytes), BATCH_BYTES_MAX).ok()
     }
 
-    /// Reads `len` bytes of the segment, or fewer at its end. A range within one chunk is not
-    /// copied.
-    async fn read_bytes(&self, position: u64, len: usize) -> Result<Bytes, TierError> {
-        let chunks = self.chunks(position, len).await?;
-        match <[Bytes; 1]>::try_from(chunks) {
-            Ok([one]) => Ok(one),
-            Err(chunks) => Ok(chunks.concat().into()),
+    /// Reads from `position` to the end of a chunk: at least `bytes_min`, unless the object ends
+    /// first. `bytes_wanted` sizes a chunk that must be fetched.
+    async fn read_bytes(
+        &self,
+        position: u64,
+        bytes_min: usize,
+        bytes_wanted: usize,
+    ) -> Result<Bytes, TierError> {
+        let (entry, mut at, mut pieces) = (&self.entry, position, Vec::new());
+        let chunk_bytes = CHUNK_BYTES_MAX.min(bytes_wanted as u64);
+        while at < entry.segment_bytes.min(position + bytes_min as u64) {
+            let end = match &self.footer {
+                Some(footer) => footer.chunk_end(at, chunk_bytes, entry.segment_bytes),
+                None => entry.segment_bytes.min(at + CHUNK_BYTES),
+            };
+            let (Ok(chunk) | Err(chunk)) = self.tier.chunks.get_or_insert(entry.upload_id, at..end);
+            let loaded = self.tier.load_chunk(self.key, entry, &chunk).await;
+            let bytes = loaded.map_err(|error| self.store_error(error))?;
+            pieces.push(bytes.slice(bytes.len().min((at - chunk.range.start) as usize)..));
+            at = chunk.range.end;
+            if chunk.range.start + (bytes.len() as u64) < at {
+                break;
+            }
         }
-    }
-
-    /// Like `read_bytes`, but returns a slice of each chunk. Fetches several chunks concurrently.
-    async fn chunks(&self, position: u64, len: usize) -> Result<Vec<Bytes>, TierError> {
-        let end = (position + len as u64).min(self.entry.segment_bytes);
-        if position >= end {
-            return Ok(Vec::new());
-        }
-        let (first, last) = (position / CHUNK_BYTES, (end - 1) / CHUNK_BYTES);
-        let part = async |number: u64| {
-            let chunk_start = number * CHUNK_BYTES;
-            let chunk = self.chunk(number).await?;
-            let from = position.saturating_sub(chunk_start).min(chunk.len() as u64) as usize;
-            let to = (end - chunk_start).min(chunk.len() as u64) as usize;
-            Ok::<Bytes, TierError>(chunk.slice(from..to.max(from)))
-        };
-        stream::iter(first..=last)
-            .map(part)
-            .buffered(CHUNK_CONCURRENCY)
-            .try_collect()
-            .await
-    }
-
-    async fn chunk(&self, number: u64) -> Result<Bytes, TierError> {
-        let number = u32::try_from(number).unwrap_or(u32::MAX);
-        self.tier
-            .chunk(self.key, &self.entry, number)
-            .await
-            .map_err(|error| self.store_error(error))
+        Ok(match <[Bytes; 1]>::try_from(pieces) {
+            Ok([one]) => one,
+            Err(pieces) => pieces.concat().into(),
+        })
     }
 
     fn store_error(&self, error: StoreError) -> TierError {
@@ -388,16 +367,6 @@ impl ObjectReader<'_> {
                 self.data_loss(self.entry.start..self.entry.end, "is missing")
             }
             _ => error.into(),
-        }
-    }
-
-    /// Evicts the chunks that a read from this index entry may have used.
-    fn evict_chunks(&self, index_entry: IndexEntry, bytes_max: usize) {
-        let first = u64::from(index_entry.position) / CHUNK_BYTES;
-        let last = self.entry.segment_bytes / CHUNK_BYTES;
-        let chunk_count = bytes_max as u64 / CHUNK_BYTES + BATCH_BYTES_MAX as u64 / CHUNK_BYTES;
-        for number in first..=last.min(first + chunk_count) {
-            self.tier.evict_chunk(&self.entry, number as u32);
         }
     }
 

@@ -27,6 +27,7 @@ mod object;
 mod offset_backup;
 mod owner;
 mod partition;
+mod read_ahead;
 pub mod recovery;
 mod retain;
 mod state;
@@ -52,8 +53,11 @@ pub use offset_backup::{GroupListings, OffsetBackups};
 pub use partition::{
     Action, CompactionStatus, Compactor, Damage, Failure, LogState, Partition, Policy, Proposal,
 };
+pub use read_ahead::{ReadAheadPlan, ReadPosition};
 pub use retain::{RetainJob, Retention};
-pub use state::{Backlog, MissedRecoveryPoint, RequestKind, TierState, TierStatusSnapshot};
+pub use state::{
+    Backlog, MissedRecoveryPoint, RequestKind, Shortfall, TierState, TierStatusSnapshot,
+};
 pub use store::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 pub use tier::{CacheLimits, Tier};
 pub use upload::{SegmentSource, UploadJob, UploadedSegment};

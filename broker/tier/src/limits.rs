@@ -19,12 +19,32 @@ pub const FOOTER_BYTES_MAX: u64 = 24 * 1024 * 1024;
 /// Segment bytes between two index entries: the most that a reader skips to find its batch.
 pub const INDEX_INTERVAL_BYTES: u64 = 64 * 1024;
 
-/// Unit of caching and of ranged reads. Large enough that the store's latency does not dominate,
-/// and small enough that reading one record stays cheap.
+/// Size of a read-ahead request. It equals the default fetch size of a partition, in Kafka's clients
+/// and in the SDK, so that one read takes one whole chunk.
 pub const CHUNK_BYTES: u64 = 1024 * 1024;
 
-/// Maximum chunks of one read that are fetched concurrently.
-pub const CHUNK_CONCURRENCY: usize = 8;
+/// Largest request for a read that was not read ahead, unless a single batch is larger.
+pub const CHUNK_BYTES_MAX: u64 = 2 * CHUNK_BYTES;
+
+/// Maximum chunks in one read. Tiny objects that were not read ahead are fetched one by one.
+pub const READ_CHUNKS_MAX: usize = 32;
+
+/// A chunk that was read ahead can be evicted once its reader has been silent for this long.
+pub const UNREAD_CHUNK_MS_MAX: u64 = 30_000;
+
+/// Maximum concurrent read-ahead requests for chunks, and the most objects in one reader's window.
+pub const READ_AHEADS_MAX: usize = 64;
+
+/// The rate for which a reader's window is sized: 1 GiB/s.
+pub const READ_AHEAD_BYTES_PER_MS: u64 = 1024 * 1024;
+
+/// A partition is read ahead by at most this multiple of what its reader has consumed in sequence,
+/// so that a look at a few records stays cheap.
+pub const READ_AHEAD_GROWTH: u64 = 4;
+
+/// Read-ahead requests that take longer share a saturated link. More of them would only delay the
+/// requests for which clients wait.
+pub const READ_AHEAD_CONGESTED_MS: u64 = 1_000;
 
 /// Size of the pieces in which a local segment is read, verified and written to the store.
 pub const UPLOAD_PIECE_BYTES: usize = 1024 * 1024;
@@ -39,8 +59,8 @@ pub const LIST_PAGE_SIZE: usize = 1_000;
 /// by an earlier attempt whose response was lost, so this limit is never reached in practice.
 pub const MANIFEST_NUMBERS_TRIED_MAX: u64 = 1_000;
 
-/// Maximum concurrent segment uploads per partition.
-pub const PARTITION_UPLOADS_MAX: usize = 2;
+/// Maximum concurrent segment uploads per partition. One upload to a cloud reaches 40 to 80 MiB/s.
+pub const PARTITION_UPLOADS_MAX: usize = 8;
 
 /// Initial backoff after a store failure. It doubles with each further failure.
 pub const RETRY_MS_MIN: u64 = 500;
@@ -103,7 +123,7 @@ pub const UNSET_PROBES_MAX: u32 = 16;
 /// Time that a starting driver waits for ownership of the objects before its first tick.
 pub const TAKE_OVER_WAIT_MS: u64 = 10_000;
 
-/// Interval at which a failing store is probed when there are no other requests to it.
+/// Interval at which a store is probed when there are no other requests to it.
 pub const PROBE_INTERVAL_MS: u64 = 10_000;
 
 /// Maximum interval between the tier's checks for partitions with pending work.

@@ -175,6 +175,24 @@ impl Footer {
         (entry.copied().unwrap_or(IndexEntry::FIRST), next)
     }
 
+    /// Returns the end of the longest run of whole index intervals from `start` that has at most
+    /// `bytes`, but at least one interval. It is also the end of a batch.
+    pub(crate) fn chunk_end(&self, start: u64, bytes: u64, segment_bytes: u64) -> u64 {
+        if start + bytes >= segment_bytes {
+            return segment_bytes;
+        }
+        let count_to = |end: u64| {
+            self.index
+                .partition_point(|it| u64::from(it.position) <= end)
+        };
+        let last = count_to(start + bytes)
+            .saturating_sub(1)
+            .max(count_to(start));
+        self.index
+            .get(last)
+            .map_or(segment_bytes, |it| u64::from(it.position))
+    }
+
     /// Returns the last index entry before which every timestamp is less than `timestamp_ms`.
     pub fn locate_time(&self, timestamp_ms: i64) -> IndexEntry {
         let next_index = self
@@ -304,6 +322,17 @@ mod tests {
         assert_eq!(at(119), (IndexEntry::FIRST, Some(500)));
         assert_eq!(at(120), (entry(20, 500, 7), Some(900)));
         assert_eq!(at(199), (entry(60, 900, 9), None));
+        let chunks = [
+            (0, 1),
+            (0, 899),
+            (0, 900),
+            (0, 999),
+            (500, 1),
+            (500, 500),
+            (900, 1),
+        ];
+        let ends = chunks.map(|(start, bytes)| footer.chunk_end(start, bytes, 1_000));
+        assert_eq!(ends, [500, 500, 900, 900, 900, 1_000, 1_000]);
         assert_eq!(footer.locate_time(7), IndexEntry::FIRST);
         assert_eq!(footer.locate_time(8), entry(20, 500, 7));
         assert_eq!(footer.locate_time(10), entry(60, 900, 9));

@@ -62,12 +62,23 @@ pub struct Backlog {
     pub segments: u64,
     /// Append time of the newest record in the oldest segment.
     pub since_ms: Option<i64>,
+    /// Size of the later segments, which cannot be uploaded yet.
+    pub active_bytes: u64,
+}
+
+/// The recent rates of a store that is slower than the producers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Shortfall {
+    pub uploaded_bytes_per_second: u64,
+    /// The growth of the records that the tier lacks. Never zero.
+    pub growth_bytes_per_second: u64,
 }
 
 impl Backlog {
     pub(crate) fn plus(self, other: Backlog) -> Backlog {
         Backlog {
             bytes: self.bytes + other.bytes,
+            active_bytes: self.active_bytes + other.active_bytes,
             segments: self.segments + other.segments,
             since_ms: self.since_ms.into_iter().chain(other.since_ms).min(),
         }
@@ -114,6 +125,7 @@ pub struct TierStatusSnapshot {
     /// Append time of the newest record in the oldest segment that awaits upload, in milliseconds
     /// since the Unix epoch.
     pub backlog_since_ms: Option<i64>,
+    pub shortfall: Option<Shortfall>,
     pub missed_recovery_point: Option<MissedRecoveryPoint>,
     /// Whether a metadata snapshot has missed the recovery point.
     pub is_snapshot_overdue: bool,
@@ -193,6 +205,13 @@ impl TierState {
             let is_idle = wall_ms.saturating_sub(history.last_request_ms) >= idle_ms;
             (is_idle && history.failing_since_ms.is_some()).then_some(request_kind)
         })
+    }
+
+    /// Returns whether a store that is not failing has sent no response for `idle_ms`.
+    pub(crate) fn is_silent(&self, idle_ms: u64, wall_ms: i64) -> bool {
+        let status = &self.lock().status;
+        let is_old = |success_ms: i64| wall_ms.abs_diff(success_ms) >= idle_ms;
+        status.failing_since_ms.is_none() && status.last_success_ms.is_some_and(is_old)
     }
 
     /// Returns whether the store has passed the capability probe.
@@ -316,8 +335,9 @@ impl TierState {
     }
 
     /// Updates the upload backlog.
-    pub(crate) fn set_backlog(&self, backlog: Backlog) {
+    pub(crate) fn set_backlog(&self, backlog: Backlog, shortfall: Option<Shortfall>) {
         let status = &mut self.lock().status;
+        status.shortfall = shortfall;
         status.backlog_bytes = backlog.bytes;
         status.backlog_segments = backlog.segments;
         status.backlog_since_ms = backlog.since_ms;

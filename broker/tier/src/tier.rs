@@ -11,12 +11,13 @@ use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};
 use uuid::Uuid;
 
-use crate::chunk_cache::ChunkCache;
+use crate::chunk_cache::{Chunk, ChunkCache};
 use crate::error::TierError;
 use crate::keys;
-use crate::limits::{CHUNK_BYTES, FOOTER_BYTES_MAX, FRAME_BYTES_MAX, PAGE_ENTRIES};
+use crate::limits::{FOOTER_BYTES_MAX, FRAME_BYTES_MAX, PAGE_ENTRIES};
 use crate::manifest::{Entry, Manifest, PageRef, decode_page};
 use crate::object::Footer;
+use crate::read_ahead::ReadAhead;
 use crate::store::{Store, StoreError};
 
 /// Fraction of the cache reserved for entries that have been hit more than once. It is small because
@@ -40,7 +41,8 @@ pub struct Tier {
     store: Arc<dyn Store>,
     cluster: Uuid,
     page_entries: usize,
-    chunks: ChunkCache,
+    pub(crate) chunks: ChunkCache,
+    pub(crate) read_ahead: ReadAhead,
     meta: Cache<MetaKey, Meta, MetaWeight, Hasher>,
     decode_lock: Mutex<()>,
 }
@@ -110,6 +112,7 @@ impl Tier {
             cluster,
             page_entries: PAGE_ENTRIES,
             chunks: ChunkCache::new(limits.chunk_bytes),
+            read_ahead: ReadAhead::default(),
             meta: meta_cache(limits.meta_bytes),
             decode_lock: Mutex::default(),
         }
@@ -253,29 +256,27 @@ impl Tier {
         }
     }
 
-    /// Returns a chunk of an object's batches, from the cache or with one read that concurrent
-    /// readers share.
-    pub(crate) async fn chunk(
+    /// Returns a footer if that needs no request.
+    pub(crate) fn cached_footer(&self, entry: &Entry) -> Option<Arc<Footer>> {
+        match self.meta.get(&MetaKey::Footer(entry.upload_id))? {
+            Meta::Footer(footer) => Some(footer),
+            _ => None,
+        }
+    }
+
+    /// Returns a chunk's bytes, with at most one request for all its readers.
+    pub(crate) async fn load_chunk(
         &self,
         key: PartitionKey,
         entry: &Entry,
-        number: u32,
+        chunk: &Chunk,
     ) -> Result<Bytes, StoreError> {
-        let start = u64::from(number) * CHUNK_BYTES;
-        let end = (start + CHUNK_BYTES).min(entry.segment_bytes);
-        let load = async { self.store.read(&entry.object_key(key), start..end).await };
-        let (at, bytes) = ((entry.upload_id, number), end.saturating_sub(start));
-        self.chunks.get_or_load(at, bytes, load).await
-    }
-
-    /// Records that a reader has passed a chunk.
-    pub(crate) fn finish_chunk(&self, entry: &Entry, number: u32) {
-        self.chunks.finish((entry.upload_id, number));
-    }
-
-    /// Evicts a chunk that failed verification.
-    pub(crate) fn evict_chunk(&self, entry: &Entry, number: u32) {
-        self.chunks.remove((entry.upload_id, number));
+        let load = async {
+            self.store
+                .read(&entry.object_key(key), chunk.range.clone())
+                .await
+        };
+        chunk.get_or_load(load).await
     }
 
     async fn meta(

@@ -1,5 +1,5 @@
-//! Step 1 of an upload in `docs/format/tier.md`: writes a local segment as an object, then reads it
-//! back to verify it. Committing it to a manifest is a separate step.
+//! Step 1 of an upload in `docs/format/tier.md`: writes a local segment as an object and verifies
+//! it. Committing it to a manifest is a separate step.
 
 use std::ops::Range;
 
@@ -19,7 +19,7 @@ use crate::error::TierError;
 use crate::keys;
 use crate::limits::{FOOTER_BYTES_MAX, VERIFY_PIECE_BYTES};
 use crate::manifest::Entry;
-use crate::object::{Footer, Indexer, Trailer};
+use crate::object::{Footer, Indexer, TRAILER_BYTES, Trailer};
 use crate::store::{ObjectWriter, StoreError};
 use crate::tier::Tier;
 
@@ -120,8 +120,8 @@ impl Tier {
             aborted,
             ..job.empty_footer(self.cluster())
         };
-        let entry = writer.finish(job, footer).await?;
-        self.verify_upload(job.key, &entry, None).await?;
+        let (entry, checksum) = writer.finish(job, footer).await?;
+        self.verify_upload(job.key, &entry, checksum, None).await?;
         Ok(UploadedSegment { entry, epochs })
     }
 
@@ -136,13 +136,20 @@ impl Tier {
         })
     }
 
+    /// Reads a new object back, unless the store's `checksum` proves its contents.
     pub(crate) async fn verify_upload(
         &self,
         key: PartitionKey,
         entry: &Entry,
+        checksum: Option<u32>,
         throttle: Option<&Throttle<'_>>,
     ) -> Result<(), TierError> {
-        let verified = self.read_back(key, entry, throttle).await;
+        let verified = if checksum == Some(crc32c_append(entry.crc, &trailer_of(entry))) {
+            // A checksum does not prove that this broker can find, read and decrypt the object.
+            self.verify_trailer(key, entry).await
+        } else {
+            self.read_back(key, entry, throttle).await
+        };
         planted::substitute(Bug::SkipVerify, verified, Ok(()))
     }
 
@@ -186,21 +193,26 @@ impl Tier {
         if crc != entry.crc {
             return Err(unverified("the checksum differs".to_owned()));
         }
-        let trailer = self
-            .store()
-            .read(&object, checksummed_bytes..expected)
-            .await?;
-        let expected_trailer = Trailer {
-            segment_bytes: entry.segment_bytes,
-            footer_bytes: entry.footer_bytes,
-            crc: entry.crc,
-        };
-        if trailer == expected_trailer.encode() {
-            Ok(())
-        } else {
-            Err(unverified("the trailer differs".to_owned()))
-        }
+        self.verify_trailer(key, entry).await
     }
+
+    async fn verify_trailer(&self, key: PartitionKey, entry: &Entry) -> Result<(), TierError> {
+        let (object, end) = (entry.object_key(key), entry.object_bytes());
+        if self.store().read(&object, end - TRAILER_BYTES..end).await? == trailer_of(entry) {
+            return Ok(());
+        }
+        let detail = "the trailer differs".to_owned();
+        Err(TierError::Unverified { object, detail })
+    }
+}
+
+fn trailer_of(entry: &Entry) -> Bytes {
+    let trailer = Trailer {
+        segment_bytes: entry.segment_bytes,
+        footer_bytes: entry.footer_bytes,
+        crc: entry.crc,
+    };
+    trailer.encode()
 }
 
 async fn copy_batches(
@@ -254,15 +266,17 @@ impl SegmentWriter {
 
     /// Discards the object, so that no billable parts remain.
     pub(crate) async fn abort(self) {
-        self.writer.abort().await;
+        if let Err(error) = self.writer.abort().await {
+            tracing::debug!(%error, "cannot abort a multipart upload; its parts remain in the store");
+        }
     }
 
-    /// Writes the footer and the trailer, and returns the entry of the unverified object.
+    /// Writes the footer and the trailer, and returns the unverified entry and the store's checksum.
     pub(crate) async fn finish(
         mut self,
         job: &UploadJob,
         mut footer: Footer,
-    ) -> Result<Entry, StoreError> {
+    ) -> Result<(Entry, Option<u32>), StoreError> {
         let mut frame = footer.encode();
         if frame.len() as u64 > FOOTER_BYTES_MAX {
             // Drop the producer state snapshot to make the footer fit. It is derived data, which a
@@ -281,8 +295,8 @@ impl SegmentWriter {
                 return Err(error);
             }
         }
-        self.writer.close().await?;
-        Ok(Entry {
+        let checksum = self.writer.close().await?;
+        let entry = Entry {
             base_offset: job.base_offset,
             leader_epoch: job.leader_epoch,
             upload_id: job.upload_id,
@@ -296,6 +310,7 @@ impl SegmentWriter {
             max_timestamp_ms: footer.max_timestamp_ms,
             has_exact_times: true,
             latest_append_ms: footer.latest_append_ms,
-        })
+        };
+        Ok((entry, checksum))
     }
 }

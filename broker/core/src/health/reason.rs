@@ -191,11 +191,11 @@ findings! {
         "The bucket is missing, or the object store lacks a required feature. Nothing is uploaded.",
         "follow the message; the broker retries automatically";
     TierUnavailable "TIER_UNAVAILABLE" Warning,
-        "Requests to the object store have been failing for 30 seconds.",
+        "Requests to the object store have been failing, or have had no response, for 15 seconds.",
         "check the store, the network and the credentials; uploads resume automatically, and produce works until the disk is full";
     TierBacklog "TIER_BACKLOG" Warning,
-        "A sealed segment has waited 15 minutes for upload.",
-        "check the store; if it is healthy, raise tier.upload_concurrency";
+        "Uploads are slower than the producers, or a sealed segment has waited 15 minutes for upload.",
+        "check the store and its network; if they are healthy, raise the memory limit or tier.upload_concurrency";
     RecoveryPointMissed "RECOVERY_POINT_MISSED" Warning,
         "The tier lacks records, deletions of records, committed offsets or metadata changes that are older than `tier.recovery_point`. A restore would lack them too.",
         "check that the store responds, and that no transaction stays open in the named partition; otherwise raise tier.upload_concurrency or tier.recovery_point";

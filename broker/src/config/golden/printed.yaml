@@ -67,8 +67,8 @@ tier:
   url: none  # default
   credentials_dir: none  # default
   recovery_point: forever  # default
-  upload_concurrency: 2  # default
-  cache_bytes: 16MiB  # default
+  upload_concurrency: auto  # default
+  cache_bytes: auto  # default
   commit_interval: 1s  # default
   gc_grace: 1h  # default
   gc_interval: 6h  # default

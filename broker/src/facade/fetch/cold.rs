@@ -1,39 +1,19 @@
 //! Cold reads: fetches records from the tier when their local copy is deleted or damaged.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::collections::VecDeque;
 
-use futures::{FutureExt as _, StreamExt as _, stream};
 use headwater_log::LogError;
+use headwater_tier::limits::CHUNK_BYTES;
+use tokio::time::Instant;
 
 use super::super::Broker;
 use super::{FetchedPartition, PartitionRead, ReadTotals};
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::{FETCH_STARVED_BYTES, TIER_READS_MAX};
+use crate::runtime::limits::{
+    COLD_FETCH_TIME_MAX, COLD_PARTITIONS_SHARED_MAX, FETCH_STARVED_BYTES,
+};
 use crate::runtime::memory::ResponseMemory;
-
-/// The remaining capacity of a response. An empty response accepts one batch of any size.
-struct RemainingCapacity {
-    bytes: usize,
-    reserved: AtomicUsize,
-    may_be_empty: bool,
-}
-
-impl RemainingCapacity {
-    fn has_capacity(&self) -> bool {
-        let reserved = self.reserved.load(Ordering::Relaxed);
-        reserved < self.bytes || (reserved == 0 && !self.may_be_empty)
-    }
-
-    /// Reserves `bytes` if they fit, and returns whether they did.
-    fn try_reserve(&self, bytes: usize) -> bool {
-        let before = self.reserved.fetch_add(bytes, Ordering::Relaxed);
-        let fits = before + bytes <= self.bytes || (before == 0 && !self.may_be_empty);
-        if !fits {
-            self.reserved.fetch_sub(bytes, Ordering::Relaxed);
-        }
-        fits
-    }
-}
+use crate::storage::partition::read::ColdRange;
 
 impl PartitionRead {
     fn error(&self) -> Option<&LogError> {
@@ -47,43 +27,84 @@ impl PartitionRead {
     fn is_cold(&self) -> bool {
         matches!(self.error(), Some(LogError::NotLocal { .. }))
     }
+
+    pub(super) fn cold_range(&self) -> Option<ColdRange> {
+        let (entry, from) = self.entry.as_ref()?;
+        entry.partition.cold_range(*from)
+    }
+
+    /// Leaves the partition to the next fetch.
+    fn skip(&mut self) {
+        if let Some((entry, from)) = &self.entry {
+            self.fetched = FetchedPartition::empty(*from, entry.partition.bounds().ok());
+        }
+    }
 }
 
 impl Broker {
-    /// Reads the partitions that need the tier concurrently, each within its share of the remaining
-    /// response size.
+    /// Fills the rest of a response from the partitions that need the tier. They are read one after
+    /// another, so that no read is in vain, while read-ahead loads the following ones concurrently.
     pub(super) async fn read_cold(
         &self,
         reads: &mut [PartitionRead],
+        upcoming: &[ColdRange],
         traffic: &mut ReadTotals,
         bytes_max: usize,
         memory: &mut ResponseMemory,
     ) {
         let is_cold = |read: &&mut PartitionRead| read.is_cold() || self.is_damaged_copy(read);
-        let cold: Vec<&mut PartitionRead> = reads.iter_mut().filter(is_cold).collect();
+        let mut cold: Vec<&mut PartitionRead> = reads.iter_mut().filter(is_cold).collect();
         if cold.is_empty() {
             return;
         }
+        cold.sort_by_cached_key(|read| self.read_ahead_turn(read).unwrap_or(u64::MAX));
         let remaining = bytes_max.saturating_sub(traffic.bytes);
-        let remaining = self.memory.responses.exchange_for_cold(memory, remaining);
-        let share = (remaining / cold.len()).max(FETCH_STARVED_BYTES);
-        // Limit concurrency to the number of full shares that fit: anything read beyond that would
-        // be discarded.
-        let concurrency = (remaining / share).clamp(1, cold.len().min(TIER_READS_MAX));
-        let remaining = RemainingCapacity {
-            bytes: remaining,
-            reserved: AtomicUsize::new(0),
-            may_be_empty: traffic.bytes > 0,
+        let mut remaining = self.memory.responses.exchange_for_cold(memory, remaining);
+        let share = match cold.len() {
+            count @ ..=COLD_PARTITIONS_SHARED_MAX => (remaining / count).max(FETCH_STARVED_BYTES),
+            _ => remaining.clamp(FETCH_STARVED_BYTES, CHUNK_BYTES as usize),
         };
-        let work: Vec<_> = cold
-            .into_iter()
-            .map(|read| self.read_cold_one(read, share, &remaining).boxed())
-            .collect();
-        let results: Vec<ReadTotals> = stream::iter(work)
-            .buffer_unordered(concurrency)
-            .collect()
-            .await;
-        *traffic = results.into_iter().fold(*traffic, ReadTotals::plus);
+        let mut queue: VecDeque<_> = cold.iter().map(|read| read.cold_range()).collect();
+        queue.extend(upcoming.iter().cloned().map(Some));
+        let (deadline, mut largest_bytes) = (Instant::now() + COLD_FETCH_TIME_MAX, 0);
+        for read in cold {
+            let read_bytes = read
+                .entry
+                .as_ref()
+                .map_or(0, |(it, _)| share.min(it.bytes_max));
+            // An empty response accepts one batch of any size.
+            let space = if traffic.bytes == 0 {
+                usize::MAX
+            } else {
+                remaining
+            };
+            if space < largest_bytes.max(1) || Instant::now() >= deadline {
+                read.skip();
+                continue;
+            }
+            if self.read_ahead_turn(read).is_none() {
+                self.read_ahead(queue.iter().flatten(), read_bytes);
+            }
+            let totals = self.read_cold_one(read, read_bytes.min(space)).await;
+            largest_bytes = largest_bytes.max(totals.bytes);
+            if totals.bytes > space {
+                read.skip();
+            } else {
+                remaining = remaining.saturating_sub(totals.bytes);
+                *traffic = traffic.plus(totals);
+                let served = queue
+                    .pop_front()
+                    .flatten()
+                    .filter(|_| read.fetched.result.is_ok());
+                queue.push_back(served.map(|(key, it)| (key, read.fetched.next_offset..it.end)));
+            }
+            self.read_ahead(queue.iter().flatten(), read_bytes);
+        }
+    }
+
+    fn read_ahead_turn(&self, read: &PartitionRead) -> Option<u64> {
+        let ((entry, from), tier) = read.entry.as_ref().zip(self.tier.as_ref())?;
+        tier.tier.read_ahead_turn(entry.partition.handle.key, *from)
     }
 
     /// Whether the local copy is damaged and the tier also has the records.
@@ -95,27 +116,13 @@ impl Broker {
             .is_some_and(|(entry, from)| self.is_in_tier(&entry.partition, *from))
     }
 
-    async fn read_cold_one(
-        &self,
-        read: &mut PartitionRead,
-        bytes_max: usize,
-        budget: &RemainingCapacity,
-    ) -> ReadTotals {
+    async fn read_cold_one(&self, read: &mut PartitionRead, bytes_max: usize) -> ReadTotals {
         let Some((entry, from)) = &read.entry else {
             return ReadTotals::default();
         };
-        if !budget.has_capacity() {
-            read.fetched = FetchedPartition::empty(*from, entry.partition.bounds().ok());
-            return ReadTotals::default();
-        }
-        let bytes_max = bytes_max.min(entry.bytes_max);
         let slice = self.read_tier(&entry.partition, *from, bytes_max).await;
         let response = slice.and_then(|slice| {
             let bounds = entry.partition.bounds()?;
-            if !budget.try_reserve(slice.bytes.len()) {
-                let empty = FetchedPartition::empty(*from, Some(bounds));
-                return Ok((empty, ReadTotals::default()));
-            }
             let traffic = ReadTotals::from_batches(&slice.bytes);
             Ok((FetchedPartition::from_slice(slice, bounds), traffic))
         });

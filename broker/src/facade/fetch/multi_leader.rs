@@ -146,6 +146,7 @@ impl Broker {
             wait: params.wait,
             format: params.format,
             reader: reader.clone(),
+            upcoming: Vec::new(),
         };
         // The caller has already reserved memory for the whole response.
         self.fetch_local(request.into_local(), ResponseMemory::default())
@@ -176,6 +177,7 @@ impl FetchRequest {
             wait: self.wait,
             format: self.format,
             reader: self.reader,
+            upcoming: self.upcoming,
         }
     }
 }

@@ -2,14 +2,14 @@
 
 use headwater_log::{PartitionKey, ReadSlice};
 use headwater_record::Offset;
-use headwater_tier::{Head, StoreError, StoreErrorKind, TierError};
-use tokio::time::{Instant, timeout};
+use headwater_tier::{Head, ReadPosition, StoreError, StoreErrorKind, TierError};
+use tokio::time::timeout;
 
 use super::super::Broker;
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::runtime::limits::{DECODED_BYTES_MAX, TIER_READ_TIMEOUT};
-use crate::storage::partition::read::{Isolation, PartitionRef};
+use crate::storage::partition::read::{ColdRange, Isolation, PartitionRef};
 
 impl Broker {
     pub(in crate::facade) fn tier_head(&self, partition: &PartitionRef) -> Option<Head> {
@@ -33,14 +33,12 @@ impl Broker {
         };
         let key = partition.handle.key;
         let bounds = partition.bounds()?;
-        let mut used_head = None;
         let read = async {
             let _permit = tier.read_permits.acquire().await;
             // Load the head only after acquiring the permit. Once a head is replaced, its objects
             // are kept only for the grace period, which is longer than any read but may be shorter
             // than the wait for a permit.
             let head = self.tier_head(partition).ok_or(not_in_tier)?;
-            used_head = Some(head);
             let limit = bounds.read_end().min(head.end);
             let (tier, number) = (&tier.tier, head.number);
             match partition.isolation {
@@ -54,16 +52,34 @@ impl Broker {
         let slice = with_read_timeout(key, read).await.map_err(failed)?;
         let bytes = slice.bytes.len() as u64;
         self.metrics.tier_read_bytes.inc_by(bytes);
-        if let Some(head) = used_head.filter(|head| slice.next_offset < head.end) {
-            let (tier, next) = (tier.clone(), slice.next_offset);
-            tokio::spawn(async move {
-                if let Some((_permit, bytes)) = tier.read_ahead.permit(key, Instant::now()) {
-                    let read = tier.tier.read_ahead(key, head.number, next, bytes);
-                    drop(timeout(TIER_READ_TIMEOUT, read).await);
-                }
-            });
-        }
         Ok(slice)
+    }
+
+    /// Starts to load what a reader needs if it takes `read_bytes` at each of `positions` in turn.
+    pub(super) fn read_ahead<'a>(
+        &self,
+        positions: impl Iterator<Item = &'a ColdRange>,
+        read_bytes: usize,
+    ) {
+        let Some(tier) = &self.tier else { return };
+        let Ok(permit) = tier.read_ahead_permits.clone().try_acquire_owned() else {
+            return;
+        };
+        let image = self.image();
+        let mut positions = positions.filter_map(|(key, offsets)| {
+            Some(ReadPosition {
+                key: *key,
+                manifest: image.partition(*key)?.tier?.number,
+                offsets: offsets.clone(),
+            })
+        });
+        let plan = tier.tier.plan_read_ahead(&mut positions, read_bytes as u64);
+        let (tier, clock) = (tier.tier.clone(), self.clock.clone());
+        tokio::spawn(async move {
+            let now_ms = || clock.now().monotonic_ms;
+            drop(timeout(TIER_READ_TIMEOUT, tier.read_ahead(plan, &now_ms)).await);
+            drop(permit);
+        });
     }
 
     /// Whether the tier has a copy of the record at this offset.

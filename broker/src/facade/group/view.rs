@@ -173,6 +173,7 @@ impl Broker {
             wait: Duration::ZERO,
             format: ReadFormat::Stored,
             reader: CloseHandle::default(),
+            upcoming: Vec::new(),
         };
         let (mut fetched, _memory) = self.fetch(request).await;
         let Payload::Batches(batches) = fetched.pop()?.result.ok()? else {

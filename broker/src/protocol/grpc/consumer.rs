@@ -49,6 +49,7 @@ impl ConsumerService for Service {
                 .iter()
                 .map(|entry| self.fetch_entry(&principal, entry, isolation))
                 .collect(),
+            upcoming: Vec::new(),
         };
         let names: Vec<PartitionName> = request
             .partitions

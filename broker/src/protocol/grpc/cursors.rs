@@ -10,6 +10,7 @@ use headwater_core::security::QuotaKind;
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_record::Offset;
+use headwater_tier::limits::READ_AHEADS_MAX;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -22,7 +23,7 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT, THROTTLE_STEP};
 use crate::runtime::memory::HeldMemory;
 use crate::runtime::net::CloseHandle;
-use crate::storage::partition::read::{Bounds, Isolation, Position};
+use crate::storage::partition::read::{Bounds, ColdRange, Isolation, Position};
 use crate::storage::partition::wait::Waiter;
 
 /// The read position in one partition.
@@ -38,6 +39,8 @@ pub(super) struct Cursor {
     wake_task: Option<AbortOnDropHandle<()>>,
     /// The time since which the leader has been unknown.
     leader_lost_since: Option<Instant>,
+    /// Whether the cursor is in the stream's round-robin queue.
+    is_queued: bool,
 }
 
 impl Cursor {
@@ -49,6 +52,7 @@ impl Cursor {
             bounds: None,
             wake_task: None,
             leader_lost_since: None,
+            is_queued: false,
         }
     }
 
@@ -64,6 +68,13 @@ impl Cursor {
             result: Ok(Payload::Batches(Bytes::new())),
         };
         fetched::partition_data((&self.partition).into(), fetched)
+    }
+
+    fn cold_range(&self) -> Option<ColdRange> {
+        match &self.partition {
+            Route::Local(partition) => partition.cold_range(self.next_offset),
+            Route::Remote(_) => None,
+        }
     }
 
     /// Whether there is something to read. Also true on an error, so that the read reports it.
@@ -91,7 +102,8 @@ pub(super) struct Cursors {
 }
 
 impl Cursors {
-    pub(super) fn add(&mut self, cursor: Cursor) {
+    pub(super) fn add(&mut self, mut cursor: Cursor) {
+        cursor.is_queued = true;
         self.ready.push_back(self.next_id);
         self.cursors.insert(self.next_id, cursor);
         self.next_id += 1;
@@ -114,19 +126,41 @@ impl Cursors {
 
     /// Waits for data in a partition that had none.
     pub(super) async fn wait_for_data(&mut self) {
-        for cursor_id in self.waiter.updated().await {
+        let updated = self.waiter.updated().await;
+        self.enqueue(updated);
+    }
+
+    fn enqueue(&mut self, woken: Vec<usize>) {
+        for cursor_id in woken {
             if let Some(cursor) = self.cursors.get_mut(&cursor_id) {
                 cursor.wake_task = None;
+                if !std::mem::replace(&mut cursor.is_queued, true) {
+                    self.ready.push_back(cursor_id);
+                }
             }
-            self.ready.push_back(cursor_id);
         }
+    }
+
+    /// If a cursor needs the tier, returns the next ones that do.
+    fn cold_after(&self, cursor_id: usize) -> Vec<ColdRange> {
+        let cold_range = |id: &usize| self.cursors.get(id)?.cold_range();
+        if cold_range(&cursor_id).is_none() {
+            return Vec::new();
+        }
+        let others = self.ready.iter().filter(|id| **id != cursor_id);
+        others
+            .filter_map(cold_range)
+            .take(READ_AHEADS_MAX)
+            .collect()
     }
 
     /// Returns the next cursor that has data, round-robin. A cursor without data is registered with
     /// the waiter, unless it has reached its end.
     pub(super) fn next_ready(&mut self) -> Option<usize> {
+        // A long replay of one partition must not hold back the new records of another.
+        self.enqueue(self.waiter.take_updated());
         while let Some(cursor_id) = self.ready.pop_front() {
-            let cursor = self.cursors.get(&cursor_id);
+            let cursor = self.cursors.get_mut(&cursor_id);
             let Some(cursor) = cursor.filter(|cursor| !cursor.is_at_end()) else {
                 continue;
             };
@@ -137,6 +171,7 @@ impl Cursors {
                 // Check again, because data that arrived just before the registration would not
                 // wake the waiter.
                 if !cursor.may_have_data() {
+                    cursor.is_queued = false;
                     continue;
                 }
             }
@@ -167,7 +202,7 @@ impl CursorReader {
         cursors: &mut Cursors,
         cursor_id: usize,
     ) -> Option<FetchedPartition> {
-        let waiter = cursors.waiter.clone();
+        let (waiter, upcoming) = (cursors.waiter.clone(), cursors.cold_after(cursor_id));
         let cursor = cursors.get_mut(cursor_id);
         // The login layer ends the stream of an ended session as soon as the stream waits.
         if broker.check_session(&self.principal).is_err() {
@@ -193,6 +228,7 @@ impl CursorReader {
             wait: Duration::ZERO,
             format: self.format,
             reader: self.close_handle.clone(),
+            upcoming,
         };
         let (mut fetched, memory) = broker.fetch_for(&self.principal, fetch).await;
         let mut fetched = fetched.pop().expect("one result per entry");
@@ -276,6 +312,7 @@ async fn wake_on_remote_data(
         wait: broker.limits().fetch_wait_max,
         format: ReadFormat::Stored,
         reader: CloseHandle::default(),
+        upcoming: Vec::new(),
     };
     drop(broker.fetch(wait).await);
     waiter.wake(cursor_id);

@@ -78,7 +78,9 @@ impl ResponseBudget {
     /// could use.
     pub fn exchange_for_cold(&self, held: &mut ResponseMemory, bytes: usize) -> usize {
         release(&mut held.hot, bytes);
-        let (bytes, cold) = reserve_or_minimum(&self.cold, bytes);
+        // One ordinary Kafka fetch may ask for more than the whole part. Half stays for other readers.
+        let share = ((self.cold.bytes() - self.cold.used_bytes()) / 2).max(FETCH_STARVED_BYTES);
+        let (bytes, cold) = reserve_or_minimum(&self.cold, bytes.min(share));
         held.cold = cold;
         bytes
     }

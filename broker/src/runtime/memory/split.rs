@@ -22,8 +22,16 @@ pub const CONNECTION_BYTES: u64 = 32 * KIB;
 /// Further memory of an idle connection with TLS: keys and record buffers, measured at 8 KiB.
 const TLS_CONNECTION_BYTES: u64 = 12 * KIB;
 
-/// Memory of one upload: two parts in flight and one being filled.
+/// Memory that a configured upload adds to the minimum. At its peak, it takes the rest from the page cache.
 pub const UPLOAD_BYTES: u64 = 16 * MIB;
+
+/// Peak memory of one upload: two parts in flight, two that wait, and a piece that is being read.
+const UPLOAD_PEAK_BYTES: u64 = 21 * MIB;
+
+/// The percentages of the memory above the minimums that an automatic cache size takes from fetch,
+/// and an automatic number of uploads from produce.
+const TIER_CACHE_PERCENT: u64 = 12;
+const TIER_UPLOADS_PERCENT: u64 = 18;
 
 /// Minimum budget for produced bytes and for fetched bytes. Below it, a few clients with large
 /// batches would wait for each other.
@@ -102,10 +110,30 @@ pub struct MemoryNeeds {
     pub message_bytes_max: u64,
     /// Maximum size of a fetch response.
     pub fetch_bytes_max: u64,
-    /// Size of the tier cache; 0 without a tier.
-    pub tier_cache_bytes: u64,
+    /// The tier gets at least this; zeros without a tier.
+    pub tier_min: TierSize,
+    /// The tier grows with the limit, up to this.
+    pub tier_max: TierSize,
+}
+
+/// The tier's settings that take memory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TierSize {
+    pub cache_bytes: u64,
     /// Number of concurrent segment uploads.
-    pub tier_uploads: u64,
+    pub uploads: u64,
+}
+
+impl TierSize {
+    /// The bounds of `auto`.
+    pub const AUTO_MIN: TierSize = TierSize {
+        cache_bytes: 16 * MIB,
+        uploads: 2,
+    };
+    pub const AUTO_MAX: TierSize = TierSize {
+        cache_bytes: 512 * MIB,
+        uploads: 32,
+    };
 }
 
 /// The memory limit, divided. The parts add up to `limit.bytes`.
@@ -118,8 +146,10 @@ pub struct MemorySplit {
     pub partitions_bytes: u64,
     /// Idle connections: the connection limit times [`CONNECTION_BYTES`], and more with TLS.
     pub connections_bytes: u64,
-    /// The tier cache, plus [`UPLOAD_BYTES`] for each concurrent upload.
+    /// The tier's cache and uploads.
     pub tier_bytes: u64,
+    /// The settings for which `tier_bytes` suffices.
+    pub tier: TierSize,
     /// Batches received and not yet acknowledged, over all connections.
     pub produce_bytes: u64,
     /// In-flight requests between brokers.
@@ -186,7 +216,8 @@ impl MemorySplit {
         let produce_bytes_min = IN_FLIGHT_BYTES_MIN.max(4 * needs.message_bytes_max);
         let fetch_bytes_min = IN_FLIGHT_BYTES_MIN.max(2 * needs.fetch_bytes_max);
         let in_flight_bytes = produce_bytes_min + fetch_bytes_min;
-        let tier_bytes = needs.tier_cache_bytes + needs.tier_uploads * UPLOAD_BYTES;
+        let (tier_min, tier_max) = (needs.tier_min, needs.tier_max);
+        let tier_bytes = tier_min.cache_bytes + tier_min.uploads * UPLOAD_BYTES;
         let minimum_bytes =
             BASELINE_BYTES + partitions_bytes + connections_bytes + in_flight_bytes + tier_bytes;
         let Some(remainder) = limit.bytes.checked_sub(minimum_bytes) else {
@@ -200,7 +231,12 @@ impl MemorySplit {
             });
         };
         let share = remainder / 100 * SHARE_PERCENT;
-        let requests_bytes = produce_bytes_min + share;
+        let cache_extra = (remainder / 100 * TIER_CACHE_PERCENT / MIB * MIB)
+            .min(tier_max.cache_bytes - tier_min.cache_bytes);
+        let more_uploads = (remainder / 100 * TIER_UPLOADS_PERCENT / UPLOAD_PEAK_BYTES)
+            .min(tier_max.uploads - tier_min.uploads);
+        let uploads_extra = more_uploads * UPLOAD_PEAK_BYTES;
+        let requests_bytes = produce_bytes_min + share - uploads_extra;
         let peers_bytes = requests_bytes / PEERS_DIVISOR;
         let followers_extra = remainder / 100 * FOLLOWERS_PERCENT;
         let groups_extra = remainder / 100 * GROUPS_PERCENT;
@@ -214,10 +250,14 @@ impl MemorySplit {
                 - COMPACTION_BYTES_MIN,
             partitions_bytes,
             connections_bytes,
-            tier_bytes,
+            tier_bytes: tier_bytes + cache_extra + uploads_extra,
+            tier: TierSize {
+                cache_bytes: tier_min.cache_bytes + cache_extra,
+                uploads: tier_min.uploads + more_uploads,
+            },
             produce_bytes: requests_bytes - peers_bytes,
             peers_bytes,
-            fetch_bytes: fetch_bytes_min + share,
+            fetch_bytes: fetch_bytes_min + share - cache_extra,
             followers_bytes: FOLLOWERS_BYTES_MIN + followers_extra,
             groups_bytes: GROUPS_BYTES_MIN + groups_extra,
             compaction_bytes: COMPACTION_BYTES_MIN + compaction_extra,

@@ -3,7 +3,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use super::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
+use super::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit, TierSize};
 use crate::runtime::limits::{GIB, MIB};
 
 /// Builds a fake root directory with 8 GiB of memory and these files.
@@ -144,14 +144,19 @@ fn this_machine_has_a_limit() {
     assert!(limit.bytes > 16 * MIB, "{limit:?}");
 }
 
+const NO_TIER: TierSize = TierSize {
+    cache_bytes: 0,
+    uploads: 0,
+};
+
 const DEFAULTS: MemoryNeeds = MemoryNeeds {
     has_tls: false,
     partitions_max: 10_000,
     connections_max: 2_000,
     message_bytes_max: MIB,
     fetch_bytes_max: 16 * MIB,
-    tier_cache_bytes: 0,
-    tier_uploads: 0,
+    tier_min: NO_TIER,
+    tier_max: NO_TIER,
 };
 
 fn limit(bytes: u64) -> MemoryLimit {
@@ -232,14 +237,40 @@ fn large_batches_and_fetches_raise_the_minimums() {
 #[test]
 fn the_tier_cache_and_uploads_reduce_the_shared_memory() {
     let needs = MemoryNeeds {
-        tier_cache_bytes: 16 * MIB,
-        tier_uploads: 2,
+        tier_min: TierSize::AUTO_MIN,
+        tier_max: TierSize::AUTO_MIN,
         ..DEFAULTS
     };
     let without = MemorySplit::divide(&limit(512 * MIB), &DEFAULTS).unwrap();
     let with = MemorySplit::divide(&limit(512 * MIB), &needs).unwrap();
     assert_eq!(with.tier_bytes, 48 * MIB);
     assert!(with.unassigned_bytes < without.unassigned_bytes);
+}
+
+#[test]
+fn an_automatic_tier_grows_with_the_limit_but_not_at_the_cost_of_groups() {
+    let divide = |mib, tier_max| {
+        let needs = MemoryNeeds {
+            tier_min: TierSize::AUTO_MIN,
+            tier_max,
+            ..DEFAULTS
+        };
+        MemorySplit::divide(&limit(mib * MIB), &needs).unwrap()
+    };
+    for (mib, size) in [
+        (269, (16, 2)),
+        (512, (45, 4)),
+        (2_048, (229, 17)),
+        (65_536, (512, 32)),
+    ] {
+        let split = divide(mib, TierSize::AUTO_MAX);
+        assert_eq!((split.tier.cache_bytes / MIB, split.tier.uploads), size);
+        assert_eq!(split.parts().iter().map(|it| it.1).sum::<u64>(), mib * MIB);
+        assert_eq!(
+            split.groups_bytes,
+            divide(mib, TierSize::AUTO_MIN).groups_bytes
+        );
+    }
 }
 
 #[test]

@@ -2,9 +2,10 @@
 //! watermark.
 
 use std::cmp::Ordering;
+use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_log::{LogError, ReadSlice};
+use headwater_log::{LogError, PartitionKey, ReadSlice};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::handle::PartitionHandle;
@@ -104,7 +105,16 @@ impl Bounds {
     }
 }
 
+/// The offsets of a partition that a reader has yet to read from the tier.
+pub type ColdRange = (PartitionKey, Range<Offset>);
+
 impl PartitionRef {
+    /// Returns the offsets from `from` on that the disk no longer has, if there are any.
+    pub fn cold_range(&self, from: Offset) -> Option<ColdRange> {
+        let local_start = self.handle.published()?.view.local_start();
+        (from < local_start).then_some((self.handle.key, from..local_start))
+    }
+
     /// Returns the published state, if this broker leads the partition or serves it as a follower.
     pub fn published(&self) -> Result<Arc<PublishedState>, BrokerError> {
         self.published_if_serving()

@@ -23,12 +23,17 @@ impl Waiter {
     /// Waits for updates, and returns the tokens of the updated partitions; at least one.
     pub async fn updated(&self) -> Vec<usize> {
         loop {
-            let updated = std::mem::take(&mut *self.updated.lock());
+            let updated = self.take_updated();
             if !updated.is_empty() {
                 return updated;
             }
             self.notify.notified().await;
         }
+    }
+
+    /// Like `updated`, but does not wait.
+    pub fn take_updated(&self) -> Vec<usize> {
+        std::mem::take(&mut *self.updated.lock())
     }
 
     /// Reports an update of the partition with this token.

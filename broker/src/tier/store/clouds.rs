@@ -1,6 +1,8 @@
 //! Cloud object stores: S3, Google Cloud Storage and Azure Blob Storage.
 
+mod checksum;
 mod response;
+mod s3_headers;
 mod signed;
 mod sources;
 
@@ -9,6 +11,7 @@ use hyper_util::client::proxy::matcher::Matcher;
 use opendal::{HttpTransporter, Operator, services};
 use opendal_http_transport_reqwest::ReqwestTransport;
 
+pub(super) use self::checksum::observe_checksum;
 use super::credentials::Credentials;
 use super::url::StoreUrl;
 
@@ -32,6 +35,7 @@ pub(super) fn operator(
             prefix,
             region,
             endpoint,
+            options,
         } => {
             let region = region_of(bucket, region.as_deref(), endpoint.is_some())?;
             let mut builder = services::S3::default()
@@ -47,9 +51,14 @@ pub(super) fn operator(
             if credentials.is_some() {
                 builder = builder.disable_config_load();
             }
+            if options.is_virtual_hosted {
+                builder = builder.enable_virtual_host_style();
+            }
             let request_signer = reqsign_aws_v4::RequestSigner::new("s3", &region);
             let operator = Operator::new(builder)?;
-            signed::with_signing(operator, http, sources::aws(credentials)?, request_signer)
+            let signing =
+                signed::with_signing(operator, http, sources::aws(credentials)?, request_signer);
+            s3_headers::with_headers(signing, options)?
         }
         StoreUrl::Gcs {
             bucket,

@@ -117,13 +117,13 @@ impl ObjectWriter for MeteredWriter {
         self.limiter.run("write", self.writer.write(bytes)).await
     }
 
-    async fn close(self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError> {
         let MeteredWriter { writer, limiter } = *self;
         limiter.run("close", writer.close()).await
     }
 
-    async fn abort(self: Box<Self>) {
-        self.writer.abort().await;
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        self.writer.abort().await
     }
 }
 
@@ -208,11 +208,13 @@ mod tests {
             self.writes.call(()).await
         }
 
-        async fn close(self: Box<Self>) -> Result<(), StoreError> {
-            self.writes.call(()).await
+        async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError> {
+            self.writes.call(None).await
         }
 
-        async fn abort(self: Box<Self>) {}
+        async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+            Ok(())
+        }
     }
 
     fn bounded(counting: &CountingStore, reads_max: usize, writes_max: usize) -> MeteredStore {

@@ -29,36 +29,59 @@ async fn check(
     key: &str,
     first: &Bytes,
 ) -> Result<(), StoreError> {
+    check_condition(store, key).await?;
+    check_contents(store, key, 0, first).await?;
+    store.list(key, None, 1).await?;
+    check_missing(store, &keys::fence(cluster)).await
+}
+
+/// Checks that an existing object is not overwritten.
+pub(super) async fn check_condition(store: &dyn Store, key: &str) -> Result<(), StoreError> {
     match store
         .put_if_absent(key, Bytes::from_static(b"second"))
         .await
     {
-        Err(error) if error.kind == StoreErrorKind::Exists => {}
-        Err(error) => return Err(error),
+        Err(error) if error.kind == StoreErrorKind::Exists => Ok(()),
+        Err(error) => Err(error),
         Ok(()) => {
             let detail = "the store overwrote an existing object (it ignores If-None-Match): a \
                           tier needs a store with conditional writes";
-            return Err(StoreError::new(
+            Err(StoreError::new(
                 StoreErrorKind::Unsupported,
                 "put",
                 key,
                 detail,
-            ));
+            ))
         }
     }
-    if store.read(key, 0..first.len() as u64).await? != *first {
-        let detail = "the store returned different bytes than were written: is there a cache or proxy in front of it?";
-        return Err(StoreError::new(
-            StoreErrorKind::Unsupported,
-            "read",
-            key,
-            detail,
-        ));
+}
+
+pub(super) async fn check_contents(
+    store: &dyn Store,
+    key: &str,
+    start: u64,
+    expected: &Bytes,
+) -> Result<(), StoreError> {
+    if store
+        .read(key, start..start + expected.len() as u64)
+        .await?
+        == *expected
+    {
+        return Ok(());
     }
-    store.list(key, None, 1).await?;
-    // Check that a missing object is reported as not found. Every commit relies on that, because it
-    // first reads the fence object, which usually does not exist.
-    match store.read(&keys::fence(cluster), 0..1).await {
+    let detail = "the store returned different bytes than were written: is there a cache or proxy in front of it?";
+    Err(StoreError::new(
+        StoreErrorKind::Unsupported,
+        "read",
+        key,
+        detail,
+    ))
+}
+
+/// Checks that a missing object is reported as not found. Every commit relies on that, because it
+/// first reads the fence object, which usually does not exist.
+pub(super) async fn check_missing(store: &dyn Store, key: &str) -> Result<(), StoreError> {
+    match store.read(key, 0..1).await {
         Err(error) if error.kind == StoreErrorKind::NotFound => Ok(()),
         Err(mut error) if error.kind == StoreErrorKind::Denied => {
             error.detail += "; the store denies access to a missing object, as S3 does without \
@@ -75,7 +98,7 @@ pub async fn probe_multipart(store: &dyn Store, cluster: Uuid) -> Result<(), Sto
     let key = keys::clock(cluster, Uuid::new_v4());
     let mut writer = store.create(&key).await?;
     if let Err(error) = writer.write(Bytes::from(vec![0; PART_BYTES + 1])).await {
-        writer.abort().await;
+        drop(writer.abort().await);
         return Err(error);
     }
     writer.close().await?;

@@ -187,7 +187,8 @@ impl Opener {
         };
         let operator = operator(&self.url, credentials, &self.options, &self.metrics)
             .map_err(|error| self.open_error(StoreErrorKind::NoStore, &error))?;
-        Ok(Arc::new(ObjectStore::new(operator, write)?))
+        let store = ObjectStore::new(operator, write)?;
+        Ok(Arc::new(store.with_checksums(clouds::observe_checksum)))
     }
 
     fn open_error(&self, kind: StoreErrorKind, error: &anyhow::Error) -> StoreError {
@@ -272,7 +273,7 @@ impl ObjectWriter for ReloadingWriter {
         self.opener.annotate(self.writer.write(bytes).await)
     }
 
-    async fn close(self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError> {
         let ReloadingWriter {
             writer,
             opener: source,
@@ -280,7 +281,7 @@ impl ObjectWriter for ReloadingWriter {
         source.annotate(writer.close().await)
     }
 
-    async fn abort(self: Box<Self>) {
-        self.writer.abort().await;
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        self.writer.abort().await
     }
 }

@@ -13,6 +13,8 @@ const FORMS: &str = "fs: (the tier directory inside the data directory), fs:///P
 /// Same limit as the `prefix` field of a `Cluster`.
 const PREFIX_BYTES_MAX: usize = 256;
 
+const ARCHIVE_CLASSES: [&str; 2] = ["GLACIER", "DEEP_ARCHIVE"];
+
 /// The location of an object store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum StoreUrl {
@@ -26,6 +28,7 @@ pub(super) enum StoreUrl {
         prefix: String,
         region: Option<String>,
         endpoint: Option<String>,
+        options: S3Options,
     },
     /// Google Cloud Storage.
     Gcs {
@@ -40,6 +43,14 @@ pub(super) enum StoreUrl {
         endpoint: Option<String>,
         account: Option<String>,
     },
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct S3Options {
+    pub(super) kms_key: Option<String>,
+    pub(super) storage_class: Option<String>,
+    /// Whether the bucket is part of the host name instead of the path.
+    pub(super) is_virtual_hosted: bool,
 }
 
 impl StoreUrl {
@@ -88,6 +99,9 @@ struct UrlParts {
     region: Option<String>,
     endpoint: Option<String>,
     account: Option<String>,
+    kms_key: Option<String>,
+    storage_class: Option<String>,
+    addressing: Option<String>,
 }
 
 impl UrlParts {
@@ -165,6 +179,13 @@ impl UrlParts {
                 "tier.url: endpoint of {redacted_url} is not an address; write http://HOST:PORT or https://HOST:PORT, without \
                  user and password"
             );
+        } else if name == "kms_key" {
+            ensure!(
+                value
+                    .bytes()
+                    .all(|byte| is_name_char(byte) || b":/".contains(&byte)),
+                "tier.url: kms_key of {redacted_url} is not the id, ARN or alias of a key"
+            );
         } else {
             ensure!(
                 value.bytes().all(is_name_char),
@@ -174,6 +195,9 @@ impl UrlParts {
         let field = match name {
             "region" => &mut self.region,
             "endpoint" => &mut self.endpoint,
+            "kms_key" => &mut self.kms_key,
+            "storage_class" => &mut self.storage_class,
+            "addressing" => &mut self.addressing,
             _ => &mut self.account,
         };
         ensure!(
@@ -183,13 +207,42 @@ impl UrlParts {
         Ok(())
     }
 
+    fn s3_options(&self) -> anyhow::Result<S3Options> {
+        let is_virtual_hosted = match self.addressing.as_deref() {
+            None | Some("path") => false,
+            Some("virtual") => true,
+            Some(other) => bail!("tier.url: addressing={other} is unknown; write path or virtual"),
+        };
+        let endpoint = self.endpoint.as_deref().and_then(|it| Url::parse(it).ok());
+        ensure!(
+            !is_virtual_hosted
+                || (!self.bucket.contains('.') && endpoint.is_none_or(|it| it.domain().is_some())),
+            "tier.url: addressing=virtual needs a bucket without '.', and an endpoint with a host name; use addressing=path"
+        );
+        if let Some(class) = &self.storage_class {
+            ensure!(
+                !ARCHIVE_CLASSES
+                    .iter()
+                    .any(|it| it.eq_ignore_ascii_case(class)),
+                "tier.url: objects of storage_class={class} cannot be read without a restore; use GLACIER_IR or STANDARD_IA"
+            );
+        }
+        Ok(S3Options {
+            kms_key: self.kms_key.clone(),
+            storage_class: self.storage_class.clone(),
+            is_virtual_hosted,
+        })
+    }
+
     fn into_url(self, scheme: &str) -> anyhow::Result<StoreUrl> {
+        let options = self.s3_options()?;
         let UrlParts {
             bucket,
             prefix,
             region,
             endpoint,
             account,
+            ..
         } = self;
         Ok(match scheme {
             "s3" => StoreUrl::S3 {
@@ -197,6 +250,7 @@ impl UrlParts {
                 prefix,
                 region,
                 endpoint,
+                options,
             },
             "gcs" => StoreUrl::Gcs {
                 bucket,
@@ -215,7 +269,13 @@ impl UrlParts {
 
 fn parameters(scheme: &str) -> &'static [&'static str] {
     match scheme {
-        "s3" => &["region", "endpoint"],
+        "s3" => &[
+            "region",
+            "endpoint",
+            "kms_key",
+            "storage_class",
+            "addressing",
+        ],
         "gcs" => &["endpoint"],
         "azblob" => &["account", "endpoint"],
         _ => &[],
@@ -260,7 +320,7 @@ pub fn redacted(url: &str) -> String {
                 let value = value.split(['?', '#']).next().unwrap_or_default();
                 mask_userinfo(value)
             }
-            "region" | "account" => value.to_owned(),
+            "region" | "account" | "kms_key" | "storage_class" | "addressing" => value.to_owned(),
             _ => "***".to_owned(),
         };
         let separator = if at == 0 { '?' } else { '&' };
@@ -305,6 +365,7 @@ mod tests {
                 prefix: "a/b".into(),
                 region: Some("eu-west-1".into()),
                 endpoint: Some("http://127.0.0.1:9000".into()),
+                options: S3Options::default(),
             }
         );
         assert_eq!(
@@ -314,6 +375,7 @@ mod tests {
                 prefix: String::new(),
                 region: None,
                 endpoint: None,
+                options: S3Options::default(),
             }
         );
         assert_eq!(
@@ -352,6 +414,7 @@ mod tests {
                 prefix: prefix.into(),
                 region: None,
                 endpoint: None,
+                options: S3Options::default(),
             };
             assert_eq!(StoreUrl::parse(url).unwrap(), expected);
         }
@@ -412,6 +475,14 @@ mod tests {
         assert_rejected("s3://b/?region=a#b", "fragment");
         assert_rejected("s3://b/?region=a&region=b", "given twice");
         assert_rejected("s3://b/?endpoint=host:9000", "write http://HOST:PORT");
+        assert_rejected("s3://b?storage_class=GLACIER", "use GLACIER_IR");
+        assert_rejected("s3://b?kms_key=a%22b", "ARN");
+        assert_rejected("s3://b?addressing=host", "path or virtual");
+        assert_rejected("s3://a.b?addressing=virtual", "use addressing=path");
+        assert_rejected(
+            "s3://b?addressing=virtual&endpoint=http://127.0.0.1",
+            "host name",
+        );
         assert_rejected("gcs://b/?region=x", "it takes endpoint");
         assert_rejected("azblob://b/?region=x", "it takes account, endpoint");
     }

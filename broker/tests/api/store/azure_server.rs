@@ -1,4 +1,4 @@
-//! An in-process Azure Blob Storage container, sufficient for small objects. It counts listings and
+//! An in-process Azure Blob Storage container. It counts listings and
 //! can simulate an account with a hierarchical namespace, which no emulator does.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -35,6 +35,8 @@ struct State {
     page_size: usize,
     listings: usize,
     is_deleted: bool,
+    blocks: HashMap<String, Bytes>,
+    failures: Vec<(u16, &'static str)>,
 }
 
 impl AzureServer {
@@ -88,6 +90,11 @@ impl AzureServer {
         self.state.lock().unwrap().directories = Some(BTreeSet::new());
     }
 
+    /// Fails one of the next requests.
+    pub(crate) fn fail_once(&self, status: u16, code: &'static str) {
+        self.state.lock().unwrap().failures.push((status, code));
+    }
+
     /// Deletes the container.
     pub(crate) fn remove_container(&self) {
         self.state.lock().unwrap().is_deleted = true;
@@ -134,6 +141,16 @@ impl State {
         if self.is_deleted {
             return error_response(404, "ContainerNotFound");
         }
+        if let Some((status, code)) = self.failures.pop() {
+            return error_response(status, code);
+        }
+        let query = request.uri.query().unwrap_or_default();
+        if let Some((_, id)) =
+            url::form_urlencoded::parse(query.as_bytes()).find(|it| it.0 == "blockid")
+        {
+            self.blocks.insert(id.into_owned(), body);
+            return empty(201);
+        }
         let path = percent_decode_str(request.uri.path())
             .decode_utf8()
             .unwrap();
@@ -148,6 +165,12 @@ impl State {
             (&Method::GET, _) if key.is_empty() => self.list(request.uri.query().unwrap()),
             (&Method::PUT, Some(_)) if request.headers.contains_key(header::IF_NONE_MATCH) => {
                 error_response(409, "BlobAlreadyExists")
+            }
+            (&Method::PUT, _) if query == "comp=blocklist" => {
+                let ids = str::from_utf8(&body).unwrap().split(['<', '>']);
+                let blocks: Vec<Bytes> = ids.filter_map(|id| self.blocks.remove(id)).collect();
+                self.put(key, blocks.concat().into());
+                empty(201)
             }
             (&Method::PUT, _) => {
                 self.put(key, body);

@@ -133,3 +133,26 @@ async fn an_unresponsive_proxy_to_the_store_is_named_in_the_error() {
     broker.kill().unwrap();
     broker.wait().unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn virtual_addressing_puts_the_bucket_into_the_host_name() {
+    let bucket = Bucket::start().await;
+    let mut settings = bucket.settings();
+    let url = "s3://tier/p?addressing=virtual&endpoint=http://s3.invalid".to_owned();
+    let direct = std::mem::replace(&mut settings[0].1, url);
+    // The server acts as the proxy, so that the name needs no resolver.
+    let variables = [("HTTP_PROXY", direct.split_once("endpoint=").unwrap().1)];
+    let dir = tempfile::tempdir().unwrap();
+    let (mut broker, _) = serve(dir.path(), &settings, &variables);
+    let is_owner = |key: &String| key.starts_with("p/") && key.contains("/owner/");
+    WAIT.until("the broker owns the tier", async || {
+        bucket.server.keys().iter().any(is_owner)
+    })
+    .await;
+    broker.kill().unwrap();
+    broker.wait().unwrap();
+    assert_eq!(
+        bucket.server.last_header("PutObject", "host").unwrap(),
+        "tier.s3.invalid"
+    );
+}

@@ -206,3 +206,51 @@ async fn status_responds_while_the_store_hangs() {
     bucket.server.clear_faults();
     harness.broker.stop().await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_idle_broker_reports_a_hanging_store_before_its_requests_time_out() {
+    let bucket = Bucket::start().await;
+    let mut harness = bucket.broker().await;
+    harness.tier_control_topic().await;
+    bucket.server.inject(Fault::every(FaultKind::Hang));
+    let finding = WAIT
+        .until("the finding", async || {
+            harness.finding("TIER_UNAVAILABLE").await
+        })
+        .await;
+    assert!(
+        finding.message.contains("no response within 10 s"),
+        "{finding:?}"
+    );
+    harness.broker.stop().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_store_that_is_slower_than_the_producers_is_a_finding_with_the_time_left() {
+    let bucket = Bucket::start().await;
+    let mut settings = bucket.settings();
+    settings.push(("tier.upload_concurrency".to_owned(), "1".to_owned()));
+    let mut harness = Harness::start_with(&borrowed(&settings)).await;
+    harness.create_with("t", 1, small_segments()).await.unwrap();
+    bucket.server.inject(Fault::every_operation(
+        FaultKind::Slow(Duration::from_secs(5)),
+        "PutObject",
+    ));
+    let finding = WAIT
+        .every_ms(500)
+        .until("the finding", async || {
+            harness.fill("t", 0, 0..70).await;
+            harness.finding("TIER_BACKLOG").await
+        })
+        .await;
+    assert!(
+        finding.message.contains("the disk will be full in about"),
+        "{finding:?}"
+    );
+    bucket.server.clear_faults();
+    WAIT.until("its end", async || {
+        harness.finding("TIER_BACKLOG").await.is_none()
+    })
+    .await;
+    harness.broker.stop().await.unwrap();
+}

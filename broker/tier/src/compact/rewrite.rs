@@ -350,10 +350,10 @@ impl Step<'_> {
             producers: output.producers,
             ..output.job.empty_footer(self.tier.cluster())
         };
-        let entry = output.writer.finish(&output.job, footer).await?;
+        let (entry, checksum) = output.writer.finish(&output.job, footer).await?;
         let throttle = Some(&self.throttle);
         self.tier
-            .verify_upload(self.job.key, &entry, throttle)
+            .verify_upload(self.job.key, &entry, checksum, throttle)
             .await?;
         done.push(entry);
         Ok(())

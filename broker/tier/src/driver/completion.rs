@@ -19,6 +19,7 @@ impl Driver {
                 self.handle_error(&result);
                 if let Ok(uploaded) = &result {
                     let bytes = uploaded.entry.segment_bytes;
+                    self.trend.record_upload(bytes);
                     host.record(Measurement::SegmentUploaded { bytes });
                 }
                 if let Some(state) = self.partition_in_epoch(job.key, job.leader_epoch) {

@@ -98,5 +98,6 @@ pub(super) fn backlog(log: &LogState, head: Option<Head>, tiering: bool) -> Back
         bytes,
         segments: waiting.count() as u64,
         since_ms,
+        active_bytes: log.active_bytes,
     }
 }

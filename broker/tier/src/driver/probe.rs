@@ -11,7 +11,8 @@ use crate::{Owner, RequestKind, StoreError, TierError, keys};
 impl Driver {
     /// Probes the store and takes ownership of the objects, if that has not succeeded yet or the
     /// store has since returned a permanent error. Otherwise, if a kind of request is failing and
-    /// none has been sent recently, sends a test request to detect recovery.
+    /// none has been sent recently, sends a test request to detect recovery. A silent store gets one
+    /// too, because it may hang.
     pub(super) fn probe(&mut self) {
         let now = self.parts.host.now();
         if self.is_probing || now.monotonic_ms < self.next_probe_at_ms {
@@ -31,7 +32,12 @@ impl Driver {
             });
         } else if let Some(kind) = state.idle_failing_kind(PROBE_INTERVAL_MS as i64, now.wall_ms) {
             self.spawn(JobClass::Unlimited, async move {
-                parts.check_recovery(kind).await;
+                parts.send_test_request(kind).await;
+                Outcome::Probe
+            });
+        } else if state.is_silent(PROBE_INTERVAL_MS, now.wall_ms) {
+            self.spawn(JobClass::Unlimited, async move {
+                parts.send_test_request(RequestKind::Read).await;
                 Outcome::Probe
             });
         } else {
@@ -67,7 +73,7 @@ impl DriverParts {
     }
 
     /// Sends a test request. The host's store records its result in the tier's state.
-    async fn check_recovery(&self, request_kind: RequestKind) {
+    async fn send_test_request(&self, request_kind: RequestKind) {
         let (store, cluster) = (self.tier.store(), self.tier.cluster());
         match request_kind {
             RequestKind::Read => drop(self.tier.fenced_by(cluster).await),

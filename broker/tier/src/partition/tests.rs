@@ -152,16 +152,17 @@ fn unavailable() -> TierError {
 #[test]
 fn segments_are_uploaded_in_order_and_share_a_manifest() {
     let mut fixture = Fixture::new(None);
-    let log = log(0, &[(0, 10), (10, 20), (20, 30)]);
+    let segments: Vec<_> = (0..9).map(|it| (10 * it, 10 * it + 10)).collect();
+    let log = log(0, &segments);
     let first = uploads(&fixture.plan(None, &log, 0));
-    assert_eq!(ranges(&first), [(0, 10), (10, 20)], "two at once");
+    assert_eq!(ranges(&first), segments[..8], "eight at once");
     fixture.finish(&first[1]);
     let actions = fixture.plan(None, &log, 1);
     assert!(
         writes(&actions).is_empty(),
         "the first upload has not finished"
     );
-    assert_eq!(ranges(&uploads(&actions)), [(20, 30)]);
+    assert_eq!(ranges(&uploads(&actions)), [(80, 90)]);
     fixture.finish(&first[0]);
     let write = writes(&fixture.plan(None, &log, 2));
     let starts: Vec<u64> = write[0]

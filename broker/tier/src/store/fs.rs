@@ -404,7 +404,7 @@ impl ObjectWriter for FsWriter {
         Ok(())
     }
 
-    async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(mut self: Box<Self>) -> Result<Option<u32>, StoreError> {
         let (file, key, mut temp_file) =
             (self.file.clone(), self.key.clone(), self.temp_file.take());
         let close = move |inner: &Inner| {
@@ -415,10 +415,13 @@ impl ObjectWriter for FsWriter {
             };
             inner.publish(&temporary, &key)
         };
-        run(&self.inner, "close", &self.key, close).await
+        run(&self.inner, "close", &self.key, close).await?;
+        Ok(None)
     }
 
-    async fn abort(self: Box<Self>) {}
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        Ok(())
+    }
 }
 
 impl TempFile {

@@ -8,7 +8,7 @@ mod remedy;
 pub mod suite;
 
 pub use fs::{FsHost, FsStore, InlineHost};
-pub use object::{ObjectStore, StoreFault, WriteOptions};
+pub use object::{ChecksumObserver, ObjectStore, StoreFault, WriteOptions};
 pub use remedy::with_remedy;
 
 use std::ops::Range;
@@ -80,11 +80,12 @@ pub trait ObjectWriter: Send {
     /// Appends bytes.
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError>;
 
-    /// Makes the object visible and durable.
-    async fn close(self: Box<Self>) -> Result<(), StoreError>;
+    /// Makes the object visible and durable. Returns its CRC-32C if the store has computed that from
+    /// the bytes that it holds.
+    async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError>;
 
     /// Aborts the write and discards its data, as far as the store allows.
-    async fn abort(self: Box<Self>);
+    async fn abort(self: Box<Self>) -> Result<(), StoreError>;
 }
 
 /// The metadata of an object.

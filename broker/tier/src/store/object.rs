@@ -6,9 +6,10 @@ mod tests;
 
 use std::error::Error as _;
 use std::ops::Range;
+use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
-use bytes::Bytes;
+use bytes::{BufMut as _, Bytes};
 use futures::TryStreamExt as _;
 use opendal::options;
 use opendal::{ErrorKind, Lister, Metadata, Operator};
@@ -16,6 +17,7 @@ use opendal::{ErrorKind, Lister, Metadata, Operator};
 use listings::{Listing, ListingCache};
 
 use super::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind, key};
+use crate::limits::VERIFY_PIECE_BYTES;
 
 /// opendal's name for Azure Blob Storage.
 const AZBLOB: &str = "azblob";
@@ -26,12 +28,19 @@ const PAGE_OBJECTS_MAX: usize = 1000;
 /// Maximum length of a store's error message to keep. Some return whole HTML pages.
 const DETAIL_BYTES_MAX: usize = 512;
 
+/// opendal's message for a complete response that has less than the requested range.
+const SHORT_READ: &str = "reader got too little data";
+
+/// Returns an operator for one upload, which sets the cell to the CRC-32C that the store reports for
+/// the object. opendal discards it.
+pub type ChecksumObserver = fn(&Operator, Arc<OnceLock<u32>>) -> Operator;
+
 /// Options for multipart uploads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteOptions {
     /// Part size. A smaller object is sent in one request. S3 and GCS require at least 5 MiB.
     pub chunk_bytes: usize,
-    /// Maximum number of parts of one object that are uploaded concurrently. One additional part is
+    /// Maximum number of parts of one object that are uploaded concurrently. Two more are
     /// buffered in memory.
     pub concurrent: usize,
 }
@@ -51,6 +60,7 @@ pub struct ObjectStore {
     operator: Operator,
     options: WriteOptions,
     listings: ListingCache,
+    observe_checksum: ChecksumObserver,
 }
 
 impl ObjectStore {
@@ -91,7 +101,16 @@ impl ObjectStore {
             operator,
             options,
             listings: ListingCache::default(),
+            observe_checksum: |operator, _| operator.clone(),
         })
+    }
+
+    #[must_use]
+    pub fn with_checksums(self, observe_checksum: ChecksumObserver) -> ObjectStore {
+        ObjectStore {
+            observe_checksum,
+            ..self
+        }
     }
 
     async fn lister(
@@ -131,11 +150,31 @@ impl ObjectStore {
     }
 
     async fn try_read(&self, key: &str, range: Range<u64>) -> opendal::Result<Bytes> {
-        let options = options::ReadOptions {
-            range: range.into(),
-            ..Default::default()
-        };
-        Ok(self.operator.read_options(key, options).await?.to_bytes())
+        let reader = self.operator.reader(key).await?;
+        let mut pieces = reader.clone().into_stream(range.clone()).await?;
+        let length = range.end - range.start;
+        // A larger range is only an upper bound on the size of a small object.
+        let mut bytes = Vec::with_capacity(if length <= VERIFY_PIECE_BYTES {
+            length as usize
+        } else {
+            0
+        });
+        loop {
+            match pieces.try_next().await {
+                // Copying at once frees the connection's buffer for the next piece.
+                Ok(Some(piece)) => bytes.put(piece),
+                Ok(None) => return Ok(bytes.into()),
+                Err(error) => {
+                    let object_bytes = reader.metadata().map(Metadata::content_length);
+                    let is_at_end = object_bytes == Some(range.start + bytes.len() as u64);
+                    return if is_at_end && error.message() == SHORT_READ {
+                        Ok(bytes.into())
+                    } else {
+                        Err(error)
+                    };
+                }
+            }
+        }
     }
 }
 
@@ -158,13 +197,14 @@ impl Store for ObjectStore {
             concurrent: self.options.concurrent,
             ..Default::default()
         };
-        let writer = self
-            .operator
+        let checksum = Arc::new(OnceLock::new());
+        let writer = (self.observe_checksum)(&self.operator, checksum.clone())
             .writer_options(key, options)
             .await
             .map_err(|error| to_store_error("create", key, &error))?;
         Ok(Box::new(MultipartWriter {
             writer,
+            checksum,
             key: key.to_owned(),
         }))
     }
@@ -281,6 +321,7 @@ impl Store for ObjectStore {
 /// Uploads an object in parts.
 struct MultipartWriter {
     writer: opendal::Writer,
+    checksum: Arc<OnceLock<u32>>,
     key: String,
 }
 
@@ -293,9 +334,9 @@ impl ObjectWriter for MultipartWriter {
             .map_err(|error| upload_error("write", &self.key, &error))
     }
 
-    async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(mut self: Box<Self>) -> Result<Option<u32>, StoreError> {
         match self.writer.close().await {
-            Ok(_) => Ok(()),
+            Ok(_) => Ok(self.checksum.get().copied()),
             Err(error) => {
                 // Uploaded parts cost money until they are aborted. If the object was completed
                 // after all, nothing references it.
@@ -305,14 +346,9 @@ impl ObjectWriter for MultipartWriter {
         }
     }
 
-    async fn abort(mut self: Box<Self>) {
-        if let Err(error) = self.writer.abort().await {
-            tracing::debug!(
-                key = self.key,
-                error = detail(&error),
-                "cannot abort a multipart upload; its parts remain in the store"
-            );
-        }
+    async fn abort(mut self: Box<Self>) -> Result<(), StoreError> {
+        let aborted = self.writer.abort().await;
+        aborted.map_err(|error| to_store_error("abort", &self.key, &error))
     }
 }
 
@@ -344,15 +380,17 @@ impl ObjectWriter for BufferedWriter {
         Ok(())
     }
 
-    async fn close(self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError> {
         self.operator
             .write(&self.key, self.bytes)
             .await
-            .map(drop)
+            .map(|_| None)
             .map_err(|error| to_store_error("close", &self.key, &error))
     }
 
-    async fn abort(self: Box<Self>) {}
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        Ok(())
+    }
 }
 
 /// Returns whether the error may mean that the range extends past the object's end. The caller then
@@ -362,11 +400,7 @@ impl ObjectWriter for BufferedWriter {
 /// this matches the message text. The store test suite covers these patterns. The last one is for
 /// Azurite's empty responses.
 fn may_be_past_end(error: &opendal::Error) -> bool {
-    let patterns = [
-        "reader got too little data",
-        "InvalidRange",
-        "end is less than start",
-    ];
+    let patterns = [SHORT_READ, "InvalidRange", "end is less than start"];
     error.kind() == ErrorKind::RangeNotSatisfied
         || patterns
             .iter()

@@ -105,7 +105,7 @@ async fn an_object_is_invisible_until_closed(store: &dyn Store) {
 async fn an_aborted_object_is_never_visible(store: &dyn Store) {
     let mut writer = store.create("a/aborted").await.unwrap();
     writer.write(pattern(6 << 20)).await.unwrap();
-    writer.abort().await;
+    writer.abort().await.unwrap();
     let mut writer = store.create("a/dropped").await.unwrap();
     writer.write(pattern(10)).await.unwrap();
     drop(writer);

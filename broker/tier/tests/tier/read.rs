@@ -11,7 +11,7 @@ use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, ReadSlice, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 use headwater_tier::limits::CHUNK_BYTES;
-use headwater_tier::{SegmentSource, TierError, UploadJob, UploadedSegment};
+use headwater_tier::{ReadPosition, SegmentSource, TierError, UploadJob, UploadedSegment};
 
 use crate::fixture::{EPOCH, Fixture, KEY, RECORDS_PER_BATCH, at, block_on, encoded_batches, tier};
 
@@ -64,6 +64,62 @@ fn upload_large_segment(fixture: &mut Fixture) -> UploadedSegment {
         upload_id: fixture.next_id(),
     };
     block_on(fixture.tier.upload(&job, &mut LargeSegmentSource)).unwrap()
+}
+
+fn read_ahead(fixture: &Fixture, offsets: Range<u64>, read_bytes: u64) {
+    let position = ReadPosition {
+        key: KEY,
+        manifest: fixture.head.unwrap().number,
+        offsets: at(offsets.start)..at(offsets.end),
+    };
+    let plan = fixture
+        .tier
+        .plan_read_ahead(&mut [position].into_iter(), read_bytes);
+    block_on(fixture.tier.read_ahead(plan, &|| 0));
+}
+
+fn with_large_segment(cache_bytes: u64) -> Fixture {
+    let mut fixture = Fixture::new();
+    let uploaded = vec![upload_large_segment(&mut fixture)];
+    fixture.commit(uploaded, 0);
+    fixture.tier = Arc::new(tier(&fixture.store, cache_bytes));
+    fixture
+}
+
+#[test]
+fn each_chunk_is_fetched_once_whatever_the_cache_holds() {
+    for cache_bytes in [0, 2 << 20, 64 << 20] {
+        let fixture = with_large_segment(cache_bytes);
+        let object = fixture.object_key_at(0);
+        let (before, mut from) = (fixture.store.reads(&object), 0);
+        while from < LARGE_SEGMENT_END {
+            read_ahead(&fixture, from..LARGE_SEGMENT_END, CHUNK_BYTES);
+            from = fixture
+                .read(from, LARGE_SEGMENT_END, 1 << 20)
+                .unwrap()
+                .next_offset
+                .get();
+        }
+        assert_eq!(
+            fixture.store.reads(&object) - before,
+            1 + 4,
+            "{cache_bytes}"
+        );
+    }
+}
+
+#[test]
+fn read_ahead_grows_only_for_a_sequential_reader() {
+    let fixture = with_large_segment(64 << 20);
+    let cached_batches = || fixture.tier.cached_bytes().0 / large_batch(0).bytes().len() as u64;
+    read_ahead(&fixture, 0..LARGE_SEGMENT_END, CHUNK_BYTES);
+    assert_eq!(cached_batches(), 3);
+    let next = fixture
+        .read(0, LARGE_SEGMENT_END, 1 << 20)
+        .unwrap()
+        .next_offset;
+    read_ahead(&fixture, next.get()..LARGE_SEGMENT_END, CHUNK_BYTES);
+    assert_eq!(cached_batches(), 12);
 }
 
 #[test]
@@ -119,18 +175,14 @@ fn prefetched_data_is_served_from_the_cache() {
     ];
     fixture.commit(uploaded, 0);
     let objects = [0, 60, 70].map(|offset| fixture.object_key_at(offset));
-    let number = fixture.head.unwrap().number;
     let reset_cache =
         |fixture: &mut Fixture| fixture.tier = Arc::new(tier(&fixture.store, 8 << 20));
     let reads = |fixture: &Fixture| objects.each_ref().map(|object| fixture.store.reads(object));
-    let read_ahead = |fixture: &Fixture, from, bytes| {
-        block_on(fixture.tier.read_ahead(KEY, number, at(from), bytes));
-    };
 
     // Only the requested number of chunks is prefetched.
     reset_cache(&mut fixture);
     let before = reads(&fixture);
-    read_ahead(&fixture, 0, 2 * CHUNK_BYTES);
+    read_ahead(&fixture, 0..80, 2 * CHUNK_BYTES);
     assert_eq!(
         reads(&fixture)[0] - before[0],
         3,
@@ -149,7 +201,7 @@ fn prefetched_data_is_served_from_the_cache() {
 
     // Read-ahead continues into the next object.
     reset_cache(&mut fixture);
-    read_ahead(&fixture, 55, CHUNK_BYTES);
+    read_ahead(&fixture, 55..70, CHUNK_BYTES);
     let before = reads(&fixture);
     let slice = fixture.read(55, 70, 1 << 20).unwrap();
     let expected: Bytes = [&large_batch(55).bytes()[..], &encoded_batches(60, 70)[..]]
@@ -171,8 +223,8 @@ fn another_reader_does_not_evict_prefetched_data() {
     let uploaded = vec![upload_large_segment(&mut fixture), fixture.upload(60)];
     fixture.commit(uploaded, 0);
     fixture.tier = Arc::new(tier(&fixture.store, 5 * CHUNK_BYTES / 2));
-    let (object, number) = (fixture.object_key_at(60), fixture.head.unwrap().number);
-    block_on(fixture.tier.read_ahead(KEY, number, at(60), CHUNK_BYTES));
+    let object = fixture.object_key_at(60);
+    read_ahead(&fixture, 60..70, CHUNK_BYTES);
     let before = fixture.store.reads(&object);
     for from in (0..LARGE_SEGMENT_END).step_by(5) {
         fixture.read(from, LARGE_SEGMENT_END, 1).unwrap();

@@ -1,5 +1,7 @@
 //! Uploads and manifests.
 
+use headwater_log::{Epochs, crc32c};
+use headwater_record::LeaderEpoch;
 use headwater_tier::{CommitJob, keys};
 
 use crate::fixture::{CLUSTER, EPOCH, Fixture, KEY, at, block_on, encoded_batches};
@@ -99,4 +101,38 @@ fn entries_below_the_log_start_are_dropped() {
             .map(|_| ()),
         Some(())
     );
+}
+
+#[test]
+fn a_manifest_does_not_serve_the_deleted_start_of_a_new_segment() {
+    let mut fixture = Fixture::new();
+    for (base, log_start) in [(0, 5), (20, 25), (30, 35)] {
+        let uploaded = vec![fixture.upload(base)];
+        assert_eq!(fixture.commit(uploaded, log_start).start, at(log_start));
+    }
+}
+
+/// After an unclean election, the new leader's records may have an older epoch than the tier's had.
+#[test]
+fn an_emptied_tier_takes_the_epochs_of_its_next_segment() {
+    for base in [10, 20] {
+        let mut fixture = Fixture::new();
+        let mut lost = fixture.upload(0);
+        lost.epochs = Epochs::from_entries(&[(LeaderEpoch(9), at(0))]).unwrap();
+        fixture.commit(vec![lost], 0);
+        let uploaded = vec![fixture.upload(base)];
+        assert_eq!(fixture.commit(uploaded, base).record_epoch, Some(EPOCH));
+    }
+}
+
+#[test]
+fn only_a_matching_checksum_spares_an_upload_from_being_read_back() {
+    let mut fixture = Fixture::new();
+    let mut reads_with = |checksum: fn(&[u8]) -> u32| {
+        fixture.store.report_checksums(checksum);
+        let object = fixture.upload(0).entry.object_key(KEY);
+        fixture.store.reads(&object)
+    };
+    assert_eq!(reads_with(|bytes| crc32c(bytes) ^ 1), 2);
+    assert_eq!(reads_with(crc32c), 1, "the trailer");
 }

@@ -343,3 +343,21 @@ fn no_confirmation_is_needed_without_a_tier() {
         .stderr_contains("the cluster has no tier");
     assert_eq!(fake.tiering(), Some(false));
 }
+
+#[test]
+#[cfg(feature = "embedded")]
+fn check_needs_no_cluster_and_reports_by_its_exit_code() {
+    let passed = run(&["tier", "check", "memory:"]).exits(0);
+    assert_eq!(
+        passed.stdout.matches(" ok").count(),
+        11,
+        "{}",
+        passed.stdout
+    );
+    run(&["tier", "check", "fs:///dev/null/tier"])
+        .exits(1)
+        .stderr_contains("cannot open the directory");
+    run(&["tier", "check", "gs://bucket"])
+        .exits(2)
+        .stderr_contains("gcs://BUCKET");
+}

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use headwater_log::{PartitionKey, ReadSlice};
 use headwater_record::Offset;
-use headwater_tier::Tier;
+use headwater_tier::{ReadPosition, Tier};
 
 use super::check::ReadRequest;
+use super::runtime::SPEEDUP;
 use crate::cluster::check::Isolation;
 use crate::cluster::clock::WALL_MS;
 use crate::cluster::machine::MachineId;
@@ -72,6 +73,19 @@ impl Simulation {
         let (number, limit) = (head.number, limit.min(head.end));
         let runtime = self.tier_world().runtime.clone();
         let bytes_max = runtime.within(1, 8_000) as usize;
+        if runtime.within(0, 3) == 0 {
+            let offsets = from..limit.min(from.plus(runtime.within(1, 100)));
+            let position = ReadPosition {
+                key,
+                manifest: number,
+                offsets,
+            };
+            let plan = tier.plan_read_ahead(&mut [position].into_iter(), bytes_max as u64);
+            let (tier, runtime) = (tier.clone(), runtime.clone());
+            self.spawn_tier_task(process, async move {
+                tier.read_ahead(plan, &|| runtime.now_ms() * SPEEDUP).await;
+            });
+        }
         self.spawn_tier_task(process, async move {
             let result = match isolation {
                 Isolation::Committed => {

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use bytes::{Bytes, BytesMut};
+use headwater_log::crc32c;
 use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 
 use super::TierWorld;
@@ -196,21 +197,24 @@ impl ObjectWriter for Writer {
         Ok(())
     }
 
-    async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(mut self: Box<Self>) -> Result<Option<u32>, StoreError> {
         // The store reports success for an incomplete object.
         if self.leave_partial_object() {
-            return Ok(());
+            return Ok(None);
         }
         let bytes = self.bytes.split().freeze();
         let bytes = self.client.transmit(bytes);
         let put = self
             .client
             .request("close", &self.key, |world, key, now_ms| {
+                let checksum = (world.runtime.within(0, 1) == 0).then(|| crc32c(&bytes));
                 world.bucket.put(key, bytes, now_ms);
-                Ok(())
+                Ok(checksum)
             });
         put.await
     }
 
-    async fn abort(self: Box<Self>) {}
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        Ok(())
+    }
 }

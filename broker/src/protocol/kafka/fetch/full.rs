@@ -144,6 +144,7 @@ async fn read(
         wait: if may_wait { wait } else { Duration::ZERO },
         format: ReadFormat::Stored,
         reader: caller.close_handle.clone(),
+        upcoming: Vec::new(),
     };
     let (read, memory) = caller.broker.fetch_for(&caller.principal, requested).await;
     let (mut read, mut fetched) = (read.into_iter(), Vec::new());

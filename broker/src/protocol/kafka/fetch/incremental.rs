@@ -4,7 +4,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt as _;
 use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use tokio::time::{Instant, sleep_until};
@@ -120,7 +119,7 @@ impl FetchSession {
         let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or_default());
         let deadline = now + wait.min(caller.broker.limits().fetch_wait_max);
         let mut draining = caller.broker.draining();
-        let mut updated = self.waiter.updated().now_or_never().unwrap_or_default();
+        let mut updated = self.waiter.take_updated();
         loop {
             self.partitions.activate(updated);
             let must_wait = self.partitions.deactivate_idle(|topic, requested, token| {

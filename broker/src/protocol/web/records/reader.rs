@@ -285,5 +285,6 @@ fn request(call: &Call, partition: Route, offset: u64) -> FetchRequest {
         wait: Duration::ZERO,
         format: ReadFormat::Records,
         reader: call.reader.clone(),
+        upcoming: Vec::new(),
     }
 }

@@ -1,5 +1,7 @@
 //! Stub for the `clouds` module in builds without that feature.
 
+use std::sync::{Arc, OnceLock};
+
 use opendal::Operator;
 
 use super::credentials::Credentials;
@@ -10,6 +12,10 @@ pub(super) fn operator(_: &StoreUrl, _: Option<&Credentials>) -> anyhow::Result<
         "this build has no cloud object stores: use a directory (fs:), or a full build (cargo \
          install --path client/cli, or --path broker)"
     )
+}
+
+pub(super) fn observe_checksum(operator: &Operator, _: Arc<OnceLock<u32>>) -> Operator {
+    operator.clone()
 }
 
 pub(super) fn proxy(_: &StoreUrl) -> Option<String> {

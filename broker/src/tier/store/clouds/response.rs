@@ -1,32 +1,42 @@
-//! Classifies the responses that indicate a problem with the store itself. opendal recognizes
-//! missing objects, conflicts and throttling, but does not distinguish other errors as transient or
-//! permanent.
+//! Classifies a store's responses by status and body. Missing objects and conflicts are left to
+//! opendal.
 
 use headwater_tier::store::{StoreErrorKind, StoreFault};
 use http::{HeaderMap, Response, StatusCode, header};
 use opendal::{ErrorKind, HttpBody};
 use serde::Deserialize;
 
+/// A header of every response from Google Cloud Storage itself.
+const GOOGLE_REQUEST_ID: &str = "x-guploader-uploadid";
+
 /// Returns the response unchanged unless it indicates a problem with the store as a whole. In that
 /// case, returns an error whose source is a [`StoreFault`].
 pub(super) async fn classify(response: Response<HttpBody>) -> opendal::Result<Response<HttpBody>> {
     let status = response.status();
-    // An HTML page means that the endpoint is not an object store. The exception is status 5xx: a
-    // proxy in front of a real store returns such a page while the store is down.
-    if is_html(response.headers()) && !status.is_server_error() {
+    if status.is_success() && !is_labelled_html(response.headers()) {
+        return Ok(response);
+    }
+    let (parts, mut body) = response.into_parts();
+    let body = body.to_buffer().await?;
+    let text = body.to_bytes();
+    let ErrorBody { code, message } = ErrorBody::read(&parts.headers, &text);
+    let kind = error_kind(status, &code);
+    // Google labels plain text and empty bodies as HTML. A proxy in front of a real store sends a
+    // page while that store is down or busy.
+    let is_page = is_labelled_html(&parts.headers)
+        && !parts.headers.contains_key(GOOGLE_REQUEST_ID)
+        && is_html(&text);
+    if is_page && !kind.is_some_and(is_transient) {
         let detail = format!(
             "received a web page ({status}) instead of an object store response: a login page, \
              a proxy, or another port of the server"
         );
         return Err(error(StoreErrorKind::NoStore, detail));
     }
-    if status.is_success() {
-        return Ok(response);
+    if status == StatusCode::RANGE_NOT_SATISFIABLE {
+        return Err(opendal::Error::new(ErrorKind::RangeNotSatisfied, message));
     }
-    let (parts, mut body) = response.into_parts();
-    let body = body.to_buffer().await?;
-    let ErrorBody { code, message } = ErrorBody::read(&parts.headers, &body.to_bytes());
-    let Some(kind) = error_kind(status, &code) else {
+    let Some(kind) = kind else {
         let body = futures::stream::iter([Ok(body)]);
         return Ok(Response::from_parts(parts, HttpBody::new(body, None)));
     };
@@ -44,16 +54,19 @@ pub(super) async fn classify(response: Response<HttpBody>) -> opendal::Result<Re
 
 /// Builds an error that is retried if its kind is transient.
 pub(super) fn error(kind: StoreErrorKind, detail: String) -> opendal::Error {
-    let is_transient = matches!(
-        kind,
-        StoreErrorKind::Unavailable | StoreErrorKind::Throttled
-    );
     opendal::Error::new(ErrorKind::Unexpected, "")
-        .with_temporary(is_transient)
+        .with_temporary(is_transient(kind))
         .set_source(StoreFault {
             kind,
             message: detail,
         })
+}
+
+fn is_transient(kind: StoreErrorKind) -> bool {
+    matches!(
+        kind,
+        StoreErrorKind::Unavailable | StoreErrorKind::Throttled
+    )
 }
 
 /// Maps a store's error code to an error kind. Returns `None` if the response does not indicate a
@@ -73,7 +86,15 @@ fn error_kind(status: StatusCode, code: &str) -> Option<StoreErrorKind> {
         | "ContainerDisabled"
         | "InvalidResourceName" => StoreErrorKind::NoStore,
         "QuotaExceeded" | "XMinioStorageFull" => StoreErrorKind::Full,
-        "rateLimitExceeded" | "userRateLimitExceeded" => StoreErrorKind::Throttled,
+        "SlowDown"
+        | "Throttling"
+        | "ThrottlingException"
+        | "KMS.ThrottlingException"
+        | "RequestThrottled"
+        | "RequestLimitExceeded"
+        | "ServerBusy"
+        | "rateLimitExceeded"
+        | "userRateLimitExceeded" => StoreErrorKind::Throttled,
         // The request was interrupted or corrupted in transit.
         "RequestTimeout"
         | "IncompleteBody"
@@ -91,22 +112,31 @@ fn error_kind(status: StatusCode, code: &str) -> Option<StoreErrorKind> {
             StoreErrorKind::Unsupported
         }
         _ => match status.as_u16() {
-            // opendal handles these: not modified, resume incomplete, not found, conflict, invalid
-            // range, too many requests.
-            304 | 308 | 404 | 409 | 412 | 416 | 429 => return None,
+            // opendal handles these: not modified, resume incomplete, not found, conflict.
+            304 | 308 | 404 | 409 | 412 => return None,
+            429 => StoreErrorKind::Throttled,
             401 | 403 => StoreErrorKind::Denied,
             405 | 501 => StoreErrorKind::Unsupported,
             507 => StoreErrorKind::Full,
+            408 | 499..=599 => StoreErrorKind::Unavailable,
             // A redirect to another region or server.
             300..=399 => StoreErrorKind::NoStore,
-            400..=499 => StoreErrorKind::Other,
+            400..=498 => StoreErrorKind::Other,
             _ => return None,
         },
     };
     Some(kind)
 }
 
-fn is_html(headers: &HeaderMap) -> bool {
+/// Returns whether a body is markup, other than a store's XML.
+fn is_html(body: &[u8]) -> bool {
+    let start = String::from_utf8_lossy(body.get(..1_024).unwrap_or(body)).to_ascii_lowercase();
+    ["<!doctype html", "<html", "<head", "<body", "<a href"]
+        .iter()
+        .any(|tag| start.contains(tag))
+}
+
+fn is_labelled_html(headers: &HeaderMap) -> bool {
     let kind = headers.get(header::CONTENT_TYPE);
     kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"))
 }
@@ -146,8 +176,20 @@ impl ErrorBody {
                 code: error.errors.into_iter().next().unwrap_or_default().reason,
                 message: error.message,
             },
-            Err(_) => quick_xml::de::from_reader(body).unwrap_or_default(),
+            Err(_) if body.contains(&b'<') => quick_xml::de::from_reader(body).unwrap_or_default(),
+            // Google's downloads fail with plain text.
+            Err(_) => ErrorBody {
+                code: String::new(),
+                message: String::from_utf8_lossy(body).replace("&#39;", "'"),
+            },
         };
+        // Google's JSON API has one code for a missing object and a missing bucket.
+        if error_body
+            .message
+            .starts_with("The specified bucket does not exist")
+        {
+            "NoSuchBucket".clone_into(&mut error_body.code);
+        }
         // Azure also sends the code in a header, for responses without a body.
         let code = headers.get("x-ms-error-code");
         if let Some(code) = code.and_then(|code| code.to_str().ok()) {
@@ -200,13 +242,20 @@ mod tests {
             (400, "EntityTooSmall", Some(Kind::Other)),
             (409, "ConditionalRequestConflict", None),
             (412, "PreconditionFailed", None),
-            (503, "SlowDown", None),
-            (500, "InternalError", None),
+            (503, "SlowDown", Some(Kind::Throttled)),
+            (503, "ServerBusy", Some(Kind::Throttled)),
+            (400, "KMS.ThrottlingException", Some(Kind::Throttled)),
+            (400, "ThrottlingException", Some(Kind::Throttled)),
+            (500, "InternalError", Some(Kind::Unavailable)),
+            (500, "OperationTimedOut", Some(Kind::Unavailable)),
+            (408, "Unknown", Some(Kind::Unavailable)),
+            (499, "ClientDisconnect", Some(Kind::Unavailable)),
+            (520, "Unknown", Some(Kind::Unavailable)),
         ];
         for (status, code, kind) in cases {
             let body = format!("<Error><Code>{code}</Code><Message>why</Message></Error>");
             let found = classified_error(response(status, "application/xml", &body)).await;
-            let is_transient = kind == Some(Kind::Unavailable);
+            let is_transient = matches!(kind, Some(Kind::Unavailable | Kind::Throttled));
             let message = format!("{code}: why");
             let expected = kind.map(|kind| (StoreFault { kind, message }, is_transient));
             assert_eq!(found, expected, "{code}");
@@ -232,7 +281,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_web_page_means_no_store_unless_it_is_a_server_error() {
+    async fn a_web_page_means_no_store_unless_its_status_is_transient() {
         let page = "<html><body>Please log in</body></html>";
         for status in [200, 302, 403, 404] {
             let (page, is_transient) =
@@ -246,10 +295,12 @@ mod tests {
             );
             assert!(page.message.contains("received a web page"), "{page:?}");
         }
-        assert_eq!(
-            classified_error(response(502, "text/html", page)).await,
-            None
-        );
+        for status in [408, 429, 502] {
+            let (_, is_transient) = classified_error(response(status, "text/html", page))
+                .await
+                .unwrap();
+            assert!(is_transient, "{status}");
+        }
     }
 
     #[tokio::test]

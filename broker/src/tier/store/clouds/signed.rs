@@ -6,7 +6,8 @@
 use std::error::Error;
 
 use headwater_tier::store::StoreErrorKind;
-use http::{Request, Response, header};
+use http::{Extensions, Request, Response, header};
+use opendal::raw::ServiceOperation;
 use opendal::{Buffer, HttpBody, HttpTransport, HttpTransporter, Operator};
 use reqsign_core::{Context, OsEnv, SignRequest, Signer, SigningCredential};
 use reqsign_file_read_tokio::TokioFileRead;
@@ -50,6 +51,11 @@ impl<C: SigningCredential> HttpTransport for SigningTransport<C> {
         let response = self.http.fetch(Request::from_parts(parts, body)).await?;
         response::classify(response).await
     }
+}
+
+/// Returns the name that the store's API has for a request, such as `PutObject`.
+pub(super) fn operation_of(request: &Extensions) -> &'static str {
+    request.get::<ServiceOperation>().map_or("", |it| it.0)
 }
 
 fn signing_error(error: &reqsign_core::Error) -> opendal::Error {

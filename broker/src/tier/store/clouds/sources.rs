@@ -106,8 +106,36 @@ pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Cr
     Ok(Sources(vec![Box::new(provider)]))
 }
 
+/// Exchanges the key of a service account for a token, which the signer keeps until it expires.
+/// Given the key, the signer would exchange it for every request.
+#[derive(Debug)]
+struct GoogleTokens(Sources<google::Credential>);
+
+impl ProvideCredential for GoogleTokens {
+    type Credential = google::Credential;
+
+    async fn provide_credential(&self, context: &Context) -> Result<Option<google::Credential>> {
+        let credential = self.0.provide_credential(context).await?;
+        let Some(account) = credential
+            .as_ref()
+            .and_then(|it| it.service_account.clone())
+        else {
+            return Ok(credential);
+        };
+        let tokens = google::ServiceAccountTokenCredentialProvider::new(account);
+        tokens
+            .with_scope(GOOGLE_SCOPE)
+            .provide_credential(context)
+            .await
+    }
+}
+
 /// Returns the credential providers for Google Cloud Storage.
 pub(super) fn google(files: Option<&Credentials>) -> anyhow::Result<Sources<google::Credential>> {
+    Ok(Sources(vec![Box::new(GoogleTokens(google_keys(files)?))]))
+}
+
+fn google_keys(files: Option<&Credentials>) -> anyhow::Result<Sources<google::Credential>> {
     let Some(files) = files else {
         let role = google::VmMetadataCredentialProvider::new().with_scope(GOOGLE_SCOPE);
         return Ok(Sources(vec![
@@ -149,13 +177,17 @@ pub(super) fn azure(
 #[cfg(test)]
 mod tests {
     use std::collections::HashMap;
+    use std::sync::atomic::AtomicUsize;
     use std::sync::{Arc, Mutex};
 
     use bytes::Bytes;
     use http::{Request, Response};
-    use reqsign_core::{FileRead, HttpSend, StaticEnv};
+    use reqsign_core::{FileRead, HttpSend, Signer, StaticEnv};
+    use rsa::pkcs8::{EncodePrivateKey as _, LineEnding};
+    use rsa::{BigUint, RsaPrivateKey};
 
     use super::*;
+    use crate::tier::store::url::StoreUrl;
 
     /// A mock cloud whose role service fails, and whose metadata service would grant credentials to
     /// any caller.
@@ -238,6 +270,55 @@ mod tests {
             .await
             .unwrap_err();
         assert!(cloud.requested_hosts.lock().unwrap().is_empty());
+    }
+
+    /// A token endpoint that is unavailable for its first request.
+    #[derive(Clone, Debug, Default)]
+    struct TokenEndpoint(Arc<AtomicUsize>);
+
+    impl HttpSend for TokenEndpoint {
+        async fn http_send(&self, _: Request<Bytes>) -> Result<Response<Bytes>> {
+            let status = if self.0.fetch_add(1, Ordering::Relaxed) == 0 {
+                503
+            } else {
+                200
+            };
+            let body = Bytes::from(r#"{"access_token": "t", "expires_in": 3600}"#);
+            Ok(Response::builder().status(status).body(body).unwrap())
+        }
+    }
+
+    #[tokio::test]
+    async fn a_google_key_file_is_exchanged_once_and_an_outage_is_retried() {
+        let mersenne_prime = |bits: usize| (BigUint::from(1_u32) << bits) - 1_u32;
+        let key =
+            RsaPrivateKey::from_p_q(mersenne_prime(607), mersenne_prime(521), 65_537_u32.into());
+        let pem = key.unwrap().to_pkcs8_pem(LineEnding::LF).unwrap();
+        let file = serde_json::json!({"type": "service_account", "client_email": "a@example.com", "private_key": *pem});
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("credential.json"), file.to_string()).unwrap();
+        let files = Credentials::read(dir.path(), &StoreUrl::parse("gcs://b").unwrap()).unwrap();
+        let endpoint = TokenEndpoint::default();
+        let context = Context::new().with_http_send(endpoint.clone());
+        let signer = Signer::new(context, google(Some(&files)).unwrap(), google_signer());
+        let request = || {
+            Request::get("http://127.0.0.1/b")
+                .body(())
+                .unwrap()
+                .into_parts()
+                .0
+        };
+        assert!(
+            signer
+                .sign(&mut request(), None)
+                .await
+                .unwrap_err()
+                .is_retryable()
+        );
+        for _ in 0..3 {
+            signer.sign(&mut request(), None).await.unwrap();
+        }
+        assert_eq!(endpoint.0.load(Ordering::Relaxed), 2);
     }
 
     /// Returns the scripted results, last first.

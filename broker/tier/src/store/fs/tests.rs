@@ -139,7 +139,7 @@ fn an_upload_is_atomic_across_a_crash_at_any_step() {
             let piece = rest.split_to(rest.len().min(17_000));
             run_now(writer.write(piece))?;
         }
-        run_now(writer.close())
+        run_now(writer.close()).map(drop)
     });
 }
 
@@ -213,7 +213,7 @@ fn missing_hard_link_support_is_unsupported_and_a_permission_error_is_denied() {
         let put = run_now(store.put_if_absent("a/b", Bytes::from_static(b"x")));
         let mut writer = run_now(store.create("a/c")).unwrap();
         run_now(writer.write(Bytes::from_static(b"x"))).unwrap();
-        for failed in [put, run_now(writer.close())] {
+        for failed in [put, run_now(writer.close()).map(drop)] {
             let error = failed.unwrap_err();
             assert_eq!(error.kind, kind, "{error}");
             let names_cause = error.to_string().contains("does not support hard links");

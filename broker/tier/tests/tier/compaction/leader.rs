@@ -361,10 +361,14 @@ impl Leader {
 
     pub(super) fn batches(&self, head: Head) -> Vec<Batch> {
         let reader = self.reader();
-        let slice = block_on(reader.read(KEY, head.number, head.start, head.end, 1 << 26)).unwrap();
-        assert_eq!(slice.next_offset, head.end, "{head:?} is readable");
-        let batches = headwater_record::batches(slice.bytes).map(Result::unwrap);
-        let batches: Vec<Batch> = batches.collect();
+        let (mut batches, mut from) = (Vec::new(), head.start);
+        while from < head.end {
+            let slice = block_on(reader.read(KEY, head.number, from, head.end, 1 << 26)).unwrap();
+            assert!(slice.next_offset > from, "{head:?} is readable");
+            batches.extend(headwater_record::batches(slice.bytes).map(Result::unwrap));
+            from = slice.next_offset;
+        }
+        assert_eq!(from, head.end);
         let is_contiguous =
             |a: &Batch, b: &Batch| a.header().end_offset() == b.header().base_offset;
         assert!(

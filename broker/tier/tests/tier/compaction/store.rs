@@ -85,11 +85,11 @@ impl ObjectWriter for FaultyWriter {
         request(&self.1, self.0.write(bytes)).await
     }
 
-    async fn close(self: Box<Self>) -> Result<(), StoreError> {
+    async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError> {
         request(&self.1, self.0.close()).await
     }
 
-    async fn abort(self: Box<Self>) {
-        self.0.abort().await;
+    async fn abort(self: Box<Self>) -> Result<(), StoreError> {
+        self.0.abort().await
     }
 }

@@ -1,6 +1,8 @@
 //! `headwater tier`.
 
 #[cfg(feature = "embedded")]
+mod check;
+#[cfg(feature = "embedded")]
 mod release;
 mod status;
 mod verify;
@@ -27,6 +29,10 @@ pub(crate) enum Command {
     /// Verify the objects in the tier; exit code 1 if any is missing, damaged or unchecked
     #[command(after_help = VERIFY_HELP)]
     Verify(verify::Args),
+    /// Try a bucket with every operation that a broker needs; exit code 1 if any fails
+    #[cfg(feature = "embedded")]
+    #[command(after_help = check::HELP)]
+    Check(check::Args),
     /// Release a restored cluster's hold on the old cluster's objects
     #[cfg(feature = "embedded")]
     #[command(after_help = release::HELP)]
@@ -69,6 +75,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             coverage.print(session, output.output, &view)
         }
         Command::Verify(args) => verify::run(args, session).await,
+        #[cfg(feature = "embedded")]
+        Command::Check(args) => check::run(args, session).await,
         #[cfg(feature = "embedded")]
         Command::Release(args) => release::run(args, session).await,
     }

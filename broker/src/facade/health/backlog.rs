@@ -1,0 +1,66 @@
+//! Describes an upload backlog, and estimates when it will fill the disk.
+
+use std::time::Duration;
+
+use headwater_settings::format_bytes;
+use headwater_tier::TierStatusSnapshot;
+
+use super::super::Broker;
+
+impl Broker {
+    pub(super) fn describe_backlog(&self, status: &TierStatusSnapshot, waited: Duration) -> String {
+        let waiting = format!(
+            "{} sealed segments, {} MiB, are waiting for upload, the oldest for {}",
+            status.backlog_segments,
+            status.backlog_bytes >> 20,
+            rough_time(waited.as_secs())
+        );
+        let Some(shortfall) = status.shortfall else {
+            return waiting;
+        };
+        let (uploaded, growth) = (
+            shortfall.uploaded_bytes_per_second,
+            shortfall.growth_bytes_per_second,
+        );
+        format!(
+            "{waiting}; producers write {}/s, but the store takes {}/s, so the disk will be full in about {}",
+            format_bytes(uploaded + growth),
+            format_bytes(uploaded),
+            rough_time(self.seconds_until_full(growth))
+        )
+    }
+
+    /// `led_growth` is in bytes per second, over the partitions that this broker leads. Those that it
+    /// follows use the same store, so they are assumed to grow alike.
+    fn seconds_until_full(&self, led_growth: u64) -> u64 {
+        let (image, low_bytes) = (self.image(), self.storage.limits().low_bytes);
+        let mut room = self.storage.space().free_bytes.saturating_sub(low_bytes) as f64;
+        let (mut replica_count, mut led_count) = (0.0_f64, 0.0_f64);
+        for handle in self.registry.handles() {
+            let head = image.partition(handle.key).and_then(|it| it.tier);
+            let Some((head, published)) = head.zip(handle.published()) else {
+                continue;
+            };
+            replica_count += 1.0;
+            led_count += f64::from(published.leading_epoch.is_some());
+            // A full disk drops the local copies of uploaded segments.
+            let (start, end) = (
+                published.view.local_start().get(),
+                published.view.end().get(),
+            );
+            let uploaded = head.end.get().min(end).saturating_sub(start);
+            room += published.size_bytes as f64 * uploaded as f64
+                / end.saturating_sub(start).max(1) as f64;
+        }
+        (room * led_count.max(1.0) / replica_count.max(1.0) / led_growth as f64) as u64
+    }
+}
+
+fn rough_time(seconds: u64) -> String {
+    match seconds {
+        ..120 => format!("{seconds} s"),
+        120..7_200 => format!("{} min", seconds / 60),
+        7_200..172_800 => format!("{} h", seconds / 3_600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}

@@ -1,0 +1,221 @@
+//! Tries a store with every operation that a broker needs, for `headwater tier check`.
+
+mod operation;
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use anyhow::ensure;
+use bytes::Bytes;
+use futures::future::join_all;
+use headwater_log::crc32c_append;
+use headwater_tier::{ObjectWriter, Store, StoreError, StoreErrorKind};
+use serde::Serialize;
+use uuid::Uuid;
+
+use self::operation::Operation;
+use super::probe::{check_condition, check_contents, check_missing};
+use super::url::StoreUrl;
+use super::{StoreMetrics, StoreOptions, open, redacted, with_remedy};
+
+/// The number of objects that the throughput is measured with.
+const STREAMS: usize = 8;
+/// A large object repeats a block, so that it has several parts.
+const BLOCK_BYTES: usize = 4 << 20;
+const BLOCKS: usize = 4;
+
+/// The result of a check.
+#[derive(Debug, Default, Serialize)]
+pub struct CheckReport {
+    pub url: String,
+    pub operations: Vec<OperationReport>,
+    /// Whether the store's checksums spare a broker from reading its uploads back.
+    pub has_checksums: Option<bool>,
+    /// Keys below the URL's prefix that could not be deleted.
+    pub left_behind: Vec<String>,
+}
+
+#[derive(Debug, Default, Serialize)]
+pub struct OperationReport {
+    pub name: &'static str,
+    /// `None` if the operation has failed or was skipped.
+    pub time_ms: Option<u64>,
+    pub bytes_per_second: Option<u64>,
+    pub error: Option<String>,
+    /// The permissions that the operation needs, if it was denied.
+    pub permission: Option<String>,
+}
+
+struct Check {
+    store: Arc<dyn Store>,
+    /// Not a UUID, so that a restore does not take it for a cluster.
+    prefix: String,
+    block: Bytes,
+    /// The objects that may exist.
+    written: Vec<String>,
+    report: CheckReport,
+}
+
+/// Runs all operations, or those before `stop` is set, and deletes their objects.
+///
+/// # Errors
+/// If the URL is invalid. A failed operation is part of the report.
+pub async fn check(
+    url: &str,
+    credentials_dir: Option<&Path>,
+    stop: &AtomicBool,
+) -> anyhow::Result<CheckReport> {
+    let store_url = StoreUrl::parse(url)?;
+    ensure!(
+        store_url != StoreUrl::Fs { dir: None },
+        "fs: is inside a broker's data directory; write fs:///PATH"
+    );
+    let options = StoreOptions {
+        retries_max: 2,
+        ..StoreOptions::default()
+    };
+    let mut check = Check {
+        store: open(
+            url,
+            credentials_dir,
+            Path::new(""),
+            &options,
+            &StoreMetrics::default(),
+        )?,
+        prefix: format!("check-{}-", Uuid::new_v4()),
+        block: rand::random::<[u8; 32]>().repeat(BLOCK_BYTES / 32).into(),
+        written: Vec::new(),
+        report: CheckReport {
+            url: redacted(url),
+            ..CheckReport::default()
+        },
+    };
+    let (mut passed, mut is_reachable) = (Vec::new(), true);
+    for operation in Operation::ALL {
+        let mut report = OperationReport {
+            name: operation.name(),
+            ..OperationReport::default()
+        };
+        let is_possible = is_reachable
+            && operation
+                .prerequisites()
+                .iter()
+                .all(|it| passed.contains(it));
+        if is_possible && !stop.load(Ordering::Relaxed) {
+            let started = Instant::now();
+            match check.run(operation).await {
+                Ok(bytes) => {
+                    report.set_time(started.elapsed(), bytes);
+                    passed.push(operation);
+                }
+                Err(error) => {
+                    let is_denied = error.kind == StoreErrorKind::Denied;
+                    is_reachable = is_denied || !passed.is_empty();
+                    report.permission = operation.permission(&store_url).filter(|_| is_denied);
+                    report.error = Some(with_remedy(&error));
+                }
+            }
+        }
+        check.report.operations.push(report);
+    }
+    Ok(check.clean_up().await)
+}
+
+impl OperationReport {
+    fn set_time(&mut self, elapsed: Duration, bytes: usize) {
+        self.time_ms = Some(elapsed.as_millis() as u64);
+        self.bytes_per_second = (bytes > 0).then(|| (bytes as f64 / elapsed.as_secs_f64()) as u64);
+    }
+}
+
+impl Check {
+    /// Returns the transferred bytes of an operation that measures throughput, and otherwise 0.
+    async fn run(&mut self, operation: Operation) -> Result<usize, StoreError> {
+        let (store, key) = (&*self.store, |name: &str| format!("{}{name}", self.prefix));
+        let (small, contents) = (key("small"), self.block.slice(..1_024));
+        let large: Vec<String> = (0..STREAMS).map(|it| key(&it.to_string())).collect();
+        match operation {
+            Operation::List => drop(store.list(&self.prefix, None, 1).await?),
+            Operation::Write => {
+                let put = store.put_if_absent(&small, contents).await;
+                let kind = put.as_ref().err().map(|error| error.kind);
+                self.written
+                    .extend((kind != Some(StoreErrorKind::Denied)).then_some(small));
+                // The response to an earlier attempt may have been lost.
+                if kind != Some(StoreErrorKind::Exists) {
+                    put?;
+                }
+            }
+            Operation::Read => check_contents(store, &small, 0, &contents).await?,
+            Operation::Stat => drop(store.stat(&small).await?),
+            Operation::ReadMissing => check_missing(store, &key("missing")).await?,
+            Operation::ConditionalWrite => check_condition(store, &small).await?,
+            Operation::Delete => {
+                store.delete(&small).await?;
+                self.written.clear();
+            }
+            Operation::MultipartUpload => {
+                self.written.push(key("large"));
+                let checksum = self.upload(&key("large")).await?;
+                let expected = (0..BLOCKS).fold(0, |crc, _| crc32c_append(crc, &self.block));
+                self.report.has_checksums = Some(checksum == Some(expected));
+                return Ok(BLOCKS * BLOCK_BYTES);
+            }
+            Operation::AbortUpload => {
+                let aborted = self.write_blocks(&key("aborted")).await?.abort().await;
+                self.report
+                    .left_behind
+                    .extend(aborted.is_err().then(|| key("aborted")));
+                aborted?;
+            }
+            Operation::ParallelUploads => {
+                self.written.extend(large.clone());
+                let uploads = join_all(large.iter().map(|key| self.upload(key))).await;
+                return uploads
+                    .into_iter()
+                    .map(|it| it.map(|_| BLOCKS * BLOCK_BYTES))
+                    .sum();
+            }
+            Operation::ParallelReads => {
+                let reads = join_all(large.iter().map(|key| self.read_blocks(key))).await;
+                return reads.into_iter().sum();
+            }
+        }
+        Ok(0)
+    }
+
+    async fn upload(&self, key: &str) -> Result<Option<u32>, StoreError> {
+        self.write_blocks(key).await?.close().await
+    }
+
+    async fn write_blocks(&self, key: &str) -> Result<Box<dyn ObjectWriter>, StoreError> {
+        let mut writer = self.store.create(key).await?;
+        for _ in 0..BLOCKS {
+            if let Err(error) = writer.write(self.block.clone()).await {
+                drop(writer.abort().await);
+                return Err(error);
+            }
+        }
+        Ok(writer)
+    }
+
+    async fn read_blocks(&self, key: &str) -> Result<usize, StoreError> {
+        for index in 0..BLOCKS {
+            check_contents(&*self.store, key, (index * BLOCK_BYTES) as u64, &self.block).await?;
+        }
+        Ok(BLOCKS * BLOCK_BYTES)
+    }
+
+    async fn clean_up(mut self) -> CheckReport {
+        let deletions = join_all(self.written.iter().map(|key| self.store.delete(key))).await;
+        let failed = self
+            .written
+            .into_iter()
+            .zip(deletions)
+            .filter(|(_, it)| it.is_err());
+        self.report.left_behind.extend(failed.map(|(key, _)| key));
+        self.report
+    }
+}

@@ -1,0 +1,65 @@
+//! The check of a bucket.
+
+use std::sync::atomic::AtomicBool;
+
+use headwater_broker::tier::store::check::{CheckReport, check};
+
+use super::*;
+
+async fn check_denying(operations: &[&'static str]) -> (CheckReport, S3Server) {
+    let Harness {
+        server,
+        credentials,
+    } = Harness::start().await;
+    for operation in operations {
+        server.inject(Fault::every_operation(FaultKind::Denied, operation));
+    }
+    let report = check(
+        &server.url("p"),
+        Some(credentials.path()),
+        &AtomicBool::new(false),
+    )
+    .await;
+    (report.unwrap(), server)
+}
+
+#[tokio::test]
+async fn a_healthy_bucket_passes_every_operation_and_is_left_empty() {
+    let (report, server) = check_denying(&[]).await;
+    assert!(
+        report.operations.iter().all(|it| it.time_ms.is_some()),
+        "{report:?}"
+    );
+    assert_eq!(
+        report
+            .operations
+            .iter()
+            .flat_map(|it| it.bytes_per_second)
+            .count(),
+        3
+    );
+    assert_eq!(report.has_checksums, Some(true));
+    assert_eq!(server.request_count("AbortMultipartUpload"), 1);
+    assert_eq!((server.keys().len(), server.pending_upload_count()), (0, 0));
+}
+
+#[tokio::test]
+async fn one_check_names_each_missing_permission_and_what_it_has_left() {
+    let (report, server) =
+        check_denying(&["ListObjectsV2", "DeleteObject", "AbortMultipartUpload"]).await;
+    let permissions: Vec<_> = report
+        .operations
+        .iter()
+        .flat_map(|it| &it.permission)
+        .collect();
+    assert_eq!(
+        permissions,
+        [
+            "s3:ListBucket",
+            "s3:DeleteObject",
+            "s3:AbortMultipartUpload"
+        ]
+    );
+    assert_eq!((server.keys().len(), server.pending_upload_count()), (2, 1));
+    assert_eq!(report.left_behind.len(), 3, "{report:?}");
+}
