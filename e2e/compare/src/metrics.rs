@@ -30,6 +30,12 @@ pub(crate) enum Metric {
     RestartAfterKillSeconds,
     UploadMibPerSecond,
     ColdReadMibPerSecond,
+    KcatMibPerSecond,
+    JavaMibPerSecond,
+    JavaLocalMibPerSecond,
+    /// Bytes from the store per byte that a reader needs.
+    FetchesPerByte,
+    PeakResidentMib,
     WritesPerGib,
     PassSeconds,
     TransactionsPerSecond,
@@ -73,6 +79,11 @@ impl Metric {
             Metric::RestartAfterKillSeconds => "start after a kill, s",
             Metric::UploadMibPerSecond => "upload, MiB/s",
             Metric::ColdReadMibPerSecond => "cold read, MiB/s",
+            Metric::KcatMibPerSecond => "with kcat",
+            Metric::JavaMibPerSecond => "with Java",
+            Metric::JavaLocalMibPerSecond => "Java, from the disk",
+            Metric::FetchesPerByte => "fetches per byte",
+            Metric::PeakResidentMib => "peak RSS, MiB",
             Metric::WritesPerGib => "store writes/GiB",
             Metric::PassSeconds => "pass, s",
             Metric::TransactionsPerSecond => "transactions/s",
@@ -102,6 +113,9 @@ impl Metric {
             | Metric::ConsumePerSecond
             | Metric::MibPerSecond
             | Metric::TransactionsPerSecond
+            | Metric::KcatMibPerSecond
+            | Metric::JavaMibPerSecond
+            | Metric::JavaLocalMibPerSecond
             | Metric::UploadMibPerSecond
             | Metric::ColdReadMibPerSecond => "more",
             _ => "less",

@@ -201,6 +201,7 @@ pub(crate) const DECIDING: &[Scenario] = &[
         ],
     },
     special::WIDE_CONSUMER,
+    special::CLOUD,
     Scenario {
         id: "S10",
         title: "Tier in a directory",

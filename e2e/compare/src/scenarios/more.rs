@@ -437,4 +437,6 @@ pub(crate) const MORE: &[Scenario] = &[
     special::COMPACTION,
     special::COMPACTION_BESIDE,
     special::TRANSACTIONS,
+    special::CLOUD_STRAINED,
+    special::CLOUD_BESIDE,
 ];

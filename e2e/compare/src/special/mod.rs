@@ -1,5 +1,6 @@
 //! Scenarios that need more than a single load on a running server.
 
+mod cloud;
 mod compaction;
 mod connections;
 mod failover;
@@ -16,6 +17,7 @@ mod wide_consumer;
 use crate::bench::Bench;
 use crate::rounds::Rounds;
 
+pub(crate) use cloud::{CLOUD, CLOUD_BESIDE, CLOUD_STRAINED};
 pub(crate) use compaction::{COMPACTION, COMPACTION_BESIDE};
 pub(crate) use connections::connections;
 pub(crate) use failover::FAILOVER;

@@ -23,10 +23,10 @@ const BYTES: u64 = 1 << 30;
 /// The volume of the comparisons with opendal, which have many subjects.
 const COMPARED_BYTES: u64 = 512 << 20;
 const SEGMENT_BYTES: u64 = 16 << 20;
-const RECORD_BYTES: u64 = 1 << 10;
+pub(super) const RECORD_BYTES: u64 = 1 << 10;
 
 /// The tiered topic, and one that stays on local disk.
-const COLD: &str = "cold";
+pub(super) const COLD: &str = "cold";
 const HOT: &str = "hot";
 
 /// Maximum time to upload all segments.
@@ -142,26 +142,36 @@ pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
                 .map_err(|error| anyhow!("{error:#}"))?;
             let sample = match topic {
                 None => produce(headwater, &duration),
-                Some(topic) => produce_during_reads(headwater, &duration, topic),
+                Some(topic) => produce_during_reads(headwater, &duration, &[topic]),
             };
             Ok((sample?, ""))
         });
     }
 }
 
-/// Measures produce latency while a reader repeatedly consumes `topic` from the start.
-fn produce_during_reads(headwater: &Headwater, duration: &str, topic: &str) -> Result<Sample> {
+/// Measures produce latency while a reader for each of `topics` repeatedly consumes it from the start.
+pub(super) fn produce_during_reads(
+    headwater: &Headwater,
+    duration: &str,
+    topics: &[&str],
+) -> Result<Sample> {
     let stop = AtomicBool::new(false);
     thread::scope(|threads| {
-        let reader = threads.spawn(|| -> Result<()> {
+        let read = |topic: &str| -> Result<()> {
             while !stop.load(Ordering::Relaxed) {
                 read_all(headwater, topic)?;
             }
             Ok(())
-        });
+        };
+        let readers: Vec<_> = topics
+            .iter()
+            .map(|topic| threads.spawn(move || read(topic)))
+            .collect();
         let sample = produce(headwater, duration);
         stop.store(true, Ordering::Relaxed);
-        reader.join().expect("the reader does not panic")?;
+        for reader in readers {
+            reader.join().expect("the reader does not panic")?;
+        }
         sample
     })
 }
@@ -285,7 +295,7 @@ fn start_with_backlog(
     }))
 }
 
-fn fill(headwater: &Headwater, topic: &str, bytes: u64, batch_bytes: u64) -> Result<()> {
+pub(super) fn fill(headwater: &Headwater, topic: &str, bytes: u64, batch_bytes: u64) -> Result<()> {
     let (count, batch) = ((bytes / RECORD_BYTES).to_string(), batch_bytes.to_string());
     let produce = ["perf", "produce", "--topic", topic, "--count", &count];
     let options = ["--warm-up", "0ms", "--batch-size", &batch];
@@ -295,7 +305,7 @@ fn fill(headwater: &Headwater, topic: &str, bytes: u64, batch_bytes: u64) -> Res
 
 /// Waits until all sealed segments are uploaded and their local copies deleted. Returns the tiered
 /// bytes.
-fn wait_until_tiered(headwater: &Headwater) -> Result<u64> {
+pub(super) fn wait_until_tiered(headwater: &Headwater) -> Result<u64> {
     let deadline = Instant::now() + UPLOAD_TIMEOUT;
     loop {
         let poll_start = Instant::now();

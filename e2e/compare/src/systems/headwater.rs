@@ -26,8 +26,12 @@ impl Headwater {
     /// Starts a broker on the server core.
     pub(crate) fn start(options: BrokerOptions) -> Headwater {
         let cpus = Some(SERVER_CPU.to_owned());
+        Headwater::start_on_any_cpu(BrokerOptions { cpus, ..options })
+    }
+
+    pub(crate) fn start_on_any_cpu(options: BrokerOptions) -> Headwater {
         Headwater {
-            broker: Broker::start_with(BrokerOptions { cpus, ..options }),
+            broker: Broker::start_with(options),
             others: None,
         }
     }
