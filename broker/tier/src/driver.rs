@@ -18,6 +18,7 @@ mod snapshots;
 mod superseded;
 mod trend;
 mod untiered;
+mod upload_queue;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::pin::pin;
@@ -36,10 +37,12 @@ pub use self::host::{Host, Job, JobClass, LocalReplica, Measurement, ServingStat
 pub use self::jobs::Completion;
 
 use self::deleted::TopicDeletions;
+use self::jobs::Outcome;
 use self::partition_state::PartitionState;
 use self::snapshots::Snapshots;
 use self::superseded::SupersededObjects;
 use self::trend::BacklogTrend;
+use self::upload_queue::UploadQueue;
 use crate::fence::FenceWatch;
 use crate::limits::{CONFIRMED_AGE_MS_MAX, TAKE_OVER_WAIT_MS, TICK_MS_MAX};
 use crate::members::{Members, Owner};
@@ -123,8 +126,7 @@ pub struct Driver {
     next_hold_check_at_ms: u64,
     /// Number of uploads, compaction steps and manifest writes in flight, by topic.
     writes_in_flight: BTreeMap<TopicId, usize>,
-    /// Number of uploads in flight or waiting for their turn.
-    upload_count: usize,
+    uploads: UploadQueue<BoxFuture<'static, Outcome>>,
     trend: BacklogTrend,
     /// Partitions whose pass waits for the broker's permit, in the order of their turns.
     compaction_queue: VecDeque<PartitionKey>,
@@ -158,7 +160,7 @@ impl Driver {
             is_checking_holds: false,
             next_hold_check_at_ms: 0,
             writes_in_flight: BTreeMap::new(),
-            upload_count: 0,
+            uploads: UploadQueue::new(),
             trend: BacklogTrend::default(),
             compaction_queue: VecDeque::new(),
             woken: BTreeSet::new(),
@@ -181,7 +183,7 @@ impl Driver {
             let mut timer = host
                 .sleep(due_ms.saturating_sub(self.parts.now_ms()))
                 .fuse();
-            // Completions cannot starve the timer, because only the timer starts jobs.
+            // Completions cannot starve the timer, because only the timer creates jobs.
             let completion = select_biased! {
                 completion = self.running_jobs.select_next_some() => Some(completion),
                 () = timer => None,
@@ -261,7 +263,7 @@ impl Driver {
         self.partitions.clear();
         self.proposals.clear();
         self.writes_in_flight.clear();
-        self.upload_count = 0;
+        self.uploads = UploadQueue::new();
         self.is_committing = false;
         self.is_probing = false;
         self.topic_deletions = TopicDeletions::default();

@@ -13,9 +13,16 @@ impl Driver {
         let host = self.parts.host.clone();
         let (now, jitter) = (host.now(), host.random());
         match outcome {
-            Outcome::Upload(job, result) => {
+            Outcome::Upload {
+                job,
+                bytes,
+                duration_ms,
+                result,
+            } => {
                 self.end_write(job.key);
-                self.upload_count -= 1;
+                let duration_ms = result.is_ok().then_some(duration_ms);
+                self.uploads.finish(bytes, duration_ms, now.monotonic_ms);
+                self.start_uploads();
                 self.handle_error(&result);
                 if let Ok(uploaded) = &result {
                     let bytes = uploaded.entry.segment_bytes;

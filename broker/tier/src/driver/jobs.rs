@@ -21,7 +21,12 @@ use crate::{
 pub struct Completion(pub(super) Outcome);
 
 pub(super) enum Outcome {
-    Upload(UploadJob, Result<UploadedSegment, TierError>),
+    Upload {
+        job: UploadJob,
+        bytes: u64,
+        duration_ms: u64,
+        result: Result<UploadedSegment, TierError>,
+    },
     WriteManifest(CommitJob, Result<Head, TierError>),
     Retain(PartitionKey, LeaderEpoch, Result<Option<Offset>, TierError>),
     CollectGarbage(GcJob, LeaderEpoch, Result<GcReport, TierError>),
@@ -55,16 +60,24 @@ impl Driver {
         match action {
             Action::Upload(job) => {
                 self.begin_write(job.key);
-                self.upload_count += 1;
                 let bytes = segment_bytes(&job, view);
                 let mut source = replica.clone().segment(view.view.clone(), &job);
-                self.spawn(JobClass::Upload, async move {
+                let upload = async move {
+                    let started_ms = parts.now_ms();
                     let result = match ready {
                         Err(error) => Err(error),
                         Ok(()) => parts.upload(&job, bytes, &mut *source).await,
                     };
-                    Outcome::Upload(job, result)
-                });
+                    let duration_ms = parts.now_ms().saturating_sub(started_ms);
+                    Outcome::Upload {
+                        job,
+                        bytes,
+                        duration_ms,
+                        result,
+                    }
+                };
+                self.uploads.push(bytes, upload.boxed());
+                self.start_uploads();
             }
             Action::WriteManifest(job) => {
                 self.begin_write(job.key);
@@ -101,6 +114,12 @@ impl Driver {
                     Outcome::Compact(job.key, epoch, result)
                 });
             }
+        }
+    }
+
+    pub(super) fn start_uploads(&mut self) {
+        while let Some(upload) = self.uploads.pop(self.parts.now_ms()) {
+            self.spawn(JobClass::Upload, upload);
         }
     }
 

@@ -160,7 +160,7 @@ impl Driver {
         partition_state.backlog = backlog(&log, partition.tier, policy.tiering);
         partition_state.tiering = policy.tiering;
         // If many uploads are already waiting, defer this one instead of queueing it in memory.
-        policy.tiering &= self.upload_count < UPLOADS_WAITING_MAX;
+        policy.tiering &= self.uploads.len() < UPLOADS_WAITING_MAX;
         let host = &self.parts.host;
         let actions = partition_state.partition.plan(
             partition.tier,
