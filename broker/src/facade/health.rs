@@ -263,7 +263,7 @@ impl Broker {
         }
         let waited = status.backlog_since_ms.map(elapsed_since);
         if status.shortfall.is_some() || waited >= Some(tier.settings.backlog_tolerated) {
-            let message = self.describe_backlog(status, waited.unwrap_or_default());
+            let message = self.describe_backlog(status, waited);
             findings.push(tier_finding(Reason::TierBacklog, message));
         }
         let image = self.image();

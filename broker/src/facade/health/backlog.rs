@@ -8,12 +8,17 @@ use headwater_tier::TierStatusSnapshot;
 use super::super::Broker;
 
 impl Broker {
-    pub(super) fn describe_backlog(&self, status: &TierStatusSnapshot, waited: Duration) -> String {
+    pub(super) fn describe_backlog(
+        &self,
+        status: &TierStatusSnapshot,
+        waited: Option<Duration>,
+    ) -> String {
+        let oldest = waited.map(|it| format!(", the oldest for {}", rough_time(it.as_secs())));
         let waiting = format!(
-            "{} sealed segments, {} MiB, are waiting for upload, the oldest for {}",
+            "{} sealed segments, {} MiB, are waiting for upload{}",
             status.backlog_segments,
             status.backlog_bytes >> 20,
-            rough_time(waited.as_secs())
+            oldest.unwrap_or_default()
         );
         let Some(shortfall) = status.shortfall else {
             return waiting;

@@ -20,6 +20,14 @@ use super::probe::{check_condition, check_contents, check_missing};
 use super::url::StoreUrl;
 use super::{StoreMetrics, StoreOptions, open, redacted, with_remedy};
 
+/// Error codes of S3 and Azure for requests that no permission would help.
+const BAD_CREDENTIALS: [&str; 4] = [
+    "SignatureDoesNotMatch",
+    "InvalidAccessKeyId",
+    "ExpiredToken",
+    "AuthenticationFailed",
+];
+
 /// The number of objects that the throughput is measured with.
 const STREAMS: usize = 8;
 /// A large object repeats a block, so that it has several parts.
@@ -111,7 +119,8 @@ pub async fn check(
                     passed.push(operation);
                 }
                 Err(error) => {
-                    let is_denied = error.kind == StoreErrorKind::Denied;
+                    let is_denied = error.kind == StoreErrorKind::Denied
+                        && !BAD_CREDENTIALS.iter().any(|it| error.detail.contains(it));
                     is_reachable = is_denied || !passed.is_empty();
                     report.permission = operation.permission(&store_url).filter(|_| is_denied);
                     report.error = Some(with_remedy(&error));

@@ -63,3 +63,23 @@ async fn one_check_names_each_missing_permission_and_what_it_has_left() {
     assert_eq!((server.keys().len(), server.pending_upload_count()), (2, 1));
     assert_eq!(report.left_behind.len(), 3, "{report:?}");
 }
+
+#[tokio::test]
+async fn a_wrong_secret_is_no_missing_permission() {
+    let Harness {
+        server,
+        credentials,
+    } = Harness::start().await;
+    std::fs::write(credentials.path().join("secret_access_key"), "wrong").unwrap();
+    let stop = AtomicBool::new(false);
+    let report = check(&server.url("p"), Some(credentials.path()), &stop).await;
+    let operations = report.unwrap().operations;
+    assert!(
+        operations[0]
+            .error
+            .as_ref()
+            .unwrap()
+            .contains("SignatureDoesNotMatch")
+    );
+    assert!(operations.iter().all(|it| it.permission.is_none()));
+}
