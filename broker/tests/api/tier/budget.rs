@@ -2,7 +2,7 @@
 //! not need the tier.
 
 use headwater_broker::config::Settings;
-use headwater_broker::runtime::limits::COLD_BUDGET_DIVISOR;
+use headwater_broker::runtime::limits::{COLD_BUDGET_DIVISOR, COLD_FETCH_TIME_MAX};
 
 use super::outage::assert_hot_path_works;
 use super::*;
@@ -101,7 +101,10 @@ async fn one_fetch_reads_many_tiered_partitions_concurrently_however_small_it_is
         );
         for data in &all.partitions {
             assert_eq!(data.error, None);
-            assert_eq!(data.records[0].offset, 0);
+            match data.records.first() {
+                Some(record) => assert_eq!(record.offset, 0),
+                None => assert!(took >= COLD_FETCH_TIME_MAX, "skipped after {took:?}"),
+            }
         }
         bucket.server.clear_faults();
     }
