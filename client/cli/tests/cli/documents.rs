@@ -46,6 +46,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("", "kubectl ", "needs Kubernetes; e2e/tests/kubernetes tests the operations, not these lines"),
     ("", "headwater k8s ", "needs Kubernetes; kubernetes.rs runs it against a mock"),
     ("", "headwater context import ", "needs Kubernetes; .ci/run executes it from the README"),
+    ("", "headwater tier check ", "would contact a cloud; tier.rs runs it on a store of its own"),
     ("", "headwater cluster start ", "uses fixed ports; this test starts it on free ones"),
     ("", "headwater cluster restart ", "needs the directory of `cluster start`; local.rs runs it"),
     ("docs/clients.md", "", "needs Kafka clients; e2e/tests/kafka runs them"),
