@@ -102,7 +102,7 @@ impl Tier {
         ReadAheadPlan(plan.collect())
     }
 
-    /// Loads those parts of a plan that nobody has requested yet. Best effort.
+    /// Loads those parts of a plan that no reader has requested yet. Best effort.
     pub async fn read_ahead(&self, ReadAheadPlan(plan): ReadAheadPlan, now_ms: Clock<'_>) {
         let objects_max = (READ_AHEADS_MAX / plan.len().max(1)).max(2);
         let mut loads = Vec::new();
