@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 /// The time in which the store should take the bytes in flight: a third of a request's timeout.
 const PERIOD_MS: u64 = 10_000;
 
-/// What may be in flight while the store's rate is unknown: either is sufficient.
+/// An upload within either of these limits starts even if the store's rate is unknown.
 const UPLOADS_MIN: usize = 2;
 const WINDOW_BYTES_MIN: u64 = 4 << 20;
 
