@@ -148,6 +148,8 @@ pub struct Partition {
     /// Segments and pages of proposed manifests. Even a rejected or abandoned commit may still take
     /// effect until the head changes, so they must not be garbage collected before then.
     proposed_objects: Vec<Uuid>,
+    /// The highest end offset of the manifests that may have been written.
+    written_end: Offset,
     /// Whether a restore would prefer an uncommitted manifest, until another one is committed.
     has_newer_manifest: bool,
     compactor: Compactor,
@@ -184,6 +186,7 @@ impl Partition {
             uploads: BTreeMap::new(),
             manifest_in_flight: None,
             proposed_objects: Vec::new(),
+            written_end: Offset::ZERO,
             has_newer_manifest: false,
             compactor: Compactor::new(key, leader_epoch, head),
             replaced_garbage_at_ms: 0,
@@ -390,6 +393,15 @@ impl Partition {
         let ready = self.uploads.values().take_while(is_next);
         let uploaded: Vec<UploadedSegment> =
             ready.filter_map(|upload| upload.result.clone()).collect();
+        // A restore can use an uncommitted manifest. A shorter successor would take its records away,
+        // so wait for the uploads that repeat them.
+        let mut repeated = self.uploads.range(..self.written_end);
+        if repeated.any(|(_, upload)| upload.result.is_none()) {
+            return;
+        }
+        if let Some(last) = uploaded.last() {
+            self.written_end = self.written_end.max(last.entry.end);
+        }
         let needs_trim = self.is_trim_due(log.log_start, now.monotonic_ms);
         let rewrite = self.compactor.begin_manifest();
         let is_needed = needs_trim || self.has_newer_manifest || self.compactor.needs_pass_time();
@@ -517,6 +529,7 @@ impl Partition {
                 self.uploads.split_off(&job.start);
                 self.record_failure(&error, now, jitter);
                 if let (TierError::Local(_), Some(failure)) = (&error, &mut self.last_error) {
+                    self.written_end = self.written_end.min(job.start);
                     failure.damage = Some(Damage::Segment {
                         end: job.end_offset,
                     });

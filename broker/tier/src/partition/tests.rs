@@ -447,3 +447,26 @@ fn each_planted_bug_is_found() {
         objects_of_an_abandoned_manifest_are_kept_until_the_head_changes,
     );
 }
+
+#[test]
+fn a_manifest_is_not_shorter_than_one_whose_commit_has_failed() {
+    let parent = Some(head(1, 0, 10));
+    let (mut fixture, log) = (Fixture::new(parent), log(0, &[(10, 20), (20, 30)]));
+    for job in uploads(&fixture.plan(parent, &log, 0)) {
+        fixture.finish(&job);
+    }
+    assert_eq!(writes(&fixture.plan(parent, &log, 0)).len(), 1);
+    fixture
+        .partition
+        .on_commit_result(Some("timeout"), now(0), 0);
+    let repeated = uploads(&fixture.plan(parent, &log, 10_000));
+    fixture.finish(&repeated[0]);
+    assert!(writes(&fixture.plan(parent, &log, 10_000)).is_empty());
+    fixture.finish(&repeated[1]);
+    assert_eq!(
+        writes(&fixture.plan(parent, &log, 10_000))[0]
+            .uploaded
+            .len(),
+        2
+    );
+}
