@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, HashSet};
 use bytes::Bytes;
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
 use uuid::Uuid;
 
 use crate::error::TierError;
@@ -55,6 +56,13 @@ pub struct GcReport {
     pub has_newer_manifest: bool,
 }
 
+#[derive(Default)]
+struct References {
+    objects: HashSet<Uuid>,
+    /// Successive manifests share most pages. Each is read once for each offset from which it is live.
+    read_pages: HashSet<(Uuid, Offset)>,
+}
+
 impl Tier {
     /// Collects one partition's garbage. `now_ms` reads the local monotonic clock, and is called
     /// before each deletion.
@@ -65,7 +73,7 @@ impl Tier {
         now_ms: &(dyn Fn() -> u64 + Send + Sync),
     ) -> Result<GcReport, TierError> {
         let lowest = job.live_manifests.iter().min().copied().unwrap_or(0);
-        let mut referenced = HashSet::new();
+        let mut referenced = References::default();
         for &number in &job.live_manifests {
             let manifest = self.manifest(job.key, number).await?;
             self.add_references(&manifest, &mut referenced).await?;
@@ -73,7 +81,7 @@ impl Tier {
         let has_newer_manifest = self.add_uncommitted(job, &mut referenced).await?;
         let is_garbage = |object: PartitionObject| match object {
             PartitionObject::Segment(upload) | PartitionObject::Page(upload) => {
-                !referenced.contains(&upload) && !job.in_progress.contains(&upload)
+                !referenced.objects.contains(&upload) && !job.in_progress.contains(&upload)
             }
             PartitionObject::Manifest(number) => number < lowest,
         };
@@ -146,11 +154,21 @@ impl Tier {
     async fn add_references(
         &self,
         manifest: &Manifest,
-        referenced: &mut HashSet<Uuid>,
+        referenced: &mut References,
     ) -> Result<(), TierError> {
-        referenced.extend(manifest.pages.iter().map(|page| page.upload_id));
-        let entries = self.entries(manifest).await?;
-        referenced.extend(entries.iter().map(|entry| entry.upload_id));
+        let References {
+            objects,
+            read_pages,
+        } = referenced;
+        objects.extend(manifest.pages.iter().map(|page| page.upload_id));
+        objects.extend(manifest.entries.iter().map(|entry| entry.upload_id));
+        for page in &manifest.pages {
+            if read_pages.insert((page.upload_id, page.start.max(manifest.start))) {
+                let entries = self.page(manifest.key, page).await?;
+                let live = entries.iter().filter(|entry| entry.end > manifest.start);
+                objects.extend(live.map(|entry| entry.upload_id));
+            }
+        }
         Ok(())
     }
 
@@ -160,7 +178,7 @@ impl Tier {
     async fn add_uncommitted(
         &self,
         job: &GcJob,
-        referenced: &mut HashSet<Uuid>,
+        referenced: &mut References,
     ) -> Result<bool, TierError> {
         let Some(&number) = job.live_manifests.iter().max() else {
             return Ok(false);
@@ -250,8 +268,8 @@ impl Tier {
         Ok(true)
     }
 
-    /// Deletes at most `objects_max` objects of a deleted topic and returns their number. Fails
-    /// with [`TierError::Held`] while another cluster holds them.
+    /// Deletes at most `objects_max` objects of a deleted topic, and returns 0 if it had none left.
+    /// Fails with [`TierError::Held`] while another cluster holds them.
     pub async fn delete_topic(
         &self,
         cluster: Uuid,
@@ -261,15 +279,27 @@ impl Tier {
         now_ms: &(dyn Fn() -> u64 + Send + Sync),
     ) -> Result<usize, TierError> {
         let prefix = keys::topic_prefix(cluster, topic);
-        let listed = self
-            .store()
-            .list(&prefix, None, objects_max.min(LIST_PAGE_SIZE))
-            .await?;
+        let marker = keys::deletion_marker(cluster, topic);
+        let list = || {
+            self.store()
+                .list(&prefix, None, objects_max.min(LIST_PAGE_SIZE))
+        };
+        let mut listed = list().await?;
+        // An empty listing may be older than the topic, and a recovery could bring back a topic whose
+        // objects remain. A listing that has the marker is newer than the deletion.
+        if listed.is_empty() && cluster == self.cluster() {
+            fence.check_deletion(self, now_ms).await?;
+            self.put(&marker, Bytes::new()).await?;
+            listed = list().await?;
+            if listed.is_empty() {
+                return Ok(1);
+            }
+        }
         for ListedObject { key, .. } in &listed {
             fence.check_deletion(self, now_ms).await?;
             self.store().delete(key).await?;
         }
-        Ok(listed.len())
+        Ok(listed.iter().filter(|it| it.key != marker).count())
     }
 
     /// Returns the store's current time in milliseconds since the Unix epoch, read from the

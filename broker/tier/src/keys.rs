@@ -47,6 +47,11 @@ pub fn topic(cluster: Uuid, topic: Uuid, revision: u64) -> String {
     format!("{cluster}/{topic}/topic-{revision:020}")
 }
 
+/// Key of the temporary object that dates the listings of a deleted topic.
+pub fn deletion_marker(cluster: Uuid, topic: Uuid) -> String {
+    format!("{cluster}/{topic}/deleted")
+}
+
 /// Key of a metadata snapshot.
 pub fn snapshot(cluster: Uuid, revision: u64) -> String {
     format!("{cluster}/metadata/{revision:020}")

@@ -1,9 +1,10 @@
 //! Garbage collection of unreferenced objects.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use headwater_log::planted::{self, Bug};
-use headwater_tier::{GcJob, GcReport, TierError, keys};
+use headwater_tier::{CacheLimits, GcJob, GcReport, Tier, TierError, keys};
 use uuid::Uuid;
 
 use crate::fixture::{CLUSTER, Fixture, KEY, block_on, encoded_batches};
@@ -171,4 +172,53 @@ fn a_fenced_cluster_deletes_nothing() {
         Err(TierError::Fenced { .. })
     ));
     assert_eq!(fixture.keys(), before);
+}
+
+#[test]
+fn a_page_of_many_live_manifests_is_read_once() {
+    let mut fixture = Fixture::with_pages_of(2);
+    fixture.upload_and_commit(9, 1);
+    let no_cache = CacheLimits {
+        chunk_bytes: 0,
+        meta_bytes: 0,
+    };
+    fixture.tier = Arc::new(Tier::new(
+        Arc::new(fixture.store.clone()),
+        CLUSTER,
+        no_cache,
+    ));
+    let page = fixture
+        .keys()
+        .into_iter()
+        .find(|it| it.contains("/page/"))
+        .unwrap();
+    let earlier_reads = fixture.store.reads(&page);
+    let job = fixture.gc_job(&[6, 7, 8, 9], &[]);
+    fixture.collect_garbage(&job).unwrap();
+    assert_eq!(fixture.store.reads(&page), earlier_reads + 1);
+}
+
+#[test]
+fn a_listing_from_before_a_topic_does_not_end_its_deletion() {
+    let mut fixture = Fixture::new();
+    let (store, prefix) = (
+        fixture.store.clone(),
+        keys::topic_prefix(CLUSTER, KEY.topic),
+    );
+    store.freeze_listing(prefix.clone());
+    store.wait(1);
+    fixture.upload_and_commit(1, 1);
+    let (watch, now_ms) = (fixture.watch(), || store.now_ms());
+    let step = || {
+        block_on(
+            fixture
+                .tier
+                .delete_topic(CLUSTER, KEY.topic, 100, &watch, &now_ms),
+        )
+        .unwrap()
+    };
+    assert_ne!(step(), 0);
+    store.freeze_listing(prefix);
+    assert_eq!(step(), 2);
+    assert_eq!(fixture.keys(), [""; 0]);
 }

@@ -37,8 +37,6 @@ pub(super) struct TierCheck {
     pub(super) corrupted_in_transit: BTreeSet<String>,
     /// Objects that were damaged in the store, with their earlier contents.
     pub(super) damaged: BTreeMap<String, Bytes>,
-    /// Prefixes of which a listing was stale.
-    pub(super) stale_prefixes: BTreeSet<String>,
     /// The time at which each topic was deleted.
     pub(super) deleted_topics: BTreeMap<TopicId, u64>,
     /// The time from which no head may be committed and no object deleted, after an adoption.

@@ -197,14 +197,13 @@ impl TierWorld {
         garbage.map_or(Ok(()), |object| Err(format!("{object} is not collected")))
     }
 
-    /// The deletion of a topic's objects relies on listings, and does not wait for the writes of
-    /// other brokers. So an object may remain if it was written late, or if a listing was stale.
+    /// The deletion of a topic's objects does not wait for the writes of other brokers, so an object
+    /// may remain if it was written late.
     fn check_deleted_topics(&self) {
         for (topic, deleted_ms) in &self.check.deleted_topics {
             let prefix = keys::topic_prefix(self.check.cluster, topic.0);
             for (key, object) in self.bucket.objects(&prefix) {
-                let may_remain =
-                    object.written_ms >= *deleted_ms || self.check.stale_prefixes.contains(&prefix);
+                let may_remain = object.written_ms >= *deleted_ms;
                 assert!(may_remain, "{key} remains after the deletion of its topic");
             }
         }

@@ -136,7 +136,6 @@ impl Store for StoreClient {
             let mut as_of_ms = now_ms;
             if world.runtime.injects(TierFault::StaleListing) {
                 as_of_ms = now_ms.saturating_sub(world.runtime.within(1, LISTING_LAG_MS_MAX));
-                world.check.stale_prefixes.insert(prefix.to_owned());
             }
             Ok(world.bucket.list(prefix, after.as_deref(), limit, as_of_ms))
         })
