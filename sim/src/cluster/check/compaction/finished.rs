@@ -124,8 +124,13 @@ impl Simulation {
         let local_start = replica.map(|it| it.log().view().local_start());
         let known: BTreeMap<i64, i32> = active.iter().map(|it| (it.id, it.last_sequence)).collect();
         let (history, mut compared) = (self.check.history(key), BTreeSet::new());
+        let mut marker_epochs = BTreeMap::new();
         for batch in history.batches.values().rev().take(COMPARED_BATCHES) {
             let header = batch.header();
+            if let Some(producer) = header.producer.filter(|_| header.is_marker()) {
+                let epoch = marker_epochs.entry(producer.id).or_default();
+                *epoch = producer.epoch.max(*epoch);
+            }
             if let Some(producer) = header.producer.filter(|it| {
                 !header.is_marker() && !history.is_forgotten(batch) && compared.insert(it.id)
             }) {
@@ -139,7 +144,10 @@ impl Simulation {
                 let is_outrun = !known.contains_key(&producer.id)
                     && history.acknowledged_sequences.get(&producer.id).copied()
                         > header.last_sequence();
-                if Some(header.base_offset) < removed_end && (has_lost || is_outrun) {
+                // A truncated batch of a later epoch replaces them too. A fenced epoch has no next batch.
+                let is_fenced = !known.contains_key(&producer.id)
+                    && marker_epochs.get(&producer.id) > Some(&producer.epoch);
+                if Some(header.base_offset) < removed_end && (has_lost || is_outrun || is_fenced) {
                     continue;
                 }
                 assert_eq!(
