@@ -27,6 +27,9 @@ impl Broker {
             shortfall.uploaded_bytes_per_second,
             shortfall.growth_bytes_per_second,
         );
+        if growth == 0 {
+            return format!("{waiting}; no upload has finished recently");
+        }
         format!(
             "{waiting}; producers write {}/s, but the store takes {}/s, so the disk will be full in about {}",
             format_bytes(uploaded + growth),

@@ -31,7 +31,7 @@ impl BacklogTrend {
         self.uploaded_bytes += bytes;
     }
 
-    /// Returns the rates if uploads are late, and the tier lacks more than it did.
+    /// Returns the rates if uploads are late, and either the tier lacks more than it did or none ends.
     pub(super) fn observe(&mut self, backlog: Backlog, now_ms: u64) -> Option<Shortfall> {
         let uploaded_bytes = self.uploaded_bytes;
         let age_ms = |sample: &Sample| now_ms.saturating_sub(sample.time_ms);
@@ -59,7 +59,8 @@ impl BacklogTrend {
                 untiered(backlog).saturating_sub(untiered(first.backlog)),
             ),
         };
-        (is_late && shortfall.growth_bytes_per_second > 0).then_some(shortfall)
+        let is_stalled = uploaded_bytes == first.uploaded_bytes;
+        (is_late && (is_stalled || shortfall.growth_bytes_per_second > 0)).then_some(shortfall)
     }
 }
 
@@ -88,6 +89,19 @@ mod tests {
             assert_eq!(shortfall.uploaded_bytes_per_second, uploaded);
             assert_eq!(shortfall.growth_bytes_per_second, 100 - uploaded);
         }
+    }
+
+    #[test]
+    fn a_stalled_backlog_is_found_without_producers() {
+        let (mut trend, backlog) = (
+            BacklogTrend::default(),
+            Backlog {
+                bytes: 1,
+                ..Backlog::default()
+            },
+        );
+        let second = (0..30).find(|second| trend.observe(backlog, second * 1_000).is_some());
+        assert_eq!(second, Some(20));
     }
 
     #[test]
