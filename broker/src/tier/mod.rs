@@ -1,6 +1,7 @@
 //! The broker's side of tiered storage: the store, and the host on which the driver of
 //! `headwater-tier` runs.
 
+mod hedge;
 mod host;
 mod monitored;
 mod replica;

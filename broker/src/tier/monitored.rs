@@ -14,13 +14,15 @@ use headwater_tier::{
 };
 use tokio::time::timeout;
 
+use super::hedge::Hedger;
 use super::store::PART_BYTES;
 use crate::runtime::clock::wall_ms;
 
-/// A store that reports its results to [`TierState`].
+/// A store that reports its results to [`TierState`], and hedges its reads.
 pub(super) struct MonitoredStore {
     store: Arc<dyn Store>,
     monitor: Monitor,
+    hedger: Hedger,
 }
 
 #[derive(Clone)]
@@ -39,7 +41,11 @@ impl MonitoredStore {
             state,
             silence_tolerated,
         };
-        MonitoredStore { store, monitor }
+        MonitoredStore {
+            store,
+            monitor,
+            hedger: Hedger::default(),
+        }
     }
 }
 
@@ -117,7 +123,7 @@ impl Store for MonitoredStore {
     }
 
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
-        let read = self.store.read(key, range);
+        let read = Box::pin(self.hedger.run(|| self.store.read(key, range.clone())));
         self.monitor.request(RequestKind::Read, key, read).await
     }
 
