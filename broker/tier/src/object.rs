@@ -265,7 +265,10 @@ impl Indexer {
     }
 
     fn add_batch(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
-        if self.position >= self.last_entry_position + INDEX_INTERVAL_BYTES {
+        // A large batch starts an interval. Together with the batches before it, it might exceed a
+        // fetch, and the rest of their chunk would have to stay cached.
+        let distance = self.position - self.last_entry_position;
+        if distance > 0 && distance.max(header.size_bytes as u64) >= INDEX_INTERVAL_BYTES {
             let relative = header.base_offset.since(self.base_offset);
             // Both fit in `u32`: the segment limits guarantee it.
             self.entries.push(IndexEntry {
@@ -287,7 +290,32 @@ impl Indexer {
 
 #[cfg(test)]
 mod tests {
+    use headwater_record::{BatchBuilder, Compression, Record};
+
     use super::*;
+
+    #[test]
+    fn a_large_batch_starts_an_index_interval() {
+        let mut indexer = Indexer::new(Offset::ZERO);
+        for (offset, size) in (0..).zip([100_000, 10, 10, 100_000]) {
+            let mut builder = BatchBuilder::new(Compression::None);
+            let value = Some(vec![0; size].into());
+            builder
+                .push(&Record {
+                    value,
+                    ..Record::default()
+                })
+                .unwrap();
+            let batch = builder.build().unwrap();
+            indexer.add_batches(batch.stamped(Offset::new(offset), LeaderEpoch(0)).bytes());
+        }
+        let offsets: Vec<_> = indexer
+            .entries
+            .iter()
+            .map(|it| it.relative_offset)
+            .collect();
+        assert_eq!(offsets, [1, 3]);
+    }
 
     #[test]
     fn a_footer_round_trips_and_finds_offsets_and_times() {
