@@ -542,3 +542,38 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
     .await;
     harness.broker.stop().await.unwrap();
 }
+
+#[tokio::test]
+async fn a_nearly_full_response_does_not_try_every_partition() {
+    let mut harness = Harness::start().await;
+    harness.create("t", 6).await;
+    let mut partitions = Vec::new();
+    for (partition, size) in (0..).zip([900_000, 900_000, 1, 900_000, 900_000, 1]) {
+        let request = ProduceRequest {
+            topic: "t".to_owned(),
+            partition: Some(partition),
+            records: vec![record(&"x".repeat(size))],
+            ..ProduceRequest::default()
+        };
+        harness.producer.produce(request).await.unwrap();
+        partitions.push(v1::FetchPartition {
+            topic: "t".to_owned(),
+            partition,
+            position: Some(offset(0)),
+            ..v1::FetchPartition::default()
+        });
+    }
+    let request = v1::FetchRequest {
+        partitions,
+        max_bytes: 1_000_000,
+        ..v1::FetchRequest::default()
+    };
+    let response = harness.consumer.fetch(request).await.unwrap().into_inner();
+    let next: Vec<_> = response
+        .partitions
+        .iter()
+        .map(|it| it.next_offset)
+        .collect();
+    assert_eq!(next, [1, 0, 1, 0, 0, 0]);
+    harness.broker.stop().await.unwrap();
+}

@@ -5,19 +5,23 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::READ_NOW_PARTITIONS_MAX;
 use crate::storage::partition::tail::TailCache;
 
+/// A response is full once batches of this total size have not fitted in.
+const DISCARDED_BYTES_MAX: usize = 1 << 20;
+
 /// Reads each partition once, within `bytes_max` in total. The response holds at least one batch if
 /// any is available.
 pub(super) fn read_all(
     mut reads: Vec<PartitionRead>,
     bytes_max: usize,
 ) -> (Vec<PartitionRead>, ReadTotals) {
-    let mut total = ReadTotals::default();
+    let (mut total, mut discarded_bytes) = (ReadTotals::default(), 0);
     for read in &mut reads {
         let remaining = bytes_max.saturating_sub(total.bytes);
-        if total.bytes > 0 && remaining == 0 {
+        // A nearly full response would otherwise read a batch of every further partition in vain.
+        if total.bytes > 0 && (remaining == 0 || discarded_bytes > DISCARDED_BYTES_MAX) {
             break;
         }
-        match read_one(read, remaining, total.bytes > 0) {
+        match read_one(read, remaining, total.bytes > 0, &mut discarded_bytes) {
             Some(Ok((fetched, traffic))) => {
                 total = total.plus(traffic);
                 read.fetched = fetched;
@@ -33,6 +37,7 @@ fn read_one(
     read: &PartitionRead,
     remaining: usize,
     may_be_empty: bool,
+    discarded_bytes: &mut usize,
 ) -> Option<Result<(FetchedPartition, ReadTotals), BrokerError>> {
     let (entry, from) = read.entry.as_ref()?;
     let bytes_max = remaining.min(entry.bytes_max);
@@ -43,6 +48,9 @@ fn read_one(
             .map(|(slice, bounds)| {
                 if may_be_empty && slice.bytes.len() > bytes_max {
                     // The batch does not fit in the remaining space.
+                    if slice.bytes.len() > remaining {
+                        *discarded_bytes += slice.bytes.len();
+                    }
                     let empty = FetchedPartition::empty(*from, Some(bounds));
                     return (empty, ReadTotals::default());
                 }
