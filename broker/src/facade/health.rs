@@ -284,7 +284,8 @@ impl Broker {
             let remedy = match cause.damage {
                 None => continue,
                 Some(Damage::Object) => format!(
-                    "run `headwater tier verify {topic}`, and restore the objects that it names"
+                    "run `headwater tier verify {topic}`, and restore the objects that it names; \
+                     if it names none, the store alters new uploads"
                 ),
                 Some(Damage::Segment { .. }) if has_in_sync_follower => format!(
                     "check the disk; run `headwater broker drain {}`, so that another replica uploads",

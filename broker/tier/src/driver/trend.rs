@@ -59,7 +59,10 @@ impl BacklogTrend {
                 untiered(backlog).saturating_sub(untiered(first.backlog)),
             ),
         };
-        let is_stalled = uploaded_bytes == first.uploaded_bytes;
+        let is_stalled = self
+            .samples
+            .iter()
+            .any(|it| age_ms(it) >= PERIOD_MS_MIN && it.uploaded_bytes == uploaded_bytes);
         (is_late && (is_stalled || shortfall.growth_bytes_per_second > 0)).then_some(shortfall)
     }
 }
@@ -100,8 +103,11 @@ mod tests {
                 ..Backlog::default()
             },
         );
-        let second = (0..30).find(|second| trend.observe(backlog, second * 1_000).is_some());
-        assert_eq!(second, Some(20));
+        let second = (0..100).find(|&second| {
+            trend.record_upload(u64::from(second <= 50));
+            trend.observe(backlog, second * 1_000).is_some()
+        });
+        assert_eq!(second, Some(70));
     }
 
     #[test]
