@@ -189,10 +189,18 @@ impl History {
     pub(super) fn truncate(&mut self, end: Offset, log_start: Offset) {
         let offsets = end..std::mem::replace(&mut self.end, end);
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
-        if !offsets.is_empty() {
+        // A coordinator that has deleted all comparable records may have rewritten the state from
+        // before an earlier loss.
+        let earlier = self.losses.iter().map(|loss| loss.state_start).min();
+        let fork = earlier.filter(|_| self.is_internal && end <= log_start);
+        if !offsets.is_empty() || fork.is_some() {
             let lacks_rewrite = self.rewrite_ends.get(&log_start) > Some(&end);
             self.losses.push(Loss {
-                state_start: if lacks_rewrite { Offset::ZERO } else { end },
+                state_start: if lacks_rewrite {
+                    Offset::ZERO
+                } else {
+                    end.min(fork.unwrap_or(end))
+                },
                 offsets,
                 batches: lost.clone(),
             });

@@ -83,8 +83,15 @@ impl History {
             let mut ids = Vec::new();
             for offset in offsets {
                 let ended = &self.batches[&offset];
-                state.outcomes.insert(offset, marker.outcome);
                 let id = BatchId::of(ended);
+                // Compaction may have removed the batch before its abort marker was lost.
+                if marker.first_offset.is_none_or(|first| offset < first)
+                    && state.marked.contains(&(id, TransactionOutcome::Abort))
+                {
+                    state.outcomes.insert(offset, TransactionOutcome::Abort);
+                    continue;
+                }
+                state.outcomes.insert(offset, marker.outcome);
                 state.marked.insert((id, marker.outcome));
                 ids.push(id);
                 if marker.outcome == TransactionOutcome::Commit {
