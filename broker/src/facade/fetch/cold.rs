@@ -1,7 +1,9 @@
 //! Cold reads: fetches records from the tier when their local copy is deleted or damaged.
 
 use std::collections::VecDeque;
+use std::pin::pin;
 
+use futures::future::poll_immediate;
 use headwater_log::LogError;
 use headwater_tier::limits::CHUNK_BYTES;
 use tokio::time::Instant;
@@ -67,6 +69,8 @@ impl Broker {
         let mut queue: VecDeque<_> = cold.iter().map(|read| read.cold_range()).collect();
         queue.extend(upcoming.iter().cloned().map(Some));
         let (deadline, mut largest_bytes) = (Instant::now() + COLD_FETCH_TIME_MAX, 0);
+        // Moving the window after each read would delay a response whose chunks are all cached.
+        let mut window_read_bytes = None;
         for read in cold {
             let read_bytes = read
                 .entry
@@ -84,8 +88,20 @@ impl Broker {
             }
             if self.read_ahead_turn(read).is_none() {
                 self.read_ahead(queue.iter().flatten(), read_bytes);
+                window_read_bytes = None;
             }
-            let totals = self.read_cold_one(read, read_bytes.min(space)).await;
+            let totals = {
+                let mut reading = pin!(self.read_cold_one(read, read_bytes.min(space)));
+                let cached = poll_immediate(&mut reading).await;
+                if let Some(totals) = cached {
+                    totals
+                } else {
+                    if let Some(read_bytes) = window_read_bytes {
+                        self.read_ahead(queue.iter().skip(1).flatten(), read_bytes);
+                    }
+                    reading.await
+                }
+            };
             largest_bytes = largest_bytes.max(totals.bytes);
             if totals.bytes > space {
                 read.skip();
@@ -98,6 +114,9 @@ impl Broker {
                     .filter(|_| read.fetched.result.is_ok());
                 queue.push_back(served.map(|(key, it)| (key, read.fetched.next_offset..it.end)));
             }
+            window_read_bytes = Some(read_bytes);
+        }
+        if let Some(read_bytes) = window_read_bytes {
             self.read_ahead(queue.iter().flatten(), read_bytes);
         }
     }
