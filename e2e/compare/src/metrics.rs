@@ -33,6 +33,7 @@ pub(crate) enum Metric {
     KcatMibPerSecond,
     JavaMibPerSecond,
     JavaLocalMibPerSecond,
+    JavaLargePollMibPerSecond,
     /// Bytes from the store per byte that a reader needs.
     FetchesPerByte,
     PeakResidentMib,
@@ -82,6 +83,7 @@ impl Metric {
             Metric::KcatMibPerSecond => "with kcat",
             Metric::JavaMibPerSecond => "with Java",
             Metric::JavaLocalMibPerSecond => "Java, from the disk",
+            Metric::JavaLargePollMibPerSecond => "Java, large polls",
             Metric::FetchesPerByte => "fetches per byte",
             Metric::PeakResidentMib => "peak RSS, MiB",
             Metric::WritesPerGib => "store writes/GiB",
@@ -116,6 +118,7 @@ impl Metric {
             | Metric::KcatMibPerSecond
             | Metric::JavaMibPerSecond
             | Metric::JavaLocalMibPerSecond
+            | Metric::JavaLargePollMibPerSecond
             | Metric::UploadMibPerSecond
             | Metric::ColdReadMibPerSecond => "more",
             _ => "less",

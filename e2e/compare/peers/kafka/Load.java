@@ -146,6 +146,9 @@ public final class Load {
     properties.put("enable.auto.commit", "false");
     properties.put("auto.offset.reset", "earliest");
     properties.put("isolation.level", arguments.getOrDefault("isolation", "read_uncommitted"));
+    if (arguments.containsKey("poll-records")) {
+      properties.put("max.poll.records", arguments.get("poll-records"));
+    }
     KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(properties, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     List<TopicPartition> partitions = new ArrayList<>();
@@ -485,21 +488,23 @@ public final class Load {
       if (stored != expected) {
         throw new IllegalStateException("found " + stored + " of " + expected + " records");
       }
-      Map<Integer, Long> next = new HashMap<>();
+      long[] next = new long[ends.size()];
       long deadline = System.nanoTime() + RECEIVE_TIMEOUT.toNanos();
       while (count < expected) {
-        for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
-          if (record.offset() != next.getOrDefault(record.partition(), 0L)) {
+        var polled = consumer.poll(Duration.ofMillis(100));
+        for (ConsumerRecord<byte[], byte[]> record : polled) {
+          if (record.offset() != next[record.partition()]) {
             throw new IllegalStateException("offset " + record.offset() + " is out of order");
           }
           if (record.serializedValueSize() != recordBytes) {
             throw new IllegalStateException("offset " + record.offset() + " has the wrong size");
           }
-          next.put(record.partition(), record.offset() + 1);
+          next[record.partition()]++;
           count++;
-          deadline = System.nanoTime() + RECEIVE_TIMEOUT.toNanos();
         }
-        if (deadline < System.nanoTime()) {
+        if (!polled.isEmpty()) {
+          deadline = System.nanoTime() + RECEIVE_TIMEOUT.toNanos();
+        } else if (deadline < System.nanoTime()) {
           throw new IllegalStateException(count + " of " + expected + " records were read");
         }
       }

@@ -37,7 +37,8 @@ pub(crate) const CLOUD: Scenario = Scenario {
     description: "A store in memory takes 30 ms per read and 60 ms per write, and moves 80 MiB/s per \
          connection. A broker with 2 GiB and default tier settings uploads 2 GiB, timed until the local \
          copies are deleted. The SDK, kcat and Java then read them, each after a restart of the broker. Fetches per \
-         byte are the most of the three. Store, broker and client share the cores.",
+         byte are the most of any reader. Clients have default settings, except `max.poll.records=5000` for large \
+         polls. Store, broker and client share the cores.",
     work: Workload::Dedicated(at_full_speed),
     classes: &[],
     is_single_run: false,
@@ -46,6 +47,7 @@ pub(crate) const CLOUD: Scenario = Scenario {
         Metric::ColdReadMibPerSecond,
         Metric::KcatMibPerSecond,
         Metric::JavaMibPerSecond,
+        Metric::JavaLargePollMibPerSecond,
         Metric::JavaLocalMibPerSecond,
         Metric::FetchesPerByte,
         Metric::PeakResidentMib,
@@ -71,6 +73,11 @@ pub(crate) const CLOUD: Scenario = Scenario {
         to_floor(
             "the same with Java",
             Metric::JavaMibPerSecond,
+            Metric::ColdReadMibPerSecond,
+        ),
+        to_floor(
+            "the same with Java and large polls",
+            Metric::JavaLargePollMibPerSecond,
             Metric::ColdReadMibPerSecond,
         ),
     ],

@@ -94,6 +94,7 @@ impl TieredBroker {
             Metric::ColdReadMibPerSecond,
             Metric::KcatMibPerSecond,
             Metric::JavaMibPerSecond,
+            Metric::JavaLargePollMibPerSecond,
         ] {
             self.headwater.broker.stop();
             self.headwater.broker.restart();
@@ -137,9 +138,12 @@ impl TieredBroker {
     ) -> Result<f64> {
         let (port, started) = (self.headwater.kafka_port(0, false)?, Instant::now());
         let count = match client {
-            Metric::JavaMibPerSecond => {
-                let arguments =
+            Metric::JavaMibPerSecond | Metric::JavaLargePollMibPerSecond => {
+                let mut arguments =
                     format!("topic {COLD} records {records} record-bytes {RECORD_BYTES}");
+                if client == Metric::JavaLargePollMibPerSecond {
+                    arguments += " poll-records 5000";
+                }
                 // Its own time excludes closing the consumer, which waits for a last empty fetch.
                 let report: Value =
                     serde_json::from_str(&java.run("verify", port, None, &arguments)?)?;
