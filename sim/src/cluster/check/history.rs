@@ -76,6 +76,7 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) damaged_on: Option<MachineId>,
     /// Records below this offset may have been deleted.
     pub(in crate::cluster) deletable_end: Offset,
+    pub(super) highest_log_start: Offset,
     /// The epoch and log start of the last successful request to delete records.
     pub(super) deletion: (LeaderEpoch, Offset),
     pub(in crate::cluster) compaction: CompactionHistory,
@@ -188,6 +189,7 @@ impl History {
     /// Drops the records from `end` on. The new leader's log starts at `log_start`.
     pub(super) fn truncate(&mut self, end: Offset, log_start: Offset) {
         let offsets = end..std::mem::replace(&mut self.end, end);
+        self.highest_log_start = log_start;
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
         // A coordinator that has deleted all comparable records may have rewritten the state from
         // before an earlier loss.
@@ -246,6 +248,12 @@ impl History {
         let producer = batch.header().producer;
         let start = producer.map(|producer| (producer.id, producer.base_sequence));
         self.resume_points.extend(start);
+    }
+
+    /// Whether the batch lies below the log start of some replica.
+    pub(in crate::cluster) fn is_deleted(&self, batch: BatchId) -> bool {
+        let offset = self.offsets.get(&batch);
+        offset.is_some_and(|offset| *offset < self.highest_log_start)
     }
 
     fn is_in_gap(&self, offset: Offset) -> bool {

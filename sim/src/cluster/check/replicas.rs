@@ -45,6 +45,7 @@ impl Simulation {
         let history = self.check.history(key);
         let (view, end) = (&state.view, state.high_watermark);
         let start = view.log_start();
+        history.highest_log_start = start.max(history.highest_log_start);
         let is_deletable = start <= history.deletable_end || history.is_internal;
         assert!(is_deletable, "{id} has deleted {key:?} up to {start}");
         if let Some(epoch) = state.serving_epoch {

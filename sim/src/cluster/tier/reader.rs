@@ -97,7 +97,13 @@ impl Simulation {
             runtime.after(0, move |simulation| {
                 let now_ms = simulation.store_now_ms();
                 let (world, history) = simulation.tier_and_history(key);
-                world.check.on_read(history, request, &result, now_ms);
+                match &result {
+                    // After a loss, a transaction can be open below the tier's end.
+                    Ok(slice) if limit <= from => {
+                        assert!(slice.bytes.is_empty(), "{request:?} exceeds {limit}")
+                    }
+                    _ => world.check.on_read(history, request, &result, now_ms),
+                }
                 if let Ok(slice) = result {
                     simulation.check.counts.count("reads from the tier");
                     respond(simulation, slice);

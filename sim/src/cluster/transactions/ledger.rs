@@ -238,7 +238,9 @@ impl Simulation {
             self.check
                 .counts
                 .count("transactions: batches that have lost their marker");
-            if marker.outcome == TransactionOutcome::Abort {
+            // A leader cannot compare a deleted batch with a receipt, and no reader sees its outcome.
+            let is_deleted = self.check.history(key).is_deleted(batch);
+            if marker.outcome == TransactionOutcome::Abort || is_deleted {
                 return;
             }
         }
