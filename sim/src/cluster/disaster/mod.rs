@@ -89,7 +89,7 @@ impl Simulation {
             let is_idle = !is_early && self.rng.below(6) == 0;
             if is_idle {
                 self.recover();
-                self.run_until(self.now_ms + RECOVERY_POINT_MS);
+                self.await_idle_recovery_point();
             }
             let idle_offsets = is_idle.then(|| self.stored_offsets());
             let method = self.approach_disaster(if is_idle { 0 } else { last_part_ms });
@@ -101,6 +101,20 @@ impl Simulation {
             self.disasters.resume_ms = self.now_ms + self.rng.below(15_000);
             self.restart_tier_faults();
             self.begin_load();
+        }
+    }
+
+    /// A transaction without records can still time out, and its marker restarts the wait.
+    fn await_idle_recovery_point(&mut self) {
+        let mut earlier = None;
+        loop {
+            let keys = self.check.user_partitions().into_iter();
+            let ends: Vec<_> = keys.map(|key| self.check.committed_end(key)).collect();
+            if earlier.as_ref() == Some(&ends) {
+                return;
+            }
+            earlier = Some(ends);
+            self.run_until(self.now_ms + RECOVERY_POINT_MS);
         }
     }
 
