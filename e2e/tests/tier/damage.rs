@@ -30,7 +30,7 @@ const DAMAGE: [Damage; 3] = [
         is_found_by_quick: true,
         apply: |object| {
             let file = File::options().write(true).open(object).unwrap();
-            file.set_len(file.metadata().unwrap().len() / 2).unwrap();
+            file.set_len(IN_FIRST_RECORD).unwrap();
         },
     },
     Damage {
