@@ -400,7 +400,7 @@ pub const KAFKA_STALL_MAX: Duration = Duration::from_secs(30);
 pub const KAFKA_RESPONSES_WAITING_MAX: usize = 1_024;
 
 /// Maximum number of producer and partition pairs with a rejected batch that one Kafka connection
-/// tracks, 33 bytes each.
+/// tracks, about 64 bytes each.
 pub const KAFKA_REJECTED_PRODUCERS_MAX: usize = REQUEST_PARTITIONS_MAX;
 
 /// Maximum number of records without a key that one Kafka response lists. A compressed batch can

@@ -51,6 +51,12 @@ impl Pipeline {
             .is_some_and(|(_, next)| next == base_sequence)
     }
 
+    /// Whether an outstanding batch may come before the one with this sequence.
+    pub fn may_precede(&self, base_sequence: i32) -> bool {
+        let rejected = self.rejected_sequences;
+        self.in_flight > 0 || rejected.is_some_and(|(first, _)| first != base_sequence)
+    }
+
     /// Registers the response to the oldest batch in flight.
     pub fn complete(&mut self, base_sequence: i32, next_sequence: i32, is_retryable: bool) {
         self.in_flight -= 1;

@@ -10,7 +10,7 @@
 //! whichever broker or layer caused it. The state also tells the leader whether a producer that it
 //! does not know may resume.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 
 use headwater_core::replica::{Pipeline, PipelinePosition};
@@ -38,9 +38,9 @@ const RETRYABLE: [ErrorCode; 8] = [
 #[derive(Default)]
 pub(super) struct Pipelines {
     hasher: RandomState,
-    /// Keyed by a hash of topic, partition and producer, so that memory use does not depend on the
-    /// client-chosen length of topic names.
-    pipelines: HashMap<u64, Pipeline>,
+    /// Keyed by a hash of partition and producer, and one of the topic, so that memory use does not
+    /// depend on the client-chosen length of topic names.
+    pipelines: BTreeMap<(u64, u64), Pipeline>,
     /// Number of pipelines whose last batch was rejected.
     rejected_count: usize,
 }
@@ -58,7 +58,19 @@ impl Pipelines {
         };
         let key = self.key(topic, partition, producer);
         let pipeline = self.pipelines.entry(key).or_default();
-        pipeline.begin(producer.base_sequence)
+        let position = pipeline.begin(producer.base_sequence);
+        // A recreated topic has a new id, so the producer's previous batch may be outstanding under
+        // any other id. A retry rules that out.
+        let mut of_any_topic = self.pipelines.range((key.0, 0)..=(key.0, u64::MAX));
+        match (position, topic) {
+            (PipelinePosition::First, TopicRef::Id(_))
+                if of_any_topic
+                    .any(|(other, it)| *other != key && it.may_precede(producer.base_sequence)) =>
+            {
+                PipelinePosition::Behind
+            }
+            _ => position,
+        }
     }
 
     /// Completes a batch; call it in request order. A sequence gap is turned into a retryable error
@@ -100,8 +112,8 @@ impl Pipelines {
         self.rejected_count > KAFKA_REJECTED_PRODUCERS_MAX
     }
 
-    fn key(&self, topic: &TopicRef, partition: i32, producer: ProducerIdentity) -> u64 {
-        let key = (topic, partition, producer.id, producer.epoch);
-        self.hasher.hash_one(key)
+    fn key(&self, topic: &TopicRef, partition: i32, producer: ProducerIdentity) -> (u64, u64) {
+        let key = (partition, producer.id, producer.epoch);
+        (self.hasher.hash_one(key), self.hasher.hash_one(topic))
     }
 }

@@ -3,7 +3,8 @@
 use headwater_core::metadata::KAFKA_LEVEL;
 use headwater_proto::v1;
 use headwater_wait::{Wait, observe};
-use kafka_protocol::messages::InitProducerIdRequest;
+use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use kafka_protocol::messages::{InitProducerIdRequest, ProduceRequest};
 
 use super::raw::{RawBatch, record};
 use super::*;
@@ -157,4 +158,30 @@ async fn an_upgraded_cluster_raises_its_feature_level_for_the_1001st_producer() 
     })
     .await;
     assert_eq!(harness.broker.image().feature_level(), KAFKA_LEVEL);
+}
+
+/// The client learns the new topic's id between two batches.
+#[tokio::test]
+async fn a_batch_does_not_overtake_one_that_was_sent_to_the_deleted_topics_id() {
+    let (mut harness, mut kafka) = start(&[]).await;
+    harness.create("t", 1).await;
+    let old_id = metadata(&mut kafka, None).await.topics[0].topic_id;
+    recreate(&mut harness, "t").await;
+    let new_id = metadata(&mut kafka, None).await.topics[0].topic_id;
+    let mut send = async |topic_id, sequence| {
+        let partition = PartitionProduceData::default();
+        let partition = partition.with_records(Some(idempotent_batch(1, sequence)));
+        let topic = TopicProduceData::default()
+            .with_topic_id(topic_id)
+            .with_partition_data(vec![partition]);
+        let request = ProduceRequest::default()
+            .with_acks(-1)
+            .with_topic_data(vec![topic]);
+        let response = &kafka.call(13, &request).await.responses[0].partition_responses[0];
+        (response.error_code, response.base_offset)
+    };
+    assert_eq!(send(old_id, 2).await, (UNKNOWN_TOPIC_ID, -1));
+    assert_eq!(send(new_id, 3).await, (NOT_ENOUGH_REPLICAS, -1));
+    assert_eq!(send(new_id, 2).await, (0, 0));
+    assert_eq!(send(new_id, 3).await, (0, 1));
 }
