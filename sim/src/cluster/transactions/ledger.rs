@@ -49,6 +49,15 @@ pub(in crate::cluster) struct CoordinatorRecords {
     end: Offset,
 }
 
+/// The first marker that a coordinator has sent for a serial.
+#[derive(Clone, Copy)]
+struct SentDecision {
+    outcome: TransactionOutcome,
+    records: CoordinatorRecords,
+    /// The number of transactions that had started by then.
+    transaction_count: usize,
+}
+
 impl Transaction {
     pub(super) fn new(
         job: usize,
@@ -79,7 +88,7 @@ pub(super) struct Ledger {
     /// For a producer id and epoch, the first transaction that has had a late request.
     exempt_after: BTreeMap<(i64, i16), usize>,
     /// The outcome in the markers that coordinators have sent, by producer id and serial.
-    decisions: BTreeMap<(i64, Serial), (TransactionOutcome, CoordinatorRecords)>,
+    decisions: BTreeMap<(i64, Serial), SentDecision>,
     /// The producer ids and serials whose marker a group has confirmed.
     pub(super) ended_offsets: BTreeMap<(i64, Serial), CoordinatorRecords>,
     /// The highest serial that a partition's leader has received for a producer id.
@@ -141,9 +150,15 @@ impl Simulation {
 
     /// Checks that all markers of a serial agree, whichever coordinator sends them.
     pub(super) fn check_decision(&mut self, coordinator: PartitionIdx, decision: Decision) {
-        let new = (decision.outcome, self.committed_records(coordinator));
+        let new = SentDecision {
+            outcome: decision.outcome,
+            records: self.committed_records(coordinator),
+            transaction_count: self.transactions.ledger.transactions.len(),
+        };
         let decisions = &mut self.transactions.ledger.decisions;
-        let (outcome, records) = *decisions
+        let SentDecision {
+            outcome, records, ..
+        } = *decisions
             .entry((decision.producer.id, decision.serial))
             .or_insert(new);
         assert!(
@@ -228,6 +243,25 @@ impl Simulation {
         );
     }
 
+    /// A deposed leader that has missed a marker adds the next batch of the same producer epoch to
+    /// the open transaction. Only the marker or its receipt could separate them, and both are lost.
+    fn has_joined_predecessor(
+        &mut self,
+        key: PartitionKey,
+        marker: &Marker,
+        number: usize,
+    ) -> bool {
+        let ledger = &self.transactions.ledger;
+        let transaction = &ledger.transactions[number];
+        let decision = ledger
+            .decisions
+            .get(&(marker.producer_id, Serial(marker.serial)));
+        decision.is_some_and(|it| it.transaction_count <= number)
+            && transaction.producer.epoch == marker.producer_epoch
+            && self.check.history(key).has_lost_copy_of(marker)
+            && self.may_have_lost_decision(number)
+    }
+
     fn check_marker(&mut self, key: PartitionKey, marker: &Marker, batch: BatchId) {
         let number = self.transactions.ledger.owners[&batch];
         if self
@@ -253,7 +287,11 @@ impl Simulation {
             marker.serial != ORPHAN_SERIAL || self.may_be_lost(records),
             "{batch:?} is aborted as an orphan in {key:?}, without a loss"
         );
-        if !is_unfenced {
+        if self.has_joined_predecessor(key, marker, number) {
+            self.check
+                .counts
+                .count("transactions: batches in their predecessor after a loss");
+        } else if !is_unfenced {
             self.check_outcome(number, marker.outcome, &format!("{key:?}"));
         }
     }
@@ -321,7 +359,9 @@ impl Simulation {
             let serial = transaction
                 .offsets_serial
                 .map(|it| (transaction.producer.id, it));
-            if let Some(&(outcome, _)) = serial.and_then(|it| ledger.decisions.get(&it)) {
+            if let Some(&SentDecision { outcome, .. }) =
+                serial.and_then(|it| ledger.decisions.get(&it))
+            {
                 self.check_outcome(number, outcome, "its group");
             }
             let transaction = &self.transactions.ledger.transactions[number];

@@ -153,6 +153,12 @@ impl History {
             && lost.any(|marker| marker.producer_id == producer_id)
     }
 
+    /// Whether the log has lost a committed marker of the same transaction.
+    pub(in crate::cluster) fn has_lost_copy_of(&self, marker: &Marker) -> bool {
+        let mut lost = self.lost_batches().filter_map(Batch::marker);
+        lost.any(|it| (it.producer_id, it.serial) == (marker.producer_id, marker.serial))
+    }
+
     /// Whether a marker has given the batch this outcome, even if that marker is lost.
     fn may_have(&self, batch: &Batch, outcome: TransactionOutcome) -> bool {
         let state = &self.transactions;
