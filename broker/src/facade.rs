@@ -30,6 +30,7 @@ mod reassign;
 mod replicas;
 mod route;
 mod security;
+mod storage_quota;
 mod tier;
 mod traffic;
 mod transaction;
@@ -49,7 +50,8 @@ use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::Image;
 use headwater_core::names::TopicName;
 use headwater_core::node::Session;
-use headwater_log::Now;
+use headwater_core::security::Tenants;
+use headwater_log::{Now, ProducerMemory};
 pub(crate) use login::Credential;
 pub(crate) use nearest::nearest_follower;
 pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
@@ -71,6 +73,7 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Findings, MissingTopics};
 use crate::runtime::memory::Memory;
 use crate::runtime::metrics::Metrics;
+use crate::runtime::net::OpenConnections;
 use crate::runtime::tls::Tls;
 use crate::storage::data_dir::Storage;
 pub use crate::storage::partition::fetch::{
@@ -116,6 +119,7 @@ pub(crate) struct BrokerParts {
     pub(crate) audit: Audit,
     /// Memory budgets for requests and responses.
     pub(crate) memory: Memory,
+    pub(crate) producer_memory: Arc<ProducerMemory>,
     /// Becomes `true` when the broker starts shutting down.
     pub(crate) draining: watch::Receiver<bool>,
     /// Whether this broker can reach the metadata quorum. Updated by the task that monitors the
@@ -141,6 +145,7 @@ pub struct Broker {
     clock: Clock,
     audit: Audit,
     memory: Memory,
+    producer_memory: Arc<ProducerMemory>,
     draining: watch::Receiver<bool>,
     quorum_contact: watch::Sender<QuorumConnectivity>,
     shared: SharedState,
@@ -152,6 +157,9 @@ struct SharedState {
     /// Serializes timestamp lookups on disk. Lookups in the tier are queued separately, because
     /// they have a time limit and a disk lookup may read for a long time.
     timestamp_lookup_lock: Arc<Mutex<()>>,
+    starved_reads: fetch::StarvedReads,
+    storage_usage: storage_quota::StorageUsage,
+    connections: OpenConnections,
     decode_permits: fetch::DecodePermits,
     search_permits: last_records::SearchPermits,
     validation_permits: validate::ValidationPermits,
@@ -188,6 +196,7 @@ impl Broker {
             clock: parts.clock,
             audit: parts.audit,
             memory: parts.memory,
+            producer_memory: parts.producer_memory,
             draining: parts.draining,
             quorum_contact: parts.quorum_contact,
             shared: SharedState::default(),
@@ -197,6 +206,19 @@ impl Broker {
     /// The configured limits on requests and streams.
     pub fn limits(&self) -> &Limits {
         &self.settings.limits
+    }
+
+    pub(crate) fn memory(&self) -> &Memory {
+        &self.memory
+    }
+
+    /// The connections of the client listeners.
+    pub(crate) fn connections(&self) -> &OpenConnections {
+        &self.shared.connections
+    }
+
+    pub(crate) fn tenants(&self) -> Arc<Tenants> {
+        self.memory.groups.tenants.update(self.image().security())
     }
 
     /// The namespace of topics and groups that are named without one.

@@ -12,6 +12,6 @@ pub(crate) mod log_limit;
 pub mod memory;
 pub mod metrics;
 pub mod net;
-pub(crate) mod platform;
+pub mod platform;
 pub(crate) mod secret;
 pub mod tls;

@@ -5,6 +5,7 @@ mod operations;
 mod partitions;
 mod reporter;
 mod security;
+mod security_options;
 mod transactions;
 
 use futures::future::select_all;
@@ -15,6 +16,7 @@ use tonic::{Response, Status};
 
 pub use groups::ResetTo;
 pub use operations::ResumedCleanup;
+pub use security_options::{ClaimMapping, SecurityOptions};
 
 use crate::brokers::Brokers;
 use crate::error::Error;

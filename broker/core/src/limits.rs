@@ -169,6 +169,8 @@ pub const SECURITY_CHANGES_MAX: usize = 2_000;
 pub const ISSUERS_MAX: usize = 16;
 /// Maximum keys of one issuer.
 pub const ISSUER_KEYS_MAX: usize = 100;
+/// Maximum number of an issuer's audiences. With `client_id` in place of `aud`, each client is one.
+pub const ISSUER_AUDIENCES_MAX: usize = 64;
 /// Maximum size of the PEM text with an issuer's CAs.
 pub const ISSUER_CA_BYTES_MAX: usize = 16 << 10;
 /// Age at which an issuer's keys are fetched again, and at which unchanged keys are stored again.

@@ -133,6 +133,11 @@ impl TopicName {
         TopicName(Arc::from(TopicName::GROUPS))
     }
 
+    /// Returns the start of the range of names with this prefix. It need not be a valid name.
+    pub(crate) fn lower_bound(prefix: &str) -> TopicName {
+        TopicName(prefix.into())
+    }
+
     /// Returns the name under which Kafka clients, which have no namespaces, see the topic.
     pub fn for_kafka(&self, default_namespace: &str) -> String {
         if self.namespace() == default_namespace {

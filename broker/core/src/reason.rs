@@ -153,7 +153,8 @@ reasons! {
     UnknownProducer "UNKNOWN_PRODUCER" Precondition No,
         "the partition has no state of this producer and the sequence is not 0", "";
     TooManyProducers "TOO_MANY_PRODUCERS" Limit Later,
-        "the partition has too many active producers", "";
+        "the partition has too many active producers, or the memory for its tenant's producers is full",
+        "reuse producers, or raise memory.limit_bytes";
     TooManyUnacked "TOO_MANY_UNACKED" Limit Soon,
         "one producer has more than 16 unacknowledged batches in the partition", "";
     CreditExceeded "CREDIT_EXCEEDED" Limit After("on a new stream"),
@@ -239,11 +240,14 @@ reasons! {
         "the password, the token or the client certificate is rejected", "";
     SessionEnded "SESSION_ENDED" Unauthenticated Soon,
         "the credential of an open stream has expired or was revoked", "log in again";
+    StorageQuotaExceeded "STORAGE_QUOTA_EXCEEDED" Limit Later,
+        "the namespace's logs on the partition's leader have reached its storage quota",
+        "shorten the retention, delete records, or raise the quota";
     Throttled "THROTTLED" Limit Soon,
-        "too many Produce calls of one principal are waiting for its quota",
+        "too many calls of one principal or tenant are in progress",
         "send fewer calls at a time, or use a produce stream";
     TooManyConnections "TOO_MANY_CONNECTIONS" Limit Later,
-        "the principal or its namespace has reached its quota of connections",
+        "the principal or its namespace has reached its quota or its share of connections",
         "close others, or raise the quota";
     ClusterNotFormed "CLUSTER_NOT_FORMED" Unavailable After("once it is formed"),
         "the data directory belongs to no cluster", "";

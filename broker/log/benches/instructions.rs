@@ -147,6 +147,7 @@ fn log(directory: &Path) -> Log {
         retention_bytes: None,
         index_interval_bytes: 4096,
         producers_max: 1000,
+        producer_share: None,
         compaction: None,
     };
     let key = PartitionKey {

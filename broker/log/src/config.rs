@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use crate::ProducerShare;
 use crate::compact::CompactionConfig;
 use crate::limits::{COMPACTION_ROLL_MS_MIN, RETENTION_ROLL_MS_MIN};
 
@@ -51,6 +52,8 @@ pub struct LogConfig {
     pub index_interval_bytes: u32,
     /// Maximum number of producers whose sequence numbers are tracked.
     pub producers_max: usize,
+    /// `None` limits producers only by their number.
+    pub producer_share: Option<ProducerShare>,
     /// Set if the topic is compacted, on this disk or in the tier.
     pub compaction: Option<CompactionConfig>,
 }

@@ -105,3 +105,16 @@ pub(crate) const SEGMENT_ABORTS_MAX: usize = 16 * 1024;
 
 /// The abort index of a sealed segment stays in memory if it has at most this many entries.
 pub(crate) const ABORTS_CACHED_MAX: usize = 64;
+
+/// Target memory of one idle partition, with [`PRODUCERS_ADMITTED_MIN`] producers.
+pub const IDLE_PARTITION_BYTES: usize = 8 << 10;
+
+/// A partition accepts this many producers even if their memory is full.
+pub const PRODUCERS_ADMITTED_MIN: usize = 8;
+
+/// Memory of one producer in one partition, with its newest batch.
+pub const PRODUCER_BYTES: usize = 200;
+/// Memory of each older batch of a producer.
+pub(crate) const PRODUCER_BATCH_BYTES: usize = 40;
+/// Memory of a producer's last marker.
+pub(crate) const LAST_MARKER_BYTES: usize = 100;

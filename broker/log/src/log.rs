@@ -9,6 +9,7 @@ use crate::error::is_full;
 use crate::files::{self, APPEND_TIMES, STATE};
 use crate::jobs::{EpochJob, SyncJob, UnsyncedRange};
 use crate::limits::BATCH_BYTES_MAX;
+use crate::producer_memory::ProducerAccount;
 use crate::producers::{ActiveProducer, ProducerCheck, Producers};
 use crate::segment::Segment;
 use crate::shared::Shared;
@@ -50,6 +51,7 @@ pub struct Log {
     /// The epoch under which appends are allowed.
     pub(crate) writable_epoch: Option<LeaderEpoch>,
     pub(crate) producers: Producers,
+    pub(crate) producer_account: Option<ProducerAccount>,
     /// The damaged ranges whose batches `producers` may lack.
     pub(crate) unreplayed: Vec<Range<Offset>>,
     pub(crate) append_times: AppendTimes,
@@ -117,6 +119,10 @@ impl Log {
     pub fn set_config(&mut self, config: LogConfig) {
         if config.compaction != self.config.compaction {
             self.cancel_pass();
+        }
+        if config.producer_share != self.config.producer_share {
+            self.producer_account = config.producer_share.clone().map(ProducerAccount::new);
+            self.account_producers();
         }
         self.config = config;
     }
@@ -223,18 +229,25 @@ impl Log {
     /// Checks a batch against the producer state before it is appended. Pure.
     pub fn check_producer(&self, batch: &Batch, now: Now) -> ProducerCheck {
         let header = batch.header();
+        let producer = header.producer.filter(|_| !header.is_control());
+        if producer.is_some_and(|it| self.may_have_evicted(it.id, now)) {
+            return ProducerCheck::TooManyProducers {
+                max: self.producer_count(),
+            };
+        }
         self.producers
-            .check(header, self.config.producers_max, now.wall_ms)
+            .check(header, self.config.producers_max, now.wall_ms, || {
+                self.has_producer_memory()
+            })
+    }
+
+    pub fn producer_count(&self) -> usize {
+        self.producers.count()
     }
 
     /// Returns the producers known to this log, in no particular order.
     pub fn active_producers(&self) -> Vec<ActiveProducer> {
         self.producers.active()
-    }
-
-    /// Frees the state of idle producers. Call it periodically.
-    pub fn expire_producers(&mut self, now: Now) {
-        self.producers.expire(self.end, now.monotonic_ms);
     }
 
     /// Stamps a batch with its offset and epoch and appends it, rolling the segment first if due.
@@ -292,6 +305,7 @@ impl Log {
         let append_time_ms = self.record_append_time(header.base_offset, now);
         self.producers
             .apply(&header, marker, self.config.producers_max, append_time_ms);
+        self.account_producers();
         Ok(AppendedBatch {
             base_offset: header.base_offset,
             last_offset: header.last_offset(),

@@ -4,7 +4,8 @@ use crate::append_times::AppendedBatch;
 use crate::files::FieldReader;
 use crate::frame::{frame, unframe};
 use crate::limits::{
-    PRODUCER_BATCHES_MAX, PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN, PRODUCERS_RETAINED_MIN,
+    LAST_MARKER_BYTES, PRODUCER_BATCH_BYTES, PRODUCER_BATCHES_MAX, PRODUCER_BYTES,
+    PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN,
 };
 use crate::transactions::Transactions;
 use headwater_record::{BatchHeader, Marker, Offset, ProducerIdentity};
@@ -50,10 +51,10 @@ pub enum ProducerCheck {
         /// Whether the producer could be added without evicting a recently active producer.
         has_capacity: bool,
     },
-    /// The producer is new, the limit is reached, and no known producer has been idle long enough
-    /// to evict.
+    /// The producer is new, and their memory is full, or their number is at its limit and none has
+    /// been idle long enough to evict.
     TooManyProducers {
-        /// Maximum number of producers per partition.
+        /// The current number of producers.
         max: usize,
     },
 }
@@ -177,6 +178,26 @@ impl Producers {
         self.by_id.is_empty() && self.transactions.is_empty()
     }
 
+    pub(crate) fn count(&self) -> usize {
+        self.by_id.len()
+    }
+
+    pub(crate) fn may_have_forgotten(&self, id: i64) -> bool {
+        Some(id) <= self.expired_id_max && !self.by_id.contains_key(&id)
+    }
+
+    /// Estimates the memory. The coordinators limit that of open transactions.
+    pub(crate) fn bytes(&self) -> usize {
+        self.by_id.len() * PRODUCER_BYTES
+            + self.older_batch_count * PRODUCER_BATCH_BYTES
+            + self.transactions.marker_count() * LAST_MARKER_BYTES
+    }
+
+    /// Returns the offset of each producer's newest batch, in ascending order.
+    pub(crate) fn newest_offsets(&self) -> impl Iterator<Item = Offset> {
+        self.by_recency.iter().map(|(offset, _)| *offset)
+    }
+
     pub(crate) fn active(&self) -> Vec<ActiveProducer> {
         let active = |(id, producer): (&i64, &Producer)| ActiveProducer {
             id: *id,
@@ -241,6 +262,7 @@ impl Producers {
         header: &BatchHeader,
         producers_max: usize,
         wall_ms: i64,
+        has_memory: impl FnOnce() -> bool,
     ) -> ProducerCheck {
         let Some(identity) = identity(header) else {
             return ProducerCheck::Fresh;
@@ -251,7 +273,7 @@ impl Producers {
             return ProducerCheck::Fenced { current_epoch };
         }
         let Some(producer) = self.by_id.get(&identity.id) else {
-            return self.check_new(identity, producers_max, wall_ms);
+            return self.check_new(identity, producers_max, wall_ms, has_memory());
         };
         if identity.epoch < producer.epoch {
             return ProducerCheck::Fenced {
@@ -290,6 +312,7 @@ impl Producers {
         identity: ProducerIdentity,
         producers_max: usize,
         wall_ms: i64,
+        has_memory: bool,
     ) -> ProducerCheck {
         let is_expired = |producer: &Producer| {
             wall_ms.saturating_sub(producer.idle_since_ms()) >= PRODUCER_IDLE_MS_MIN
@@ -298,10 +321,14 @@ impl Producers {
             .by_recency
             .first()
             .and_then(|(_, id)| self.by_id.get(id));
-        let has_capacity = self.by_id.len() < producers_max || oldest.is_some_and(is_expired);
+        let has_capacity = if self.count() < producers_max {
+            has_memory
+        } else {
+            oldest.is_some_and(is_expired)
+        };
         match identity.base_sequence {
             0 if has_capacity => ProducerCheck::Fresh,
-            0 => ProducerCheck::TooManyProducers { max: producers_max },
+            0 => ProducerCheck::TooManyProducers { max: self.count() },
             _ => ProducerCheck::Unknown {
                 may_have_expired: Some(identity.id) <= self.expired_id_max,
                 has_capacity,
@@ -360,12 +387,12 @@ impl Producers {
         self.older_batch_count += producer.batches.len();
         producer.batches.push_back(batch);
         self.by_recency.insert((batch.base_offset, identity.id));
-        self.trim_history();
+        self.trim_history(PRODUCER_HISTORY_MAX);
     }
 
-    /// Reduces the least recent producers to their newest batch, until the history is within its limit.
-    fn trim_history(&mut self) {
-        if self.older_batch_count <= PRODUCER_HISTORY_MAX {
+    /// Reduces the least recent producers to their newest batch, until `count_max` older batches remain.
+    fn trim_history(&mut self, count_max: usize) {
+        if self.older_batch_count <= count_max {
             return;
         }
         for (offset, id) in self.by_recency.range((self.trimmed_below, i64::MIN)..) {
@@ -374,10 +401,36 @@ impl Producers {
                 producer.batches = VecDeque::from([*producer.newest()]);
             }
             self.trimmed_below = *offset;
-            if self.older_batch_count <= PRODUCER_HISTORY_MAX {
+            if self.older_batch_count <= count_max {
                 return;
             }
         }
+    }
+
+    /// Drops older batches of the least recent producers. A retry of one is then out of order.
+    pub(crate) fn shrink_history_by(&mut self, bytes: usize, batches_min: usize) {
+        let surplus = bytes.div_ceil(PRODUCER_BATCH_BYTES);
+        self.trim_history(
+            self.older_batch_count
+                .saturating_sub(surplus)
+                .max(batches_min),
+        );
+    }
+
+    /// Drops the least recent markers and producers.
+    pub(crate) fn shrink_to(&mut self, bytes_max: usize) {
+        let surplus = |state: &Producers, item_bytes: usize| {
+            state.bytes().saturating_sub(bytes_max).div_ceil(item_bytes)
+        };
+        let markers = self
+            .transactions
+            .marker_count()
+            .saturating_sub(surplus(self, LAST_MARKER_BYTES));
+        let markers_min = bytes_max / (PRODUCER_BYTES + LAST_MARKER_BYTES);
+        self.transactions
+            .evict_markers(markers.max(markers_min), Offset::MAX);
+        let producers = self.count().saturating_sub(surplus(self, PRODUCER_BYTES));
+        self.evict(producers.max(1), Offset::MAX);
     }
 
     /// Evicts the least recent producers whose newest batch is below `below`, until `count_max` remain.
@@ -395,18 +448,17 @@ impl Producers {
     }
 
     /// Evicts producers that this process has observed to be idle for [`PRODUCER_IDLE_MS_MIN`], but
-    /// always keeps the [`PRODUCERS_RETAINED_MIN`] most recent ones. Idle time is measured on the
+    /// always keeps the `retained` most recent ones. Idle time is measured on the
     /// monotonic clock and not from stored append times, because a crash can lose those.
-    pub(crate) fn expire(&mut self, log_end: Offset, monotonic_ms: u64) {
-        if self.by_id.len().max(self.transactions.marker_count()) <= PRODUCERS_RETAINED_MIN {
+    pub(crate) fn expire(&mut self, retained: usize, log_end: Offset, monotonic_ms: u64) {
+        if self.by_id.len().max(self.transactions.marker_count()) <= retained {
             self.idle_sample = None;
             return;
         }
         let (below, since_ms) = *self.idle_sample.get_or_insert((log_end, monotonic_ms));
         if monotonic_ms.saturating_sub(since_ms) >= PRODUCER_IDLE_MS_MIN.unsigned_abs() {
-            self.evict(PRODUCERS_RETAINED_MIN, below);
-            self.transactions
-                .evict_markers(PRODUCERS_RETAINED_MIN, below);
+            self.evict(retained, below);
+            self.transactions.evict_markers(retained, below);
             self.idle_sample = Some((log_end, monotonic_ms));
         }
     }

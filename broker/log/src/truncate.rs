@@ -179,6 +179,7 @@ impl Log {
         };
         let replayed = replay.producers(&snapshots, self.end)?;
         self.producers = replayed.producers;
+        self.account_producers();
         self.unreplayed.retain(|it| it.start < replayed.from);
         for range in replayed.skipped {
             self.shared.add_damage(range.clone());

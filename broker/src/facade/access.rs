@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Image, Topic};
-use headwater_core::security::Security;
+use headwater_core::security::{Permission, Security};
 use headwater_log::PartitionKey;
 
 use super::Broker;
@@ -48,6 +48,7 @@ impl Broker {
             principal: principal.to_string(),
             action: action.name(),
             kind: resource.kind(),
+            has_deny_rule: matches!(permission, Permission::Rule(..)),
             resource: resource.to_string(),
         })
     }

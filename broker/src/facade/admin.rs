@@ -74,6 +74,13 @@ impl Broker {
     ) -> Result<Topic, BrokerError> {
         let name = self.topic_name("topic.name", &plan.name)?;
         self.authorize(principal, Action::Create, Resource::Topic(&name))?;
+        // The topic would take a Kafka name that belongs to a tenant.
+        let owned = name.colliding_name(self.default_namespace());
+        if let Some(owned) = owned.filter(|it| {
+            self.tenants().contains(it.namespace()) && self.image().topic(&name).is_none()
+        }) {
+            self.authorize(principal, Action::Create, Resource::Topic(&owned))?;
+        }
         let partitions = plan.partitions.unwrap_or_else(|| self.default_partitions());
         let create = |image: &Image| {
             // Skip the partition limit if the topic exists, so that the client gets "already
@@ -151,7 +158,10 @@ impl Broker {
             return Err(Rejected::RevisionMismatch { expected, actual }.into());
         }
         let requested_partitions = change.partitions.unwrap_or_default() as usize;
-        self.check_partition_limit(requested_partitions.saturating_sub(topic.partitions.len()))?;
+        let added = requested_partitions.saturating_sub(topic.partitions.len());
+        self.check_partition_limit(added)?;
+        self.image()
+            .check_partition_quota(&topic.name, added as u32, self.default_namespace())?;
         // Omit the replication factor if it is unchanged. A cluster at an older feature level
         // cannot change it, but must still accept a request that repeats the current value.
         let replication_factor = change
@@ -203,6 +213,7 @@ impl Broker {
                 return Err(BrokerError::invalid("assignments", message));
             }
             self.check_partition_limit(added)?;
+            image.check_partition_quota(&topic.name, added as u32, self.default_namespace())?;
             Ok(Command::UpdateTopic(UpdateTopic {
                 id: topic.id,
                 expected_revision: topic.revision,

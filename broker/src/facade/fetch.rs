@@ -4,6 +4,7 @@ mod cold;
 mod decode;
 mod dense;
 mod hot;
+mod memory;
 mod multi_leader;
 mod progress;
 mod tier;
@@ -17,14 +18,16 @@ use futures::future::join_all;
 use headwater_core::metadata::{RepairAction, ReplicaHealth};
 use headwater_log::LogError;
 use headwater_record::Offset;
+pub(super) use memory::StarvedReads;
 use tokio::time::{Instant, timeout_at};
 
+use self::memory::Reserve;
 use self::progress::FetchProgress;
 use super::{Broker, Route, blocking};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::runtime::limits::FETCH_GAP_READS_MAX;
-use crate::runtime::memory::{ResponseMemory, SessionMemory};
+use crate::runtime::memory::{ResponseMemory, Tenant};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadFormat};
 use crate::storage::partition::read::{ColdRange, PartitionRef, ResolvedPosition};
@@ -87,6 +90,13 @@ impl PartitionRead {
                 headwater_record::headers(batches).any(|header| dense::is_compacted(&header))
             }
             _ => false,
+        }
+    }
+
+    /// Drops the records, so that the next read starts at the same offset.
+    fn discard(&mut self) {
+        if let (Some((_, from)), Ok(_)) = (&self.entry, &self.fetched.result) {
+            self.fetched = FetchedPartition::empty(*from, self.fetched.bounds);
         }
     }
 
@@ -156,42 +166,44 @@ impl Broker {
     /// Fetches records, waiting for more if fewer than `bytes_min` are available.
     pub async fn fetch(
         &self,
+        tenant: &Tenant,
         mut request: FetchRequest,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
-        let bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
-        let memory;
-        (request.bytes_max, memory) = self.memory.responses.take(bytes_max);
+        request.bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
+        let (bytes_max, batch_bytes_max) = (request.bytes_max, self.batch_bytes_max(&request));
+        let reserve = || {
+            self.memory
+                .responses
+                .take(tenant, bytes_max, batch_bytes_max)
+        };
+        let reader = request.reader.clone();
         let mut routes = request
             .entries
             .iter()
             .flatten()
             .map(|entry| &entry.partition);
-        if routes.any(|route| matches!(route, Route::Remote(_))) {
-            self.fetch_from_leaders(request, memory).await
+        let (fetched, mut memory) = if routes.any(|route| matches!(route, Route::Remote(_))) {
+            Box::pin(self.fetch_from_leaders(request, &reserve)).await
         } else {
-            self.fetch_local(request.into_local(), memory).await
-        }
-    }
-
-    /// Reserves `bytes` for a fetch session, and returns whether they were free.
-    pub(crate) fn resize_session(&self, held: &mut SessionMemory, bytes: usize) -> bool {
-        self.memory.responses.resize_session(held, bytes)
+            self.fetch_local(request.into_local(), &reserve).await
+        };
+        memory.await_reader(&reader);
+        (fetched, memory)
     }
 
     /// Fetches from partitions that this broker leads, or serves as a follower.
     async fn fetch_local(
         &self,
         request: FetchRequest<PartitionRef>,
-        mut memory: ResponseMemory,
+        reserve: Reserve<'_>,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
         let FetchRequest {
             entries,
             bytes_min,
-            bytes_max: requested_bytes_max,
             wait,
             format,
-            reader,
             upcoming,
+            ..
         } = request;
         let deadline = Instant::now() + wait.min(self.settings.limits.fetch_wait_max);
         let mut draining = self.draining();
@@ -200,8 +212,7 @@ impl Broker {
         // Partitions that have no waiter registered, so their next update would not wake this
         // fetch.
         let mut unwatched: Vec<usize> = (0..reads.len()).collect();
-        let (mut bytes_max, mut gap_reads) = (requested_bytes_max, 0);
-        let has_reservation = memory.bytes() > 0;
+        let ((mut bytes_max, mut memory), mut gap_reads) = (reserve(), 0);
         loop {
             let mut traffic = match hot::read_now(&mut reads, bytes_max, &self.shared.tail_cache) {
                 Some(traffic) => traffic,
@@ -210,6 +221,7 @@ impl Broker {
                     let needs_disk = reads.iter().any(|read| read.cold_range().is_none());
                     let read = move || hot::read_all(reads, bytes_max);
                     (reads, traffic) = if needs_disk {
+                        let _permit = self.shared.starved_reads.admit(&memory).await;
                         blocking(read).await
                     } else {
                         read()
@@ -233,14 +245,23 @@ impl Broker {
                 progress.add(fetched, entry.as_ref().map_or(0, |(it, _)| it.bytes_max));
             }
             if progress.is_complete() || failed || is_expired {
-                self.metrics
-                    .observe_fetch(traffic.records, traffic.batches, traffic.bytes);
-                if reads.iter().any(|read| read.needs_decoding(format)) {
-                    (reads, memory) = self
-                        .decode_reads(reads, format, bytes_max, memory, &reader)
+                let (responses, mut bytes) = (&self.memory.responses, traffic.bytes);
+                let mut is_covered = bytes <= memory.bytes() || responses.cover(&mut memory, bytes);
+                if is_covered && reads.iter().any(|read| read.needs_decoding(format)) {
+                    (reads, bytes) = self
+                        .decode_reads(reads, format, bytes_max, memory.bytes())
                         .await;
+                }
+                is_covered = is_covered && responses.cover(&mut memory, bytes);
+                if is_covered {
+                    self.metrics
+                        .observe_fetch(traffic.records, traffic.batches, traffic.bytes);
                 } else {
-                    memory.shrink_to(traffic.bytes);
+                    reads.iter_mut().for_each(PartitionRead::discard);
+                    if self.wait_for_memory(&mut memory, bytes).await {
+                        bytes_max = bytes_max.min(bytes);
+                        continue;
+                    }
                 }
                 let fetched = reads.into_iter().map(|read| self.finish_read(read));
                 return (fetched.collect(), memory);
@@ -248,17 +269,13 @@ impl Broker {
             memory.release_cold();
             if unwatched.is_empty() {
                 // A few idle consumers would otherwise hold the whole budget.
-                let releases_memory = has_reservation && traffic.bytes == 0;
-                if releases_memory {
-                    memory.shrink_to(0);
-                }
+                reads.iter_mut().for_each(PartitionRead::discard);
+                memory.release();
                 tokio::select! {
                     updated = timeout_at(deadline, waiter.updated()) => unwatched = updated.unwrap_or_default(),
                     _ = draining.changed() => {}
                 }
-                if releases_memory {
-                    (bytes_max, memory) = self.memory.responses.take(requested_bytes_max);
-                }
+                (bytes_max, memory) = reserve();
             } else {
                 // An update that arrived between the read and this registration does not wake the
                 // waiter. The loop therefore reads once more before it waits.

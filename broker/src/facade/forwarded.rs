@@ -8,16 +8,16 @@ use headwater_core::replica::OrderStream;
 use headwater_core::transaction::{Decision, Receipt, TransactionError};
 use headwater_log::PartitionKey;
 use headwater_record::Batch;
-use tokio::sync::OwnedSemaphorePermit;
 
 use super::{Broker, ProduceRequest, Route};
 use crate::peer::forward::{AppendOptions, CoordinatorRequest, ForwardHandler};
+use crate::runtime::memory::Reservation;
 use crate::storage::partition::read::PartitionRef;
 use crate::storage::partition::reply::ReplyRoute;
 
 #[tonic::async_trait]
 impl ForwardHandler for Broker {
-    async fn reserve(&self, bytes: usize) -> OwnedSemaphorePermit {
+    async fn reserve(&self, bytes: usize) -> Reservation {
         self.memory.forwarded.take(bytes).await
     }
 
@@ -31,7 +31,7 @@ impl ForwardHandler for Broker {
         batch: Batch,
         options: AppendOptions,
         route: ReplyRoute,
-        memory: OwnedSemaphorePermit,
+        memory: Reservation,
     ) {
         let request = ProduceRequest {
             partition: Route::Local(partition),

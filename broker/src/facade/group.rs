@@ -10,7 +10,7 @@ mod view;
 pub use classic::ClassicJoin;
 use headwater_core::group::limits::GROUP_NAME_BYTES_MAX;
 use headwater_core::group::{
-    self, GroupDescription, GroupKey, KeyError, Lookup, MemberId, Request, Response,
+    self, GroupKey, GroupSummary, KeyError, Lookup, MemberId, Request, Response,
 };
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
@@ -24,8 +24,9 @@ pub use view::{GroupView, Lag, PartitionView};
 use super::Broker;
 use crate::group::AssignmentWatch;
 use crate::peer::forward::CoordinatorRequest;
-use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::auth::{Action, Principal, Resource, ResourceKind};
 use crate::runtime::error::BrokerError;
+use crate::runtime::limits::LIST_PAGE_SIZE_MAX;
 
 impl Broker {
     /// Parses a group name. An empty namespace selects the default one.
@@ -156,21 +157,30 @@ impl Broker {
         namespace: Option<&str>,
         after: Option<&GroupKey>,
         max: usize,
-    ) -> Result<Vec<GroupDescription>, BrokerError> {
+    ) -> Result<Vec<GroupSummary>, BrokerError> {
+        if !self
+            .image()
+            .security()
+            .may_describe_any(&principal.identity(), ResourceKind::Group)
+        {
+            return Ok(Vec::new());
+        }
         let (mut visible, mut after) = (Vec::new(), after.cloned());
         loop {
-            let wanted = max - visible.len();
+            // Small pages would take many rounds to pass the groups of other tenants.
+            let wanted = max.max(LIST_PAGE_SIZE_MAX);
             let groups = self
                 .all_groups(principal, namespace, after.as_ref(), wanted)
                 .await?;
             let is_last = groups.len() < wanted;
-            after = groups.last().map(|group| group.summary.key.clone());
+            after = groups.last().map(|group| group.key.clone());
             visible.extend(
-                groups.into_iter().filter(|group| {
-                    self.may_describe(principal, Resource::Group(&group.summary.key))
-                }),
+                groups
+                    .into_iter()
+                    .filter(|group| self.may_describe(principal, Resource::Group(&group.key))),
             );
-            if is_last || visible.len() == max {
+            if is_last || visible.len() >= max {
+                visible.truncate(max);
                 return Ok(visible);
             }
         }
@@ -183,7 +193,7 @@ impl Broker {
         namespace: Option<&str>,
         after: Option<&GroupKey>,
         max: usize,
-    ) -> Result<Vec<GroupDescription>, BrokerError> {
+    ) -> Result<Vec<GroupSummary>, BrokerError> {
         if self.image().groups_topic().is_none() {
             return Ok(Vec::new());
         }
@@ -204,10 +214,10 @@ impl Broker {
         let mut groups = Vec::new();
         for response in futures::future::try_join_all(lists).await? {
             if let Response::Groups(page) = response {
-                groups.extend(page);
+                groups.extend(page.into_iter().map(|it| it.summary));
             }
         }
-        groups.sort_by(|a, b| a.summary.key.cmp(&b.summary.key));
+        groups.sort_by(|a, b| a.key.cmp(&b.key));
         groups.truncate(max);
         Ok(groups)
     }

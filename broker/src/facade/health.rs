@@ -4,6 +4,7 @@ mod backlog;
 mod offline_commands;
 mod recovery_point;
 mod resolve;
+mod tenants;
 mod transactions;
 
 use std::sync::Arc;
@@ -107,6 +108,7 @@ impl Broker {
             findings.extend(tls.findings(self.clock.now().wall_ms));
         }
         findings.extend(self.security_findings());
+        findings.extend(self.tenant_findings());
         findings.extend(
             self.cluster_findings()
                 .into_iter()

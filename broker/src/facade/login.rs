@@ -1,10 +1,12 @@
 //! Checks credentials, and starts and ends sessions.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use futures::future::OptionFuture;
 use headwater_auth::scram::{Challenge, ClientFirst};
 use headwater_auth::{AuthError, Mechanism, Token, Verifier};
 use headwater_core::security::{Identity, LoginError, PrincipalName, Proof};
@@ -33,7 +35,7 @@ pub(crate) enum Credential<'a> {
     },
     Token {
         token: &'a [u8],
-        /// The name that the client claims, which must be its principal.
+        /// The name that the client claims, which must be its principal or its subject.
         authorization: Option<&'a str>,
     },
     Malformed(AuthError),
@@ -66,10 +68,11 @@ impl Broker {
             } => (mechanism.name(), challenge.user()),
             Credential::Token { .. } => ("token", ""),
         };
+        let claimed = claimed_identity(client, &credential);
         let verified = self.verify_credential(client, credential).await;
         let (image, now_ms) = (self.image(), self.now().wall_ms);
         let security = image.security();
-        let verified = verified.and_then(|it| security.check_session(&it, now_ms).map(|()| it));
+        let verified = verified.and_then(|it| self.check_identity(&it).map(|()| it));
         let event = |principal: String| {
             AuditEvent::new(AuditKind::Login, principal, client, method.to_owned())
         };
@@ -83,6 +86,7 @@ impl Broker {
                     .filter(|it| security.account(it).is_some());
                 self.audit(security, || AuditEvent {
                     allowed: false,
+                    resource: claimed,
                     reason: error.to_string(),
                     ..event(user.map(|it| it.to_string()).unwrap_or_default())
                 });
@@ -137,8 +141,16 @@ impl Broker {
                 token,
                 authorization,
             } => {
-                let identity = self.verify_token(&Token::parse(token)?).await?;
-                if authorization.is_some_and(|it| it != identity.name.as_str()) {
+                let token = Token::parse(token)?;
+                let identity = self.verify_token(&token).await?;
+                let name = identity.name.as_str();
+                let own_names = [
+                    None,
+                    Some(name),
+                    name.split_once('/').map(|it| it.1),
+                    token.subject(),
+                ];
+                if !own_names.contains(&authorization) {
                     return Err(AuthError::Impersonation.into());
                 }
                 Ok(identity)
@@ -205,33 +217,72 @@ impl Broker {
     /// Starts the session of an authenticated identity.
     pub(crate) fn start_session(&self, identity: Identity, client: ClientInfo) -> Principal {
         let now_ms = self.now().monotonic_ms;
-        let subjects = std::iter::once(identity.name.clone()).chain(identity.name.namespace());
-        let usage = subjects.map(|name| {
+        let image = self.image();
+        let subjects = image.security().quota_subjects(&identity);
+        let tenant = subjects
+            .last()
+            .filter(|_| image.security().has_accounts())
+            .cloned();
+        let usage = subjects.into_iter().map(|name| {
             let usage = self.shared.usage.get(&name, now_ms);
             (name, usage)
         });
         let usage = usage.collect();
-        Principal::new(identity, client, usage)
+        Principal::new(identity, client, usage, tenant)
     }
 
     /// Checks that a principal may still make requests.
     pub(crate) fn check_session(&self, principal: &Principal) -> Result<(), LoginError> {
-        let image = self.image();
-        image
+        self.check_identity(&principal.identity())
+    }
+
+    pub(crate) fn check_identity(&self, identity: &Identity) -> Result<(), LoginError> {
+        if let Proof::Certificate { authority, .. } = &identity.proof
+            && !self.tls.as_ref().is_some_and(|it| it.trusts(authority))
+        {
+            return Err(LoginError::Revoked);
+        }
+        self.image()
             .security()
-            .check_session(&principal.identity(), self.now().wall_ms)
+            .check_session(identity, self.now().wall_ms)
+    }
+
+    /// Audits a client certificate that has failed the TLS handshake. The cluster need not have users.
+    pub(crate) fn audit_rejected_certificate(&self, address: SocketAddr, reason: String) {
+        self.metrics.security.failed_logins.inc();
+        let client = ClientInfo {
+            address: Some(address),
+            protocol: "tls",
+            status: Arc::default(),
+        };
+        if self.audit.is_on(true) {
+            let event = AuditEvent::new(
+                AuditKind::Login,
+                String::new(),
+                &client,
+                "certificate".to_owned(),
+            );
+            self.audit.record(AuditEvent {
+                allowed: false,
+                reason,
+                ..event
+            });
+        }
     }
 
     /// Completes when the principal's credential is no longer accepted. Ignores its expiry.
     pub(crate) async fn wait_for_revocation(&self, principal: &Principal) -> LoginError {
         let mut changes = self.metadata.watch_security();
+        let mut reloads = self.tls.as_ref().map(|it| it.watch_reloads());
         loop {
             match self.check_session(principal) {
                 Ok(()) | Err(LoginError::Expired) => {}
                 Err(error) => return error,
             }
-            if changes.changed().await.is_err() {
-                return std::future::pending().await;
+            tokio::select! {
+                Ok(()) = changes.changed() => {}
+                Some(Ok(())) = OptionFuture::from(reloads.as_mut().map(|it| it.changed())) => {}
+                else => return std::future::pending().await,
             }
         }
     }
@@ -255,17 +306,43 @@ impl Broker {
     }
 }
 
+/// Describes an unverified token or certificate for the audit log.
+fn claimed_identity(client: &ClientInfo, credential: &Credential<'_>) -> String {
+    let described = match credential {
+        Credential::Token { token, .. } => Token::parse(token).ok().map(|token| {
+            let [subject, issuer] =
+                [token.subject(), token.issuer()].map(|it| it.unwrap_or("(none)"));
+            format!("token with sub {subject:.200} and iss {issuer:.200}")
+        }),
+        Credential::Connection => {
+            let subject = client
+                .status
+                .certificate()
+                .and_then(|it| it.subjects.first());
+            subject.map(|it| format!("certificate {it:.400}"))
+        }
+        _ => None,
+    };
+    described.unwrap_or_default()
+}
+
 fn connection_identity(client: &ClientInfo) -> Result<Identity, LoginError> {
     let Some(certificate) = client.status.certificate() else {
         let anonymous = (!client.status.is_external()).then(Identity::anonymous);
         return anonymous.ok_or(LoginError::Required);
     };
-    let ambiguous = "a client certificate needs one URI name, or none and one common name";
+    let ambiguous =
+        "a client certificate needs one URI name, or none and a common name or a DNS name";
     let name = certificate
         .name
         .as_ref()
         .ok_or_else(|| LoginError::Rejected(ambiguous.to_owned()))?;
-    Identity::from_certificate(name, certificate.not_after.saturating_mul(1_000))
+    Identity::from_certificate(
+        name,
+        &certificate.authority,
+        &certificate.subjects,
+        certificate.not_after.saturating_mul(1_000),
+    )
 }
 
 fn password_identity(user: &str, matching: Option<Verifier>) -> Result<Identity, LoginError> {

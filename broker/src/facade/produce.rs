@@ -16,12 +16,13 @@ use headwater_log::PartitionKey;
 use headwater_record::{
     Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record, partition_for_key,
 };
-use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::sync::oneshot;
 
 use super::{Broker, Route};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::MESSAGE_BYTES_MAX;
+use crate::runtime::memory::Reservation;
 use crate::storage::partition::message::Message;
 use crate::storage::partition::reply::{ReplyRoute, ReplyTo};
 
@@ -75,21 +76,15 @@ impl Broker {
         Ok(Batch::verify_produced(bytes, MESSAGE_BYTES_MAX as usize)?)
     }
 
-    /// Waits until memory is available for a client's request. The caller stops reading from the
-    /// connection while it waits, which applies back-pressure to the client.
-    pub async fn reserve_request(&self, bytes: usize) -> OwnedSemaphorePermit {
-        self.memory.ingest.take(bytes).await
-    }
-
     /// Appends one batch and waits for its outcome.
-    pub async fn produce(&self, request: ProduceRequest) -> ProduceResult {
+    pub async fn produce(&self, principal: &Principal, request: ProduceRequest) -> ProduceResult {
         let topic = request.partition.topic().clone();
         let partition = request.partition.key().index;
         let (records, bytes) = (
             request.batch.header().record_count,
             request.batch.bytes().len(),
         );
-        let memory = self.reserve_request(bytes).await;
+        let memory = self.memory.ingest.charge(principal.tenant(), bytes);
         let (sender, response) = oneshot::channel();
         self.append(request, ReplyRoute::Call(sender), memory);
         let result = response
@@ -135,7 +130,7 @@ impl Broker {
 
     /// Submits a batch, with its reserved memory, to the local or remote leader. Outcomes arrive
     /// through `route`, in batch order for each partition.
-    pub fn append(&self, request: ProduceRequest, route: ReplyRoute, memory: OwnedSemaphorePermit) {
+    pub fn append(&self, request: ProduceRequest, route: ReplyRoute, memory: Reservation) {
         let ProduceRequest {
             partition,
             batch,
@@ -165,6 +160,9 @@ impl Broker {
         let reply = ReplyTo::new(route, Some(memory));
         match partition {
             Route::Local(partition) => {
+                if let Some(max) = self.exceeded_storage_quota(partition.handle.key) {
+                    return reply.send(Err(Rejection::StorageQuotaExceeded { max }));
+                }
                 self.storage.charge(append.batch.bytes().len());
                 partition.handle.append(append, reply);
             }
@@ -184,7 +182,7 @@ impl Broker {
         let appends = self
             .split_by_partition(principal, request)?
             .into_iter()
-            .map(|append| self.produce(append));
+            .map(|append| self.produce(principal, append));
         Ok(futures::future::join_all(appends).await)
     }
 

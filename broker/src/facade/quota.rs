@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use headwater_core::security::QuotaKind;
 
-use super::{Broker, FetchRequest, FetchedPartition, Payload};
-use crate::runtime::auth::{Action, ConnectionPermit, Principal};
+use super::{Broker, FetchRequest, FetchedPartition};
+use crate::runtime::auth::{Action, AuditEvent, AuditKind, ConnectionPermit, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{FETCH_QUOTA_SECONDS, THROTTLE_STEP, THROTTLED_BYTES_MAX};
 use crate::runtime::memory::ResponseMemory;
@@ -74,7 +74,7 @@ impl Broker {
             .min()
     }
 
-    /// Counts a connection against the quotas for as long as the permits live.
+    /// Counts a connection against the quotas and the broker's limit for as long as the permits live.
     pub(crate) fn count_connection(
         &self,
         principal: &Principal,
@@ -89,7 +89,33 @@ impl Broker {
                     limit: limit.unwrap_or_default(),
                 })
         });
-        permits.collect()
+        let permits: Result<Vec<_>, BrokerError> = permits.collect();
+        let subjects: Vec<_> = principal.usage().iter().map(|(it, _)| it.clone()).collect();
+        let over_share = |count: usize| {
+            self.metrics.connections_rejected.inc();
+            BrokerError::ConnectionsFull {
+                count,
+                limit: self.limits().connections_max,
+            }
+        };
+        let is_administrator = || self.allows(principal, Action::Alter, Resource::Cluster);
+        let assign = || {
+            self.connections()
+                .assign(&principal.client().status, subjects, is_administrator)
+        };
+        let counted = permits.and_then(|it| assign().map(|()| it).map_err(over_share));
+        counted.inspect_err(|error| {
+            self.audit(image.security(), || AuditEvent {
+                allowed: false,
+                reason: error.to_string(),
+                ..AuditEvent::new(
+                    AuditKind::Login,
+                    principal.to_string(),
+                    principal.client(),
+                    "connect".to_owned(),
+                )
+            });
+        })
     }
 
     /// Like [`Broker::fetch`], for a client. Withholds the records that it may no longer read, and
@@ -109,10 +135,10 @@ impl Broker {
         let keys: Vec<_> = entries
             .map(|it| Some(it.as_ref().ok()?.partition.key()))
             .collect();
-        let (mut fetched, memory) = self.fetch(request).await;
+        let (mut fetched, memory) = self.fetch(principal.tenant(), request).await;
         let mut bytes = 0;
         for (key, fetched) in keys.into_iter().zip(&mut fetched) {
-            let size = fetched.result.as_ref().map_or(0, payload_bytes);
+            let size = fetched.bytes();
             match key
                 .filter(|_| size > 0)
                 .map(|key| self.reauthorize(principal, Action::Read, key))
@@ -123,24 +149,5 @@ impl Broker {
         }
         self.charge(principal, QuotaKind::ConsumeBytes, bytes);
         (fetched, memory)
-    }
-}
-
-/// A decoded record counts at least one byte, so only an empty payload has none.
-fn payload_bytes(payload: &Payload) -> usize {
-    let length = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
-    match payload {
-        Payload::Batches(batches) => batches.len(),
-        Payload::Records(records) => records
-            .iter()
-            .map(|it| {
-                let headers = it
-                    .record
-                    .headers
-                    .iter()
-                    .map(|it| it.name.len() + length(&it.value));
-                1 + length(&it.record.key) + length(&it.record.value) + headers.sum::<usize>()
-            })
-            .sum(),
     }
 }

@@ -1,7 +1,7 @@
 //! Changes users, rules, quotas, issuers and the login switch.
 
 use headwater_core::ids::Revision;
-use headwater_core::metadata::{Applied, Command, SECURITY_LEVEL};
+use headwater_core::metadata::{Applied, Command};
 use headwater_core::security::{ChangeSecurity, Owner, PrincipalChange, SecurityChange};
 use tokio::sync::watch;
 
@@ -22,7 +22,23 @@ impl Broker {
         principal: &Principal,
         changes: Vec<SecurityChange>,
     ) -> Result<bool, BrokerError> {
-        let command = self.security_command(principal, changes)?;
+        let mut command = self.security_command(principal, changes)?;
+        let is_removal = |it: &SecurityChange| {
+            matches!(
+                it,
+                SecurityChange::Principal(
+                    _,
+                    PrincipalChange::RemoveRule(_) | PrincipalChange::Delete
+                )
+            )
+        };
+        if command.changes.iter().any(is_removal) {
+            self.catch_up().await;
+            command.changes = self
+                .image()
+                .security()
+                .in_each_spelling(command.changes, self.default_namespace());
+        }
         self.submit_security(principal, command).await
     }
 
@@ -124,12 +140,13 @@ impl Broker {
         let image = self.image();
         // The operator repeats its declarations, and a command without effect must not raise the
         // feature level. All others go to the quorum, because this image may be stale.
-        let is_checked_locally = change.replace || image.feature_level() < SECURITY_LEVEL;
+        let level = change.feature_level();
+        let is_checked_locally = change.replace || image.feature_level() < level;
         let command = Command::ChangeSecurity(change);
         if is_checked_locally && preview(&image, &command)?.security() == image.security() {
             return Ok(false);
         }
-        self.metadata.raise_feature_level(SECURITY_LEVEL).await?;
+        self.metadata.raise_feature_level(level).await?;
         let is_changed = self.metadata.propose_idempotent(command).await? != Applied::NoChange;
         for description in descriptions.iter().filter(|_| is_changed) {
             self.audit_change(principal, description);

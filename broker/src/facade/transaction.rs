@@ -16,7 +16,7 @@ use headwater_log::PartitionKey;
 
 use super::Broker;
 use crate::peer::forward::CoordinatorRequest;
-use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::auth::{Action, Principal, Resource, ResourceKind};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::TRANSACTIONS_PAGE_MAX;
 
@@ -204,7 +204,11 @@ impl Broker {
         principal: &Principal,
         filter: impl Fn(&Description) -> bool,
     ) -> Result<Vec<Description>, BrokerError> {
-        if !self.has_transactions() {
+        let may_describe = self
+            .image()
+            .security()
+            .may_describe_any(&principal.identity(), ResourceKind::Producer);
+        if !self.has_transactions() || !may_describe {
             return Ok(Vec::new());
         }
         let list = async |partition: PartitionIdx| {

@@ -180,6 +180,7 @@ impl DriverTask {
     fn observe(&self, waiter: &Arc<Waiter>) -> (DriverContext, Option<ServingReplica>) {
         let parts = &self.parts;
         let image = parts.metadata.image();
+        parts.state_memory.tenants.update(image.security());
         let led_epoch = group::led_epoch(&image, parts.metadata.own_id(), self.partition);
         let key = led_epoch.and(group::partition_key(&image, self.partition));
         let (status, replica) = match key.and_then(|key| parts.registry.get(key)) {

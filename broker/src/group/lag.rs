@@ -76,6 +76,7 @@ pub(crate) async fn list_groups(
     loop {
         let after = groups.last().map(|group| group.summary.key.clone());
         let input = move |ticket| Input::List {
+            is_brief: false,
             ticket,
             namespace: None,
             after,
@@ -166,6 +167,8 @@ fn sample_groups(
     let now_ms = parts.clock.now().wall_ms;
     let mut lags: BTreeMap<GroupTopic, GroupLag> = BTreeMap::new();
     let mut samples = BTreeMap::new();
+    // Abandoned groups often share their positions.
+    let mut timestamps: BTreeMap<(PartitionKey, Offset), Option<i64>> = BTreeMap::new();
     for group in groups {
         let key = &group.summary.key;
         let assigned: BTreeSet<_> = group
@@ -181,15 +184,21 @@ fn sample_groups(
             };
             let next_offset = committed.offset.max(offsets.start);
             let lag = offsets.end.get().saturating_sub(next_offset.get());
-            let oldest_timestamp_ms = local_replica(parts, *partition)
-                .filter(|_| lag > 0)
-                .and_then(|published| published.view.batch_timestamp(next_offset));
             let name = GroupTopic {
                 namespace: key.namespace().to_owned(),
                 group: key.name().to_owned(),
                 topic: topic.name.to_string(),
             };
             if lags.len() < GROUP_SERIES_MAX || lags.contains_key(&name) {
+                let read = || {
+                    local_replica(parts, *partition)
+                        .filter(|_| lag > 0)?
+                        .view
+                        .batch_timestamp(next_offset)
+                };
+                let oldest_timestamp_ms = *timestamps
+                    .entry((*partition, next_offset))
+                    .or_insert_with(read);
                 let total = lags.entry(name).or_default();
                 total.records += lag;
                 let waited_ms = oldest_timestamp_ms.map_or(0, |oldest_timestamp_ms| {

@@ -16,6 +16,7 @@ pub(crate) use self::anonymous::{Activity, AnonymousClients};
 pub use self::audit::AuditLog;
 pub(crate) use self::audit::{Audit, AuditEvent, AuditKind};
 pub(crate) use self::usage::{ConnectionPermit, Usage, UsageTable};
+use super::memory::Tenant;
 use super::net::ConnectionStatus;
 
 /// The connection of a caller.
@@ -42,6 +43,7 @@ struct Session {
     client: ClientInfo,
     /// That of the principal, and that of its namespace.
     usage: Vec<(PrincipalName, Arc<Usage>)>,
+    tenant: Tenant,
     /// Set by the first request of an anonymous client.
     activity: OnceLock<Arc<Activity>>,
 }
@@ -51,8 +53,10 @@ impl Principal {
         identity: Identity,
         client: ClientInfo,
         usage: Vec<(PrincipalName, Arc<Usage>)>,
+        tenant: Tenant,
     ) -> Principal {
         let session = Session {
+            tenant,
             identity: ArcSwap::from_pointee(identity),
             client,
             usage,
@@ -85,7 +89,7 @@ impl Principal {
             protocol: "internal",
             status: Arc::default(),
         };
-        Principal::new(Identity::system(role), client, Vec::new())
+        Principal::new(Identity::system(role), client, Vec::new(), None)
     }
 
     /// Returns this principal, marked as connecting to each broker directly (`true`) or as proxied
@@ -123,6 +127,10 @@ impl Principal {
 
     pub(crate) fn client(&self) -> &ClientInfo {
         &self.session.client
+    }
+
+    pub(crate) fn tenant(&self) -> &Tenant {
+        &self.session.tenant
     }
 
     pub(crate) fn usage(&self) -> &[(PrincipalName, Arc<Usage>)] {

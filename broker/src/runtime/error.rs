@@ -207,14 +207,21 @@ pub enum BrokerError {
     Login(#[from] LoginError),
     #[error("{subject} has reached its quota of {limit} connections on this broker")]
     TooManyConnections { subject: String, limit: u64 },
+    #[error(
+        "the broker has reached limits.connections_max, and this tenant has {count} of the {limit} connections"
+    )]
+    ConnectionsFull { count: usize, limit: usize },
     #[error("{limit} bytes of this principal's calls are already waiting for its quota")]
     Throttled { limit: usize },
+    #[error("this tenant's share of the broker's memory for {what} is full")]
+    MemoryFull { what: &'static str },
     #[error("{principal} has no {action} permission on {resource}")]
     Denied {
         principal: String,
         action: &'static str,
         kind: ResourceKind,
         resource: String,
+        has_deny_rule: bool,
     },
 }
 
@@ -309,8 +316,10 @@ impl BrokerError {
             BrokerError::StorageFailed(_) => Reason::StorageFailed,
             BrokerError::Denied { .. } => Reason::Denied,
             BrokerError::Login(error) => error.reason(),
-            BrokerError::TooManyConnections { .. } => Reason::TooManyConnections,
-            BrokerError::Throttled { .. } => Reason::Throttled,
+            BrokerError::TooManyConnections { .. } | BrokerError::ConnectionsFull { .. } => {
+                Reason::TooManyConnections
+            }
+            BrokerError::Throttled { .. } | BrokerError::MemoryFull { .. } => Reason::Throttled,
         }
     }
 
@@ -405,8 +414,10 @@ impl BrokerError {
                 principal,
                 action,
                 resource,
+                has_deny_rule,
                 ..
             } => vec![
+                ("deny_rule", has_deny_rule.to_string()),
                 ("principal", principal.clone()),
                 ("action", (*action).to_owned()),
                 ("resource", resource.clone()),

@@ -70,7 +70,7 @@ pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time in which a TLS handshake must complete, in which a gRPC connection must start HTTP/2, and in
 /// which a connection must log in if that is required.
 pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time that the gRPC port waits for a TLS handshake to start. An SDK with several addresses sends
+/// Time that the gRPC port of an open cluster waits for a TLS handshake to start. An SDK with several addresses sends
 /// nothing until the server has, and waits a second for that.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
 /// Bytes that are read from a connection before it has logged in. They hold the largest token.
@@ -101,6 +101,8 @@ pub const FETCH_QUOTA_SECONDS: u64 = 2;
 pub const AUDIT_FLUSH_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum distinct audit events whose repeats are counted in one interval.
 pub const AUDIT_EVENTS_MAX: usize = 2_000;
+/// Distinct denials of each principal that are written beyond that, up to as many again in total.
+pub const AUDIT_EVENTS_PER_PRINCIPAL_MIN: usize = 100;
 /// Maximum anonymous clients that a broker remembers.
 pub const ANONYMOUS_CLIENTS_MAX: usize = 1_000;
 /// Maximum topics that are remembered of one anonymous client.
@@ -186,10 +188,34 @@ pub const VALIDATIONS_MAX: usize = 4;
 /// largest is 128 MiB.
 pub const VALIDATE_WINDOW_DIVISOR: u64 = 4;
 
-/// Maximum time that a reader may hold the overdraft slot while another waits for it. The slot
-/// allows one response at a time to exceed the response budget. A healthy reader consumes the
-/// largest response in a second.
-pub const OVERDRAFT_HOLD_MAX: Duration = Duration::from_secs(10);
+/// Maximum time that a response may stay unread while others wait for its memory. A healthy reader
+/// consumes the largest response in a second.
+pub const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Interval at which a request that waits for memory looks for such responses.
+pub const UNREAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// Maximum time that a fetch or a gRPC message waits for memory. It exceeds
+/// [`UNREAD_RESPONSE_TIMEOUT`], and ends before a client's request or a keepalive ping times out.
+pub const MEMORY_WAIT_MAX: Duration = Duration::from_secs(20);
+/// Maximum concurrent disk reads without a reservation. Each can return a batch of any size.
+pub const STARVED_READS_MAX: usize = 2;
+/// Maximum concurrent fetches from other brokers without a reservation.
+pub const STARVED_FORWARDED_READS_MAX: usize = 8;
+/// The response budget divided by this serves only responses of up to [`FETCH_STARVED_BYTES`].
+pub const SMALL_BUDGET_DIVISOR: u64 = 32;
+/// The response budget divided by this serves lists and descriptions.
+pub const LIST_BUDGET_DIVISOR: u64 = 8;
+/// Memory that a list reserves until its size is known: about 5,000 entries.
+pub const LIST_RESPONSE_BYTES: usize = 1 << 20;
+/// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
+pub const CALL_BYTES: usize = 12 << 10;
+/// Size of a call's unprocessed messages that needs no reservation, so that heartbeats never wait.
+pub const CALL_UNRESERVED_BYTES: usize = 2 << 10;
+/// Memory of one partition of a subscription.
+pub const CURSOR_BYTES: usize = 256;
+/// Connections above `limits.connections_max` that may log in, in order to replace another tenant's.
+pub const SPARE_CONNECTIONS: usize = 64;
+/// Interval at which the logs of namespaces with a storage quota are measured.
+pub const STORAGE_QUOTA_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Maximum number of plain records and headers in one message, in either direction. Each takes a
 /// hundred bytes of memory, regardless of its content.
@@ -391,9 +417,9 @@ pub const KAFKA_IDLE_MAX: Duration = Duration::from_secs(600);
 /// Maximum concurrent offset lookups for one Kafka request. Each may wait for the tier.
 pub const KAFKA_CONCURRENT_LOOKUPS_MAX: usize = 256;
 
-/// Timeout for receiving the rest of a Kafka request, during which its reserved memory is
+/// Timeout for receiving the rest of a request, during which its reserved memory is
 /// unavailable to other requests. It equals the clients' default request timeout.
-pub const KAFKA_STALL_MAX: Duration = Duration::from_secs(30);
+pub const REQUEST_STALL_MAX: Duration = Duration::from_secs(30);
 
 /// Maximum number of responses queued on a Kafka connection. Beyond it the broker stops reading
 /// requests.
@@ -416,6 +442,8 @@ pub const HTTP2_CONNECTION_WINDOW_BYTES: u32 = 64 << 20;
 
 /// Maximum HTTP/2 frame size for clients and peers, so that a batch of ordinary size fits in one frame.
 pub const HTTP2_FRAME_BYTES: u32 = 1 << 20;
+/// The frame size of the connections for whose large frames no memory is left. It is HTTP/2's default.
+pub const HTTP2_SMALL_FRAME_BYTES: u32 = 16 << 10;
 
 /// Maximum size of a quorum message. The largest is a snapshot of the metadata image, sent to a
 /// broker that lags far behind.

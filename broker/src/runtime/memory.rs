@@ -7,7 +7,7 @@
 mod detect;
 mod followers;
 mod held;
-mod overdraft;
+mod pool;
 mod requests;
 mod responses;
 mod share;
@@ -18,6 +18,7 @@ mod tests;
 pub use followers::FollowerMemory;
 use headwater_core::group::GroupMemory;
 pub use held::HeldMemory;
+pub use pool::{Pool, Reservation, Tenant};
 pub use requests::{IngestBudget, PeerBudget};
 pub use responses::{ResponseBudget, ResponseMemory, SessionMemory};
 pub use split::{
@@ -34,11 +35,17 @@ pub struct Memory {
     /// The cluster's internal requests, until they are completed.
     pub peers: PeerBudget,
     /// Requests forwarded by other brokers, until they are completed.
-    pub forwarded: IngestBudget,
+    pub forwarded: PeerBudget,
     /// Fetch responses from leaders, until their batches are appended.
     pub followers: FollowerMemory,
     /// State of the consumer groups coordinated here.
     pub groups: GroupMemory,
+    /// gRPC messages that should not wait for `ingest`, because their connection carries parts of others.
+    pub interleaved: Pool,
+    /// The part of `ingest` and `interleaved` whose messages have not fully arrived.
+    pub incomplete: Pool,
+    /// Open gRPC calls, with the partitions of their subscriptions.
+    pub calls: Pool,
 }
 
 impl Memory {
@@ -46,10 +53,13 @@ impl Memory {
     /// tier reads.
     pub fn new(split: &MemorySplit, has_tier: bool) -> Memory {
         Memory {
-            ingest: IngestBudget::new(split.produce_bytes),
+            ingest: IngestBudget(Pool::new(split.produce_bytes)),
             responses: ResponseBudget::new(split.fetch_bytes, has_tier),
-            peers: PeerBudget::new(split.peers_bytes / 2),
-            forwarded: IngestBudget::new(split.peers_bytes / 2),
+            peers: PeerBudget(Pool::new(split.peers_bytes / 2)),
+            forwarded: PeerBudget(Pool::new(split.peers_bytes / 2)),
+            interleaved: Pool::new(split.grpc_bytes / 4),
+            incomplete: Pool::new(split.produce_bytes),
+            calls: Pool::new(split.calls_bytes()),
             followers: FollowerMemory::new(split.followers_bytes - split.follower_windows_bytes()),
             groups: GroupMemory::new(split.groups_bytes),
         }

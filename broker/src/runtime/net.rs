@@ -6,13 +6,14 @@ mod admission;
 mod connection;
 mod frames;
 mod listeners;
+mod open;
 mod transport;
 
 pub(crate) use accept::{ConnectionLimit, Incoming};
-pub(crate) use admission::{
-    Admission, ConnectionStatus, LoginGate, OpenConnections, UnadmittedCall,
-};
+pub(crate) use admission::{Admission, ConnectionStatus, LoginGate, UnadmittedCall};
 pub use connection::CloseHandle;
 pub(crate) use connection::Connection;
 pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};
+pub(crate) use open::OpenConnections;
+pub(crate) use transport::RejectionHandler;
 pub(crate) use transport::TlsOffer;

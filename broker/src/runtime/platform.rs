@@ -26,7 +26,7 @@ pub(crate) fn boot_id() -> String {
 }
 
 /// Raises the file descriptor limit to the system's maximum, and returns it.
-pub(crate) fn raise_descriptor_limit() -> usize {
+pub fn raise_descriptor_limit() -> usize {
     let mut limit = getrlimit(Resource::Nofile);
     // macOS reports no hard limit, but enforces this one.
     let maximum = limit

@@ -4,19 +4,20 @@ mod acceptors;
 mod expiry;
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, ensure};
 use arc_swap::{ArcSwap, ArcSwapOption};
 use headwater_tls::{Connector, Pem};
+use tokio::sync::watch;
 
 use self::acceptors::{Acceptors, Certificates};
 use self::expiry::expiry_finding;
 use super::findings::{Finding, FindingReason};
 use super::limits::TLS_SILENCE_MAX;
 use super::metrics::TlsMetrics;
-use super::net::TlsOffer;
+use super::net::{RejectionHandler, TlsOffer};
 use super::secret::warn_if_world_readable;
 
 /// The TLS settings of a broker that has a certificate.
@@ -63,6 +64,9 @@ pub(crate) struct Tls {
     loaded: ArcSwap<Loaded>,
     reload_error: ArcSwapOption<String>,
     metrics: TlsMetrics,
+    /// Changes with the certificates.
+    reloads: watch::Sender<()>,
+    pub(crate) on_rejection: OnceLock<RejectionHandler>,
 }
 
 struct Loaded {
@@ -89,17 +93,45 @@ impl Tls {
             loaded: ArcSwap::from_pointee(loaded),
             reload_error: ArcSwapOption::empty(),
             metrics,
+            reloads: watch::Sender::default(),
+            on_rejection: OnceLock::new(),
         })
     }
 
     pub(crate) fn offer(self: &Arc<Tls>, listener: Listener) -> TlsOffer {
-        let tls = self.clone();
+        let (tls, reporter) = (self.clone(), self.clone());
         TlsOffer {
-            acceptor: Arc::new(move || tls.loaded.load().acceptors.get(listener)),
+            acceptor: Arc::new(move || {
+                let acceptors = &tls.loaded.load().acceptors;
+                (
+                    acceptors.get(listener),
+                    acceptors.certificates.clients.clone(),
+                )
+            }),
+            on_rejection: Arc::new(move |client, cause| {
+                if let Some(report) = reporter.on_rejection.get() {
+                    report(client, cause);
+                }
+            }),
             allows_plain_text: listener != Listener::External,
             silence_max: matches!(listener, Listener::Client).then_some(TLS_SILENCE_MAX),
             failed_handshakes: self.metrics.failed_handshakes.clone(),
         }
+    }
+
+    /// Whether `tls.client_ca_file` still has the CA of a client's certificate.
+    pub(crate) fn trusts(&self, authority: &str) -> bool {
+        let loaded = self.loaded.load();
+        loaded
+            .acceptors
+            .certificates
+            .clients
+            .as_ref()
+            .is_some_and(|it| it.contains(authority))
+    }
+
+    pub(crate) fn watch_reloads(&self) -> watch::Receiver<()> {
+        self.reloads.subscribe()
     }
 
     /// Returns `None` if this broker connects to others in plain text.
@@ -114,7 +146,7 @@ impl Tls {
         (certificate, loaded.ca_fingerprints.clone())
     }
 
-    /// Rereads the files forever. Open connections are unaffected.
+    /// Rereads the files forever. Only the sessions of a removed client CA end.
     pub(crate) async fn watch(self: Arc<Tls>) {
         loop {
             tokio::time::sleep(self.settings.reload_interval).await;
@@ -149,7 +181,9 @@ impl Tls {
         self.metrics
             .expiry_seconds
             .set(new.acceptors.certificates.expiry());
+        let is_changed = !Arc::ptr_eq(&old.acceptors, &new.acceptors);
         self.loaded.store(Arc::new(new));
+        self.reloads.send_if_modified(|()| is_changed);
         Ok(())
     }
 

@@ -199,7 +199,7 @@ async fn classic_members_share_partitions_and_continue_after_a_restart() {
     client.heartbeat(&other).await.unwrap();
     let (broker, principal) = (&client.broker, &client.principal);
     let groups = broker.list_groups(principal, None, None, 10).await.unwrap();
-    let summary = &groups[0].summary;
+    let summary = &groups[0];
     assert_eq!(
         (summary.kind, summary.state),
         (GroupKind::Classic, GroupState::Stable)

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use headwater_broker::runtime::limits::OVERDRAFT_HOLD_MAX;
+use headwater_broker::runtime::limits::UNREAD_RESPONSE_TIMEOUT;
 use headwater_proto::v1::position::Position;
 use headwater_proto::v1::subscribe_response::Message;
 use http::uri::PathAndQuery;
@@ -476,15 +476,18 @@ async fn a_fetch_holds_no_memory_while_it_waits_for_its_first_record() {
         leader_epoch: None,
         bytes_max: MIB,
     };
-    let mut fetch = Box::pin(broker.fetch(FetchRequest {
-        upcoming: Vec::new(),
-        entries: vec![Ok(entry)],
-        bytes_min: 1,
-        bytes_max: MIB,
-        wait: Duration::from_secs(30),
-        format: ReadFormat::Stored,
-        reader: Default::default(),
-    }));
+    let mut fetch = Box::pin(broker.fetch(
+        &None,
+        FetchRequest {
+            upcoming: Vec::new(),
+            entries: vec![Ok(entry)],
+            bytes_min: 1,
+            bytes_max: MIB,
+            wait: Duration::from_secs(30),
+            format: ReadFormat::Stored,
+            reader: Default::default(),
+        },
+    ));
     assert!(futures::FutureExt::now_or_never(&mut fetch).is_none());
     broker.refresh_metrics();
     assert_eq!(harness.broker.metrics().fetch_in_flight_bytes.get(), 0);
@@ -493,10 +496,10 @@ async fn a_fetch_holds_no_memory_while_it_waits_for_its_first_record() {
 }
 
 #[tokio::test]
-async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget() {
+async fn unread_decoded_batches_hold_memory_and_their_oldest_reader_yields_it() {
     const BATCH_BYTES: usize = 12 * MIB;
     let dir = tempfile::tempdir().unwrap();
-    let short_of_memory = |settings: &mut Settings| settings.memory.fetch_bytes = 24 << 20;
+    let short_of_memory = |settings: &mut Settings| settings.memory.fetch_bytes = 32 << 20;
     let mut harness = Harness::start_with_overrides(dir, &[], short_of_memory).await;
     harness.create("zeros", 1).await;
     produce_zeros(&mut harness, "zeros", 0, BATCH_BYTES).await;
@@ -505,25 +508,23 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
 
     // The response initially reserved 1 MiB. After decoding, its reservation has grown to the
     // decoded size.
-    let first = slow_subscriber(&harness, "zeros").await;
+    let mut first = partly_read_subscription(&harness, "zeros").await;
     WAIT.until("the first response holds its decoded size", async || {
         let held = harness.metric(FETCH_IN_FLIGHT).await as usize;
         (BATCH_BYTES..BATCH_BYTES + MIB).contains(&held)
     })
     .await;
-    // Too little of the budget is left for another response. The second reader takes the overdraft
-    // slot, which lets one response exceed the budget, and the third waits for that slot.
-    let mut second = partly_read_subscription(&harness, "zeros").await;
+    // The budget holds two such responses.
+    let second = partly_read_subscription(&harness, "zeros").await;
     let mut third = slow_subscriber(&harness, "zeros").await;
     let waits = tokio::time::timeout(Duration::from_secs(2), third.next()).await;
-    assert!(waits.is_err(), "two responses exceed the budget at once");
+    assert!(waits.is_err(), "a response exceeds the budget");
     // Other readers are not blocked.
     assert_eq!(harness.values("small", 0).await, ["a"]);
-    // The third reader waits only until the second, which holds the slot without reading, is
-    // disconnected.
-    let received = tokio::time::timeout(OVERDRAFT_HOLD_MAX * 2, third.next()).await;
+    // The third reader waits only until the first is disconnected.
+    let received = tokio::time::timeout(UNREAD_RESPONSE_TIMEOUT * 2, third.next()).await;
     let message = received
-        .expect("the third reader gets the overdraft slot")
+        .expect("the third reader gets the memory")
         .unwrap()
         .unwrap()
         .message;
@@ -531,11 +532,11 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
         panic!("data, not {message:?}");
     };
     assert_eq!(data.records.len(), 1);
-    let ended = async { while second.frame().await.unwrap().is_ok() {} };
+    let ended = async { while first.frame().await.unwrap().is_ok() {} };
     tokio::time::timeout(Duration::from_secs(10), ended)
         .await
-        .expect("the holder of the overdraft slot is disconnected");
-    drop((first, third));
+        .expect("the oldest reader is disconnected");
+    drop((second, third));
     WAIT.until("all memory is released", async || {
         harness.metric(FETCH_IN_FLIGHT).await == 0.0
     })

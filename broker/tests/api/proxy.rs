@@ -288,6 +288,34 @@ async fn a_forwarded_fetch_reserves_memory_for_its_response_up_front() {
     assert_eq!(pending_fetch.await.unwrap().0, 1);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn more_forwarded_long_polls_than_the_budget_covers_all_get_their_record() {
+    let mut brokers = three_brokers().await;
+    let mut polls = Vec::new();
+    for topic in ["t0", "t1"].repeat(150) {
+        let mut kafka = Client::connect(&brokers[0]).await;
+        metadata(&mut kafka, Some(&[topic])).await;
+        polls.push(tokio::spawn(async move {
+            fetch(&mut kafka, topic, 0, 30_000).await.1.len()
+        }));
+    }
+    let value = "x".repeat(100_000);
+    for _ in 0..3 {
+        brokers[0].produce("t2", 0, &[&value]).await;
+    }
+    let (_, records) = fetch(&mut Client::connect(&brokers[0]).await, "t2", 0, 0).await;
+    assert!(
+        records.len() > 3 * value.len(),
+        "idle polls have shrunk a response"
+    );
+    for topic in ["t0", "t1"] {
+        brokers[0].produce(topic, 0, &[&value]).await;
+    }
+    for poll in polls {
+        assert!(poll.await.unwrap() > value.len());
+    }
+}
+
 /// The start offset is returned as the committed offset. Otherwise a consumer that resets to the
 /// log end would skip the records written before it discovered the partition.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

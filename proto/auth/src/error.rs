@@ -14,6 +14,12 @@ pub enum AuthError {
     UnknownKey,
     #[error("the token's signature is wrong")]
     WrongSignature,
+    #[error("the token's alg is not the algorithm of its key")]
+    WrongAlgorithm,
+    #[error("the token has no {0} claim; the issuer's settings can name another claim")]
+    MissingClaim(String),
+    #[error("the token's email address is not verified")]
+    UnverifiedEmail,
     #[error("the token is for another audience; request one for {expected}")]
     WrongAudience { expected: String },
     #[error("the token has expired")]

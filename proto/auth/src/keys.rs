@@ -7,6 +7,8 @@ use serde_json::Value;
 
 /// Maximum size of a JSON Web Key Set.
 pub const KEY_SET_BYTES_MAX: usize = 256 << 10;
+/// In a larger set, an RSA key without `alg` verifies only RS256, so that an issuer can store them all.
+const EXPANDED_KEYS_MAX: usize = 25;
 const KEY_ID_BYTES_MAX: usize = 256;
 /// The modulus of RSA with 8,192 bits.
 const KEY_BYTES_MAX: usize = 1_024;
@@ -83,7 +85,15 @@ pub fn parse_key_set(json: &[u8]) -> Result<Vec<PublicKey>, &'static str> {
     let set: Value = serde_json::from_slice(json).map_err(|_| "it is not JSON in UTF-8")?;
     let keys = set.get("keys").and_then(Value::as_array);
     let keys = keys.ok_or("it is not a JSON Web Key Set: the array `keys` is missing")?;
-    let mut keys: Vec<PublicKey> = keys.iter().filter_map(parse_key).collect();
+    let algorithms = if keys.len() <= EXPANDED_KEYS_MAX {
+        usize::MAX
+    } else {
+        1
+    };
+    let parsed = keys.iter().filter_map(parse_key);
+    let mut keys: Vec<PublicKey> = parsed
+        .flat_map(|it| it.into_iter().take(algorithms))
+        .collect();
     if keys.is_empty() {
         return Err(
             "it has no signature key for RS256, RS384, RS512, PS256, ES256, ES384 or EdDSA",
@@ -93,7 +103,8 @@ pub fn parse_key_set(json: &[u8]) -> Result<Vec<PublicKey>, &'static str> {
     Ok(keys)
 }
 
-fn parse_key(jwk: &Value) -> Option<PublicKey> {
+/// Returns one key for each algorithm that the JWK allows, the most common one first.
+fn parse_key(jwk: &Value) -> Option<Vec<PublicKey>> {
     use Algorithm::{EdDsa, Es256, Es384, Ps256, Rs256, Rs384, Rs512};
     let text = |name: &str| jwk.get(name).and_then(Value::as_str);
     let bytes = |name: &str| {
@@ -103,22 +114,24 @@ fn parse_key(jwk: &Value) -> Option<PublicKey> {
     // Some issuers write a leading zero, which ring rejects.
     let integer = |name: &str| Some(bytes(name)?.into_iter().skip_while(|it| *it == 0).collect());
     let point = || Some([vec![4], bytes("x")?, bytes("y")?].concat());
-    let (allowed, key, exponent): (&[Algorithm], _, _) = match (text("kty")?, text("crv")) {
-        ("RSA", _) => (&[Rs256, Rs384, Rs512, Ps256], integer("n")?, integer("e")?),
-        ("EC", Some("P-256")) => (&[Es256], point()?, Vec::new()),
-        ("EC", Some("P-384")) => (&[Es384], point()?, Vec::new()),
-        ("OKP", Some("Ed25519")) => (&[EdDsa], bytes("x")?, Vec::new()),
-        _ => return None,
-    };
-    let algorithm = match text("alg") {
-        Some(name) => Algorithm::from_name(name).filter(|it| allowed.contains(it))?,
-        None => *allowed.first()?,
-    };
+    let (allowed, key, exponent): (&[Algorithm], Vec<u8>, Vec<u8>) =
+        match (text("kty")?, text("crv")) {
+            ("RSA", _) => (&[Rs256, Rs384, Rs512, Ps256], integer("n")?, integer("e")?),
+            ("EC", Some("P-256")) => (&[Es256], point()?, Vec::new()),
+            ("EC", Some("P-384")) => (&[Es384], point()?, Vec::new()),
+            ("OKP", Some("Ed25519")) => (&[EdDsa], bytes("x")?, Vec::new()),
+            _ => return None,
+        };
     let id = text("kid").unwrap_or_default();
-    (text("use").is_none_or(|it| it == "sig") && id.len() <= KEY_ID_BYTES_MAX).then(|| PublicKey {
+    let named = allowed
+        .iter()
+        .filter(|it| text("alg").is_none_or(|name| name == it.name()));
+    let keys = named.map(|algorithm| PublicKey {
         id: id.to_owned(),
-        algorithm,
-        key,
-        exponent,
-    })
+        algorithm: *algorithm,
+        key: key.clone(),
+        exponent: exponent.clone(),
+    });
+    (text("use").is_none_or(|it| it == "sig") && id.len() <= KEY_ID_BYTES_MAX)
+        .then(|| keys.collect())
 }

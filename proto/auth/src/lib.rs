@@ -19,7 +19,7 @@ pub use error::AuthError;
 #[cfg(feature = "tokens")]
 pub use keys::{Algorithm, KEY_SET_BYTES_MAX, PublicKey, parse_key_set};
 #[cfg(feature = "tokens")]
-pub use token::{Claims, Token};
+pub use token::{Claims, Expected, Token};
 pub use verifier::{ITERATIONS, Mechanism, SALT_BYTES, Verifier};
 
 /// Maximum size of a SASL message or a token.

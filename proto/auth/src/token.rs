@@ -19,9 +19,20 @@ pub struct Token<'a> {
     payload: Map<String, Value>,
 }
 
+/// The claims that an issuer's tokens must have.
+pub struct Expected<'a> {
+    /// Any one of them suffices.
+    pub audiences: &'a [&'a str],
+    pub audience_claim: &'a str,
+    pub name_claim: &'a str,
+}
+
 /// The contents of a verified token.
 pub struct Claims<'a> {
+    /// The value of [`Expected::name_claim`].
     pub subject: &'a str,
+    /// The first audience that matches.
+    pub audience: &'a str,
     pub expire_time_ms: i64,
     pub issue_time_ms: Option<i64>,
     pub key: &'a PublicKey,
@@ -48,22 +59,42 @@ impl<'a> Token<'a> {
         self.payload.get("iss")?.as_str()
     }
 
-    /// Checks the signature, `aud`, `exp` and `nbf`. Headers that point to keys are ignored.
+    /// Returns the `sub` claim, which is not verified.
+    pub fn subject(&self) -> Option<&str> {
+        self.payload.get("sub")?.as_str()
+    }
+
+    /// Checks the signature, the audience, `exp` and `nbf`. Headers that point to keys are ignored.
     pub fn verify(
         &'a self,
         keys: &'a [PublicKey],
-        audience: &str,
+        expected: &Expected<'_>,
         now_ms: i64,
     ) -> Result<Claims<'a>, AuthError> {
         let key = self.signing_key(keys)?;
         let time_ms = |name: &str| Some((self.payload.get(name)?.as_f64()? * 1_000.0) as i64);
         let expire_time_ms = time_ms("exp").ok_or(Malformed("the token has no exp claim"))?;
-        let subject = self.payload.get("sub").and_then(Value::as_str);
-        let subject = subject.ok_or(Malformed("the token has no sub claim"))?;
-        if !strings(self.payload.get("aud")).any(|it| it == audience) {
-            let expected = audience.to_owned();
-            return Err(AuthError::WrongAudience { expected });
+        let missing = |claim: &str| AuthError::MissingClaim(claim.to_owned());
+        let subject = find_claim(&self.payload, expected.name_claim).and_then(Value::as_str);
+        let subject = subject.ok_or_else(|| missing(expected.name_claim))?;
+        // Many providers let a user enter any address.
+        let is_unverified = |it: &Value| *it != true && *it != "true";
+        if expected.name_claim == "email"
+            && self
+                .payload
+                .get("email_verified")
+                .is_some_and(is_unverified)
+        {
+            return Err(AuthError::UnverifiedEmail);
         }
+        let mut audiences = strings(&self.payload, expected.audience_claim).peekable();
+        audiences
+            .peek()
+            .ok_or_else(|| missing(expected.audience_claim))?;
+        let Some(audience) = audiences.find(|it| expected.audiences.contains(it)) else {
+            let expected = expected.audiences.join(" or ");
+            return Err(AuthError::WrongAudience { expected });
+        };
         if now_ms >= expire_time_ms {
             return Err(AuthError::Expired);
         }
@@ -72,6 +103,7 @@ impl<'a> Token<'a> {
         }
         Ok(Claims {
             subject,
+            audience,
             expire_time_ms,
             issue_time_ms: time_ms("iat"),
             key,
@@ -87,8 +119,11 @@ impl<'a> Token<'a> {
         let is_named = |key: &&PublicKey| header("kid").is_none_or(|id| id == key.id);
         let mut named = keys.iter().filter(is_named).peekable();
         named.peek().ok_or(AuthError::UnknownKey)?;
-        named
+        let mut usable = named
             .filter(|key| header("alg") == Some(key.algorithm.name()))
+            .peekable();
+        usable.peek().ok_or(AuthError::WrongAlgorithm)?;
+        usable
             .find(|key| key.verifies(self.signed.as_bytes(), &self.signature))
             .ok_or(AuthError::WrongSignature)
     }
@@ -97,22 +132,32 @@ impl<'a> Token<'a> {
 impl<'a> Claims<'a> {
     /// Returns the strings of a claim. Unless a claim has that very name, dots select nested ones.
     pub fn strings(&self, claim: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-        let payload = self.payload;
-        let nested = || {
-            let (first, rest) = claim.split_once('.')?;
-            let mut names = rest.split('.');
-            names.try_fold(payload.get(first)?, |value, name| value.get(name))
-        };
-        strings(payload.get(claim).or_else(nested))
+        strings(self.payload, claim)
     }
 }
 
-/// Reads a claim that is a string or an array of strings.
-fn strings(value: Option<&Value>) -> impl Iterator<Item = &str> {
-    let values = match value {
+/// The name at each level can contain dots too, as in `kubernetes.io.namespace`.
+fn find_claim<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
+    let nested = |(name, value): (&String, &'a Value)| {
+        find_claim(
+            value.as_object()?,
+            path.strip_prefix(name)?.strip_prefix('.')?,
+        )
+    };
+    object.get(path).or_else(|| object.iter().find_map(nested))
+}
+
+/// Reads a claim that is a string or an array of strings. Spaces separate scopes (RFC 8693).
+fn strings<'a>(
+    payload: &'a Map<String, Value>,
+    claim: &str,
+) -> impl Iterator<Item = &'a str> + use<'a> {
+    let values = match find_claim(payload, claim) {
         Some(Value::Array(values)) => values.as_slice(),
         Some(value) => std::slice::from_ref(value),
         None => &[],
     };
-    values.iter().filter_map(Value::as_str)
+    let is_scope = matches!(claim, "scope" | "scp");
+    let texts = values.iter().filter_map(Value::as_str);
+    texts.flat_map(move |text| text.split(move |it| is_scope && it == ' '))
 }

@@ -2972,7 +2972,7 @@ pub struct AppendedBatch {
 pub struct AppendError {
     #[prost(
         oneof = "append_error::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21"
     )]
     pub kind: ::core::option::Option<append_error::Kind>,
 }
@@ -3078,6 +3078,9 @@ pub mod append_error {
         OutcomeUnknown(super::Empty),
         #[prost(message, tag = "20")]
         Transaction(super::TransactionError),
+        /// From feature level 13.
+        #[prost(message, tag = "21")]
+        StorageQuotaExceeded(LimitExceeded),
     }
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]

@@ -5677,7 +5677,7 @@ pub struct AnonymousClient {
 /// Request for `ListPrincipals`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListPrincipalsRequest {
-    /// If set, only this principal is listed.
+    /// If set, only this principal is listed. A caller needs no permission to list itself.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
     /// The `next_page_token` of the previous response.
@@ -5757,7 +5757,7 @@ pub mod security_change {
         /// Adds a rule.
         #[prost(message, tag = "4")]
         AddRule(super::Rule),
-        /// Removes a rule.
+        /// Removes a rule, in each spelling: `shop/orders` and `shop.orders` are the same.
         #[prost(message, tag = "5")]
         RemoveRule(super::Rule),
         /// Sets or removes a quota.
@@ -5800,6 +5800,69 @@ pub struct CreateConsoleLinkResponse {
     /// Whether the console offers TLS.
     #[prost(bool, tag = "3")]
     pub tls: bool,
+}
+/// The settings that `Issuer` and `Quota` do not have.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SecurityOptions {
+    /// At most one for each issuer.
+    #[prost(message, repeated, tag = "1")]
+    pub claim_mappings: ::prost::alloc::vec::Vec<ClaimMapping>,
+    /// At most one for each namespace.
+    #[prost(message, repeated, tag = "2")]
+    pub storage_quotas: ::prost::alloc::vec::Vec<StorageQuota>,
+}
+/// Adapts an issuer to tokens without the usual `sub` and single `aud`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimMapping {
+    /// The issuer's name. The same request must set that issuer. Setting it without a mapping removes one.
+    #[prost(string, tag = "1")]
+    pub issuer: ::prost::alloc::string::String,
+    /// Up to 63 values that are accepted besides the issuer's `audience`.
+    #[prost(string, repeated, tag = "2")]
+    pub extra_audiences: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The claim that holds the audience, such as `client_id`. Empty means `aud`.
+    #[prost(string, tag = "3")]
+    pub audience_claim: ::prost::alloc::string::String,
+    /// The claim that names the principal, such as `email`. Empty means `sub`.
+    #[prost(string, tag = "4")]
+    pub name_claim: ::prost::alloc::string::String,
+}
+/// Limits the size of a namespace's logs on each broker's disk.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StorageQuota {
+    /// The namespace.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// At least 1. Unset removes the limit.
+    #[prost(int64, optional, tag = "2")]
+    pub limit_bytes: ::core::option::Option<i64>,
+}
+/// Request for `GetSecurityOptions`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetSecurityOptionsRequest {}
+/// Response for `GetSecurityOptions`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetSecurityOptionsResponse {
+    /// The quotas need describe configs on the cluster.
+    #[prost(message, optional, tag = "1")]
+    pub options: ::core::option::Option<SecurityOptions>,
+}
+/// Request for `ChangeSecurityOptions`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ChangeSecurityOptionsRequest {
+    /// Applied together with `options`, all or none.
+    #[prost(message, optional, tag = "1")]
+    pub changes: ::core::option::Option<ChangeSecurityRequest>,
+    /// The options to set.
+    #[prost(message, optional, tag = "2")]
+    pub options: ::core::option::Option<SecurityOptions>,
+}
+/// Response for `ChangeSecurityOptions`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ChangeSecurityOptionsResponse {
+    /// False if all changes were in effect already.
+    #[prost(bool, tag = "1")]
+    pub changed: bool,
 }
 /// An operation on a resource. The numbers are those of Kafka's ACL operations. Allowing read, write,
 /// delete or alter also allows describe, and allowing alter configs also allows describe configs.
@@ -6321,6 +6384,64 @@ pub mod security_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Returns the claim mappings of issuers, and the storage quotas.
+        pub async fn get_security_options(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetSecurityOptionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityOptionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/GetSecurityOptions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.SecurityService", "GetSecurityOptions"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Like `ChangeSecurity`, with claim mappings and storage quotas. These raise the cluster to feature
+        /// level 13.
+        pub async fn change_security_options(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ChangeSecurityOptionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityOptionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.SecurityService/ChangeSecurityOptions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "headwater.v1.SecurityService",
+                        "ChangeSecurityOptions",
+                    ),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -6386,6 +6507,27 @@ pub mod security_service_server {
             tonic::Response<super::ChangeSecurityResponse>,
             tonic::Status,
         >;
+        /// Returns the claim mappings of issuers, and the storage quotas.
+        async fn get_security_options(
+            &self,
+            request: tonic::Request<super::GetSecurityOptionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityOptionsResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("GetSecurityOptions"))
+        }
+        /// Like `ChangeSecurity`, with claim mappings and storage quotas. These raise the cluster to feature
+        /// level 13.
+        async fn change_security_options(
+            &self,
+            request: tonic::Request<super::ChangeSecurityOptionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityOptionsResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("ChangeSecurityOptions"))
+        }
     }
     /// Manages users, rules, quotas and token issuers. A call to any service logs in with the header
     /// `authorization: Basic` or `Bearer`, or with a client certificate.
@@ -6724,6 +6866,104 @@ pub mod security_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ChangeSecuritySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.SecurityService/GetSecurityOptions" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetSecurityOptionsSvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::GetSecurityOptionsRequest>
+                    for GetSecurityOptionsSvc<T> {
+                        type Response = super::GetSecurityOptionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetSecurityOptionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::get_security_options(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetSecurityOptionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.SecurityService/ChangeSecurityOptions" => {
+                    #[allow(non_camel_case_types)]
+                    struct ChangeSecurityOptionsSvc<T: SecurityService>(pub Arc<T>);
+                    impl<
+                        T: SecurityService,
+                    > tonic::server::UnaryService<super::ChangeSecurityOptionsRequest>
+                    for ChangeSecurityOptionsSvc<T> {
+                        type Response = super::ChangeSecurityOptionsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ChangeSecurityOptionsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as SecurityService>::change_security_options(
+                                        &inner,
+                                        request,
+                                    )
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ChangeSecurityOptionsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -9,13 +9,14 @@ mod error;
 #[cfg(feature = "server")]
 mod generate;
 mod pem;
+mod subject;
 #[cfg(test)]
 mod tests;
 
 #[cfg(feature = "server")]
 pub use certificate::ServerCertificate;
 #[cfg(feature = "server")]
-pub use clients::{ClientAuthorities, ClientCertificate};
+pub use clients::{ClientAuthorities, ClientCertificate, certificate_rejection};
 pub use connector::{Connector, Stream};
 pub use error::TlsError;
 #[cfg(feature = "server")]

@@ -111,6 +111,9 @@ impl Pem {
             Err(rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => {
                 Err(key.key_mismatch(self))
             }
+            Err(rustls::Error::InvalidCertificate(error)) => Err(self.error(format!(
+                "starts with an unusable certificate ({error}); it must be X.509 version 3, which OpenSSL writes only with extensions"
+            ))),
             Err(error) => Err(key.error(format!(
                 "is unusable ({error}); use RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519"
             ))),

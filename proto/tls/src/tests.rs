@@ -246,5 +246,20 @@ fn a_client_is_named_by_its_only_uri_or_else_its_common_name() {
     assert_eq!(name(Some("a"), &[]).unwrap(), "a");
     assert_eq!(name(Some("a"), &["spiffe://b"]).unwrap(), "spiffe://b");
     assert_eq!(name(Some("a"), &["spiffe://b", "spiffe://c"]), None);
-    assert_eq!(name(None, &[]), None);
+    assert_eq!(name(None, &[]).unwrap(), "host");
+}
+
+#[test]
+fn a_subject_is_written_as_in_kafkas_acls() {
+    let mut params = rcgen::CertificateParams::default();
+    params.distinguished_name = rcgen::DistinguishedName::new();
+    params
+        .distinguished_name
+        .push(rcgen::DnType::OrganizationName, "Shop, Inc.");
+    params
+        .distinguished_name
+        .push(rcgen::DnType::CommonName, "intern");
+    let certificate = params.self_signed(&rcgen::KeyPair::generate().unwrap());
+    let subjects = ClientCertificate::parse(certificate.unwrap().der()).subjects;
+    assert_eq!(subjects, ["CN=intern,O=Shop\\, Inc.", "CN=intern"]);
 }

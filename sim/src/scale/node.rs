@@ -49,6 +49,8 @@ pub(super) fn registration(id: BrokerId, start_count: u64) -> RegisterBroker {
 impl Node {
     pub(super) fn new(id: BrokerId, registration: &RegisterBroker, quorum: Quorum) -> Node {
         let config = ReconcilerConfig {
+            producer_memory: headwater_log::ProducerMemory::new(96 << 20),
+            tenants: Default::default(),
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,
             tier: None,

@@ -4,7 +4,11 @@
 use anyhow::{Context, Result};
 
 /// The unary calls that were added to a released service. The list only grows.
-const ADDED_CALLS: &[&str] = &["ResumeCleanup"];
+const ADDED_CALLS: &[&str] = &[
+    "ResumeCleanup",
+    "GetSecurityOptions",
+    "ChangeSecurityOptions",
+];
 
 pub(crate) fn add_default_methods(mut code: String) -> Result<String> {
     for call in ADDED_CALLS {

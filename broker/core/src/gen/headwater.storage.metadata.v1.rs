@@ -92,6 +92,13 @@ pub struct Issuer {
     pub keys_time_ms: i64,
     #[prost(string, tag = "9")]
     pub owner: ::prost::alloc::string::String,
+    /// From feature level 13, as are the following.
+    #[prost(string, repeated, tag = "10")]
+    pub extra_audiences: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(string, tag = "11")]
+    pub audience_claim: ::prost::alloc::string::String,
+    #[prost(string, tag = "12")]
+    pub name_claim: ::prost::alloc::string::String,
 }
 /// A key that verifies tokens.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

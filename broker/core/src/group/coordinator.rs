@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use headwater_record::Offset;
 
+use super::account::GroupMemory;
 use super::classic::{ClassicGroup, ClassicGroups};
 use super::key::{GroupEpoch, GroupKey};
 use super::limits::{
@@ -80,6 +81,7 @@ pub struct Coordinator {
     /// Context of the current step.
     pub(super) context: StepContext,
     pub(super) memory: MemoryContext,
+    pub(super) shared_memory: GroupMemory,
 }
 
 /// Progress of rewriting all groups at the end of the log.
@@ -122,6 +124,7 @@ impl Coordinator {
             rewritten_from: Offset::ZERO,
             context: *context,
             memory: MemoryContext::default(),
+            shared_memory: GroupMemory::default(),
         };
         coordinator.recover_from(&replay.loss);
         coordinator.restore_classic();
@@ -221,8 +224,9 @@ impl Coordinator {
                 namespace,
                 after,
                 max,
+                is_brief,
             } => {
-                let groups = self.list(namespace.as_deref(), after.as_ref(), max);
+                let groups = self.list(namespace.as_deref(), after.as_ref(), max, is_brief);
                 let response = Output::Response(ticket, Ok(Response::Groups(groups)));
                 self.outbox.release_after(self.outbox.end(), response);
             }

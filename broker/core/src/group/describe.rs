@@ -85,12 +85,21 @@ impl Coordinator {
         namespace: Option<&str>,
         after: Option<&GroupKey>,
         max: usize,
+        is_brief: bool,
     ) -> Vec<GroupDescription> {
         self.groups
             .after(after)
             .filter(|(key, _)| namespace.is_none_or(|wanted| key.namespace() == wanted))
             .take(max)
-            .map(|(key, group)| group.describe(key, self.classic.get(key)))
+            .map(|(key, group)| match self.classic.get(key) {
+                classic if is_brief => GroupDescription {
+                    summary: classic
+                        .map_or_else(|| group.summary(key), |it| it.summary(group.summary(key))),
+                    members: Vec::new(),
+                    offsets: Default::default(),
+                },
+                classic => group.describe(key, classic),
+            })
             .collect()
     }
 

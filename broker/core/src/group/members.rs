@@ -194,7 +194,7 @@ impl Coordinator {
         membership: &Membership,
     ) -> Result<(), Rejection> {
         let Some(group) = self.groups.get(key) else {
-            return self.admit_group();
+            return self.admit_group(key);
         };
         let static_member = membership
             .instance
@@ -206,7 +206,7 @@ impl Coordinator {
             .or_else(|| group.members.get(static_member?));
         let existing_bytes = existing.map_or(0, |member| member.membership.subscription.bytes());
         if existing.is_none() || existing_bytes < membership.subscription.bytes() {
-            self.admit_member()?;
+            self.admit_member(key)?;
         }
         if existing.is_none() && group.members.len() >= MEMBERS_MAX {
             Err(Rejection::TooManyMembers { group: key.clone() })

@@ -2,13 +2,18 @@
 //! their size.
 //!
 //! Each kind of growth stops at its own threshold, so that it leaves memory for the more important
-//! kinds: new groups stop first, then new offsets, then new members.
+//! kinds: new groups stop first, then new offsets, then new members. The thresholds are fractions of
+//! the limit of the group's tenant.
 
+use headwater_log::tenant_limit;
+
+use super::account::GroupMemory;
 use super::coordinator::Coordinator;
+use super::key::GroupKey;
 use super::messages::Rejection;
 
 /// The threshold for new groups, in eighths of the memory limit.
-const NEW_GROUP_EIGHTHS: usize = 6;
+pub(super) const NEW_GROUP_EIGHTHS: usize = 6;
 const NEW_OFFSET_EIGHTHS: usize = 7;
 const NEW_MEMBER_EIGHTHS: usize = 8;
 /// A classic member's metadata lists its partitions, so it grows in ordinary rebalances, and these
@@ -39,40 +44,69 @@ impl Coordinator {
         self.memory = context;
     }
 
-    pub(super) fn admit_group(&self) -> Result<(), Rejection> {
-        self.check_total(self.threshold(NEW_GROUP_EIGHTHS))
+    /// Adds this coordinator to the broker's count of each tenant's memory.
+    pub(super) fn share_memory(&mut self, memory: &GroupMemory) {
+        self.groups.ledger.attach(&memory.groups);
+        self.classic.ledger.attach(&memory.groups);
+        self.transactions.attach(memory);
+        self.shared_memory = memory.clone();
     }
 
-    pub(super) fn admit_offset(&self) -> Result<(), Rejection> {
-        self.check_existing_group(NEW_OFFSET_EIGHTHS)
+    pub(super) fn admit_group(&self, key: &GroupKey) -> Result<(), Rejection> {
+        self.check_tenant(key, NEW_GROUP_EIGHTHS, 0)
     }
 
-    pub(super) fn admit_member(&self) -> Result<(), Rejection> {
-        self.check_existing_group(NEW_MEMBER_EIGHTHS)
+    pub(super) fn admit_offset(&self, key: &GroupKey) -> Result<(), Rejection> {
+        self.check_existing_group(key, NEW_OFFSET_EIGHTHS)
+    }
+
+    pub(super) fn admit_member(&self, key: &GroupKey) -> Result<(), Rejection> {
+        self.check_existing_group(key, NEW_MEMBER_EIGHTHS)
     }
 
     /// Admits a classic member that rejoins with larger metadata.
-    pub(super) fn admit_rejoin(&self) -> Result<(), Rejection> {
-        self.check_existing_group(REJOIN_EIGHTHS)
+    pub(super) fn admit_rejoin(&self, key: &GroupKey) -> Result<(), Rejection> {
+        self.check_existing_group(key, REJOIN_EIGHTHS)
     }
 
     /// Stored groups above the threshold for new groups raise the other thresholds by their excess.
     /// Otherwise the consumers of those groups could not restart.
-    fn check_existing_group(&self, eighths: usize) -> Result<(), Rejection> {
-        let excess_bytes = self
-            .memory
-            .stored_bytes
-            .saturating_sub(self.threshold(NEW_GROUP_EIGHTHS));
-        self.check_total(self.threshold(eighths).saturating_add(excess_bytes))
+    fn check_existing_group(&self, key: &GroupKey, eighths: usize) -> Result<(), Rejection> {
+        let threshold = self.config.state_bytes_max / 8 * NEW_GROUP_EIGHTHS;
+        self.check_tenant(
+            key,
+            eighths,
+            self.memory.stored_bytes.saturating_sub(threshold),
+        )
     }
 
-    fn threshold(&self, eighths: usize) -> usize {
-        (self.config.state_bytes_max / 8).saturating_mul(eighths)
-    }
-
-    fn check_total(&self, bytes_max: usize) -> Result<(), Rejection> {
-        let bytes = self.memory_bytes() + self.memory.other_bytes;
-        if bytes < bytes_max || self.memory.is_restoring {
+    fn check_tenant(
+        &self,
+        key: &GroupKey,
+        eighths: usize,
+        excess_bytes: usize,
+    ) -> Result<(), Rejection> {
+        let threshold = |limit: usize| {
+            (limit / 8)
+                .saturating_mul(eighths)
+                .saturating_add(excess_bytes)
+        };
+        let (capacity, total) = (
+            self.config.state_bytes_max,
+            self.memory_bytes() + self.memory.other_bytes,
+        );
+        if total < threshold(capacity) || self.memory.is_restoring {
+            return Ok(());
+        }
+        let (shared, tenants) = (&self.shared_memory, self.shared_memory.tenants.get());
+        // Transactional ids have a limit of their own, so those of others do not lower this one.
+        let [other_groups, other_ids] = [&shared.groups, &shared.transactional_ids].map(|it| {
+            it.lock()
+                .bytes_of_others(&tenants, tenants.owner(key.as_str()))
+        });
+        let bytes = total.saturating_sub(other_groups + other_ids);
+        let bytes_max = threshold(tenant_limit(capacity, other_groups));
+        if bytes < bytes_max {
             return Ok(());
         }
         Err(Rejection::MemoryLimitExceeded { bytes, bytes_max })

@@ -43,6 +43,7 @@ mod driver;
 #[cfg(test)]
 mod golden;
 mod key;
+mod ledger;
 pub mod limits;
 mod log_ends;
 mod lookup;

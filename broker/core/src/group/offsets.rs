@@ -83,7 +83,7 @@ impl Coordinator {
             .filter(|(_, result)| result.is_ok());
         let accepted: Vec<_> = accepted.map(|(offset, _)| offset).collect();
         if self.groups.get(key).is_none() && !accepted.is_empty() {
-            self.admit_group()?;
+            self.admit_group(key)?;
         }
         let partitions: Vec<_> = accepted.iter().map(|(it, _)| (*it, Offset::MAX)).collect();
         self.write_offsets(key, matches!(committer, Committer::NonMember), accepted);
@@ -119,7 +119,7 @@ impl Coordinator {
                 {
                     Ok(())
                 }
-                Some(_) => self.admit_offset(),
+                Some(_) => self.admit_offset(key),
                 None => Ok(()),
             }
         });

@@ -178,7 +178,7 @@ pub enum Rejection {
     TooManyMembers { group: GroupKey },
     /// The coordinator has reached its memory limit.
     #[error(
-        "consumer groups use {bytes} bytes of the broker's memory and may not grow beyond {bytes_max}; \
+        "this namespace's consumer groups use {bytes} bytes of the broker's memory and may not grow beyond {bytes_max}; \
          delete unused groups, or raise memory.limit_bytes"
     )]
     MemoryLimitExceeded { bytes: usize, bytes_max: usize },

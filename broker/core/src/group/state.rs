@@ -10,6 +10,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::assignor::Assignor;
 use super::classic::Generation;
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
+use super::ledger::Ledger;
 use super::limits::{CLIENT_BYTES_MAX, OFFSETS_PER_RECORD_MAX};
 use super::subscription::Subscription;
 use crate::ids::{PartitionIdx, TopicId};
@@ -407,7 +408,7 @@ impl Group {
 #[derive(Debug, Default)]
 pub(super) struct Groups {
     groups: BTreeMap<GroupKey, Group>,
-    bytes: usize,
+    pub(super) ledger: Ledger,
 }
 
 impl Groups {
@@ -424,14 +425,16 @@ impl Groups {
                     .map(|member| member.membership.bytes());
                 let topics = group.topics.values().map(GroupTopic::bytes);
                 let generation = group.generation.iter().map(|generation| generation.bytes());
-                self.bytes -= members.chain(topics).chain(generation).sum::<usize>();
-                self.bytes -= GROUP_BYTES + group.record_count() * name_bytes;
+                let parts: usize = members.chain(topics).chain(generation).sum();
+                let freed = GROUP_BYTES + parts + group.record_count() * name_bytes;
+                self.ledger.change(key.as_str(), 0, freed);
             }
             return;
         }
         if !self.groups.contains_key(key) {
             self.groups.insert(key.clone(), Group::new());
-            self.bytes += GROUP_BYTES + name_bytes;
+            self.ledger
+                .change(key.as_str(), GROUP_BYTES + name_bytes, 0);
         }
         let group = self
             .groups
@@ -440,9 +443,11 @@ impl Groups {
         group.written_end = end;
         let previous_record_count = group.record_count();
         let (added, freed) = group.apply(change);
-        self.bytes = self.bytes + added + group.record_count() * name_bytes
-            - freed
-            - previous_record_count * name_bytes;
+        self.ledger.change(
+            key.as_str(),
+            added + group.record_count() * name_bytes,
+            freed + previous_record_count * name_bytes,
+        );
     }
 
     pub(super) fn get(&self, key: &GroupKey) -> Option<&Group> {
@@ -466,6 +471,6 @@ impl Groups {
 
     /// Approximate memory use of all groups. The encoded form is smaller.
     pub(super) fn bytes(&self) -> usize {
-        self.bytes
+        self.ledger.total()
     }
 }

@@ -232,6 +232,10 @@ findings! {
     TopicMissing "TOPIC_MISSING" Warning,
         "A Kafka client expects a topic to be created on first use, and `topics.auto_create` is off. Clears when the topic exists, or 6 minutes after the last request.",
         "create the topic with `headwater topic create`, or set topics.auto_create to true, which is Kafka's default";
+    TenantNearLimit "TENANT_NEAR_LIMIT" Warning,
+        "A namespace or a principal uses at least 80% of a quota, or of its share of a broker's groups, \
+         transactional ids, producers or connections.",
+        "have the tenant reuse or delete what the message names, or raise that limit";
     GroupStuck "GROUP_STUCK" Warning,
         "A consumer group has members and lag, but made no progress in a partition for 5 minutes.",
         "check the log of the member that `headwater group describe` names; restart it if it hangs";

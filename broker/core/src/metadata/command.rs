@@ -252,7 +252,7 @@ impl Command {
             | Command::TakeDisruptionToken { .. }
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
             Command::ReportReplicas(_) => REPAIR_LEVEL,
-            Command::ChangeSecurity(_) => SECURITY_LEVEL,
+            Command::ChangeSecurity(change) => change.feature_level(),
             Command::ScheduleCleanup { .. } | Command::ResumeCleanup => RECOVERY_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)

@@ -366,6 +366,8 @@ pub enum Rejection {
     /// The disk guard rejects writes, or the disk is full.
     #[error("storage is full")]
     StorageFull,
+    #[error("the namespace has reached its storage quota of {max} bytes on this broker")]
+    StorageQuotaExceeded { max: usize },
     /// A delete-records request is beyond the high watermark.
     #[error("offset {requested} is above the high watermark {high_watermark}")]
     AboveHighWatermark {

@@ -20,6 +20,7 @@ impl Rejection {
             Rejection::OutOfOrder { .. } => Reason::OutOfOrderSequence,
             Rejection::SequenceReused { .. } => Reason::SequenceReused,
             Rejection::UnknownProducer => Reason::UnknownProducer,
+            Rejection::StorageQuotaExceeded { .. } => Reason::StorageQuotaExceeded,
             Rejection::TooManyProducers { .. } => Reason::TooManyProducers,
             Rejection::TooManyUnacked { .. } => Reason::TooManyUnacked,
             Rejection::NotEnoughReplicas { .. } => Reason::NotEnoughReplicas,
@@ -65,6 +66,7 @@ impl Rejection {
             Rejection::SequenceReused { base_sequence } => {
                 vec![("sequence", base_sequence.to_string())]
             }
+            Rejection::StorageQuotaExceeded { max } => vec![("bytes_max", max.to_string())],
             Rejection::TooManyProducers { max } => vec![("producers_max", max.to_string())],
             Rejection::TooManyUnacked { max } => vec![("unacked_batches_max", max.to_string())],
             Rejection::NotEnoughReplicas { in_sync, min } => vec![

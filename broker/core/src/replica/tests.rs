@@ -75,6 +75,7 @@ fn config(durability: Durability) -> ReplicaConfig {
             retention_bytes: None,
             index_interval_bytes: 4096,
             producers_max: 1_000,
+            producer_share: None,
             compaction: None,
         },
     }

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use headwater_auth::{Mechanism, PublicKey, Verifier};
 
 use super::{
-    Account, Issuer, IssuerKind, LoginMode, Owner, Password, PrincipalName, QuotaKind, Rule,
-    Security, invalid,
+    Account, ClaimMapping, Issuer, IssuerKind, LoginMode, Owner, Password, PrincipalName,
+    QuotaKind, Rule, Security, invalid,
 };
 use crate::limits::{
     ISSUERS_MAX, PREVIOUS_PASSWORD_MS_MAX, PRINCIPALS_MAX, RULES_MAX, RULES_PER_PRINCIPAL_MAX,
     SECURITY_CHANGES_MAX,
 };
-use crate::metadata::Rejected;
+use crate::metadata::{RECOVERY_LEVEL, Rejected, SECURITY_LEVEL};
 
 /// See [`crate::metadata::Command::ChangeSecurity`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +25,24 @@ pub struct ChangeSecurity {
     /// The proposer's wall clock, in Unix milliseconds.
     pub time_ms: i64,
     pub changes: Vec<SecurityChange>,
+}
+
+impl ChangeSecurity {
+    /// Returns the lowest feature level that can store the changes.
+    pub fn feature_level(&self) -> u32 {
+        let is_recent = |change: &SecurityChange| match change {
+            SecurityChange::SetIssuer(issuer) => *issuer.claims != ClaimMapping::default(),
+            SecurityChange::Principal(_, PrincipalChange::SetQuota(kind, _)) => {
+                *kind == QuotaKind::StorageBytes
+            }
+            _ => false,
+        };
+        if self.changes.iter().any(is_recent) {
+            RECOVERY_LEVEL
+        } else {
+            SECURITY_LEVEL
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,6 +81,73 @@ pub enum PrincipalChange {
 type Drafts = BTreeMap<PrincipalName, Account>;
 
 impl Security {
+    /// Extends each removal of a rule to the stored rules that only spell it or its principal differently.
+    pub fn in_each_spelling(
+        &self,
+        changes: Vec<SecurityChange>,
+        default_namespace: &str,
+    ) -> Vec<SecurityChange> {
+        let mut extended = Vec::new();
+        for change in changes {
+            if let SecurityChange::Principal(name, PrincipalChange::RemoveRule(rule)) = &change {
+                let stored = self.account(name).into_iter().flat_map(|it| &it.rules);
+                let others = stored
+                    .filter(|(it, _)| it != rule && it.is_equivalent(rule, default_namespace));
+                extended.extend(others.map(|(it, _)| {
+                    SecurityChange::Principal(name.clone(), PrincipalChange::RemoveRule(it.clone()))
+                }));
+            }
+            if let SecurityChange::Principal(name, change) = &change {
+                extended.extend(self.revoke_from_aliases(name, change, default_namespace));
+            }
+            extended.push(change);
+        }
+        extended
+    }
+
+    /// Returns the removals of the allow rules that would outlast `change` under another name of its certificate.
+    fn revoke_from_aliases(
+        &self,
+        name: &PrincipalName,
+        change: &PrincipalChange,
+        default_namespace: &str,
+    ) -> Vec<SecurityChange> {
+        let is_revoked = |rule: &Rule| match change {
+            PrincipalChange::RemoveRule(it) => it.is_equivalent(rule, default_namespace),
+            _ => *change == PrincipalChange::Delete,
+        };
+        let is_user = self.account(name).is_some_and(|it| it.password.is_some());
+        let common_name = ["cert:", "CN="]
+            .iter()
+            .find_map(|it| name.as_str().strip_prefix(it));
+        let Some(common_name) = common_name.filter(|_| !is_user) else {
+            return Vec::new();
+        };
+        let is_alias = |other: &str| {
+            other.strip_prefix("cert:") == Some(common_name)
+                || (!other.contains(':')
+                    && other
+                        .split(',')
+                        .any(|it| it.strip_prefix("CN=") == Some(common_name)))
+        };
+        let mut removals = Vec::new();
+        for (alias, account) in self.accounts() {
+            if alias != name && account.password.is_none() && is_alias(alias.as_str()) {
+                let rules = account
+                    .rules
+                    .iter()
+                    .filter(|(it, _)| !it.is_deny && is_revoked(it));
+                removals.extend(rules.map(|(it, _)| {
+                    SecurityChange::Principal(
+                        alias.clone(),
+                        PrincipalChange::RemoveRule(it.clone()),
+                    )
+                }));
+            }
+        }
+        removals
+    }
+
     /// Returns the state after a command, with the revision unchanged.
     pub(crate) fn with_changes(&self, command: &ChangeSecurity) -> Result<Security, Rejected> {
         let count = command.changes.len();
@@ -211,7 +296,10 @@ impl Security {
             return Err(invalid(
                 "issuer.url",
                 url,
-                format!("issuer {} has it already", other.name),
+                format!(
+                    "issuer {} has it already; give that one several audiences",
+                    other.name
+                ),
             ));
         }
         let old = self.issuers.get(name);
@@ -351,11 +439,13 @@ fn validate_quota(name: &PrincipalName, kind: QuotaKind, limit: u64) -> Result<(
             "0",
             "use at least 1, or a deny rule",
         ))
-    } else if kind == QuotaKind::Partitions && !name.is_namespace() {
+    } else if matches!(kind, QuotaKind::Partitions | QuotaKind::StorageBytes)
+        && !name.is_namespace()
+    {
         Err(invalid(
             "principal",
             name.as_str(),
-            "only namespace:NAME has a quota of partitions",
+            format!("only namespace:NAME has a quota of {}", kind.name()),
         ))
     } else if name.as_str().starts_with("group:") {
         Err(invalid(

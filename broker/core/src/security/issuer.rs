@@ -4,7 +4,8 @@ use headwater_auth::PublicKey;
 
 use super::{Owner, invalid};
 use crate::limits::{
-    ISSUER_CA_BYTES_MAX, ISSUER_KEYS_MAX, ISSUER_KEYS_REFRESH_MS, SECURITY_TEXT_BYTES_MAX,
+    ISSUER_AUDIENCES_MAX, ISSUER_CA_BYTES_MAX, ISSUER_KEYS_MAX, ISSUER_KEYS_REFRESH_MS,
+    SECURITY_TEXT_BYTES_MAX,
 };
 use crate::metadata::Rejected;
 use crate::names::is_namespace;
@@ -30,6 +31,7 @@ pub struct Issuer {
     pub audience: String,
     /// Empty if tokens have no groups.
     pub groups_claim: String,
+    pub claims: Box<ClaimMapping>,
     /// PEM certificates to trust when fetching the keys. If it is empty, the usual roots are.
     pub ca: String,
     pub keys: Vec<PublicKey>,
@@ -38,7 +40,34 @@ pub struct Issuer {
     pub owner: Owner,
 }
 
+/// The settings for tokens that differ from the usual `sub` and single `aud`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClaimMapping {
+    /// Accepted besides [`Issuer::audience`].
+    pub extra_audiences: Vec<String>,
+    /// Empty means `aud`.
+    pub audience_claim: String,
+    /// Empty means `sub`.
+    pub name_claim: String,
+}
+
 impl Issuer {
+    pub fn audiences(&self) -> impl Iterator<Item = &str> {
+        let extra = self.claims.extra_audiences.iter();
+        std::iter::once(&self.audience)
+            .chain(extra)
+            .map(String::as_str)
+    }
+
+    /// Returns the claims that hold the audience and the name.
+    pub fn claim_names(&self) -> [&str; 2] {
+        [
+            (&self.claims.audience_claim, "aud"),
+            (&self.claims.name_claim, "sub"),
+        ]
+        .map(|(chosen, default)| if chosen.is_empty() { default } else { chosen })
+    }
+
     /// Whether the keys should be confirmed again.
     pub fn is_refresh_due(&self, now_ms: i64) -> bool {
         self.keys.is_empty() || now_ms.saturating_sub(self.keys_time_ms) >= ISSUER_KEYS_REFRESH_MS
@@ -74,8 +103,14 @@ impl Issuer {
             ("issuer.url", &self.url, 1),
             ("issuer.audience", &self.audience, 1),
             ("issuer.groups_claim", &self.groups_claim, 0),
+            ("issuer.audience_claim", &self.claims.audience_claim, 0),
+            ("issuer.name_claim", &self.claims.name_claim, 0),
         ];
-        for (field, text, min) in texts {
+        let extra = self.claims.extra_audiences.iter();
+        for (field, text, min) in texts
+            .into_iter()
+            .chain(extra.map(|it| ("issuer.extra_audiences", it, 1)))
+        {
             let max = SECURITY_TEXT_BYTES_MAX;
             if !(min..=max).contains(&text.len()) || text.contains(char::is_control) {
                 return Err(invalid(
@@ -92,6 +127,13 @@ impl Issuer {
                 "issuer.url",
                 &self.url,
                 "use https, or supply the keys",
+            ))
+        } else if self.audiences().count() > ISSUER_AUDIENCES_MAX {
+            let given = format!("{} audiences", self.audiences().count());
+            Err(invalid(
+                "issuer.extra_audiences",
+                &given,
+                format!("use at most {ISSUER_AUDIENCES_MAX} in all"),
             ))
         } else if self.ca.len() > ISSUER_CA_BYTES_MAX {
             let allowed = format!("use at most {ISSUER_CA_BYTES_MAX} bytes");

@@ -1,6 +1,6 @@
 //! Turns credentials into identities, and decides how long those last.
 
-use headwater_auth::{AuthError, Claims, PublicKey, Token, Verifier};
+use headwater_auth::{AuthError, Claims, Expected, PublicKey, Token, Verifier};
 
 use super::{Issuer, IssuerKind, PrincipalName, Security};
 use crate::limits::SERVICE_ACCOUNT_TOKEN_MS_MAX;
@@ -26,9 +26,29 @@ pub enum Proof {
     Token {
         issuer: String,
         audience: String,
+        /// From [`Issuer::claim_names`].
+        claim_names: [String; 2],
         key: PublicKey,
     },
-    Certificate,
+    Certificate {
+        /// Identifies the CA. Each broker has its own list of CAs, so the broker checks it.
+        authority: String,
+        /// The names that Kafka's ACLs give the certificate, such as `CN=billing,O=Shop`.
+        subjects: Vec<PrincipalName>,
+    },
+}
+
+impl Proof {
+    /// Omits the subjects that no rule can name.
+    pub fn certificate(authority: &str, subjects: &[String]) -> Proof {
+        Proof::Certificate {
+            authority: authority.to_owned(),
+            subjects: subjects
+                .iter()
+                .filter_map(|it| PrincipalName::parse(it).ok())
+                .collect(),
+        }
+    }
 }
 
 /// A failed login, or an ended session.
@@ -79,10 +99,18 @@ impl Identity {
     }
 
     /// Returns the identity of a verified client certificate.
-    pub fn from_certificate(name: &str, expire_time_ms: i64) -> Result<Identity, LoginError> {
+    pub fn from_certificate(
+        name: &str,
+        authority: &str,
+        subjects: &[String],
+        expire_time_ms: i64,
+    ) -> Result<Identity, LoginError> {
         Ok(Identity {
             expire_time_ms: Some(expire_time_ms),
-            ..Identity::new(principal(format!("cert:{name}"))?, Proof::Certificate)
+            ..Identity::new(
+                principal(format!("cert:{name}"))?,
+                Proof::certificate(authority, subjects),
+            )
         })
     }
 
@@ -106,7 +134,13 @@ impl Security {
 
     pub fn verify_token(&self, token: &Token<'_>, now_ms: i64) -> Result<Identity, LoginError> {
         let issuer = self.issuer_of(token)?;
-        let claims = token.verify(&issuer.keys, &issuer.audience, now_ms)?;
+        let [audience_claim, name_claim] = issuer.claim_names();
+        let expected = Expected {
+            audiences: &Vec::from_iter(issuer.audiences()),
+            audience_claim,
+            name_claim,
+        };
+        let claims = token.verify(&issuer.keys, &expected, now_ms)?;
         let name = match issuer.kind {
             IssuerKind::Kubernetes => self.service_account(&claims)?,
             IssuerKind::Oidc | IssuerKind::Static => {
@@ -115,13 +149,16 @@ impl Security {
         };
         let groups = claims.strings(&issuer.groups_claim);
         let groups = groups.filter(|_| !issuer.groups_claim.is_empty());
+        // Keycloak writes a group as a path.
+        let groups = groups.flat_map(|it| std::iter::once(it).chain(it.strip_prefix('/')));
         let group = |name: &str| principal(format!("group:{}/{name}", issuer.name)).ok();
         Ok(Identity {
             name,
             groups: groups.filter_map(group).collect(),
             proof: Proof::Token {
                 issuer: issuer.name.clone(),
-                audience: issuer.audience.clone(),
+                audience: claims.audience.to_owned(),
+                claim_names: issuer.claim_names().map(str::to_owned),
                 key: claims.key.clone(),
             },
             expire_time_ms: Some(claims.expire_time_ms),
@@ -160,14 +197,16 @@ impl Security {
         let name = &identity.name;
         let is_accepted = match &identity.proof {
             Proof::None if self.is_login_required() => return Err(LoginError::Required),
-            Proof::None | Proof::Secret | Proof::Certificate => true,
+            Proof::None | Proof::Secret | Proof::Certificate { .. } => true,
             Proof::Password(verifier) => self.verifiers(name, now_ms).any(|it| it == verifier),
             Proof::Token {
                 issuer,
                 audience,
+                claim_names,
                 key,
             } => self.issuers.get(issuer).is_some_and(|it| {
-                it.audience == *audience
+                it.audiences().any(|it| it == audience)
+                    && it.claim_names() == *claim_names
                     && it.keys.contains(key)
                     && (it.kind != IssuerKind::Kubernetes || self.has_rules(name))
             }),

@@ -34,6 +34,7 @@ mod permission;
 mod principal;
 mod quota;
 mod rule;
+mod tenants;
 #[cfg(test)]
 mod tests;
 
@@ -41,12 +42,13 @@ use std::sync::Arc;
 
 pub use account::{Account, Owner, Password};
 pub use change::{ChangeSecurity, PrincipalChange, SecurityChange};
-pub use issuer::{Issuer, IssuerKind};
+pub use issuer::{ClaimMapping, Issuer, IssuerKind};
 pub use login::{Identity, LoginError, Proof};
 pub use permission::Permission;
 pub use principal::PrincipalName;
 pub use quota::{QuotaKind, TokenBucket};
 pub use rule::{Action, Resource, ResourceKind, Role, Rule};
+pub use tenants::{TenantCache, Tenants};
 
 use crate::ids::Revision;
 use crate::metadata::Rejected;
@@ -88,6 +90,11 @@ impl Security {
 
     pub fn account(&self, principal: &PrincipalName) -> Option<&Account> {
         self.accounts.get(principal).map(Arc::as_ref)
+    }
+
+    /// Whether callers may have different principals.
+    pub fn has_accounts(&self) -> bool {
+        !self.accounts.is_empty()
     }
 
     /// Returns the accounts in name order.

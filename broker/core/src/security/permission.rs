@@ -119,12 +119,35 @@ impl Security {
         }
     }
 
-    fn accounts_of<'a>(
+    /// Whether a rule could let the identity describe some resource of this kind.
+    pub fn may_describe_any(&self, identity: &Identity, kind: ResourceKind) -> bool {
+        let mut rules = self.accounts_of(identity).flat_map(|(_, it)| &it.rules);
+        matches!(identity.proof, Proof::None | Proof::Secret)
+            || rules.any(|(it, _)| it.kind == kind && !it.is_deny && it.covers(Action::Describe))
+    }
+
+    /// Returns Kafka's names for a certificate, except those that a user with a password has.
+    pub(super) fn subjects_of<'a>(
+        &'a self,
+        identity: &'a Identity,
+    ) -> impl Iterator<Item = &'a PrincipalName> {
+        let subjects = match &identity.proof {
+            Proof::Certificate { subjects, .. } => subjects.as_slice(),
+            _ => &[],
+        };
+        subjects
+            .iter()
+            .filter(|name| self.account(name).is_some_and(|it| it.password.is_none()))
+    }
+
+    pub(super) fn accounts_of<'a>(
         &'a self,
         identity: &'a Identity,
     ) -> impl Iterator<Item = (&'a PrincipalName, &'a Account)> {
         let names = [PrincipalName::everyone(), &identity.name].into_iter();
-        let names = names.chain(&identity.groups);
+        let names = names
+            .chain(&identity.groups)
+            .chain(self.subjects_of(identity));
         names.filter_map(|name| Some((name, self.account(name)?)))
     }
 }
@@ -145,10 +168,11 @@ struct Target<'a> {
     namespace: &'a str,
     name: &'a str,
     kafka_name: Cow<'a, str>,
+    default_namespace: &'a str,
 }
 
 impl<'a> Target<'a> {
-    fn new(resource: Resource<'a>, default_namespace: &str) -> Target<'a> {
+    fn new(resource: Resource<'a>, default_namespace: &'a str) -> Target<'a> {
         let (namespace, name) = resource.namespace_and_name();
         let kafka_name = if namespace.is_empty() || namespace == default_namespace {
             Cow::Borrowed(name)
@@ -160,12 +184,24 @@ impl<'a> Target<'a> {
             namespace,
             name,
             kafka_name,
+            default_namespace,
+        }
+    }
+
+    /// Returns the other namespace and name that have the same Kafka name.
+    fn other_spelling(&self) -> Option<(&str, &str)> {
+        if self.namespace == self.default_namespace {
+            self.name
+                .split_once('.')
+                .filter(|(it, _)| !["", self.default_namespace].contains(it))
+        } else {
+            Some((self.default_namespace, &self.kafka_name))
         }
     }
 
     /// Returns the matching rules. Only prefixes are scanned; names are found by binary search.
     fn rules<'b>(&self, account: &'b Account) -> impl Iterator<Item = &'b (Rule, Owner)> {
-        let starting_at = |is_prefix: bool, name: &str| {
+        let starting_at = move |is_prefix: bool, name: &str| {
             let is_before =
                 |it: &Rule| (it.kind, it.is_prefix, &*it.name) < (self.kind, is_prefix, name);
             let start = account.rules.partition_point(|(it, _)| is_before(it));
@@ -182,6 +218,24 @@ impl<'a> Target<'a> {
             "" => self.kafka_name.starts_with(&it.name),
             namespace => namespace == self.namespace && self.name.starts_with(&it.name),
         });
-        in_namespace.chain(by_kafka_name).chain(by_prefix)
+        // Only deny rules cover both spellings, so that no allow rule grants more than it names.
+        let denials = self
+            .other_spelling()
+            .into_iter()
+            .flat_map(move |(namespace, name)| {
+                let by_name = starting_at(false, name).take_while(move |(it, _)| it.name == name);
+                // Without a dot, a prefix in the default namespace names no other namespace.
+                let by_prefix = starting_at(true, "").filter(move |(it, _)| {
+                    name.starts_with(&it.name)
+                        && (namespace != self.default_namespace || it.name.contains('.'))
+                });
+                by_name
+                    .chain(by_prefix)
+                    .filter(move |(it, _)| it.is_deny && it.namespace == namespace)
+            });
+        in_namespace
+            .chain(by_kafka_name)
+            .chain(by_prefix)
+            .chain(denials)
     }
 }

@@ -58,7 +58,7 @@ impl PrincipalName {
     }
 
     /// Returns the holder of a namespace's quotas.
-    pub(crate) fn of_namespace(namespace: &str) -> PrincipalName {
+    pub fn of_namespace(namespace: &str) -> PrincipalName {
         PrincipalName(format!("namespace:{namespace}").into())
     }
 
@@ -75,10 +75,11 @@ impl PrincipalName {
         self.0.starts_with("namespace:")
     }
 
-    /// Returns the namespace whose quotas a user or a ServiceAccount shares.
-    pub fn namespace(&self) -> Option<PrincipalName> {
-        let (namespace, _) = self.0.trim_start_matches("sa:").split_once('/')?;
-        is_namespace(namespace).then(|| PrincipalName::of_namespace(namespace))
+    /// Returns the namespace of a user, of a ServiceAccount, or of the holder of its quotas.
+    pub fn namespace_name(&self) -> Option<&str> {
+        let of_member = || Some(self.0.trim_start_matches("sa:").split_once('/')?.0);
+        let namespace = self.0.strip_prefix("namespace:").or_else(of_member);
+        namespace.filter(|it| is_namespace(it))
     }
 }
 

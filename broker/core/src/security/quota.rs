@@ -1,6 +1,6 @@
 //! Quotas, and the token bucket that enforces a rate.
 
-use super::{PrincipalName, Security};
+use super::{Identity, PrincipalName, Proof, ResourceKind, Rule, Security};
 
 numbered! {
     /// The quantity that a quota limits. All but partitions are per broker.
@@ -10,6 +10,7 @@ numbered! {
         Requests = 3 "requests",
         Connections = 4 "connections",
         Partitions = 5 "partitions",
+        StorageBytes = 6 "storage-bytes",
     }
 }
 
@@ -19,6 +20,51 @@ impl Security {
         let own = |name: &PrincipalName| Some(self.account(name)?.quotas.get(&kind)?.0);
         let default = || own(PrincipalName::everyone()).filter(|_| !subject.is_namespace());
         own(subject).or_else(default)
+    }
+
+    /// Returns the namespaces that have a quota of this kind, with its limit.
+    pub fn namespace_quotas(&self, kind: QuotaKind) -> impl Iterator<Item = (&str, u64)> {
+        let accounts = self.accounts.range(PrincipalName::of_namespace("")..);
+        let namespaces = accounts.take_while(|(name, _)| name.is_namespace());
+        namespaces
+            .filter_map(move |(name, it)| Some((name.namespace_name()?, it.quotas.get(&kind)?.0)))
+    }
+
+    /// Returns the principal's names and, if it has one, the namespace whose quotas apply to an identity.
+    pub fn quota_subjects(&self, identity: &Identity) -> Vec<PrincipalName> {
+        let namespace = identity.name.namespace_name();
+        let namespace = namespace.or_else(|| self.granted_namespace(identity));
+        self.subjects_of(identity)
+            .chain([&identity.name])
+            .cloned()
+            .chain(namespace.map(PrincipalName::of_namespace))
+            .collect()
+    }
+
+    /// The name in a token or a certificate has no namespace. Its holder belongs to one if all its
+    /// topics are there.
+    fn granted_namespace<'a>(&'a self, identity: &'a Identity) -> Option<&'a str> {
+        let accounts = self
+            .accounts_of(identity)
+            .filter(|(name, _)| *name != PrincipalName::everyone());
+        let rules = accounts.flat_map(|(_, it)| &it.rules).map(|(rule, _)| rule);
+        let mut rules = rules.filter(|it| it.kind == ResourceKind::Topic && !it.is_deny);
+        let namespace_of = |rule: &'a Rule| match rule.name.split_once('.') {
+            Some((prefix, _))
+                if rule.namespace.is_empty()
+                    && self.account(&PrincipalName::of_namespace(prefix)).is_some() =>
+            {
+                prefix
+            }
+            _ => rule.namespace.as_str(),
+        };
+        let first = namespace_of(rules.next()?);
+        let is_external = matches!(
+            identity.proof,
+            Proof::Token { .. } | Proof::Certificate { .. }
+        );
+        (is_external && !first.is_empty() && rules.all(|it| namespace_of(it) == first))
+            .then_some(first)
     }
 }
 

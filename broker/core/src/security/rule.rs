@@ -127,6 +127,26 @@ impl Rule {
         }
     }
 
+    /// Returns the name or prefix as Kafka clients spell it. A prefix in the default namespace has
+    /// no such spelling, because that would match other namespaces too.
+    pub fn kafka_name(&self, default_namespace: &str) -> Option<String> {
+        match self.namespace.as_str() {
+            "" => Some(self.name.clone()),
+            namespace if namespace == default_namespace => {
+                (!self.is_prefix).then(|| self.name.clone())
+            }
+            namespace => Some(format!("{namespace}.{}", self.name)),
+        }
+    }
+
+    /// Whether both are the same rule, possibly in different spellings.
+    pub fn is_equivalent(&self, other: &Rule, default_namespace: &str) -> bool {
+        let terms = |it: &Rule| (it.kind, it.is_prefix, it.action, it.is_deny);
+        let name = |it: &Rule| it.kafka_name(default_namespace);
+        self == other
+            || (terms(self) == terms(other) && name(self).is_some_and(|it| Some(it) == name(other)))
+    }
+
     pub(super) fn matches_every_name(&self) -> bool {
         self.is_prefix && self.name.is_empty() && self.namespace.is_empty()
     }

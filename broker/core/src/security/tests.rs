@@ -22,7 +22,7 @@ fn principal(name: &str) -> PrincipalName {
 }
 
 fn user(name: &str) -> Identity {
-    Identity::new(principal(name), Proof::Certificate)
+    Identity::new(principal(name), Proof::certificate("", &[]))
 }
 
 /// Returns a rule for the topics of `[NAMESPACE/]NAME[*]`.
@@ -74,6 +74,7 @@ fn issuer(kind: IssuerKind) -> Issuer {
         kind,
         url: URL.into(),
         audience: "headwater".into(),
+        claims: Box::default(),
         groups_claim: "groups".into(),
         ca: String::new(),
         keys: vec![public_key()],

@@ -37,7 +37,7 @@ pub enum TransactionError {
     )]
     InvalidTimeout { got_ms: u32, max_ms: u32 },
     #[error(
-        "the coordinator's transactions may not use more than {bytes_max} bytes; use fewer transactional \
+        "this namespace's transactions may not use more than {bytes_max} bytes of their coordinator; use fewer transactional \
          ids, or raise memory.limit_bytes"
     )]
     MemoryLimitExceeded { bytes_max: usize },

@@ -8,6 +8,7 @@ use crate::env::LogEnv;
 use crate::epochs::Epochs;
 use crate::files::{self, APPEND_TIMES, EPOCHS, PartitionFiles, START, STATE};
 use crate::log::Log;
+use crate::producer_memory::ProducerAccount;
 use crate::producers::Producers;
 use crate::segment::Segment;
 use crate::shared::Shared;
@@ -200,6 +201,7 @@ impl LogOpener {
             epochs_version: 0,
             writable_epoch: None,
             producers: parts.producers,
+            producer_account: self.config.producer_share.clone().map(ProducerAccount::new),
             append_times,
             unsynced_segments: Vec::new(),
             unsynced_dir_entry: parts.unsynced_entry,
@@ -210,6 +212,7 @@ impl LogOpener {
             failed: false,
         };
         log.backdate_active_segment(self.now);
+        log.expire_loaded_producers(self.now);
         log
     }
 }

@@ -41,6 +41,7 @@ pub(crate) fn config() -> LogConfig {
         retention_bytes: None,
         index_interval_bytes: 256,
         producers_max: 10,
+        producer_share: None,
         compaction: None,
     }
 }

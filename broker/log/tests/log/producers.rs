@@ -1,9 +1,13 @@
 //! Producer state: duplicates, fencing and expiry.
 
 use crate::common::{Fixture, NOW, batch, batch_of, config};
-use headwater_log::limits::{PRODUCERS_MAX, PRODUCERS_RETAINED_MIN};
+use headwater_log::limits::{
+    IDLE_PARTITION_BYTES, PRODUCER_BYTES, PRODUCERS_MAX, PRODUCERS_RETAINED_MIN,
+};
 use headwater_log::sim::{Fault, SimDisk, Survival};
-use headwater_log::{Log, LogConfig, Now, ProducerCheck, highest_producer_id, producers_after};
+use headwater_log::{
+    Log, LogConfig, Now, ProducerCheck, ProducerMemory, highest_producer_id, producers_after,
+};
 use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity};
 use std::path::PathBuf;
 
@@ -400,4 +404,98 @@ fn the_largest_state_fits_a_snapshot_and_does_not_depend_on_where_a_replay_start
     let snapshot = producers_after(None, (0..END / 2).map(header), PRODUCERS_MAX);
     let resumed = producers_after(Some(&snapshot), (END / 2..END).map(header), PRODUCERS_MAX);
     assert!(resumed == complete);
+}
+
+/// Returns the settings of a log whose broker has memory for `count` producers.
+fn with_memory_for(count: usize) -> LogConfig {
+    let memory = ProducerMemory::new((IDLE_PARTITION_BYTES + count * PRODUCER_BYTES) as u64);
+    LogConfig {
+        producers_max: PRODUCERS_MAX,
+        producer_share: Some(memory.share("shop")),
+        segment_bytes: 1 << 20,
+        ..config()
+    }
+}
+
+#[test]
+fn full_memory_rejects_new_producers_until_idle_ones_expire() {
+    let mut log = Fixture::new().open(with_memory_for(400));
+    (0..300).for_each(|id| append(&mut log, &producer_batch(id, 0, 0, 1), NOW));
+    let new = producer_batch(300, 0, 0, 1);
+    for minutes in [0, 14, 15] {
+        assert_eq!(
+            log.check_producer(&new, NOW),
+            ProducerCheck::TooManyProducers { max: 300 }
+        );
+        let monotonic_ms = NOW.monotonic_ms + (minutes * MINUTE_MS) as u64;
+        log.expire_producers(Now {
+            monotonic_ms,
+            ..NOW
+        });
+    }
+    append(&mut log, &new, NOW);
+}
+
+#[test]
+fn a_log_with_more_producers_than_fit_opens_with_the_most_recent() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(with_memory_for(4_000));
+    (0..2_000).for_each(|id| append(&mut log, &producer_batch(id, 0, 0, 1), NOW));
+    fixture.sync(&mut log);
+    drop(log);
+    let (log, _) = fixture.reopen(with_memory_for(400), false);
+    assert_eq!(
+        log.producer_count(),
+        (400 * PRODUCER_BYTES + IDLE_PARTITION_BYTES) * 4 / 3 / PRODUCER_BYTES
+    );
+    assert!(matches!(
+        log.check_producer(&producer_batch(1_600, 0, 0, 1), NOW),
+        ProducerCheck::Duplicate(_)
+    ));
+}
+
+#[test]
+fn an_evicted_producer_waits_until_it_would_have_expired() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(with_memory_for(4_000));
+    (0..100).for_each(|id| append(&mut log, &producer_batch(id, 0, 0, 1), NOW));
+    let (mut other, scarce) = (
+        Fixture::new().open(with_memory_for(4_000)),
+        with_memory_for(100),
+    );
+    (0..200).for_each(|id| append(&mut other, &producer_batch(id, 0, 0, 1), NOW));
+    other.set_config(scarce.clone());
+    log.set_config(scarce);
+    drop(other);
+    let check = |id, minutes| {
+        let wall_ms = NOW.wall_ms + minutes * MINUTE_MS;
+        log.check_producer(&producer_batch(id, 0, 0, 1), Now { wall_ms, ..NOW })
+    };
+    assert_eq!(check(100, 0), ProducerCheck::Fresh);
+    assert_eq!(check(0, 14), ProducerCheck::TooManyProducers { max: 70 });
+    assert_eq!(check(0, 17), ProducerCheck::Fresh);
+}
+
+#[test]
+fn neither_batches_nor_partitions_of_another_tenant_evict_an_admitted_producer() {
+    let memory = ProducerMemory::new(100 * IDLE_PARTITION_BYTES as u64);
+    let open = |tenant| {
+        Fixture::new().open(LogConfig {
+            producer_share: Some(memory.share(tenant)),
+            ..with_memory_for(0)
+        })
+    };
+    let (mut bank, mut shop) = (open("bank"), open("shop"));
+    (0..1_500).for_each(|id| append(&mut bank, &producer_batch(id, 0, 0, 1), NOW));
+    for sequence in 0..14 {
+        (0..1_200).for_each(|id| append(&mut shop, &producer_batch(id, 0, sequence, 1), NOW));
+    }
+    append(&mut bank, &producer_batch(1_500, 0, 0, 1), NOW);
+    let _partitions = ["shop"; 85].map(open);
+    bank.expire_producers(NOW);
+    shop.expire_producers(NOW);
+    assert_eq!(
+        (bank.producer_count(), shop.producer_count()),
+        (1_501, 1_200)
+    );
 }

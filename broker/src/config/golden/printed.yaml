@@ -106,12 +106,14 @@ log:
 # Memory: 1024.0 MiB (/sys/fs/cgroup/memory.max)
 #       18.0 MiB  the process itself
 #       78.1 MiB  partitions
+#       40.2 MiB  producer state
+#       80.3 MiB  gRPC frames and calls
 #       62.5 MiB  idle connections
 #        0.0 MiB  the tier
-#      192.8 MiB  produce in flight
-#       64.3 MiB  the cluster's own requests
-#      273.0 MiB  fetch in flight
+#      168.7 MiB  produce in flight
+#       56.2 MiB  the cluster's own requests
+#      208.7 MiB  fetch in flight
 #       44.2 MiB  followers' fetch buffers
 #      124.5 MiB  consumer groups
 #      126.5 MiB  compaction
-#       40.2 MiB  page cache
+#       16.1 MiB  page cache

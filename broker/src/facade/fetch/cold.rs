@@ -61,7 +61,10 @@ impl Broker {
         }
         cold.sort_by_cached_key(|read| self.read_ahead_turn(read).unwrap_or(u64::MAX));
         let remaining = bytes_max.saturating_sub(traffic.bytes);
-        let mut remaining = self.memory.responses.exchange_for_cold(memory, remaining);
+        let mut remaining =
+            self.memory
+                .responses
+                .exchange_for_cold(memory, traffic.bytes, remaining);
         let share = match cold.len() {
             count @ ..=COLD_PARTITIONS_SHARED_MAX => (remaining / count).max(FETCH_STARVED_BYTES),
             _ => remaining.clamp(FETCH_STARVED_BYTES, CHUNK_BYTES as usize),

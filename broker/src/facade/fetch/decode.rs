@@ -2,9 +2,8 @@
 //! memory budget.
 //!
 //! A well-compressed batch takes far more memory decoded than stored, so decoding stops when the
-//! memory reserved for the response is used up. If not even the first batch fits, the fetch
-//! requests memory for the largest possible batch. If that much is unavailable, one response at a
-//! time may exceed the budget, by one batch.
+//! memory reserved for the response is used up. If not even the first batch fits, it is decoded anyway,
+//! and the fetch must cover its size.
 //!
 //! Decoding a batch takes about twice its decoded size plus the codec's own memory, so only a few
 //! responses are decoded concurrently.
@@ -15,7 +14,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use headwater_record::{BatchHeader, Compression, Offset, Record, RecordError, StoredRecord};
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
 
 use super::super::{Broker, blocking};
 use super::{PartitionRead, Payload, ReadFormat, dense};
@@ -23,8 +21,6 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
     CONCURRENT_DECODES_MAX, DECODED_BYTES_MAX, FETCH_STARVED_BYTES, PLAIN_RECORDS_MAX,
 };
-use crate::runtime::memory::ResponseMemory;
-use crate::runtime::net::CloseHandle;
 
 /// Limits the number of responses that are decoded concurrently.
 pub(in crate::facade) struct DecodePermits(Arc<Semaphore>);
@@ -36,73 +32,27 @@ impl Default for DecodePermits {
 }
 
 impl Broker {
-    /// Decodes the fetched batches within the reserved memory. If not even one batch fits, requests
-    /// memory for the largest possible batch; if that times out, the response is empty.
+    /// Returns the decoded reads and their size, which exceeds `reserved_bytes` only if the first
+    /// batch does.
     pub(super) async fn decode_reads(
-        &self,
-        reads: Vec<PartitionRead>,
-        format: ReadFormat,
-        response_bytes: usize,
-        mut memory: ResponseMemory,
-        reader: &CloseHandle,
-    ) -> (Vec<PartitionRead>, ResponseMemory) {
-        let budget = DecodeBudget::new(memory.bytes().max(FETCH_STARVED_BYTES), response_bytes);
-        let (mut reads, mut decoded) = self.decode_within(reads, format, budget).await;
-        if decoded.is_none() {
-            if !self.reserve_for_largest_batch(&mut memory, reader).await {
-                reads.iter_mut().for_each(PartitionRead::omit);
-                return (reads, memory);
-            }
-            let budget = DecodeBudget::new(DECODED_BYTES_MAX, response_bytes);
-            (reads, decoded) = self.decode_within(reads, format, budget).await;
-        }
-        memory.shrink_to(decoded.unwrap_or_default());
-        (reads, memory)
-    }
-
-    /// Returns the reads and their decoded size, which is `None` if not even one batch fits.
-    async fn decode_within(
         &self,
         mut reads: Vec<PartitionRead>,
         format: ReadFormat,
-        budget: DecodeBudget,
-    ) -> (Vec<PartitionRead>, Option<usize>) {
+        response_bytes: usize,
+        reserved_bytes: usize,
+    ) -> (Vec<PartitionRead>, usize) {
         // Fails only if the semaphore is closed, which never happens.
         let permit = self.shared.decode_permits.0.clone().acquire_owned().await;
-        blocking(move || {
-            let _permit = permit;
-            let decoded = decode_all(&mut reads, format, budget);
-            (reads, decoded)
+        let (reads, decoded, _permit) = blocking(move || {
+            let mut budgets =
+                [reserved_bytes.max(FETCH_STARVED_BYTES), DECODED_BYTES_MAX].into_iter();
+            let decoded = budgets.find_map(|bytes| {
+                decode_all(&mut reads, format, DecodeBudget::new(bytes, response_bytes))
+            });
+            (reads, decoded, permit)
         })
-        .await
-    }
-
-    /// Reserves memory for the largest possible batch. Returns `false` after the maximum fetch
-    /// wait, or when the broker shuts down.
-    async fn reserve_for_largest_batch(
-        &self,
-        memory: &mut ResponseMemory,
-        reader: &CloseHandle,
-    ) -> bool {
-        let grown = self
-            .memory
-            .responses
-            .grow(memory, DECODED_BYTES_MAX, reader);
-        let mut draining = self.draining();
-        tokio::select! {
-            grown = timeout(self.settings.limits.fetch_wait_max, grown) => grown.is_ok(),
-            _ = draining.wait_for(|draining| *draining) => false,
-        }
-    }
-}
-
-impl PartitionRead {
-    /// Omits this partition's data, so that the next fetch starts at the same offset.
-    fn omit(&mut self) {
-        if let (Some((_, from)), Ok(_)) = (&self.entry, &self.fetched.result) {
-            self.fetched.next_offset = *from;
-            self.fetched.result = Ok(Payload::Records(Vec::new()));
-        }
+        .await;
+        (reads, decoded.unwrap_or_default())
     }
 }
 

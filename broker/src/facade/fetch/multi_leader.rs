@@ -6,12 +6,15 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::{join_all, select_all};
 use headwater_core::ids::BrokerId;
+use headwater_record::Offset;
 use tokio::time::Instant;
 
 use super::super::{Broker, Route};
+use super::memory::Reserve;
 use super::progress::FetchProgress;
 use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
-use crate::runtime::memory::ResponseMemory;
+use crate::runtime::error::BrokerError;
+use crate::runtime::memory::{ResponseMemory, Tenant};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::fetch::FetchParams;
 use crate::storage::partition::read::{PartitionRef, Position};
@@ -22,11 +25,11 @@ type LeaderEntries = Vec<(usize, FetchEntry)>;
 impl Broker {
     /// Fetches from all leaders without waiting. If that yields too few bytes, long-polls the
     /// leaders until the first of them responds, then fetches from all of them again. If one broker
-    /// leads all partitions, sends it a single long poll instead.
+    /// leads all partitions, sends it a single long poll instead, while memory is plentiful.
     pub(super) async fn fetch_from_leaders(
         &self,
         request: FetchRequest,
-        mut memory: ResponseMemory,
+        reserve: Reserve<'_>,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
         let deadline = Instant::now() + request.wait.min(self.settings.limits.fetch_wait_max);
         let mut draining = self.draining();
@@ -47,23 +50,23 @@ impl Broker {
                 Err(error) => responses[index] = Some(FetchedPartition::failed(error)),
             }
         }
-        let bytes_max = request.bytes_max / entries_by_leader.len();
-        let params = |wait| FetchParams {
-            bytes_min: if wait == Duration::ZERO {
-                0
-            } else {
-                request.bytes_min
-            },
-            bytes_max,
-            wait,
-            format: request.format,
-        };
-        let reader = &request.reader;
+        let (mut response_bytes, mut memory) = reserve();
+        let tenant = &memory.tenant().clone();
         let mut has_waited = false;
         loop {
             let remaining = deadline.saturating_duration_since(Instant::now());
             let is_draining = *draining.borrow_and_update();
-            let leader_waits = entries_by_leader.len() == 1 && !is_draining;
+            let bytes_max = response_bytes / entries_by_leader.len();
+            let params = |wait: Duration| FetchParams {
+                bytes_min: if wait.is_zero() { 0 } else { request.bytes_min },
+                bytes_max,
+                wait,
+                format: request.format,
+            };
+            let leader_waits = entries_by_leader.len() == 1
+                && !is_draining
+                && !has_waited
+                && self.memory.responses.may_hold_idle(&memory);
             let read_params = params(if leader_waits {
                 remaining
             } else {
@@ -71,16 +74,20 @@ impl Broker {
             });
             let reads = entries_by_leader
                 .iter()
-                .map(|(leader, part)| self.fetch_from_leader(*leader, part, &read_params, reader));
+                .map(|(leader, part)| self.fetch_from_leader(*leader, part, &read_params, tenant));
+            let read_all = async {
+                let _permit = self.shared.starved_reads.admit_forwarded(&memory).await;
+                join_all(reads).await
+            };
             let read = tokio::select! {
-                read = join_all(reads) => read,
+                read = read_all => read,
                 Ok(()) = draining.changed() => continue,
             };
             let all = || read.iter().flatten();
             let bytes = all().map(FetchedPartition::bytes).sum::<usize>();
             let failed = all().any(|fetched| fetched.result.is_err());
             let remaining = deadline.saturating_duration_since(Instant::now());
-            let mut progress = FetchProgress::new(request.bytes_min, request.bytes_max);
+            let mut progress = FetchProgress::new(request.bytes_min, response_bytes);
             // Leaders that could return more data after a wait. The other leaders are not polled,
             // because they would respond immediately and end the wait.
             let mut incomplete_leaders = Vec::new();
@@ -96,12 +103,23 @@ impl Broker {
             }
             let is_complete = progress.is_complete() || incomplete_leaders.is_empty() || has_waited;
             if is_complete || remaining.is_zero() || is_draining || leader_waits || failed {
+                if !self.memory.responses.cover(&mut memory, bytes) {
+                    let entries = entries_by_leader.values().flatten();
+                    for ((index, entry), fetched) in entries.zip(read.into_iter().flatten()) {
+                        responses[*index] = Some(without_records(entry, fetched));
+                    }
+                    has_waited = self.wait_for_memory(&mut memory, bytes).await;
+                    if has_waited {
+                        response_bytes = response_bytes.min(bytes);
+                        continue;
+                    }
+                    return (responses.into_iter().flatten().collect(), memory);
+                }
                 for (part, read) in entries_by_leader.values().zip(read) {
                     for ((index, _), fetched) in part.iter().zip(read) {
                         responses[*index] = Some(fetched);
                     }
                 }
-                memory.shrink_to(bytes);
                 return (responses.into_iter().flatten().collect(), memory);
             }
             for (part, read) in entries_by_leader.values_mut().zip(read) {
@@ -113,9 +131,10 @@ impl Broker {
                     }
                 }
             }
+            memory.release();
             let wait_params = params(remaining);
             let wait = |leader| {
-                self.fetch_from_leader(leader, &entries_by_leader[&leader], &wait_params, reader)
+                self.wait_for_leader(leader, &entries_by_leader[&leader], &wait_params, tenant)
             };
             let waits = incomplete_leaders
                 .into_iter()
@@ -124,6 +143,24 @@ impl Broker {
                 _ = select_all(waits) => has_waited = true,
                 Ok(()) = draining.changed() => {}
             }
+            (response_bytes, memory) = reserve();
+        }
+    }
+
+    async fn wait_for_leader(
+        &self,
+        leader: BrokerId,
+        part: &LeaderEntries,
+        params: &FetchParams,
+        tenant: &Tenant,
+    ) {
+        if leader == self.identity.broker_id {
+            self.fetch_from_leader(leader, part, params, tenant).await;
+        } else {
+            let entries: Vec<_> = part.iter().map(|(_, entry)| entry).collect();
+            self.forwarding()
+                .wait_for_records(leader, &entries, params)
+                .await;
         }
     }
 
@@ -132,7 +169,7 @@ impl Broker {
         leader: BrokerId,
         part: &LeaderEntries,
         params: &FetchParams,
-        reader: &CloseHandle,
+        tenant: &Tenant,
     ) -> Vec<FetchedPartition> {
         let entries = part.iter().map(|(_, entry)| entry);
         if leader != self.identity.broker_id {
@@ -145,13 +182,22 @@ impl Broker {
             bytes_max: params.bytes_max,
             wait: params.wait,
             format: params.format,
-            reader: reader.clone(),
+            reader: CloseHandle::default(),
             upcoming: Vec::new(),
         };
-        // The caller has already reserved memory for the whole response.
-        self.fetch_local(request.into_local(), ResponseMemory::default())
-            .await
-            .0
+        let reserve = || (params.bytes_max, self.memory.responses.for_part(tenant));
+        self.fetch_local(request.into_local(), &reserve).await.0
+    }
+}
+
+fn without_records(entry: &FetchEntry, fetched: FetchedPartition) -> FetchedPartition {
+    match entry.position {
+        _ if fetched.bytes() == 0 => fetched,
+        Position::Offset(from) => {
+            FetchedPartition::empty(Offset::new(from.unsigned_abs()), fetched.bounds)
+        }
+        // The leader has not reported the offset of the position.
+        _ => FetchedPartition::failed(BrokerError::MemoryFull { what: "responses" }),
     }
 }
 
@@ -183,8 +229,8 @@ impl FetchRequest {
 }
 
 impl FetchedPartition {
-    /// Approximate size in a response.
-    pub(super) fn bytes(&self) -> usize {
+    /// Approximate size in a response. A decoded record counts at least one byte.
+    pub(in crate::facade) fn bytes(&self) -> usize {
         match &self.result {
             Ok(Payload::Batches(batches)) => batches.len(),
             Ok(Payload::Records(records)) => {
@@ -193,7 +239,13 @@ impl FetchedPartition {
                 records
                     .iter()
                     .map(|stored| &stored.record)
-                    .map(|record| 1 + len(&record.key) + len(&record.value))
+                    .map(|record| {
+                        let headers = record
+                            .headers
+                            .iter()
+                            .map(|it| it.name.len() + len(&it.value));
+                        1 + len(&record.key) + len(&record.value) + headers.sum::<usize>()
+                    })
                     .sum()
             }
             Err(_) => 0,

@@ -1,7 +1,7 @@
 //! Members that use Kafka's consumer group protocol.
 
 use headwater_core::group::consumer::{Heartbeat, HeartbeatResponse};
-use headwater_core::group::{GroupKey, Request, Response};
+use headwater_core::group::{GroupKey, MemberId, Request, Response};
 
 use crate::facade::Broker;
 use crate::runtime::auth::Principal;
@@ -30,6 +30,31 @@ impl Broker {
             partitions.retain(|key| !self.is_hidden(principal, *key));
         }
         Ok(response)
+    }
+
+    /// Adds the assignment to the response of a member with a pattern. Its epoch does not change with
+    /// the rules, but the visible part of it does.
+    pub(crate) async fn repeat_assignment(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+        member: &MemberId,
+        response: &mut HeartbeatResponse,
+    ) -> Result<(), BrokerError> {
+        let described = self
+            .group_request(&Principal::local(), group, Request::Describe)
+            .await?;
+        if let Response::Group(described) = described
+            && let Some(mut member) = described.members.into_iter().find(|it| it.id == *member)
+            && member.subscription.pattern().is_some()
+            && response.epoch == member.epoch.into()
+        {
+            member
+                .assigned
+                .retain(|key| !self.is_hidden(principal, *key));
+            response.assignment = Some(member.assigned);
+        }
+        Ok(())
     }
 
     async fn send_heartbeat(

@@ -175,7 +175,7 @@ impl Broker {
             reader: CloseHandle::default(),
             upcoming: Vec::new(),
         };
-        let (mut fetched, _memory) = self.fetch(request).await;
+        let (mut fetched, _memory) = self.fetch(principal.tenant(), request).await;
         let Payload::Batches(batches) = fetched.pop()?.result.ok()? else {
             return None;
         };

@@ -20,7 +20,7 @@ use crate::runtime::limits::FORWARD_RESPONSE_BYTES_MAX;
 pub enum CoordinatorRequest {
     /// A request for one group.
     Group(GroupKey, Request),
-    /// Lists groups in key order, see [`Input::List`].
+    /// Lists groups in key order, without members and offsets; see [`Input::List`].
     List {
         /// Only groups in this namespace.
         namespace: Option<String>,
@@ -47,6 +47,7 @@ impl CoordinatorRequest {
                 after,
                 max,
             } => Input::List {
+                is_brief: true,
                 ticket,
                 namespace,
                 after,

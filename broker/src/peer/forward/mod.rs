@@ -21,6 +21,7 @@ use tonic::Status;
 
 use self::appends::Outbound;
 pub use self::groups::{ASSIGNMENT_POLL_INTERVAL, CoordinatorRequest};
+pub(crate) use self::partitions::WAIT_ONLY_HEADER;
 pub(crate) use self::service::{ForwardHandler, ForwardServer};
 pub(crate) use self::wire::AppendOptions;
 use self::wire::Encoding;

@@ -8,6 +8,7 @@ use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
 use headwater_record::{LeaderEpoch, Offset};
+use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};
 
 use super::Forwarding;
@@ -20,6 +21,38 @@ use crate::storage::partition::fetch::{
 use crate::storage::partition::read::{Bounds, Isolation, Position, ResolvedPosition};
 use crate::storage::partition::route::RemotePartition;
 
+/// Asks for an empty response to a fetch. Brokers before version 0.2.0 ignore it.
+pub(crate) const WAIT_ONLY_HEADER: &str = "headwater-wait-only";
+
+fn fetch_request(entries: &[&FetchEntry], params: &FetchParams) -> Request<v1::FetchRequest> {
+    let saturate = |value: usize| i32::try_from(value).unwrap_or(i32::MAX);
+    let partitions = entries.iter().map(|entry| v1::FetchPartition {
+        topic: entry.partition.topic().to_string(),
+        topic_id: entry.partition.key().topic.to_string(),
+        partition: entry.partition.key().index as i32,
+        position: Some(convert::position_to_wire(entry.position)),
+        max_bytes: saturate(entry.bytes_max),
+        leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
+    });
+    let encoding = match params.format {
+        ReadFormat::Records => v1::Encoding::Records,
+        ReadFormat::Stored | ReadFormat::Dense => v1::Encoding::Batches,
+    };
+    let request = v1::FetchRequest {
+        partitions: partitions.collect(),
+        max_wait_ms: saturate(params.wait.as_millis() as usize),
+        min_bytes: saturate(params.bytes_min),
+        max_bytes: saturate(params.bytes_max.max(1)),
+        encoding: encoding.into(),
+        accepts_gaps: params.format == ReadFormat::Stored,
+        // All entries come from one request.
+        isolation: entries
+            .first()
+            .map_or(0, |it| isolation_to_wire(it.partition.isolation())),
+    };
+    with_timeout(params.wait, request)
+}
+
 impl Forwarding {
     /// Fetches partitions from their leader.
     pub(crate) async fn fetch(
@@ -28,44 +61,8 @@ impl Forwarding {
         entries: &[&FetchEntry],
         params: &FetchParams,
     ) -> Vec<FetchedPartition> {
-        let saturate = |value: usize| i32::try_from(value).unwrap_or(i32::MAX);
-        let partitions = entries.iter().map(|entry| v1::FetchPartition {
-            topic: entry.partition.topic().to_string(),
-            topic_id: entry.partition.key().topic.to_string(),
-            partition: entry.partition.key().index as i32,
-            position: Some(convert::position_to_wire(entry.position)),
-            max_bytes: saturate(entry.bytes_max),
-            leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
-        });
-        let encoding = match params.format {
-            ReadFormat::Records => v1::Encoding::Records,
-            ReadFormat::Stored | ReadFormat::Dense => v1::Encoding::Batches,
-        };
-        let request = v1::FetchRequest {
-            partitions: partitions.collect(),
-            max_wait_ms: saturate(params.wait.as_millis() as usize),
-            min_bytes: saturate(params.bytes_min),
-            max_bytes: saturate(params.bytes_max.max(1)),
-            encoding: encoding.into(),
-            accepts_gaps: params.format == ReadFormat::Stored,
-            // All entries come from one request.
-            isolation: entries
-                .first()
-                .map_or(0, |it| isolation_to_wire(it.partition.isolation())),
-        };
-        let fetched = async {
-            let service = ConsumerServiceClient::new(self.channel(leader)?);
-            let mut service = service.max_decoding_message_size(usize::MAX);
-            let fetched = service.fetch(with_timeout(params.wait, request)).await?;
-            Ok::<_, Status>(fetched.into_inner().partitions)
-        };
-        let mut fetched = fetched
-            .await
-            .unwrap_or_else(|status| {
-                tracing::info!(%leader, %status, "cannot fetch from the partitions' leader");
-                Vec::new()
-            })
-            .into_iter();
+        let request = fetch_request(entries, params);
+        let mut fetched = self.call_fetch(leader, request).await.into_iter();
         entries
             .iter()
             .map(|entry| match fetched.next() {
@@ -76,6 +73,37 @@ impl Forwarding {
                 )),
             })
             .collect()
+    }
+
+    /// Returns when [`Self::fetch`] would, but needs no memory for records.
+    pub(crate) async fn wait_for_records(
+        &self,
+        leader: BrokerId,
+        entries: &[&FetchEntry],
+        params: &FetchParams,
+    ) {
+        let mut request = fetch_request(entries, params);
+        request
+            .metadata_mut()
+            .insert(WAIT_ONLY_HEADER, MetadataValue::from_static("true"));
+        self.call_fetch(leader, request).await;
+    }
+
+    /// Returns no partitions if the call fails.
+    async fn call_fetch(
+        &self,
+        leader: BrokerId,
+        request: Request<v1::FetchRequest>,
+    ) -> Vec<v1::PartitionData> {
+        let fetched = async {
+            let service = ConsumerServiceClient::new(self.channel(leader)?);
+            let mut service = service.max_decoding_message_size(usize::MAX);
+            Ok::<_, Status>(service.fetch(request).await?.into_inner().partitions)
+        };
+        fetched.await.unwrap_or_else(|status| {
+            tracing::info!(%leader, %status, "cannot fetch from the partitions' leader");
+            Vec::new()
+        })
     }
 
     /// Resolves a position on the partition's leader.

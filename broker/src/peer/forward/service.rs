@@ -14,7 +14,7 @@ use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
 use headwater_record::Batch;
-use tokio::sync::{OwnedSemaphorePermit, mpsc, watch};
+use tokio::sync::{mpsc, watch};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::body::Body;
 use tonic::{Response, Status};
@@ -27,6 +27,7 @@ use crate::runtime::limits::{
     FORWARD_GROUP_REQUEST_BYTES_MAX, MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX,
     STREAM_ACKS_PER_MESSAGE_MAX,
 };
+use crate::runtime::memory::Reservation;
 use crate::storage::partition::read::PartitionRef;
 use crate::storage::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
@@ -38,7 +39,7 @@ const WRITE_MARKER: &str = "/headwater.internal.v1.ForwardService/WriteMarker";
 pub(crate) trait ForwardHandler: Send + Sync {
     /// Reserves `bytes` from the memory budget for forwarded batches, waiting until they are
     /// available.
-    async fn reserve(&self, bytes: usize) -> OwnedSemaphorePermit;
+    async fn reserve(&self, bytes: usize) -> Reservation;
 
     /// `None` if this broker has no replica of the partition.
     fn partition_by_key(&self, key: PartitionKey) -> Option<PartitionRef>;
@@ -49,7 +50,7 @@ pub(crate) trait ForwardHandler: Send + Sync {
         batch: Batch,
         options: AppendOptions,
         route: ReplyRoute,
-        memory: OwnedSemaphorePermit,
+        memory: Reservation,
     );
 
     fn open_stream(&self) -> OrderStream;

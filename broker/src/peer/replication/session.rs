@@ -13,7 +13,7 @@ use headwater_core::node::{
 };
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1;
-use tokio::sync::{OwnedSemaphorePermit, mpsc, watch};
+use tokio::sync::{mpsc, watch};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::Status;
 
@@ -22,6 +22,7 @@ use super::wire;
 use crate::runtime::limits::{
     FETCH_STARVED_BYTES, REPLICATION_BYTES, REPLICATION_PARTITIONS_PER_RESPONSE,
 };
+use crate::runtime::memory::Reservation;
 use crate::storage::partition::handle::PartitionHandle;
 use crate::storage::partition::wait::Waiter;
 
@@ -35,7 +36,7 @@ pub(super) struct Session {
     waiter: Arc<Waiter>,
     replica_added: watch::Receiver<()>,
     /// Memory reserved for the message that is being sent.
-    memory: Option<OwnedSemaphorePermit>,
+    memory: Option<Reservation>,
     stopped_serving: watch::Receiver<bool>,
     has_ended: bool,
 }

@@ -15,7 +15,10 @@ use headwater_core::node::{
     Backend, OpenedLogs, Reconciler, ReconcilerConfig, Session, StorageConfig, TierPlacement,
     open_logs,
 };
-use headwater_log::{Disk, DiskGuard, JournalLimits, JournalReport, is_full, quarantined};
+use headwater_core::security::TenantCache;
+use headwater_log::{
+    Disk, DiskGuard, JournalLimits, JournalReport, ProducerMemory, is_full, quarantined,
+};
 use uuid::Uuid;
 
 use super::directory::LockedDirectory;
@@ -54,6 +57,8 @@ pub(super) struct OpenData {
     pub(super) replication: ReplicationQueues,
     pub(super) findings: Findings,
     pub(super) disk: Arc<dyn Disk>,
+    pub(super) producer_memory: Arc<ProducerMemory>,
+    pub(super) tenants: TenantCache,
     pub(super) compaction_budget: CompactionBudget,
 }
 
@@ -253,7 +258,12 @@ fn open_all(
         shard::notify_on_failure(&storage, mailbox.clone());
     }
     let registry = Arc::new(Registry::new(shards, marks));
+    let producer_memory =
+        ProducerMemory::new(settings.memory.partitions_bytes + settings.memory.producers_bytes);
+    let tenants = TenantCache::new(&settings.default_namespace);
     let config = ReconcilerConfig {
+        producer_memory: producer_memory.clone(),
+        tenants: tenants.clone(),
         defaults: settings.topics.effective(),
         background_sync_ms: settings.storage.background_sync_interval.as_millis() as u64,
         tier,
@@ -303,6 +313,8 @@ fn open_all(
     let bytes_per_second = settings.storage.compaction_bytes_per_second;
     let compaction_limits = settings.memory.compaction_limits(bytes_per_second);
     Ok(OpenData {
+        producer_memory,
+        tenants,
         identity,
         ids,
         registration: own_peer,

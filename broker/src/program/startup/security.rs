@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use headwater_core::security::{LoginMode, SecurityChange};
+use headwater_core::security::{LoginMode, QuotaKind, SecurityChange};
 
 use crate::config::Settings;
 use crate::facade::Broker;
@@ -11,7 +11,7 @@ use crate::metadata::MetadataHandle;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{AUDIT_FLUSH_INTERVAL, ISSUER_FETCH_INTERVAL, JOIN_RETRY};
-use crate::runtime::net::OpenConnections;
+use crate::runtime::net::{OpenConnections, RejectionHandler};
 
 /// Applies `security.login` before any client is served, so that a new cluster is never open.
 pub(super) async fn prepare(broker: &Broker, settings: &Settings) -> anyhow::Result<()> {
@@ -31,6 +31,15 @@ pub(super) async fn prepare(broker: &Broker, settings: &Settings) -> anyhow::Res
     Ok(())
 }
 
+pub(super) fn audit_certificates(broker: &Arc<Broker>) -> RejectionHandler {
+    let broker = Arc::downgrade(broker);
+    Arc::new(move |client, cause| {
+        if let Some(broker) = broker.upgrade() {
+            broker.audit_rejected_certificate(client, cause);
+        }
+    })
+}
+
 /// Runs forever. `was_required` is the switch before the first client was accepted.
 pub(super) async fn maintain(
     broker: Arc<Broker>,
@@ -38,10 +47,12 @@ pub(super) async fn maintain(
     clients: OpenConnections,
     mut was_required: bool,
 ) {
-    let disconnect_anonymous = async {
+    let disconnect = async {
         let mut changes = metadata.watch_security();
         while changes.changed().await.is_ok() {
-            let is_required = metadata.image().security().is_login_required();
+            let image = metadata.image();
+            clients.close_above(|it| image.security().quota(it, QuotaKind::Connections));
+            let is_required = image.security().is_login_required();
             if is_required && !was_required {
                 clients.close_without_login();
             }
@@ -64,5 +75,5 @@ pub(super) async fn maintain(
             broker.flush_audit();
         }
     };
-    futures::join!(disconnect_anonymous, refresh, flush);
+    futures::join!(disconnect, refresh, flush);
 }

@@ -28,7 +28,7 @@ use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
 use crate::runtime::limits::ADMISSION_TIMEOUT;
 use crate::runtime::memory::Memory;
-use crate::runtime::net::{Admission, ConnectionLimit, Incoming, LoginGate, OpenConnections};
+use crate::runtime::net::{Admission, ConnectionLimit, Incoming, LoginGate};
 use crate::runtime::tls::Listener;
 use crate::tier::{self, BrokerTier, HostParts};
 
@@ -45,7 +45,8 @@ impl LogsOpen {
     pub(super) async fn serve(mut self) -> anyhow::Result<RunningBroker> {
         let audit = Audit::open(self.base.settings.security.audit_log.clone());
         let audit = audit.context("cannot open the file of security.audit_log")?;
-        let memory = Memory::new(&self.base.settings.memory, self.tier.is_some());
+        let mut memory = Memory::new(&self.base.settings.memory, self.tier.is_some());
+        memory.groups.tenants = self.data.tenants.clone();
         let groups = Arc::<Groups>::default();
         let contact = watch::Sender::default();
         let forwarding = self
@@ -82,10 +83,15 @@ impl LogsOpen {
             clock: data.clock.clone(),
             audit,
             memory,
+            producer_memory: data.producer_memory.clone(),
             draining: base.process.draining.subscribe(),
             quorum_contact: contact.clone(),
         }));
         security::prepare(&broker, &base.settings).await?;
+        if let Some(tls) = &base.tls {
+            tls.on_rejection
+                .get_or_init(|| security::audit_certificates(&broker));
+        }
         if let Some(gate) = &base.metrics_gate {
             gate.get_or_init(|| Arc::downgrade(&broker));
         }
@@ -317,7 +323,7 @@ impl LogsOpen {
             metrics.connections.clone(),
             metrics.connections_rejected.clone(),
         );
-        let (open, metadata) = (OpenConnections::default(), data.metadata.clone());
+        let (open, metadata) = (broker.connections().clone(), data.metadata.clone());
         let is_required = move || metadata.image().security().is_login_required();
         let maintenance = security::maintain(
             broker.clone(),
@@ -326,7 +332,10 @@ impl LogsOpen {
             is_required(),
         );
         process.spawn_until_stop(maintenance);
+        process.spawn_until_stop(broker.clone().enforce_storage_quotas());
+        let metadata = data.metadata.clone();
         let gate = LoginGate {
+            has_tenants: Arc::new(move || metadata.image().security().has_accounts()),
             is_required: Arc::new(is_required),
             open: open.clone(),
         };

@@ -14,6 +14,7 @@ use super::fetched::{PartitionName, isolation, partition_data, read_format};
 use super::transport::{self, ConnectionInfo};
 use super::{Service, convert, subscribe};
 use crate::facade::{FetchEntry, FetchRequest};
+use crate::peer::forward::WAIT_ONLY_HEADER;
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::RESPONSE_BYTES_DEFAULT;
@@ -29,6 +30,7 @@ impl ConsumerService for Service {
         let principal = self.principal(&request);
         let deadline = transport::deadline(request.metadata());
         let reader = ConnectionInfo::of(&request).close_handle;
+        let is_wait_only = request.metadata().contains_key(WAIT_ONLY_HEADER);
         let request = request.into_inner();
         convert::check_count("partitions", request.partitions.len())?;
         let requested = convert::non_negative_or("max_wait_ms", request.max_wait_ms, 0)?;
@@ -74,6 +76,9 @@ impl ConsumerService for Service {
         self.broker
             .check_session(&principal)
             .map_err(BrokerError::from)?;
+        if is_wait_only {
+            return Ok(Response::new(v1::FetchResponse::default()));
+        }
         let partitions = fetched
             .into_iter()
             .zip(names)

@@ -21,7 +21,7 @@ use crate::facade::{
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT, THROTTLE_STEP};
-use crate::runtime::memory::HeldMemory;
+use crate::runtime::memory::{HeldMemory, Tenant};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::read::{Bounds, ColdRange, Isolation, Position};
 use crate::storage::partition::wait::Waiter;
@@ -251,6 +251,7 @@ impl CursorReader {
                 if is_remote && fetched.next_offset == cursor.next_offset {
                     let task = tokio::spawn(wake_on_remote_data(
                         broker.clone(),
+                        self.principal.tenant().clone(),
                         entry,
                         waiter,
                         cursor_id,
@@ -301,6 +302,7 @@ fn wake_after(delay: Duration, waiter: Arc<Waiter>, cursor_id: usize) -> AbortOn
 /// an error. The result is discarded; the cursor's next read fetches it again.
 async fn wake_on_remote_data(
     broker: Arc<Broker>,
+    tenant: Tenant,
     entry: FetchEntry,
     waiter: Arc<Waiter>,
     cursor_id: usize,
@@ -314,6 +316,6 @@ async fn wake_on_remote_data(
         reader: CloseHandle::default(),
         upcoming: Vec::new(),
     };
-    drop(broker.fetch(wait).await);
+    drop(broker.fetch(&tenant, wait).await);
     waiter.wake(cursor_id);
 }

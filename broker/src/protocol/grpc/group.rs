@@ -38,8 +38,8 @@ impl GroupService for Service {
                 .list_groups(&principal, namespace, after.as_ref(), page_size)
                 .await?;
             let is_last = listed.len() < page_size;
-            after = listed.last().map(|group| group.summary.key.clone());
-            let wire = listed.iter().map(|group| group_to_wire(&group.summary));
+            after = listed.last().map(|group| group.key.clone());
+            let wire = listed.iter().map(group_to_wire);
             let is_wanted = |group: &v1::Group| {
                 request.states.is_empty() || request.states.contains(&group.state)
             };

@@ -1,4 +1,4 @@
-//! Authenticates each call of the client listeners, and ends its stream with the session.
+//! Authenticates each call of the client listeners, reserves its memory, and ends its stream with the session.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -16,11 +16,15 @@ use subtle::ConstantTimeEq as _;
 use tonic::Status;
 use tonic::body::Body;
 
+use super::list_memory::{is_list, meter_response};
+use super::request_memory::{HandlerMemory, meter};
 use super::transport::ConnectionInfo;
 use crate::facade::Broker;
 use crate::protocol::authorization_header::log_in;
 use crate::runtime::auth::{ClientInfo, ConnectionPermit, Principal};
 use crate::runtime::error::BrokerError;
+use crate::runtime::limits::CALL_BYTES;
+use crate::runtime::memory::Reservation;
 
 /// Header sent by clients that connect to other brokers themselves. Their requests are not
 /// forwarded, but rejected with the address of the responsible broker.
@@ -74,23 +78,46 @@ where
                 Err(error) => return Ok(Status::from(error).into_http()),
             };
             broker.observe_caller(&principal, client_id(request.headers()));
+            let (memory, tenant) = (broker.memory(), principal.tenant());
+            let Some(call_memory) = memory.calls.try_take(tenant, CALL_BYTES) else {
+                return Ok(Status::from(BrokerError::MemoryFull { what: "open calls" }).into_http());
+            };
+            let (handler_memory, reader) =
+                (HandlerMemory::default(), connection.close_handle.clone());
+            let body_end = meter(
+                &mut request,
+                broker.clone(),
+                tenant.clone(),
+                connection,
+                &handler_memory,
+            );
             broker.throttle(&principal, QuotaKind::Requests, 1).await;
+            let list = if is_list(request.uri().path()) {
+                if let Err(status) = body_end.wait().await {
+                    return Ok(status.into_http());
+                }
+                Some((broker.clone(), memory.responses.take_for_list(tenant).await))
+            } else {
+                None
+            };
             request.extensions_mut().insert(principal.clone());
             // An anonymous session ends with its connection.
-            if principal.identity().is_anonymous() {
-                return inner.call(request).await;
+            let mut ended = std::future::pending().boxed();
+            if !principal.identity().is_anonymous() {
+                request = request.map(|inner| {
+                    Body::new(RequestBody {
+                        inner,
+                        broker: broker.clone(),
+                        principal: principal.clone(),
+                    })
+                });
+                ended = async move { broker.wait_for_session_end(&principal).await }.boxed();
             }
-            let request = request.map(|inner| {
-                let (broker, principal) = (broker.clone(), principal.clone());
-                Body::new(RequestBody {
-                    inner,
-                    broker,
-                    principal,
-                })
-            });
-            let response = inner.call(request).await?;
-            let ended = async move { broker.wait_for_session_end(&principal).await }.boxed();
-            Ok(response.map(|inner| Body::new(SessionBody(Some((inner, ended))))))
+            let mut response = inner.call(request).await?;
+            if let Some((broker, estimate)) = list {
+                response = response.map(|body| meter_response(body, broker, estimate, reader));
+            }
+            Ok(response.map(|inner| Body::new(SessionBody(Some((inner, ended, call_memory))))))
         }
         .boxed()
     }
@@ -171,8 +198,8 @@ impl http_body::Body for RequestBody {
     }
 }
 
-/// A response body with the end of its session. `None` once that has ended it.
-struct SessionBody(Option<(Body, BoxFuture<'static, LoginError>)>);
+/// A response body with the end of its session and the memory of its call. `None` once the session has ended it.
+struct SessionBody(Option<(Body, BoxFuture<'static, LoginError>, Reservation)>);
 
 impl http_body::Body for SessionBody {
     type Data = Bytes;
@@ -182,7 +209,7 @@ impl http_body::Body for SessionBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        let Some((inner, ended)) = &mut self.0 else {
+        let Some((inner, ended, _)) = &mut self.0 else {
             return Poll::Ready(None);
         };
         // A body waits only between messages, so the status never cuts one in two.
@@ -202,6 +229,6 @@ impl http_body::Body for SessionBody {
     fn is_end_stream(&self) -> bool {
         self.0
             .as_ref()
-            .is_none_or(|(inner, _)| inner.is_end_stream())
+            .is_none_or(|(inner, ..)| inner.is_end_stream())
     }
 }

@@ -62,7 +62,10 @@ pub(super) async fn commit(
     let bytes = offsets
         .iter()
         .map(|offset| offset.topic.len() + offset.metadata.len());
-    let _memory = broker.reserve_request(bytes.sum()).await;
+    let _memory = broker
+        .memory()
+        .ingest
+        .charge(principal.tenant(), bytes.sum());
     let mut responses = Vec::with_capacity(offsets.len());
     let (mut indexes, mut committed) = (Vec::new(), Vec::new());
     for offset in offsets {

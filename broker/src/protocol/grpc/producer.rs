@@ -7,6 +7,7 @@ use headwater_proto::v1::producer_service_server::ProducerService;
 use prost::Message as _;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::request_memory::MessageHandle;
 use super::transaction::produced_in;
 use super::{Service, convert, status};
 use crate::facade::{ProduceRequest, ProduceResult, RecordsRequest};
@@ -20,6 +21,7 @@ impl ProducerService for Service {
         request: Request<v1::ProduceRequest>,
     ) -> Result<Response<v1::ProduceResponse>, Status> {
         let principal = self.principal(&request);
+        let message: MessageHandle = request.extensions().get().cloned().unwrap_or_default();
         let request = request.into_inner();
         let acks = convert::acks(request.acks)?;
         self.broker
@@ -31,6 +33,7 @@ impl ProducerService for Service {
                 transaction,
                 ..convert::records_request(request)?
             };
+            message.release();
             self.broker.produce_records(&principal, request).await?
         } else {
             convert::check_batch_request(&request)?;
@@ -53,7 +56,8 @@ impl ProducerService for Service {
                 pipeline: PipelinePosition::Unknown,
                 transaction,
             };
-            vec![self.broker.produce(request).await]
+            message.release();
+            vec![self.broker.produce(&principal, request).await]
         };
         // A total failure is returned as the call's status; a partial one is reported in the acks.
         if let [

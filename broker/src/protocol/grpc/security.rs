@@ -1,6 +1,7 @@
 //! `SecurityService`.
 
 mod convert;
+mod options;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -85,10 +86,14 @@ impl SecurityService for Service {
         &self,
         request: Request<v1::ListPrincipalsRequest>,
     ) -> Result<Response<v1::ListPrincipalsResponse>, Status> {
-        self.authorize_cluster(&request)?;
         let principal = self.principal(&request);
-        let shows_quotas =
-            self.broker
+        let is_own = request.get_ref().name == principal.identity().name.as_str();
+        if !is_own {
+            self.authorize_cluster(&request)?;
+        }
+        let shows_quotas = is_own
+            || self
+                .broker
                 .allows(&principal, Action::DescribeConfigs, Resource::Cluster);
         let v1::ListPrincipalsRequest { name, page_token } = request.into_inner();
         let image = self.broker.image();
@@ -114,21 +119,62 @@ impl SecurityService for Service {
         request: Request<v1::ChangeSecurityRequest>,
     ) -> Result<Response<v1::ChangeSecurityResponse>, Status> {
         let principal = self.principal(&request);
-        let v1::ChangeSecurityRequest { changes, owner } = request.into_inner();
-        let changes = convert::changes(changes)?;
-        let changed = match &*owner {
-            "" => self.broker.change_security(&principal, changes).await?,
-            owner => {
-                self.broker
-                    .declare_security(&principal, owner, changes)
-                    .await?
-            }
-        };
+        let changed = self
+            .apply_changes(&principal, request.into_inner(), Default::default())
+            .await?;
         Ok(Response::new(v1::ChangeSecurityResponse { changed }))
+    }
+
+    async fn get_security_options(
+        &self,
+        request: Request<v1::GetSecurityOptionsRequest>,
+    ) -> Result<Response<v1::GetSecurityOptionsResponse>, Status> {
+        self.authorize_cluster(&request)?;
+        let shows_quotas = self.broker.allows(
+            &self.principal(&request),
+            Action::DescribeConfigs,
+            Resource::Cluster,
+        );
+        let options = Some(options::to_wire(
+            self.broker.image().security(),
+            shows_quotas,
+        ));
+        Ok(Response::new(v1::GetSecurityOptionsResponse { options }))
+    }
+
+    async fn change_security_options(
+        &self,
+        request: Request<v1::ChangeSecurityOptionsRequest>,
+    ) -> Result<Response<v1::ChangeSecurityOptionsResponse>, Status> {
+        let (principal, request) = (self.principal(&request), request.into_inner());
+        let (changes, options) = (
+            request.changes.unwrap_or_default(),
+            request.options.unwrap_or_default(),
+        );
+        let changed = self.apply_changes(&principal, changes, options).await?;
+        Ok(Response::new(v1::ChangeSecurityOptionsResponse { changed }))
     }
 }
 
 impl Service {
+    async fn apply_changes(
+        &self,
+        principal: &Principal,
+        request: v1::ChangeSecurityRequest,
+        options: v1::SecurityOptions,
+    ) -> Result<bool, BrokerError> {
+        let mut changes = convert::changes(request.changes)?;
+        options::add_to(&mut changes, options)?;
+        match &*request.owner {
+            "" => self.broker.change_security(principal, changes).await,
+            owner => {
+                self.broker
+                    .declare_security(principal, owner, changes)
+                    .await
+            }
+        }
+    }
+
     pub(in crate::protocol) fn explain(
         &self,
         principal: &Principal,
@@ -143,7 +189,13 @@ impl Service {
             match PrincipalName::parse(&request.principal)? {
                 other if other == *PrincipalName::anonymous() => Identity::anonymous(),
                 // Rules do not depend on the kind of the login.
-                other => Identity::new(other, Proof::Certificate),
+                other => {
+                    let subject = other
+                        .as_str()
+                        .strip_prefix("cert:")
+                        .map(|it| format!("CN={it}"));
+                    Identity::new(other, Proof::certificate("", subject.as_slice()))
+                }
             }
         };
         let (topic, producer, group): (_, ProducerName, GroupKey);

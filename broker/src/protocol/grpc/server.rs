@@ -1,8 +1,10 @@
 //! The client listener: all services on one port.
 
 use std::future::Future;
+use std::io;
 use std::sync::Arc;
 
+use futures::{FutureExt as _, StreamExt as _};
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::group_service_server::GroupServiceServer;
@@ -11,6 +13,9 @@ use headwater_proto::v1::security_service_server::SecurityServiceServer;
 use headwater_proto::v1::tier_service_server::TierServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use headwater_proto::v1::transaction_service_server::TransactionServiceServer;
+use tokio::sync::Semaphore;
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::transport::Server;
 
 use super::Service;
@@ -23,9 +28,11 @@ use crate::peer::contact::QuorumConnectivity;
 use crate::protocol::external::Connections;
 use crate::runtime::limits::{
     HEALTH_REQUEST_BYTES_MAX, HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN,
-    HTTP2_FRAME_BYTES, HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
+    HTTP2_FRAME_BYTES, HTTP2_SMALL_FRAME_BYTES, HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL,
+    KEEPALIVE_TIMEOUT,
 };
 use crate::runtime::metrics::Metrics;
+use crate::runtime::net::Connection;
 
 /// Service names under which `grpc.health.v1` reports whether this broker serves.
 const HEALTH_SERVICE_NAMES: [&str; 10] = [
@@ -50,8 +57,7 @@ pub(crate) async fn serve(
     stopped: impl Future<Output = ()>,
 ) {
     let limits = &settings.limits;
-    // The HTTP/2 flow control window limits how much a client can send before the in-flight memory
-    // budget applies.
+    // Only a client that ignores its credit can fill the window; see `request_memory`.
     let window = u32::try_from(settings.memory.produce_bytes / 4)
         .unwrap_or(u32::MAX)
         .clamp(
@@ -102,38 +108,71 @@ pub(crate) async fn serve(
     let reflection_v1alpha = reflection()
         .build_v1alpha()
         .expect("our own descriptors are valid");
-    let served = Server::builder()
-        .initial_stream_window_size(window.min(HTTP2_STREAM_WINDOW_BYTES))
-        .initial_connection_window_size(window)
-        .max_frame_size(HTTP2_FRAME_BYTES)
-        .max_concurrent_streams(limits.streams_per_connection_max)
-        .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
-        .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .layer(ResponseLayer { metrics })
-        .layer(tower::layer::layer_fn(move |inner| LoginService {
-            inner,
-            broker: broker.clone(),
-        }))
-        .add_service(health.max_decoding_message_size(HEALTH_REQUEST_BYTES_MAX))
-        .add_service(reflection_v1)
-        .add_service(reflection_v1alpha)
-        .add_service(ZeroCopyRoutes {
-            service: service.clone(),
-            generated: ProducerServiceServer::new(service.clone()),
-        })
-        .add_service(ZeroCopyRoutes {
-            service: service.clone(),
-            generated: ConsumerServiceServer::new(service.clone()),
-        })
-        .add_service(TopicServiceServer::new(service.clone()))
-        .add_service(GroupServiceServer::new(service.clone()))
-        .add_service(TransactionServiceServer::new(service.clone()))
-        .add_service(TierServiceServer::new(service.clone()))
-        .add_service(SecurityServiceServer::new(service.clone()))
-        .add_service(ClusterServiceServer::new(service))
-        .serve_with_incoming_shutdown(incoming, stopped)
-        .await;
-    if let Err(error) = served {
+    let (stopped, broker) = (stopped.shared(), &broker);
+    let serve = |frame_bytes: u32, connections: UnboundedReceiver<io::Result<Connection>>| {
+        Server::builder()
+            .initial_stream_window_size(window.min(HTTP2_STREAM_WINDOW_BYTES))
+            .initial_connection_window_size(window)
+            .max_frame_size(frame_bytes)
+            .max_concurrent_streams(limits.streams_per_connection_max)
+            .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
+            .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
+            .layer(ResponseLayer {
+                metrics: metrics.clone(),
+            })
+            .layer(tower::layer::layer_fn(move |inner| LoginService {
+                inner,
+                broker: broker.clone(),
+            }))
+            .add_service(
+                health
+                    .clone()
+                    .max_decoding_message_size(HEALTH_REQUEST_BYTES_MAX),
+            )
+            .add_service(reflection_v1.clone())
+            .add_service(reflection_v1alpha.clone())
+            .add_service(ZeroCopyRoutes {
+                service: service.clone(),
+                generated: ProducerServiceServer::new(service.clone()),
+            })
+            .add_service(ZeroCopyRoutes {
+                service: service.clone(),
+                generated: ConsumerServiceServer::new(service.clone()),
+            })
+            .add_service(TopicServiceServer::new(service.clone()))
+            .add_service(GroupServiceServer::new(service.clone()))
+            .add_service(TransactionServiceServer::new(service.clone()))
+            .add_service(TierServiceServer::new(service.clone()))
+            .add_service(SecurityServiceServer::new(service.clone()))
+            .add_service(ClusterServiceServer::new(service.clone()))
+            .serve_with_incoming_shutdown(
+                UnboundedReceiverStream::new(connections),
+                stopped.clone(),
+            )
+    };
+    // A connection keeps a buffer of its largest frame, so only some may send large ones. The
+    // connection limit bounds the queues.
+    let ((large, large_connections), (small, small_connections)) =
+        (unbounded_channel(), unbounded_channel());
+    let buffers = Arc::new(Semaphore::new(settings.memory.large_frame_connections()));
+    let distribute = async {
+        let mut incoming = incoming.take_until(stopped.clone());
+        while let Some(Ok(mut connection)) = incoming.next().await {
+            let buffer = buffers.clone().try_acquire_owned().ok();
+            let (server, frame_bytes) = match buffer {
+                Some(_) => (&large, HTTP2_FRAME_BYTES),
+                None => (&small, HTTP2_SMALL_FRAME_BYTES),
+            };
+            connection.read_in_frames(frame_bytes as usize, buffer);
+            drop(server.send(Ok(connection)));
+        }
+    };
+    let (first, second, ()) = tokio::join!(
+        serve(HTTP2_FRAME_BYTES, large_connections),
+        serve(HTTP2_SMALL_FRAME_BYTES, small_connections),
+        distribute
+    );
+    if let Err(error) = first.and(second) {
         tracing::error!(%error, "the client listener has failed");
     }
 }

@@ -5,7 +5,7 @@
 //!
 //! A batch counts against two limits until it is acknowledged. The first is the client's credit;
 //! exceeding it is an error. The second is the broker's in-flight memory budget; while that is
-//! exhausted, the task stops reading, so HTTP/2 flow control blocks the client.
+//! exhausted, the connection is not read; see [`super::request_memory`].
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -255,7 +255,11 @@ impl Reader {
             .await
             .expect("the semaphore is never closed");
         self.take_credit(slot, bytes, batch.request_seq, permit)?;
-        let memory = self.broker.reserve_request(bytes).await;
+        let memory = self
+            .broker
+            .memory()
+            .ingest
+            .charge(self.principal.tenant(), bytes);
         let name = (std::mem::take(&mut batch.topic), batch.partition);
         let expected_offset = convert::expected_offset(batch.expected_offset);
         let prepared = match (self.route(&name), expected_offset) {

@@ -22,10 +22,10 @@ use crate::facade::{Broker, FetchedPartition, Payload, ReadFormat, Route};
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{
-    DRAIN_RECONNECT, FOLLOWER_CHECK_INTERVAL, HEARTBEAT_DEFAULT, HEARTBEAT_MIN,
+    CURSOR_BYTES, DRAIN_RECONNECT, FOLLOWER_CHECK_INTERVAL, HEARTBEAT_DEFAULT, HEARTBEAT_MIN,
     REQUEST_PARTITIONS_MAX, RESPONSE_BYTES_DEFAULT,
 };
-use crate::runtime::memory::HeldMemory;
+use crate::runtime::memory::{HeldMemory, Reservation};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::read::Position;
 
@@ -45,6 +45,7 @@ struct Subscription {
     /// Whether to skip unreadable records instead of failing.
     skip_unreadable: bool,
     ended: bool,
+    _cursor_memory: Reservation,
 }
 
 /// Resolves all partitions and positions, then starts streaming.
@@ -110,6 +111,13 @@ impl Subscription {
             );
         }
         convert::check_count("subscriptions.partitions", queries.len())?;
+        let cursor_memory = broker
+            .memory()
+            .calls
+            .try_take(principal.tenant(), queries.len() * CURSOR_BYTES);
+        let _cursor_memory = cursor_memory.ok_or(BrokerError::MemoryFull {
+            what: "subscriptions",
+        })?;
         let partitions: Vec<_> = queries
             .iter()
             .map(|(partition, _)| partition.clone())
@@ -150,6 +158,7 @@ impl Subscription {
                 topics
             },
             ended: false,
+            _cursor_memory,
             broker,
             principal,
             cursors,

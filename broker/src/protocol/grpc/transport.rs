@@ -14,6 +14,7 @@ use tonic::transport::server::Connected;
 use tower::{Layer, Service};
 
 use super::login::LastLogin;
+use super::request_memory::PartialMessages;
 use super::status;
 use crate::runtime::limits::DEADLINE_MARGIN;
 use crate::runtime::memory::HeldMemory;
@@ -79,6 +80,7 @@ pub(crate) struct ConnectionInfo {
     /// Closes the connection.
     pub(super) close_handle: CloseHandle,
     pub(super) status: Arc<ConnectionStatus>,
+    pub(super) messages: Arc<PartialMessages>,
     pub(super) last_login: Arc<tokio::sync::Mutex<Option<LastLogin>>>,
 }
 
@@ -99,6 +101,7 @@ impl Connected for Connection {
         ConnectionInfo {
             address: Some(self.peer_address),
             status: self.status.clone(),
+            messages: Arc::default(),
             last_login: Arc::default(),
             close_handle: self.close_handle.clone(),
         }
@@ -242,7 +245,7 @@ mod tests {
             frame.map(|frame| frame.unwrap().unwrap().into_data().unwrap())
         };
         for bytes in [40, 30] {
-            held.hold(memory.take(bytes).1);
+            held.hold(memory.take(&None, bytes, 0).1);
             sender.send(()).unwrap();
             let sent = next().unwrap();
             assert!(next().is_none(), "it waits for the next message");

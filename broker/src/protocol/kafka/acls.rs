@@ -1,5 +1,5 @@
 //! The ACL APIs. An ACL is a rule without a namespace. Rules with one appear under their Kafka
-//! spelling, if they have an exact one.
+//! spelling, if they have an exact one, and otherwise as `namespace/name`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,26 +41,31 @@ struct Acl {
     principal: String,
     operation: i8,
     permission: i8,
+    /// Set for a prefix in the default namespace, which applies to names without that namespace.
+    default_prefix: Option<String>,
 }
 
 impl Acl {
-    fn new(principal: &PrincipalName, rule: &Rule, default_namespace: &str) -> Option<Acl> {
+    fn new(principal: &PrincipalName, rule: &Rule, default_namespace: &str) -> Acl {
         let (name, is_prefix) = match (rule.kind, &*rule.namespace) {
             (ResourceKind::Cluster, _) => (CLUSTER_NAME.to_owned(), false),
             (_, "") if rule.name.is_empty() => (WILDCARD.to_owned(), false),
-            (_, "") => (rule.name.clone(), rule.is_prefix),
-            // A prefix would also match the Kafka names of other namespaces.
-            (_, namespace) if namespace == default_namespace => {
-                (!rule.is_prefix).then(|| (rule.name.clone(), false))?
+            (kind, namespace) => {
+                // An allow rule for the groups or producers of a namespace covers no Kafka id.
+                let is_exact = kind == ResourceKind::Topic
+                    || rule.is_deny
+                    || ["", default_namespace].contains(&namespace);
+                let name = rule.kafka_name(default_namespace).filter(|_| is_exact);
+                (
+                    name.unwrap_or_else(|| format!("{namespace}/{}", rule.name)),
+                    rule.is_prefix,
+                )
             }
-            (ResourceKind::Topic, namespace) => {
-                (format!("{namespace}.{}", rule.name), rule.is_prefix)
-            }
-            // Kafka clients see no groups of other namespaces.
-            _ => return None,
         };
         let is_anonymous = principal == PrincipalName::anonymous();
-        Some(Acl {
+        Acl {
+            default_prefix: (rule.is_prefix && rule.namespace == default_namespace)
+                .then(|| rule.name.clone()),
             resource_type: rule.kind as i8,
             name,
             pattern_type: if is_prefix { PREFIXED } else { LITERAL },
@@ -74,7 +79,7 @@ impl Acl {
             ),
             operation: rule.action as i8,
             permission: if rule.is_deny { DENY } else { ALLOW },
-        })
+        }
     }
 
     fn matches(&self, filter: &DeleteAclsFilter) -> bool {
@@ -85,7 +90,9 @@ impl Acl {
             filter.resource_name_filter.as_deref(),
         ) {
             (MATCH, None) => true,
-            (MATCH, Some(name)) if self.pattern_type == PREFIXED => name.starts_with(&self.name),
+            (MATCH, Some(name)) if self.pattern_type == PREFIXED => {
+                name.starts_with(self.default_prefix.as_ref().unwrap_or(&self.name))
+            }
             (MATCH, Some(name)) => self.name == name || self.name == WILDCARD,
             (wanted, _) => {
                 number(wanted, self.pattern_type) && text(&filter.resource_name_filter, &self.name)
@@ -108,7 +115,7 @@ fn all_acls<'a>(
     for (principal, account) in security.accounts() {
         for (rule, _) in &account.rules {
             let acl = Acl::new(principal, rule, caller.broker.default_namespace());
-            acls.extend(acl.map(|acl| (acl, principal, rule)));
+            acls.push((acl, principal, rule));
         }
     }
     acls

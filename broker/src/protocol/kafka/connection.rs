@@ -8,7 +8,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::{Buf as _, Bytes, BytesMut};
 use bytes_utils::SegmentedBuf;
 use headwater_core::security::{LoginError, QuotaKind};
 use headwater_kafka::messages::ProduceRequest;
@@ -19,7 +19,7 @@ use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, ReadHalf,
     WriteHalf,
 };
-use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
+use tokio::sync::{Notify, mpsc};
 use tokio::time::{sleep, timeout};
 
 use super::address::Address;
@@ -32,9 +32,10 @@ use crate::facade::Broker;
 use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::auth::ClientInfo;
 use crate::runtime::limits::{
-    KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX, KAFKA_RESPONSES_WAITING_MAX, KAFKA_STALL_MAX,
-    KAFKA_UNRESERVED_BYTES, REQUEST_BYTES_MAX, REVOCATION_GRACE,
+    KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX, KAFKA_RESPONSES_WAITING_MAX, KAFKA_UNRESERVED_BYTES,
+    REQUEST_BYTES_MAX, REQUEST_STALL_MAX, REVOCATION_GRACE,
 };
+use crate::runtime::memory::Reservation;
 use crate::runtime::net::{Connection, KAFKA_LISTENER};
 
 /// Its small buffer lets [`wait_for_close`] read ahead. Larger reads bypass it.
@@ -65,7 +66,7 @@ pub(super) enum ConnectionError {
 /// An undecoded request, with its memory reservation if it is large.
 struct Frame {
     bytes: Bytes,
-    memory: Option<OwnedSemaphorePermit>,
+    memory: Option<Reservation>,
 }
 
 /// The buffer of a request with many batches, together with its memory reservation. Each batch is a
@@ -73,7 +74,7 @@ struct Frame {
 /// is dropped.
 struct LargeFrame {
     frame: BytesMut,
-    _memory: Option<OwnedSemaphorePermit>,
+    _memory: Reservation,
 }
 
 impl AsRef<[u8]> for LargeFrame {
@@ -127,6 +128,7 @@ async fn serve_client(
         close_handle: close_handle.clone(),
         pipelines: Arc::default(),
         redirects: Default::default(),
+        last_heartbeat: Default::default(),
         last_enrolment: Default::default(),
         fetch_session: Default::default(),
         records_fetched: Notify::new(),
@@ -139,7 +141,7 @@ async fn serve_client(
     let exchange = async {
         tokio::try_join!(
             receive(&caller, sasl, head, read, responses),
-            send(write, pending_responses)
+            send(&caller, write, pending_responses)
         )
     };
     let revoked = async {
@@ -229,7 +231,14 @@ async fn receive(
                 }
                 let memory = match memory {
                     Some(memory) => memory,
-                    None => caller.broker.reserve_request(frame_bytes).await,
+                    None => {
+                        caller
+                            .broker
+                            .memory()
+                            .ingest
+                            .take(caller.principal.tenant(), frame_bytes)
+                            .await
+                    }
                 };
                 let pending = produce::append(caller, header.version, request, memory).await;
                 Box::pin(async move { pending.await.with_throttle_time(delay) })
@@ -343,15 +352,20 @@ async fn read_frame(
         &mut *read,
         &mut frame,
         bytes.min(KAFKA_UNRESERVED_BYTES),
-        KAFKA_STALL_MAX,
+        REQUEST_STALL_MAX,
     )
     .await?;
     let memory = if bytes > KAFKA_UNRESERVED_BYTES {
-        let mut memory = caller.broker.reserve_request(bytes).await;
+        let mut memory = caller
+            .broker
+            .memory()
+            .ingest
+            .take(caller.principal.tenant(), bytes)
+            .await;
         frame.reserve(bytes - frame.len());
-        fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
+        fill(read, &mut frame, bytes, REQUEST_STALL_MAX).await?;
         if bytes > REQUEST_BYTES_MAX {
-            let permits = memory.split(memory.num_permits());
+            let permits = memory.split(memory.amount());
             return Ok(Frame {
                 bytes: Bytes::from_owner(LargeFrame {
                     frame,
@@ -401,14 +415,30 @@ async fn wait_for_close(read: &mut Reader) {
 
 /// Sends responses in request order.
 async fn send(
+    caller: &Caller,
     mut write: WriteHalf<Connection>,
     mut pending_responses: mpsc::Receiver<(RequestHeader, PendingReply)>,
 ) -> Result<(), ConnectionError> {
     while let Some((header, pending)) = pending_responses.recv().await {
         match pending.await {
             Reply::Respond(response) => {
-                let HeldResponse { response, memory } = *response;
+                let HeldResponse {
+                    response,
+                    mut memory,
+                } = *response;
                 let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
+                if header.api != ApiKey::Fetch {
+                    let bytes = parts.remaining().saturating_sub(KAFKA_UNRESERVED_BYTES);
+                    memory.release();
+                    if bytes > 0 {
+                        memory = caller
+                            .broker
+                            .memory()
+                            .responses
+                            .charge_list(caller.principal.tenant(), bytes);
+                        memory.await_reader(&caller.close_handle);
+                    }
+                }
                 let written = async {
                     write.write_all_buf(&mut parts).await?;
                     write.flush().await

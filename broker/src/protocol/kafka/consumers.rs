@@ -75,7 +75,23 @@ async fn send(
 ) -> Result<HeartbeatResponse, BrokerError> {
     let (broker, principal) = (&caller.broker, &caller.principal);
     if heartbeat.epoch != MemberEpoch::JOIN {
-        return broker.consumer_heartbeat(principal, group, heartbeat).await;
+        let (member, revision) = (
+            heartbeat.member.clone(),
+            broker.image().security().revision(),
+        );
+        let mut response = broker
+            .consumer_heartbeat(principal, group, heartbeat)
+            .await?;
+        let current = Some((member.clone(), revision));
+        if revision.0 > 0 && response.epoch.0 > 0 && *caller.last_heartbeat.lock() != current {
+            if response.assignment.is_none() {
+                broker
+                    .repeat_assignment(principal, group, &member, &mut response)
+                    .await?;
+            }
+            *caller.last_heartbeat.lock() = current;
+        }
+        return Ok(response);
     }
     match broker
         .consumer_heartbeat(principal, group, heartbeat.clone())

@@ -53,6 +53,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::CreditExceeded
         | Reason::NotEnoughReplicas
         | Reason::StorageFull
+        | Reason::StorageQuotaExceeded
         | Reason::TransactionBusy
         | Reason::Draining => Code::NotEnoughReplicas,
         Reason::OutcomeUnknown => Code::NotEnoughReplicasAfterAppend,

@@ -82,10 +82,10 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
                 .any(|wanted| wanted.trim().eq_ignore_ascii_case(value))
     };
     let listed = groups.iter().map(|group| ListedGroup {
-        group_id: group.summary.key.name().into(),
-        protocol_type: protocol_type(&group.summary).into(),
-        group_state: state_name(&group.summary).into(),
-        group_type: match group.summary.kind {
+        group_id: group.key.name().into(),
+        protocol_type: protocol_type(group).into(),
+        group_state: state_name(group).into(),
+        group_type: match group.kind {
             GroupKind::Shared => "consumer".into(),
             GroupKind::Classic | GroupKind::Consumer => "classic".into(),
         },

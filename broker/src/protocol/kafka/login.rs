@@ -56,6 +56,10 @@ pub(super) async fn log_in(
             respond(connection, &header, Response::ApiVersions(versions)).await?;
             continue;
         };
+        // Clients give up after a failed login, but reconnect after a disconnect.
+        if sasl.is_over_quota {
+            return Err(ConnectionError::Rejected);
+        }
         respond(connection, &header, reply.response).await?;
         if reply.is_failure {
             return Err(ConnectionError::Rejected);

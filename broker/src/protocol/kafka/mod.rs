@@ -54,6 +54,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use futures::StreamExt as _;
+use headwater_core::group::MemberId;
+use headwater_core::ids::Revision;
 use headwater_core::nearest::Redirects;
 use headwater_core::transaction::{Producer, Serial};
 use parking_lot::Mutex;
@@ -88,6 +90,8 @@ struct Caller {
     redirects: Mutex<Redirects>,
     /// The producer and the transaction of the last explicit enrolment on this connection.
     last_enrolment: Mutex<Option<(Producer, Serial)>>,
+    /// The member of the last consumer heartbeat, and the revision of the rules that filtered its assignment.
+    last_heartbeat: Mutex<Option<(MemberId, Revision)>>,
     fetch_session: tokio::sync::Mutex<Option<fetch::FetchSession>>,
     /// Notified when a fetch returns records.
     records_fetched: Notify,

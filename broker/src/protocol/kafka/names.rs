@@ -35,8 +35,8 @@ pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
     topic.for_kafka(&caller.settings.default_namespace)
 }
 
-/// Resolves a Kafka topic name. An existing topic resolves alike for every caller. A missing `a.b`
-/// is in the default namespace, unless the caller may not create it there but has rights on `a/b`.
+/// Resolves a Kafka topic name, alike for every caller. A missing `a.b` is in the namespace `a` if that
+/// is a tenant, and otherwise in the default one.
 pub(super) fn from_kafka(
     caller: &Caller,
     image: &Image,
@@ -59,17 +59,9 @@ pub(super) fn from_kafka(
         return Ok(in_default_namespace);
     };
     let other = parse(namespace, rest).ok();
-    let may = |action, name| {
-        caller
-            .broker
-            .allows(&caller.principal, action, Resource::Topic(name))
-    };
-    let is_meant = other.as_ref().is_some_and(|other| {
-        image.topic(other).is_some()
-            || (!may(Action::Create, &in_default_namespace)
-                && (may(Action::Create, other) || may(Action::Describe, other)))
-    });
-    Ok(other.filter(|_| is_meant).unwrap_or(in_default_namespace))
+    let is_meant =
+        |it: &TopicName| image.topic(it).is_some() || caller.broker.tenants().contains(namespace);
+    Ok(other.filter(is_meant).unwrap_or(in_default_namespace))
 }
 
 /// Returns the key of an existing, visible partition. The error message is short, because a

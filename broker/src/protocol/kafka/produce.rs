@@ -11,7 +11,7 @@ use headwater_kafka::messages::produce::{
 use headwater_kafka::messages::{ProduceRequest, ProduceResponse};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::{BatchHeader, Compression, Offset};
-use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::sync::oneshot;
 
 use super::Caller;
 use super::error::{Failure, failure, to_failure};
@@ -23,6 +23,7 @@ use crate::facade::{self, Broker, Route};
 use crate::runtime::auth::Action;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::RECORD_ERRORS_MAX;
+use crate::runtime::memory::Reservation;
 use crate::storage::partition::reply::ReplyRoute;
 
 /// The first version of `Produce` whose clients can read zstd.
@@ -46,7 +47,7 @@ pub(super) async fn append(
     caller: &Caller,
     version: i16,
     request: ProduceRequest,
-    mut memory: OwnedSemaphorePermit,
+    mut memory: Reservation,
 ) -> impl Future<Output = Reply> + Send + use<> {
     let acks = match request.acks {
         0 => Ok(Acks::None),
@@ -239,12 +240,12 @@ async fn submit(
     acks: Acks,
     pipeline: PipelinePosition,
     transaction: Option<TransactionRef>,
-    memory: &mut OwnedSemaphorePermit,
+    memory: &mut Reservation,
 ) -> Result<PendingAppend, BrokerError> {
     let batch = caller.broker.verify(records.unwrap_or_default())?;
     let batch = caller.broker.validate(&partition, batch).await?;
     let (records, bytes) = (batch.header().record_count, batch.bytes().len());
-    let batch_memory = memory.split(bytes.min(memory.num_permits()));
+    let batch_memory = memory.split(bytes);
     let (sender, outcome) = oneshot::channel();
     let request = facade::ProduceRequest {
         partition: partition.clone(),
@@ -257,7 +258,6 @@ async fn submit(
         pipeline,
         transaction,
     };
-    let batch_memory = batch_memory.expect("the split is at most the available permits");
     caller
         .broker
         .append(request, ReplyRoute::Call(sender), batch_memory);

@@ -20,6 +20,14 @@ pub(super) async fn dispatch(
         // whichever broker made it. Catch up with the quorum to give the same guarantee.
         caller.broker.catch_up().await;
     }
+    let (responses, tenant) = (&caller.broker.memory().responses, caller.principal.tenant());
+    // Clients need metadata to leave a failed broker, so it does not wait behind slow lists.
+    let is_metadata = matches!(request, Request::Metadata(_));
+    let memory = if is_list(&request) || (is_metadata && responses.has_list_overdraft(tenant)) {
+        responses.take_for_list(tenant).await
+    } else {
+        Default::default()
+    };
     let response = match request {
         Request::Fetch(request) => {
             return Some(fetch::fetch(caller, header.version, request).await);
@@ -155,7 +163,25 @@ pub(super) async fn dispatch(
             unreachable!("the connection handles these itself")
         }
     };
-    Some(response.into())
+    Some(HeldResponse { response, memory })
+}
+
+/// Whether the response can be far larger than the request.
+fn is_list(request: &Request) -> bool {
+    match request {
+        Request::Metadata(it) => it.topics.is_none(),
+        Request::ListGroups(_)
+        | Request::DescribeGroups(_)
+        | Request::ConsumerGroupDescribe(_)
+        | Request::OffsetFetch(_)
+        | Request::DescribeTransactions(_)
+        | Request::ListTransactions(_)
+        | Request::DescribeProducers(_)
+        | Request::DescribeLogDirs(_)
+        | Request::DescribeConfigs(_)
+        | Request::DescribeAcls(_) => true,
+        _ => false,
+    }
 }
 
 fn changes_metadata(request: &Request) -> bool {

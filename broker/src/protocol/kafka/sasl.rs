@@ -42,6 +42,8 @@ pub(super) struct Sasl {
     /// A second login must use the mechanism of the first.
     mechanism: Option<SaslMechanism>,
     session: Option<(Principal, Vec<ConnectionPermit>)>,
+    /// Set if the credential is right, but its holder has too many connections.
+    pub(super) is_over_quota: bool,
 }
 
 /// A response, and whether the connection closes after it.
@@ -57,6 +59,7 @@ impl Sasl {
             expected: Expected::Handshake,
             mechanism: None,
             session: None,
+            is_over_quota: false,
         }
     }
 
@@ -213,7 +216,9 @@ impl Sasl {
             }
             None => {
                 let principal = broker.start_session(identity, self.client.clone());
-                let permits = broker.count_connection(&principal)?;
+                let permits = broker
+                    .count_connection(&principal)
+                    .inspect_err(|_| self.is_over_quota = true)?;
                 self.session = Some((principal, permits));
             }
         }

@@ -1,6 +1,7 @@
 //! The session cookie. It is signed with the cluster's secret, so that every broker accepts it, and
 //! names the credential behind it, so that it ends with that credential.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use base64::Engine as _;
@@ -12,8 +13,13 @@ use ring::hmac;
 use serde::{Deserialize, Serialize};
 
 use super::Console;
+use crate::runtime::error::BrokerError;
 use crate::runtime::secret::Secret;
 
+const GROUP_HASH_CHARS: usize = 8;
+/// Browsers drop a cookie of more than 4,096 bytes, so a longer session continues in a second one.
+const COOKIE_BYTES: usize = 3_900;
+const COOKIE_SUFFIXES: [&str; 2] = ["", "-2"];
 const LIFETIME_MS: i64 = 8 * 3_600_000;
 
 pub(super) enum CookieKey {
@@ -37,6 +43,11 @@ impl CookieKey {
         }
     }
 
+    /// The hash is keyed, so a user cannot choose a group name that collides with another.
+    fn group_hash(&self, group: &PrincipalName) -> String {
+        self.fingerprint(group.as_str().as_bytes())[..GROUP_HASH_CHARS].to_owned()
+    }
+
     /// Identifies a verifier or a key without revealing it.
     fn fingerprint(&self, bytes: &[u8]) -> String {
         BASE64.encode(hmac::sign(&self.key(), &[b"credential ", bytes].concat()))
@@ -46,7 +57,8 @@ impl CookieKey {
 #[derive(Serialize, Deserialize)]
 struct Claims {
     name: String,
-    groups: Vec<String>,
+    /// The concatenated results of [`CookieKey::group_hash`]. The names would not fit into a cookie.
+    group_hashes: String,
     end_ms: i64,
     credential: CredentialRef,
 }
@@ -57,9 +69,13 @@ enum CredentialRef {
     Token {
         issuer: String,
         audience: String,
+        claim_names: [String; 2],
         key: String,
     },
-    Certificate,
+    Certificate {
+        authority: String,
+        subjects: Vec<String>,
+    },
 }
 
 impl Console {
@@ -68,16 +84,30 @@ impl Console {
         format!("headwater-{}", self.broker.cluster_id())
     }
 
-    /// Returns the `Set-Cookie` value that starts a session, or that ends it if there is no identity.
-    pub(super) fn set_cookie(&self, identity: Option<&Identity>, is_encrypted: bool) -> String {
-        let value = identity.and_then(|it| self.sign(it));
-        let expiry = if value.is_some() { "" } else { "; Max-Age=0" };
+    /// Returns the `Set-Cookie` values that start a session, or that end it if there is no identity.
+    pub(super) fn set_cookies(
+        &self,
+        identity: Option<&Identity>,
+        is_encrypted: bool,
+    ) -> Result<Vec<String>, BrokerError> {
+        let value = identity.and_then(|it| self.sign(it)).unwrap_or_default();
+        if value.len() > COOKIE_SUFFIXES.len() * COOKIE_BYTES {
+            let message = "a console session holds about 650 groups; have the issuer send fewer";
+            return Err(BrokerError::invalid("token", message));
+        }
+        let expiry = if value.is_empty() { "; Max-Age=0" } else { "" };
         let secure = if is_encrypted { "; Secure" } else { "" };
-        format!(
-            "{}={}; Path=/; HttpOnly; SameSite=Strict{secure}{expiry}",
-            self.cookie_name(),
-            value.unwrap_or_default()
-        )
+        let parts: [&str; 2] = value.split_at(value.len().min(COOKIE_BYTES)).into();
+        let parts = COOKIE_SUFFIXES
+            .iter()
+            .zip(parts)
+            .take(value.len().div_ceil(COOKIE_BYTES).max(1));
+        let name = self.cookie_name();
+        Ok(parts
+            .map(|(suffix, part)| {
+                format!("{name}{suffix}={part}; Path=/; HttpOnly; SameSite=Strict{secure}{expiry}")
+            })
+            .collect())
     }
 
     fn sign(&self, identity: &Identity) -> Option<String> {
@@ -88,18 +118,30 @@ impl Console {
             Proof::Token {
                 issuer,
                 audience,
+                claim_names,
                 key,
             } => CredentialRef::Token {
                 issuer,
                 audience,
+                claim_names,
                 key: self.cookie_key.fingerprint(&key.key),
             },
-            Proof::Certificate => CredentialRef::Certificate,
+            Proof::Certificate {
+                authority,
+                subjects,
+            } => CredentialRef::Certificate {
+                authority,
+                subjects: subjects.iter().map(ToString::to_string).collect(),
+            },
             Proof::None | Proof::Secret => return None,
         };
         let claims = Claims {
             name: identity.name.to_string(),
-            groups: identity.groups.iter().map(ToString::to_string).collect(),
+            group_hashes: identity
+                .groups
+                .iter()
+                .map(|it| self.cookie_key.group_hash(it))
+                .collect(),
             end_ms: identity
                 .expire_time_ms
                 .unwrap_or(i64::MAX)
@@ -116,14 +158,23 @@ impl Console {
 
     /// Returns the identity of the request's cookie, if that is still valid.
     pub(super) fn identity_of(&self, request: &Parts) -> Option<Identity> {
-        let (prefix, headers) = (self.cookie_name() + "=", request.headers.get_all(COOKIE));
-        let cookies = headers
-            .iter()
-            .filter_map(|it| it.to_str().ok())
-            .flat_map(|it| it.split(';'));
-        cookies
-            .filter_map(|it| it.trim().strip_prefix(&prefix))
-            .find_map(|it| self.verify(it))
+        let [mut first, mut second] = COOKIE_SUFFIXES.map(|suffix| {
+            let prefix = format!("{}{suffix}=", self.cookie_name());
+            let headers = request
+                .headers
+                .get_all(COOKIE)
+                .into_iter()
+                .filter_map(|it| it.to_str().ok());
+            headers
+                .flat_map(|it| it.split(';'))
+                .filter_map(move |it| it.trim().strip_prefix(&prefix))
+        });
+        // The second cookie may remain from an earlier session.
+        let rest = second.next();
+        first.find_map(|it| {
+            self.verify(it)
+                .or_else(|| self.verify(&[it, rest?].concat()))
+        })
     }
 
     fn verify(&self, cookie: &str) -> Option<Identity> {
@@ -150,6 +201,7 @@ impl Console {
             CredentialRef::Token {
                 issuer,
                 audience,
+                claim_names,
                 key,
             } => {
                 let mut keys = security.issuers().find(|it| it.name == issuer)?.keys.iter();
@@ -159,24 +211,38 @@ impl Console {
                 Proof::Token {
                     issuer,
                     audience,
+                    claim_names,
                     key,
                 }
             }
-            CredentialRef::Certificate => Proof::Certificate,
+            CredentialRef::Certificate {
+                authority,
+                subjects,
+            } => Proof::certificate(&authority, &subjects),
         };
-        let groups = claims
-            .groups
-            .iter()
-            .map(|it| PrincipalName::parse(it).ok())
-            .collect::<Option<_>>()?;
+        // A group without rules has no effect.
+        let hashes: BTreeSet<&[u8]> = claims
+            .group_hashes
+            .as_bytes()
+            .chunks(GROUP_HASH_CHARS)
+            .collect();
+        let names = security
+            .accounts()
+            .take_while(|_| !hashes.is_empty())
+            .map(|(name, _)| name);
+        let groups = names.filter(|it| {
+            it.as_str().starts_with("group:")
+                && hashes.contains(self.cookie_key.group_hash(it).as_bytes())
+        });
+        let groups = groups.cloned().collect();
         let identity = Identity {
             name,
             groups,
             proof,
             expire_time_ms: Some(claims.end_ms),
         };
-        security
-            .check_session(&identity, now_ms)
+        self.broker
+            .check_identity(&identity)
             .is_ok()
             .then_some(identity)
     }

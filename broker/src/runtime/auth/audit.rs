@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use super::ClientInfo;
 use crate::runtime::clock::{format_timestamp, wall_ms};
-use crate::runtime::limits::AUDIT_EVENTS_MAX;
+use crate::runtime::limits::{AUDIT_EVENTS_MAX, AUDIT_EVENTS_PER_PRINCIPAL_MIN};
 use crate::runtime::log_limit::LogLimit;
 
 /// The destination of the audit log.
@@ -85,6 +85,8 @@ struct Line<'a> {
 pub(crate) struct Audit {
     log: AuditLog,
     repeats: Mutex<HashMap<AuditEvent, u64>>,
+    /// The distinct denials of each principal since the last flush.
+    denials: Mutex<HashMap<String, usize>>,
     write_errors: LogLimit,
 }
 
@@ -94,6 +96,7 @@ impl Audit {
         let audit = Audit {
             log,
             repeats: Mutex::default(),
+            denials: Mutex::default(),
             write_errors: LogLimit::default(),
         };
         audit.append(b"")?;
@@ -109,8 +112,13 @@ impl Audit {
             let mut repeats = self.repeats.lock();
             let is_full = repeats.len() >= AUDIT_EVENTS_MAX;
             // A flood of distinct denials must neither fill the disk nor hide an allowed request.
-            if is_full && !event.allowed && !repeats.contains_key(&event) {
-                (event.principal, event.address) = ("*".to_owned(), None);
+            let is_new_denial = !event.allowed && !repeats.contains_key(&event);
+            let is_exhausted = repeats.len() >= 2 * AUDIT_EVENTS_MAX;
+            if is_new_denial && (is_exhausted || (self.count_denial(&event) && is_full)) {
+                if is_exhausted {
+                    "*".clone_into(&mut event.principal);
+                }
+                event.address = None;
                 (event.action, event.resource) = ("*".to_owned(), String::new());
                 "too many distinct events; they are only counted".clone_into(&mut event.reason);
             }
@@ -123,8 +131,17 @@ impl Audit {
         self.write(&event, 1);
     }
 
+    /// Returns whether the principal has exceeded its guaranteed number of lines.
+    fn count_denial(&self, event: &AuditEvent) -> bool {
+        let mut denials = self.denials.lock();
+        let count = denials.entry(event.principal.clone()).or_default();
+        *count += 1;
+        *count > AUDIT_EVENTS_PER_PRINCIPAL_MIN
+    }
+
     /// Writes the counts of repeats.
     pub(crate) fn flush(&self) {
+        self.denials.lock().clear();
         let repeats = std::mem::take(&mut *self.repeats.lock());
         for (event, count) in repeats.iter().filter(|(_, count)| **count > 0) {
             self.write(event, *count);
@@ -186,6 +203,10 @@ mod tests {
         for kind in [AuditKind::Request, AuditKind::Change, AuditKind::Change] {
             audit.record(event(kind, "delete", true));
         }
+        audit.record(AuditEvent {
+            principal: "other".into(),
+            ..event(AuditKind::Request, "read", false)
+        });
         drop(audit);
         let text = std::fs::read_to_string(file.path()).unwrap();
         let lines: Vec<serde_json::Value> = text
@@ -199,6 +220,7 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(counts("0"), [1, AUDIT_EVENTS_MAX + 10]);
+        assert_eq!(counts("read"), [1]);
         assert_eq!(counts("*"), [1, 9]);
         assert_eq!(counts("delete"), [1, 1, 1]);
         assert_eq!(lines[0]["principal"], "a\n\"b");

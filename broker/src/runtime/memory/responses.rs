@@ -1,140 +1,205 @@
 //! Memory for responses that clients have not yet received.
+//!
+//! A read returns at least one batch, whose size is unknown beforehand. A fetch therefore reserves
+//! what is free, reads, and then covers the true size. If it cannot, it drops the records, waits for
+//! that size, and reads again.
 
-use tokio::sync::OwnedSemaphorePermit;
-
-use super::overdraft::{Overdraft, OverdraftPermit};
-use super::share::Share;
+use super::pool::{Pool, Reservation, Tenant};
 use crate::runtime::limits::{
-    COLD_BUDGET_DIVISOR, FETCH_SESSION_BUDGET_DIVISOR, FETCH_STARVED_BYTES,
+    COLD_BUDGET_DIVISOR, FETCH_SESSION_BUDGET_DIVISOR, FETCH_STARVED_BYTES, LIST_BUDGET_DIVISOR,
+    LIST_RESPONSE_BYTES, SMALL_BUDGET_DIVISOR,
 };
 use crate::runtime::net::CloseHandle;
 
-/// The memory budget for responses. Tier reads use a separate part (`cold`), so that the rest
-/// (`hot`) stays available while they wait for the object store.
 pub struct ResponseBudget {
-    hot: Share,
-    cold: Share,
+    hot: Pool,
+    /// For tier reads, so that `hot` stays available while they wait for the object store.
+    cold: Pool,
+    /// For responses of up to [`FETCH_STARVED_BYTES`] while `hot` is exhausted.
+    small: Pool,
+    /// For lists and descriptions.
+    lists: Pool,
     /// Limits the part of `hot` that fetch sessions hold.
-    sessions: Share,
-    overdraft: Overdraft,
+    sessions: Pool,
 }
 
 /// Memory that a response holds until it has been sent.
 #[derive(Default)]
 pub struct ResponseMemory {
-    hot: Option<OwnedSemaphorePermit>,
-    cold: Option<OwnedSemaphorePermit>,
-    /// Held by the single response that is allowed to exceed its reservation.
-    overdraft: Option<OverdraftPermit>,
+    tenant: Tenant,
+    hot: Option<Reservation>,
+    cold: Option<Reservation>,
+    /// The memory that the response has waited for. With it, a response is never dropped.
+    awaited: Option<Reservation>,
+    /// The memory that was added after the read.
+    added: Vec<Reservation>,
 }
 
 /// Memory that a fetch session holds.
 #[derive(Default)]
-pub struct SessionMemory(Option<(OwnedSemaphorePermit, OwnedSemaphorePermit)>);
+pub struct SessionMemory(Option<(Reservation, Reservation)>);
 
 impl ResponseBudget {
     pub(super) fn new(bytes: u64, has_tier: bool) -> ResponseBudget {
-        let cold_bytes = if has_tier {
-            bytes / COLD_BUDGET_DIVISOR
-        } else {
-            0
-        };
+        let cold_bytes = u64::from(has_tier) * bytes / COLD_BUDGET_DIVISOR;
+        let (small_bytes, list_bytes) = (bytes / SMALL_BUDGET_DIVISOR, bytes / LIST_BUDGET_DIVISOR);
         ResponseBudget {
-            hot: Share::new(bytes - cold_bytes),
-            cold: Share::new(cold_bytes),
-            sessions: Share::new(bytes / FETCH_SESSION_BUDGET_DIVISOR),
-            overdraft: Overdraft::default(),
+            hot: Pool::new(bytes - cold_bytes - small_bytes - list_bytes),
+            cold: Pool::new(cold_bytes),
+            small: Pool::new(small_bytes),
+            lists: Pool::new(list_bytes),
+            sessions: Pool::new(bytes / FETCH_SESSION_BUDGET_DIVISOR),
         }
     }
 
     pub fn used_bytes(&self) -> usize {
-        self.hot.used_bytes() + self.cold.used_bytes()
+        self.hot.used() + self.cold.used() + self.small.used()
     }
 
-    /// Reserves up to `bytes` for a response, and returns the allowed size. If the budget is
-    /// exhausted, a small response is allowed without a reservation, so that a stalled reader
-    /// cannot starve the others.
-    pub fn take(&self, bytes: usize) -> (usize, ResponseMemory) {
-        let (bytes, hot) = reserve_or_minimum(&self.hot, bytes);
+    /// Reserves up to `bytes` for a response, but at least one batch, and returns the allowed size.
+    /// If the budget is exhausted, allows a small read without a reservation.
+    pub fn take(
+        &self,
+        tenant: &Tenant,
+        bytes: usize,
+        batch_bytes_max: usize,
+    ) -> (usize, ResponseMemory) {
         let memory = ResponseMemory {
-            hot,
+            tenant: tenant.clone(),
+            hot: self.hot.try_take_between(tenant, batch_bytes_max, bytes),
             ..ResponseMemory::default()
         };
-        (bytes, memory)
+        (bytes.min(memory.bytes().max(FETCH_STARVED_BYTES)), memory)
+    }
+
+    /// Whether a long poll may keep its reservation. Idle consumers must leave memory for the others.
+    pub fn may_hold_idle(&self, held: &ResponseMemory) -> bool {
+        held.bytes() > 0 && self.hot.is_half_free(&held.tenant)
+    }
+
+    /// Returns the memory for a part of a response that the caller covers as a whole.
+    pub fn for_part(&self, tenant: &Tenant) -> ResponseMemory {
+        ResponseMemory::awaited(tenant, self.hot.charge(tenant, 0))
+    }
+
+    /// Resizes a reservation to the size of its response. Returns `false` if that is not free.
+    pub fn cover(&self, held: &mut ResponseMemory, bytes: usize) -> bool {
+        held.shrink_to(bytes);
+        let (tenant, missing) = (&held.tenant, bytes - held.bytes());
+        let small =
+            || (bytes <= FETCH_STARVED_BYTES).then(|| self.small.try_take(tenant, missing))?;
+        let added = match missing {
+            0 => return true,
+            _ if held.has_waited() => Some(self.hot.charge(tenant, missing)),
+            _ => self.hot.try_take(tenant, missing).or_else(small),
+        };
+        added.map(|it| held.added.push(it)).is_some()
+    }
+
+    /// Releases `held`, and waits for `bytes` in its place.
+    pub async fn wait_for(&self, held: &mut ResponseMemory, bytes: usize) {
+        held.release();
+        held.awaited = Some(self.hot.take(&held.tenant, bytes).await);
+    }
+
+    /// Waits until the tenant may build another list.
+    pub async fn take_for_list(&self, tenant: &Tenant) -> ResponseMemory {
+        ResponseMemory::awaited(tenant, self.lists.take(tenant, LIST_RESPONSE_BYTES).await)
+    }
+
+    /// Whether the tenant's unread responses exceed its limit for lists.
+    pub fn has_list_overdraft(&self, tenant: &Tenant) -> bool {
+        self.lists.is_overdrawn(tenant)
+    }
+
+    /// Counts an encoded response other than a fetch's. Further lists wait while these are too large.
+    pub fn charge_list(&self, tenant: &Tenant, bytes: usize) -> ResponseMemory {
+        ResponseMemory::awaited(tenant, self.lists.charge(tenant, bytes))
     }
 
     /// Replaces a session's reservation. Returns `false`, with nothing reserved, if `bytes` are not
     /// free.
-    pub fn resize_session(&self, held: &mut SessionMemory, bytes: usize) -> bool {
-        held.0.take_if(|(permit, _)| permit.num_permits() != bytes);
+    pub fn resize_session(&self, tenant: &Tenant, held: &mut SessionMemory, bytes: usize) -> bool {
+        held.0.take_if(|(it, _)| it.amount() != bytes);
         if held.0.is_none() {
-            held.0 = self.sessions.try_take(bytes).zip(self.hot.try_take(bytes));
+            held.0 = self
+                .sessions
+                .try_take(tenant, bytes)
+                .zip(self.hot.try_take(tenant, bytes));
         }
         held.0.is_some()
     }
 
-    /// Exchanges `bytes` of a reservation for memory from the part for tier reads, and returns the
-    /// allowed size. A fetch that waits for the tier therefore holds no memory that local reads
-    /// could use.
-    pub fn exchange_for_cold(&self, held: &mut ResponseMemory, bytes: usize) -> usize {
-        release(&mut held.hot, bytes);
+    /// Keeps `hot_bytes` of a reservation, and reserves up to `bytes` from the part for tier reads.
+    /// Returns the allowed size. A fetch that waits for the tier thus holds no memory that local
+    /// reads could use.
+    pub fn exchange_for_cold(
+        &self,
+        held: &mut ResponseMemory,
+        hot_bytes: usize,
+        bytes: usize,
+    ) -> usize {
+        held.hot = held.hot.as_mut().map(|it| it.split(hot_bytes));
         // One ordinary Kafka fetch may ask for more than the whole part. Half stays for other readers.
-        let share = ((self.cold.bytes() - self.cold.used_bytes()) / 2).max(FETCH_STARVED_BYTES);
-        let (bytes, cold) = reserve_or_minimum(&self.cold, bytes.min(share));
-        held.cold = cold;
-        bytes
-    }
-
-    /// Grows the reservation to `bytes` if that much is free. Otherwise waits for the overdraft
-    /// slot, which lets one response exceed the budget.
-    pub async fn grow(&self, held: &mut ResponseMemory, bytes: usize, reader: &CloseHandle) {
-        let missing = bytes.saturating_sub(held.bytes());
-        match (self.hot.try_take(missing), &mut held.hot) {
-            (Some(more), Some(hot)) => hot.merge(more),
-            (Some(more), none) => *none = Some(more),
-            (None, _) => held.overdraft = Some(self.overdraft.take(reader).await),
-        }
+        let half = self
+            .cold
+            .capacity(&held.tenant)
+            .saturating_sub(self.cold.used())
+            / 2;
+        held.cold = self
+            .cold
+            .try_take_between(&held.tenant, bytes.min(half), bytes);
+        let reserved = held.cold.as_ref().map_or(0, Reservation::amount);
+        bytes.min(reserved.max(FETCH_STARVED_BYTES))
     }
 }
 
 impl ResponseMemory {
-    /// Returns the reserved bytes.
-    pub fn bytes(&self) -> usize {
-        self.hot
-            .iter()
-            .chain(&self.cold)
-            .map(OwnedSemaphorePermit::num_permits)
-            .sum()
+    fn awaited(tenant: &Tenant, reservation: Reservation) -> ResponseMemory {
+        ResponseMemory {
+            tenant: tenant.clone(),
+            awaited: Some(reservation),
+            ..ResponseMemory::default()
+        }
     }
 
-    /// Releases everything above `bytes`.
-    pub fn shrink_to(&mut self, bytes: usize) {
+    pub fn tenant(&self) -> &Tenant {
+        &self.tenant
+    }
+
+    pub fn has_waited(&self) -> bool {
+        self.awaited.is_some()
+    }
+
+    /// Returns the reserved bytes.
+    pub fn bytes(&self) -> usize {
+        let parts = [&self.hot, &self.cold, &self.awaited].into_iter().flatten();
+        parts.chain(&self.added).map(Reservation::amount).sum()
+    }
+
+    fn parts(&mut self) -> impl Iterator<Item = &mut Reservation> {
+        let parts = [&mut self.hot, &mut self.cold, &mut self.awaited];
+        parts.into_iter().flatten().chain(&mut self.added)
+    }
+
+    fn shrink_to(&mut self, bytes: usize) {
         let mut excess = self.bytes().saturating_sub(bytes);
-        for permit in [&mut self.hot, &mut self.cold] {
-            excess -= release(permit, excess);
+        for part in self.parts() {
+            excess -= part.split(excess).amount();
         }
+    }
+
+    pub fn release(&mut self) {
+        (self.hot, self.cold, self.awaited, self.added) = Default::default();
     }
 
     /// Releases the memory reserved for tier reads.
     pub fn release_cold(&mut self) {
         self.cold = None;
     }
-}
 
-/// Reserves `bytes`, or else allows a small read without a reservation.
-fn reserve_or_minimum(share: &Share, bytes: usize) -> (usize, Option<OwnedSemaphorePermit>) {
-    match share.try_take(bytes) {
-        Some(permit) => (bytes, Some(permit)),
-        None => (bytes.min(FETCH_STARVED_BYTES), None),
+    /// Marks the response as complete. If its client then stalls while others wait, `reader` is closed.
+    pub fn await_reader(&mut self, reader: &CloseHandle) {
+        self.parts().for_each(|it| it.await_reader(reader));
     }
-}
-
-/// Releases up to `bytes`, and returns the amount released.
-fn release(held: &mut Option<OwnedSemaphorePermit>, bytes: usize) -> usize {
-    let Some(permit) = held else {
-        return 0;
-    };
-    let released = bytes.min(permit.num_permits());
-    drop(permit.split(released));
-    released
 }

@@ -22,14 +22,6 @@ impl Share {
         }
     }
 
-    pub(super) fn bytes(&self) -> usize {
-        self.bytes
-    }
-
-    pub(super) fn used_bytes(&self) -> usize {
-        self.bytes - self.available.available_permits()
-    }
-
     /// Waits for `bytes` of memory. A request for more than the whole share gets all of it.
     pub(super) async fn take(&self, bytes: usize) -> OwnedSemaphorePermit {
         let permits = u32::try_from(bytes.min(self.bytes)).unwrap_or(u32::MAX);
@@ -38,10 +30,5 @@ impl Share {
             .acquire_many_owned(permits)
             .await
             .expect("a share is never closed")
-    }
-
-    pub(super) fn try_take(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
-        let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
-        self.available.clone().try_acquire_many_owned(permits).ok()
     }
 }

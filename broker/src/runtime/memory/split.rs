@@ -7,15 +7,18 @@ use std::fmt;
 use std::path::PathBuf;
 
 use headwater_log::compact::CompactionLimits;
+use headwater_log::limits::IDLE_PARTITION_BYTES;
 
-use crate::runtime::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_PRODUCE_BYTES_MIN, KIB, MIB};
+use crate::runtime::limits::{
+    HTTP2_FRAME_BYTES, KAFKA_PRODUCE_BYTES_MAX, KAFKA_PRODUCE_BYTES_MIN, KIB, MIB,
+};
 
 /// Memory of the process itself: code, runtime, metadata and allocator slack. The target for an
 /// idle broker is 40 MB resident, of which the code pages are shared and can be evicted.
 pub const BASELINE_BYTES: u64 = 32 * MIB;
 
 /// Target memory of one idle partition, including all its state.
-pub const PARTITION_BYTES: u64 = 8 * KIB;
+pub const PARTITION_BYTES: u64 = IDLE_PARTITION_BYTES as u64;
 
 /// Memory of one idle connection: HTTP/2 state, its task, and socket buffers charged to the cgroup.
 pub const CONNECTION_BYTES: u64 = 32 * KIB;
@@ -41,9 +44,14 @@ pub const IN_FLIGHT_BYTES_MIN: u64 = 16 * MIB;
 /// Half of it is for replication, and half for forwarded requests.
 const PEERS_DIVISOR: u64 = 4;
 
-/// Percentage of the memory above the minimums that goes to produce. Fetch gets the same
-/// percentage.
-const SHARE_PERCENT: u64 = 30;
+/// Percentages of the memory above the minimums.
+const PRODUCE_PERCENT: u64 = 26;
+const FETCH_PERCENT: u64 = 22;
+const PRODUCERS_PERCENT: u64 = 5;
+const GRPC_PERCENT: u64 = 10;
+
+/// The minimum for open gRPC calls, whatever the connection limit is.
+const CALLS_BYTES_MIN: u64 = 16 * MIB;
 
 /// The minimum for consumer groups, about 1,000 small ones. Part of [`BASELINE_BYTES`].
 const GROUPS_BYTES_MIN: u64 = 4 * MIB;
@@ -144,6 +152,10 @@ pub struct MemorySplit {
     pub baseline_bytes: u64,
     /// Partition state: the partition limit times [`PARTITION_BYTES`].
     pub partitions_bytes: u64,
+    /// Producer state, which also gets the part of `partitions_bytes` that no partition needs.
+    pub producers_bytes: u64,
+    /// Half for large HTTP/2 frames, a quarter for interleaved messages, and a quarter for open calls.
+    pub grpc_bytes: u64,
     /// Idle connections: the connection limit times [`CONNECTION_BYTES`], and more with TLS.
     pub connections_bytes: u64,
     /// The tier's cache and uploads.
@@ -202,7 +214,7 @@ impl MemorySplit {
     ///
     /// Produce must hold four of the largest batches and fetch two of the largest responses, each
     /// at least [`IN_FLIGHT_BYTES_MIN`], so that one client cannot take a whole share. The
-    /// remainder goes to produce, fetch, followers, groups, compaction and the page cache.
+    /// remainder goes to produce, fetch, producers, gRPC, followers, groups, compaction and the page cache.
     ///
     /// # Errors
     /// When the minimums exceed the limit.
@@ -230,13 +242,20 @@ impl MemorySplit {
                 tier_bytes,
             });
         };
-        let share = remainder / 100 * SHARE_PERCENT;
+        let percentages = [
+            PRODUCE_PERCENT,
+            FETCH_PERCENT,
+            PRODUCERS_PERCENT,
+            GRPC_PERCENT,
+        ];
+        let shares = percentages.map(|it| remainder / 100 * it);
+        let [produce_extra, fetch_extra, producers_bytes, grpc_bytes] = shares;
         let cache_extra = (remainder / 100 * TIER_CACHE_PERCENT / MIB * MIB)
             .min(tier_max.cache_bytes - tier_min.cache_bytes);
         let more_uploads = (remainder / 100 * TIER_UPLOADS_PERCENT / UPLOAD_PEAK_BYTES)
             .min(tier_max.uploads - tier_min.uploads);
         let uploads_extra = more_uploads * UPLOAD_PEAK_BYTES;
-        let requests_bytes = produce_bytes_min + share - uploads_extra;
+        let requests_bytes = produce_bytes_min + produce_extra - uploads_extra;
         let peers_bytes = requests_bytes / PEERS_DIVISOR;
         let followers_extra = remainder / 100 * FOLLOWERS_PERCENT;
         let groups_extra = remainder / 100 * GROUPS_PERCENT;
@@ -250,6 +269,8 @@ impl MemorySplit {
                 - COMPACTION_BYTES_MIN,
             partitions_bytes,
             connections_bytes,
+            producers_bytes,
+            grpc_bytes,
             tier_bytes: tier_bytes + cache_extra + uploads_extra,
             tier: TierSize {
                 cache_bytes: tier_min.cache_bytes + cache_extra,
@@ -257,12 +278,12 @@ impl MemorySplit {
             },
             produce_bytes: requests_bytes - peers_bytes,
             peers_bytes,
-            fetch_bytes: fetch_bytes_min + share - cache_extra,
+            fetch_bytes: fetch_bytes_min + fetch_extra - cache_extra,
             followers_bytes: FOLLOWERS_BYTES_MIN + followers_extra,
             groups_bytes: GROUPS_BYTES_MIN + groups_extra,
             compaction_bytes: COMPACTION_BYTES_MIN + compaction_extra,
             unassigned_bytes: remainder
-                - 2 * share
+                - shares.iter().sum::<u64>()
                 - followers_extra
                 - groups_extra
                 - compaction_extra,
@@ -273,12 +294,13 @@ impl MemorySplit {
     /// a request reserves the whole share, and its remaining bytes use memory that is otherwise
     /// left to the page cache.
     pub fn kafka_produce_bytes_max(&self) -> usize {
-        // Followers, groups and compaction rarely fill their shares, so their memory above the
+        // Followers, groups, gRPC and compaction rarely fill their shares, so their memory above the
         // minimum also counts as page cache.
         let spare = self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes
             - GROUPS_BYTES_MIN
             + self.compaction_bytes
-            - COMPACTION_BYTES_MIN;
+            - COMPACTION_BYTES_MIN
+            + self.grpc_bytes;
         let available = self.produce_bytes + self.unassigned_bytes + spare;
         available.clamp(KAFKA_PRODUCE_BYTES_MIN, KAFKA_PRODUCE_BYTES_MAX) as usize
     }
@@ -287,6 +309,16 @@ impl MemorySplit {
     /// half of the followers' share.
     pub fn follower_windows_bytes(&self) -> u64 {
         self.followers_bytes / 2
+    }
+
+    /// Returns the memory for open gRPC calls. An idle connection needs only half of its own.
+    pub fn calls_bytes(&self) -> u64 {
+        (self.connections_bytes / 2 + self.grpc_bytes / 4).max(CALLS_BYTES_MIN)
+    }
+
+    /// Returns the number of gRPC connections that may send large frames. Each keeps a buffer for one.
+    pub fn large_frame_connections(&self) -> usize {
+        (self.grpc_bytes / 2 / u64::from(HTTP2_FRAME_BYTES)) as usize
     }
 
     /// Divides the share of compaction. A batch is in memory decompressed, thinned, and compressed
@@ -300,10 +332,12 @@ impl MemorySplit {
     }
 
     /// Returns the parts with their labels, in field order.
-    pub fn parts(&self) -> [(&'static str, u64); 11] {
+    pub fn parts(&self) -> [(&'static str, u64); 13] {
         [
             ("the process itself", self.baseline_bytes),
             ("partitions", self.partitions_bytes),
+            ("producer state", self.producers_bytes),
+            ("gRPC frames and calls", self.grpc_bytes),
             ("idle connections", self.connections_bytes),
             ("the tier", self.tier_bytes),
             ("produce in flight", self.produce_bytes),

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 use super::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit, TierSize};
-use crate::runtime::limits::{GIB, MIB};
+use crate::program::documentation::assert_table;
+use crate::runtime::limits::{CALL_BYTES, GIB, MIB};
 
 /// Builds a fake root directory with 8 GiB of memory and these files.
 fn machine(files: &[(&str, &str)]) -> TempDir {
@@ -191,10 +192,10 @@ fn check_split(limit_mib: u64, expected: (u64, u64, u64)) {
 #[test]
 fn memory_above_the_minimums_is_shared() {
     check_split(221, (16, 32, 0));
-    check_split(256, (26, 42, 1));
-    check_split(512, (103, 119, 14));
-    check_split(1024, (257, 273, 40));
-    check_split(16 * 1024, (4865, 4881, 2854));
+    check_split(256, (25, 39, 0));
+    check_split(512, (91, 96, 5));
+    check_split(1024, (224, 208, 16));
+    check_split(16 * 1024, (4218, 3587, 2369));
 }
 
 #[test]
@@ -202,7 +203,7 @@ fn followers_and_groups_have_a_share_at_every_limit() {
     // The limit, then followers, groups and the largest Kafka produce request, in MiB.
     for (limit_mib, expected) in [
         (221, (4, 4, 32)),
-        (320, (8, 18, 74)),
+        (320, (8, 18, 78)),
         (512, (18, 47, 100)),
         (4096, (197, 585, 100)),
     ] {
@@ -289,4 +290,45 @@ fn a_limit_below_the_minimum_is_rejected_with_the_settings_to_change() {
          or lower limits.partitions_max, limits.connections_max, topics.message_bytes_max, \
          limits.fetch_bytes_max, tier.cache_bytes or tier.upload_concurrency"
     );
+}
+
+#[test]
+fn the_sizing_guide_has_the_parts_of_each_limit() {
+    let tier = MemoryNeeds {
+        tier_min: TierSize::AUTO_MIN,
+        tier_max: TierSize::AUTO_MAX,
+        has_tls: true,
+        ..DEFAULTS
+    };
+    let columns = [
+        (221, DEFAULTS),
+        (512, DEFAULTS),
+        (512, tier),
+        (2_048, tier),
+        (8_192, tier),
+    ];
+    let splits =
+        columns.map(|(mib, needs)| MemorySplit::divide(&limit(mib * MIB), &needs).unwrap());
+    let row = |label: &str, value: &dyn Fn(&MemorySplit) -> u64| {
+        format!(
+            "| {label} | {} |\n",
+            splits
+                .each_ref()
+                .map(|it| value(it).to_string())
+                .join(" | ")
+        )
+    };
+    let mut table = row("Limit in MiB", &|it| it.limit.bytes / MIB) + "|---|--:|--:|--:|--:|--:|\n";
+    for (index, (label, _)) in splits[0].parts().into_iter().enumerate() {
+        table += &row(label, &|it| it.parts()[index].1 / MIB);
+    }
+    table += &row("`tier.cache_bytes`", &|it| it.tier.cache_bytes / MIB);
+    table += &row("`tier.upload_concurrency`", &|it| it.tier.uploads);
+    table += &row("number of open gRPC calls", &|it| {
+        it.calls_bytes() / CALL_BYTES as u64
+    });
+    table += &row("number of connections with large frames", &|it| {
+        it.large_frame_connections() as u64
+    });
+    assert_table("../operations/sizing.md", "memory", &table);
 }

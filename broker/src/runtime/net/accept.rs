@@ -16,16 +16,20 @@ use tokio_util::sync::PollSemaphore;
 use super::admission::{Admission, LoginGate};
 use super::connection::{Connection, ConnectionSlot};
 use super::transport::TlsOffer;
-use crate::runtime::limits::ADMISSION_TIMEOUT;
+use crate::runtime::limits::{ADMISSION_TIMEOUT, SPARE_CONNECTIONS};
 
 /// Backoff after a failed accept. The missing resource, usually file descriptors, is unlikely to be
 /// back immediately.
 const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 
+/// Maximum wait for the slot of an evicted connection. Another listener may have taken it.
+const EVICTION_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// A limit on concurrent connections, shared by one or more listeners.
 #[derive(Clone)]
 pub(crate) struct ConnectionLimit {
     permits: Arc<Semaphore>,
+    spare_permits: Arc<Semaphore>,
     open_connections: Gauge,
     rejected_connections: Counter,
 }
@@ -38,6 +42,7 @@ impl ConnectionLimit {
     ) -> ConnectionLimit {
         ConnectionLimit {
             permits: Arc::new(Semaphore::new(connections_max)),
+            spare_permits: Arc::new(Semaphore::new(SPARE_CONNECTIONS)),
             open_connections,
             rejected_connections,
         }
@@ -49,7 +54,7 @@ impl ConnectionLimit {
     }
 }
 
-/// Accepts connections up to the limit, and immediately closes any beyond it.
+/// Accepts connections up to the limit, and closes any beyond it. With tenants, a few more may log in first.
 pub(crate) struct Incoming {
     listener: TcpListener,
     limit: ConnectionLimit,
@@ -58,7 +63,7 @@ pub(crate) struct Incoming {
     login_gate: Option<LoginGate>,
     backoff: Option<Pin<Box<Sleep>>>,
     /// A connection that waits for the slot of an evicted one.
-    waiting: Option<(TcpStream, PollSemaphore)>,
+    waiting: Option<(TcpStream, PollSemaphore, Pin<Box<Sleep>>)>,
 }
 
 impl Incoming {
@@ -113,9 +118,12 @@ impl Incoming {
 
     fn poll_slot(&mut self, context: &mut Context<'_>) -> Poll<(TcpStream, OwnedSemaphorePermit)> {
         loop {
-            if let Some((_, permits)) = &mut self.waiting {
-                let permit = ready!(permits.poll_acquire(context));
-                if let Some(((stream, _), permit)) = self.waiting.take().zip(permit) {
+            if let Some((_, permits, deadline)) = &mut self.waiting {
+                let permit = match permits.poll_acquire(context) {
+                    Poll::Ready(permit) => permit,
+                    Poll::Pending => ready!(deadline.as_mut().poll(context).map(|()| None)),
+                };
+                if let Some(((stream, ..), permit)) = self.waiting.take().zip(permit) {
                     return Poll::Ready((stream, permit));
                 }
             }
@@ -123,12 +131,31 @@ impl Incoming {
             if let Ok(permit) = self.limit.permits.clone().try_acquire_owned() {
                 return Poll::Ready((stream, permit));
             }
-            match self.admission() {
-                Admission::Authentication(_, open) if open.evict() => {
-                    self.waiting = Some((stream, PollSemaphore::new(self.limit.permits.clone())));
-                }
-                _ => _ = self.limit.rejected_connections.inc(),
+            let gate = self.login_gate.as_ref().filter(|it| (it.has_tenants)());
+            if let Some(Ok(permit)) =
+                gate.map(|_| self.limit.spare_permits.clone().try_acquire_owned())
+            {
+                return Poll::Ready((stream, permit));
             }
+            let evicted = match (&self.admission(), gate) {
+                (Admission::Authentication(_, open), _) | (_, Some(LoginGate { open, .. })) => {
+                    open.evict()
+                }
+                _ => None,
+            };
+            let permits = match evicted {
+                Some(true) => self.limit.spare_permits.clone(),
+                Some(false) => self.limit.permits.clone(),
+                None => {
+                    self.limit.rejected_connections.inc();
+                    continue;
+                }
+            };
+            self.waiting = Some((
+                stream,
+                PollSemaphore::new(permits),
+                Box::pin(sleep(EVICTION_TIMEOUT)),
+            ));
         }
     }
 }
@@ -139,15 +166,21 @@ impl futures::Stream for Incoming {
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         loop {
             let (stream, permit) = ready!(self.poll_slot(context));
-            let slot = ConnectionSlot::new(&self.limit.open_connections, permit);
-            let admission = self.admission();
-            let Ok(connection) = Connection::new(stream, slot, self.tls.clone(), &admission) else {
+            let is_spare = Arc::ptr_eq(permit.semaphore(), &self.limit.spare_permits);
+            let spare_of = is_spare.then(|| self.limit.permits.clone());
+            let slot = ConnectionSlot::new(&self.limit.open_connections, permit, spare_of);
+            let (admission, mut tls) = (self.admission(), self.tls.clone());
+            // Logins need TLS, so a slow handshake matters more than a plain-text client's delay.
+            if let (Some(tls), Admission::Authentication(..)) = (&mut tls, &admission) {
+                tls.silence_max = None;
+            }
+            let Ok(connection) = Connection::new(stream, slot, tls, &admission) else {
                 continue;
             };
             if let (Admission::Authentication(_, open), _) | (_, Some(LoginGate { open, .. })) =
                 (&admission, &self.login_gate)
             {
-                open.add(connection.close_handle.clone(), connection.status.clone());
+                open.add(&connection);
             }
             return Poll::Ready(Some(Ok(connection)));
         }

@@ -2,13 +2,16 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures::task::AtomicWaker;
+use headwater_core::security::PrincipalName;
 use headwater_tls::ClientCertificate;
 use parking_lot::Mutex;
 
-use super::CloseHandle;
+use super::OpenConnections;
+use super::connection::ConnectionSlot;
 
 /// The condition that a new connection must meet within a timeout, or be closed.
 #[derive(Clone)]
@@ -26,6 +29,8 @@ pub(crate) enum Admission {
 #[derive(Clone)]
 pub(crate) struct LoginGate {
     pub(crate) is_required: Arc<dyn Fn() -> bool + Send + Sync>,
+    /// Whether a login could show that a connection above the limit is another tenant's.
+    pub(crate) has_tenants: Arc<dyn Fn() -> bool + Send + Sync>,
     /// Shared by the client listeners, as their limit is.
     pub(crate) open: OpenConnections,
 }
@@ -34,13 +39,18 @@ pub(crate) struct LoginGate {
 #[derive(Default)]
 pub(crate) struct ConnectionStatus {
     is_admitted: AtomicBool,
-    has_logged_in: AtomicBool,
+    pub(super) has_logged_in: AtomicBool,
+    is_paused: AtomicBool,
+    /// `None` once the connection has closed.
+    pub(super) slot: Mutex<Option<ConnectionSlot>>,
+    /// The holders of the quotas that count the connection. The last one is its tenant.
+    pub(super) subjects: Mutex<Vec<PrincipalName>>,
     is_external: AtomicBool,
     /// The gRPC calls that started before the admission and have ended.
     finished_calls: AtomicUsize,
     /// Set once the TLS handshake is complete.
     handshake: OnceLock<Option<ClientCertificate>>,
-    /// The reader that waits for admission.
+    /// The reader that waits for admission, or for the end of a pause.
     pub(super) reader: AtomicWaker,
 }
 
@@ -67,6 +77,29 @@ impl ConnectionStatus {
 
     pub(super) fn finished_calls(&self) -> usize {
         self.finished_calls.load(Ordering::Acquire)
+    }
+
+    /// Stops reading from the socket. Only one pause may exist at a time.
+    pub(crate) fn pause(&self) -> Pause<'_> {
+        self.is_paused.store(true, Ordering::Release);
+        Pause(self)
+    }
+
+    pub(super) fn poll_resumed(&self, context: &Context<'_>) -> Poll<()> {
+        if self.is_paused.load(Ordering::Acquire) {
+            self.reader.register(context.waker());
+            if self.is_paused.load(Ordering::Acquire) {
+                return Poll::Pending;
+            }
+        }
+        Poll::Ready(())
+    }
+
+    pub(super) fn is_spare(&self) -> bool {
+        self.slot
+            .lock()
+            .as_ref()
+            .is_some_and(|it| it.spare_of.is_some())
     }
 
     pub(crate) fn set_external(&self) {
@@ -101,54 +134,12 @@ impl Drop for UnadmittedCall {
     }
 }
 
-/// The connections of one or more listeners, oldest first.
-#[derive(Clone, Default)]
-pub(crate) struct OpenConnections(Arc<Mutex<Vec<OpenConnection>>>);
+/// Resumes reading when it is dropped.
+pub(crate) struct Pause<'a>(&'a ConnectionStatus);
 
-struct OpenConnection {
-    close_handle: CloseHandle,
-    status: Arc<ConnectionStatus>,
-}
-
-impl OpenConnections {
-    pub(super) fn add(&self, close_handle: CloseHandle, status: Arc<ConnectionStatus>) {
-        let mut open = self.0.lock();
-        // Drop closed connections only before the list grows, which amortises the cost.
-        if open.len() == open.capacity() {
-            open.retain(|it| !it.close_handle.is_closed());
-            let kept = open.len();
-            open.reserve(kept);
-        }
-        open.push(OpenConnection {
-            close_handle,
-            status,
-        });
-    }
-
-    /// Closes the oldest connection that is not admitted. Returns whether there was one.
-    pub(super) fn evict(&self) -> bool {
-        let open = self.0.lock();
-        let mut open = open.iter().filter(|it| !it.close_handle.is_closed());
-        let oldest = open.find(|it| !it.status.is_admitted());
-        oldest.inspect(|it| it.close_handle.close()).is_some()
-    }
-
-    pub(crate) fn close_all(&self) {
-        self.close_where(|_| true);
-    }
-
-    pub(crate) fn close_without_login(&self) {
-        self.close_where(|it| !it.has_logged_in.load(Ordering::Relaxed));
-    }
-
-    /// Closes the connections that have not begun to be served, so that they do not delay a shutdown.
-    pub(crate) fn close_unadmitted(&self) {
-        self.close_where(|it| !it.is_admitted());
-    }
-
-    fn close_where(&self, is_selected: impl Fn(&ConnectionStatus) -> bool) {
-        for connection in self.0.lock().iter().filter(|it| is_selected(&it.status)) {
-            connection.close_handle.close();
-        }
+impl Drop for Pause<'_> {
+    fn drop(&mut self) {
+        self.0.is_paused.store(false, Ordering::Release);
+        self.0.reader.wake();
     }
 }

@@ -13,7 +13,7 @@ use headwater_tls::Stream;
 use prometheus_client::metrics::gauge::Gauge;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Sleep, sleep};
 
 use super::admission::{Admission, ConnectionStatus};
@@ -38,7 +38,7 @@ impl CloseHandle {
         self.0.waker.wake();
     }
 
-    pub(super) fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.0.is_closed.load(Ordering::Acquire)
     }
 
@@ -75,20 +75,38 @@ pub(crate) struct Connection {
     frames: FrameGate,
     /// Bytes that were read ahead, and that the next read returns.
     peeked: Vec<u8>,
-    _slot: ConnectionSlot,
+    /// The task yields after it has read this much.
+    turn_bytes_max: usize,
+    turn_bytes: usize,
+    _frame_buffer: Option<OwnedSemaphorePermit>,
 }
 
 /// Holds one slot of the connection limit.
 pub(super) struct ConnectionSlot {
     open_connections: Gauge,
+    /// The regular slots, if this is a spare one. It is above the limit, and serves only to log in.
+    pub(super) spare_of: Option<Arc<Semaphore>>,
     _permit: OwnedSemaphorePermit,
 }
 
 impl ConnectionSlot {
-    pub(super) fn new(open_connections: &Gauge, permit: OwnedSemaphorePermit) -> ConnectionSlot {
+    /// Exchanges a spare slot for a regular one, if one is free. Returns whether it is regular now.
+    pub(super) fn try_upgrade(&mut self) -> bool {
+        if let Some(Ok(permit)) = self.spare_of.clone().map(Semaphore::try_acquire_owned) {
+            (self._permit, self.spare_of) = (permit, None);
+        }
+        self.spare_of.is_none()
+    }
+
+    pub(super) fn new(
+        open_connections: &Gauge,
+        permit: OwnedSemaphorePermit,
+        spare_of: Option<Arc<Semaphore>>,
+    ) -> ConnectionSlot {
         open_connections.inc();
         ConnectionSlot {
             open_connections: open_connections.clone(),
+            spare_of,
             _permit: permit,
         }
     }
@@ -115,6 +133,7 @@ impl Connection {
         let (peer_address, local_address) =
             (canonical(tcp.peer_addr()?), canonical(tcp.local_addr()?));
         let (close_handle, status) = (CloseHandle::default(), Arc::<ConnectionStatus>::default());
+        *status.slot.lock() = Some(slot);
         let (timeout, preface_bytes) = match admission {
             Admission::Immediate => {
                 status.admit();
@@ -134,8 +153,20 @@ impl Connection {
             admission_bytes: ADMISSION_BYTES_MAX,
             frames: FrameGate::default(),
             peeked: Vec::new(),
-            _slot: slot,
+            turn_bytes_max: usize::MAX,
+            turn_bytes: 0,
+            _frame_buffer: None,
         })
+    }
+
+    /// Yields after each `frame_bytes`, so that the readers of HTTP/2 streams can pause the connection
+    /// in time. Holds `buffer` until the connection closes.
+    pub(crate) fn read_in_frames(
+        &mut self,
+        frame_bytes: usize,
+        buffer: Option<OwnedSemaphorePermit>,
+    ) {
+        (self.turn_bytes_max, self._frame_buffer) = (frame_bytes, buffer);
     }
 
     /// Returns the next byte without consuming it.
@@ -253,6 +284,7 @@ impl Connection {
 impl Drop for Connection {
     fn drop(&mut self) {
         self.close_handle.close();
+        *self.status.slot.lock() = None;
     }
 }
 
@@ -268,7 +300,18 @@ impl AsyncRead for Connection {
         if self.take_peeked(buffer) > 0 {
             return Poll::Ready(Ok(()));
         }
-        self.poll_io(context, |stream, context| stream.poll_read(context, buffer))
+        if self.turn_bytes >= self.turn_bytes_max {
+            self.turn_bytes = 0;
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        if self.status.poll_resumed(context).is_pending() {
+            return self.poll_io(context, |_, _| Poll::Pending);
+        }
+        let filled = buffer.filled().len();
+        ready!(self.poll_io(context, |stream, context| stream.poll_read(context, buffer)))?;
+        self.turn_bytes += buffer.filled().len() - filled;
+        Poll::Ready(Ok(()))
     }
 }
 

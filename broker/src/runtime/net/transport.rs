@@ -2,13 +2,14 @@
 //! runs in the task that reads or writes, so that it cannot delay the listener.
 
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use headwater_tls::{ClientCertificate, Stream};
+use headwater_tls::{ClientAuthorities, Stream, certificate_rejection};
 use prometheus_client::metrics::counter::Counter;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
@@ -22,11 +23,17 @@ use crate::runtime::limits::{ADMISSION_BYTES_MAX, ADMISSION_TIMEOUT};
 /// size starts with it.
 const HANDSHAKE_BYTE: u8 = 0x16;
 
+type CurrentAcceptor = (TlsAcceptor, Option<Arc<ClientAuthorities>>);
+
+/// Receives the address of a client whose certificate was rejected, and the cause.
+pub(crate) type RejectionHandler = Arc<dyn Fn(SocketAddr, String) + Send + Sync>;
+
 /// TLS as a listener offers it.
 #[derive(Clone)]
 pub(crate) struct TlsOffer {
-    /// Returns the acceptor with the current certificates.
-    pub(crate) acceptor: Arc<dyn Fn() -> TlsAcceptor + Send + Sync>,
+    /// Returns the acceptor with the current certificates, and its CAs for clients.
+    pub(crate) acceptor: Arc<dyn Fn() -> CurrentAcceptor + Send + Sync>,
+    pub(crate) on_rejection: RejectionHandler,
     pub(crate) allows_plain_text: bool,
     /// Time after which a silent client counts as a plain-text client that waits for the server.
     pub(crate) silence_max: Option<Duration>,
@@ -90,18 +97,22 @@ async fn negotiate(
     // Without a limit, rustls would buffer up to 64 KiB of a handshake message.
     let (read, write) = tcp.into_split();
     let tcp = tokio::io::join(read.take(ADMISSION_BYTES_MAX as u64), write);
-    let handshake = timeout(ADMISSION_TIMEOUT, (offer.acceptor)().accept(tcp)).await;
+    let (acceptor, authorities) = (offer.acceptor)();
+    let handshake = timeout(ADMISSION_TIMEOUT, acceptor.accept(tcp)).await;
     let handshake = handshake.unwrap_or_else(|elapsed| Err(elapsed.into()));
     let mut stream = handshake.inspect_err(|error| {
         offer.failed_handshakes.inc();
+        if let Some(cause) = certificate_rejection(error) {
+            (offer.on_rejection)(client, cause);
+        }
         tracing::debug!(%client, %error, "a TLS handshake failed");
     })?;
     stream.get_mut().0.reader_mut().set_limit(u64::MAX);
-    let certificate = stream
-        .get_ref()
-        .1
-        .peer_certificates()
-        .and_then(<[_]>::first);
-    status.set_encrypted(certificate.map(|it| ClientCertificate::parse(it)));
+    let chain = stream.get_ref().1.peer_certificates();
+    status.set_encrypted(
+        authorities
+            .zip(chain)
+            .and_then(|(it, chain)| it.identify(chain)),
+    );
     Ok(Transport::Encrypted(Box::new(stream)))
 }

@@ -1,6 +1,7 @@
 //! The server side of TLS for each listener.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::Context as _;
 use headwater_tls::{ALPN_HTTP2, ClientAuthorities, Pem, ServerCertificate};
@@ -12,7 +13,7 @@ use super::{Listener, TlsSettings};
 pub(super) struct Certificates {
     pub(super) server: ServerCertificate,
     external: Option<ServerCertificate>,
-    clients: Option<ClientAuthorities>,
+    pub(super) clients: Option<Arc<ClientAuthorities>>,
 }
 
 impl Certificates {
@@ -22,7 +23,7 @@ impl Certificates {
         let external = settings.external_files.as_ref();
         let external = external.map(|(certificate, key)| ServerCertificate::read(certificate, key));
         let clients = settings.client_ca_file.as_deref();
-        let clients = clients.map(|file| ClientAuthorities::new(Pem::read(file)?));
+        let clients = clients.map(|file| ClientAuthorities::new(Pem::read(file)?).map(Arc::new));
         Ok(Certificates {
             server: server.context("cannot load tls.cert_file and tls.key_file")?,
             external: external
@@ -65,7 +66,7 @@ pub(super) struct Acceptors {
 
 impl Acceptors {
     pub(super) fn new(certificates: Certificates) -> Acceptors {
-        let (server, clients) = (&certificates.server, certificates.clients.as_ref());
+        let (server, clients) = (&certificates.server, certificates.clients.as_deref());
         if let Some(clients) = clients {
             tracing::info!(authorities = ?clients.subjects, "accepting client certificates");
             if clients.has_chain {

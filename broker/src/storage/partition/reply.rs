@@ -1,13 +1,15 @@
 //! Reply channels for the outcomes of requests.
 
 use headwater_core::replica::{Outcome, Rejection};
-use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot};
+
+use crate::runtime::memory::Reservation;
 
 /// The reply channel of a request. It holds the request's memory reservation until the outcome is
 /// sent. If it is dropped before that, it reports an unknown outcome.
 pub struct ReplyTo {
     route: Option<ReplyRoute>,
-    _memory: Option<OwnedSemaphorePermit>,
+    _memory: Option<Reservation>,
 }
 
 /// The destination of an outcome.
@@ -35,7 +37,7 @@ pub struct StreamReply {
 
 impl ReplyTo {
     /// Creates a reply channel that releases `memory` with the outcome.
-    pub fn new(route: ReplyRoute, memory: Option<OwnedSemaphorePermit>) -> ReplyTo {
+    pub fn new(route: ReplyRoute, memory: Option<Reservation>) -> ReplyTo {
         ReplyTo {
             route: Some(route),
             _memory: memory,

@@ -43,7 +43,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Client<S> {
         self.try_send(version, request).await.unwrap()
     }
 
-    async fn try_send<R: Request>(&mut self, version: i16, request: &R) -> io::Result<i32> {
+    pub(in super::super) async fn try_send<R: Request>(
+        &mut self,
+        version: i16,
+        request: &R,
+    ) -> io::Result<i32> {
         let mut body = BytesMut::new();
         request.encode(&mut body, version).unwrap();
         let api = ApiKey::try_from(R::KEY).unwrap();

@@ -26,6 +26,7 @@ pub(super) const TOPIC_AUTHORIZATION_FAILED: &str = "29";
 pub(super) const GROUP_AUTHORIZATION_FAILED: &str = "30";
 pub(super) const CLUSTER_AUTHORIZATION_FAILED: &str = "31";
 pub(super) const SASL_AUTHENTICATION_FAILED: i16 = 58;
+pub(super) const DISCONNECTED: i16 = -1;
 
 #[derive(Clone, Debug)]
 pub(super) enum Login {
@@ -81,12 +82,18 @@ pub(super) async fn tcp(address: SocketAddr) -> TcpStream {
 
 /// Returns a channel that fails instead of reconnecting.
 pub(super) async fn channel(stream: Box<dyn Stream>) -> Channel {
+    try_channel(stream).await.unwrap()
+}
+
+pub(super) async fn try_channel(
+    stream: Box<dyn Stream>,
+) -> Result<Channel, tonic::transport::Error> {
     let mut stream = Some(stream);
     let once = tower::service_fn(move |_| {
         std::future::ready(stream.take().map(TokioIo::new).ok_or("it was closed"))
     });
     let endpoint = Channel::from_static("http://unused");
-    endpoint.connect_with_connector(once).await.unwrap()
+    endpoint.connect_with_connector(once).await
 }
 
 /// Completes when the broker has closed a connection.
@@ -254,7 +261,11 @@ impl Kafka {
 
     pub(super) async fn handshake(&mut self, mechanism: &'static str) -> Result<(), SaslError> {
         let request = kafka::SaslHandshakeRequest::default().with_mechanism(mechanism.into());
-        match self.call(1, &request).await.error_code {
+        match self
+            .try_call(1, &request)
+            .await
+            .map_or(DISCONNECTED, |it| it.error_code)
+        {
             0 => Ok(()),
             code => Err((code, String::new())),
         }
@@ -266,7 +277,8 @@ impl Kafka {
         message: String,
     ) -> Result<(String, i64), SaslError> {
         let request = kafka::SaslAuthenticateRequest::default().with_auth_bytes(message.into());
-        let response = self.call(2, &request).await;
+        let response = self.try_call(2, &request).await;
+        let response = response.map_err(|error| (DISCONNECTED, error.to_string()))?;
         let reply = String::from_utf8(response.auth_bytes.to_vec()).unwrap();
         match response.error_code {
             0 => Ok((reply, response.session_lifetime_ms)),

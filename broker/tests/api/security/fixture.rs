@@ -16,7 +16,7 @@ const DAY: Duration = Duration::from_secs(86_400);
 /// The certificates of brokers and clients, and the audit log.
 pub(super) struct Files {
     dir: TempDir,
-    client_authority: Authority,
+    pub(super) client_authority: Authority,
 }
 
 impl Files {
@@ -242,6 +242,7 @@ pub(super) fn issuer(name: &str, kind: IssuerKind, url: &str) -> Issuer {
         kind,
         url: url.to_owned(),
         audience: AUDIENCE.to_owned(),
+        claims: Box::default(),
         groups_claim: "groups".to_owned(),
         ca: String::new(),
         keys: Vec::new(),

@@ -12,6 +12,7 @@ mod quotas;
 mod revocation;
 mod secrets;
 mod table;
+mod tenants;
 mod tokens;
 mod visibility;
 

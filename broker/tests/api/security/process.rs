@@ -4,11 +4,13 @@ use std::process::{Child, Command};
 
 use super::*;
 
+pub(super) const PROGRAM: &str = env!("CARGO_BIN_EXE_headwater-broker");
 pub(super) const SECRET: &str = "c1a5573f5ec2e7c1a5573f5ec2e7c1a5573f5ec2e7c1a5573f5ec2e7c1a5573f";
 
 pub(super) struct Process {
     pub(super) child: Child,
-    dir: TempDir,
+    command: Command,
+    pub(super) dir: TempDir,
     pub(super) grpc: SocketAddr,
     pub(super) kafka: SocketAddr,
     pub(super) external: SocketAddr,
@@ -19,6 +21,15 @@ pub(super) struct Process {
 impl Process {
     /// Starts a broker that requires logins. It forms a cluster unless `settings` say otherwise.
     pub(super) async fn start(files: &Files, settings: &[(&str, &str)]) -> Process {
+        Process::start_with(Command::new(PROGRAM), files, settings).await
+    }
+
+    /// `command` must pass its arguments to [`PROGRAM`].
+    pub(super) async fn start_with(
+        mut command: Command,
+        files: &Files,
+        settings: &[(&str, &str)],
+    ) -> Process {
         let dir = tempfile::tempdir().unwrap();
         let [grpc, kafka, external, internal, http] =
             [(); 5].map(|()| SocketAddr::from(([127, 0, 0, 1], port::free_port())));
@@ -46,7 +57,6 @@ impl Process {
                 .chain(settings)
                 .map(|(key, value)| (*key, (*value).to_owned())),
         );
-        let mut command = Command::new(env!("CARGO_BIN_EXE_headwater-broker"));
         // With huge pages, the resident memory would grow in steps of 2 MiB.
         command
             .env_clear()
@@ -58,6 +68,7 @@ impl Process {
         let child = command.spawn().unwrap();
         let mut process = Process {
             child,
+            command,
             dir,
             grpc,
             kafka,
@@ -65,15 +76,27 @@ impl Process {
             internal,
             http,
         };
+        process.wait_until_ready().await;
+        process
+    }
+
+    pub(super) async fn kill_and_restart(&mut self) {
+        self.child.kill().unwrap();
+        self.child.wait().unwrap();
+        self.child = self.command.spawn().unwrap();
+        self.wait_until_ready().await;
+    }
+
+    async fn wait_until_ready(&mut self) {
+        let http = self.http;
         WAIT.until("the broker is ready", async || {
-            assert_eq!(process.child.try_wait().unwrap(), None, "{}", process.log());
+            assert_eq!(self.child.try_wait().unwrap(), None, "{}", self.log());
             TcpStream::connect(http).await.is_ok()
                 && http_get(http, "/readyz", &Login::None)
                     .await
                     .starts_with("HTTP/1.0 200")
         })
         .await;
-        process
     }
 
     pub(super) fn log(&self) -> String {
@@ -96,4 +119,12 @@ pub(super) async fn http_get(address: SocketAddr, path: &str, login: &Login) -> 
     stream.write_all(request.as_bytes()).await.unwrap();
     stream.read_to_string(&mut response).await.unwrap();
     response
+}
+
+pub(super) fn with_secret<T>(secret: &str, message: T) -> tonic::Request<T> {
+    let mut request = Login::Token(secret.to_owned()).request(message);
+    request
+        .metadata_mut()
+        .insert("headwater-role", "operator".parse().unwrap());
+    request
 }

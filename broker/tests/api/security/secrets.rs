@@ -4,19 +4,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use headwater_auth::Mechanism;
 
-use super::process::{Process, SECRET, http_get};
+use super::process::{Process, SECRET, http_get, with_secret};
 use super::*;
 
 const PASSWORD: &str = "right-4f9d2c-password";
 const WRONG: &str = "wrong-81be07-password";
-
-fn with_secret<T>(secret: &str, message: T) -> tonic::Request<T> {
-    let mut request = Login::Token(secret.to_owned()).request(message);
-    request
-        .metadata_mut()
-        .insert("headwater-role", "operator".parse().unwrap());
-    request
-}
 
 /// Returns the forms in which a log could show the start of these bytes.
 fn spellings(bytes: &[u8]) -> [String; 5] {

@@ -100,9 +100,8 @@ fn grpc_needs(method: &str) -> Forms {
         "DeleteTopic" | "DeleteRecords" => &[(Plain, &[(Delete, Topic)])],
         "DeleteGroup" => &[(Plain, &[(Delete, Group)])],
         "DeleteOffsets" => &[(Plain, &[(Delete, Group), (Read, Topic)])],
-        "GetHealth" | "GetOverview" | "GetQuorum" | "GetSecurity" | "ListPrincipals" => {
-            &[(Plain, &[(Describe, Cluster)])]
-        }
+        "GetHealth" | "GetOverview" | "GetQuorum" | "GetSecurity" | "GetSecurityOptions"
+        | "ListPrincipals" => &[(Plain, &[(Describe, Cluster)])],
         "DrainBroker"
         | "UndrainBroker"
         | "DecommissionBroker"
@@ -112,6 +111,7 @@ fn grpc_needs(method: &str) -> Forms {
         | "ElectLeader"
         | "ResumeCleanup"
         | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
+        "ChangeSecurityOptions" => &[(Quotas, &[(AlterConfigs, Cluster)])],
         "ChangeSecurity" => &[
             (Plain, &[(Alter, Cluster)]),
             (Quotas, &[(AlterConfigs, Cluster)]),

@@ -3,8 +3,14 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use headwater_auth::{Token, parse_key_set};
+use headwater_auth::{Expected, Token, parse_key_set};
 use libfuzzer_sys::fuzz_target;
+
+const EXPECTED: Expected = Expected {
+    audiences: &["a"],
+    audience_claim: "aud",
+    name_claim: "sub",
+};
 
 fuzz_target!(|bytes: &[u8]| {
     let Ok(keys) = parse_key_set(bytes) else {
@@ -16,5 +22,5 @@ fuzz_target!(|bytes: &[u8]| {
     let parts = [header.as_bytes(), claims.as_bytes(), &[7; 64]];
     let text = parts.map(|part| URL_SAFE_NO_PAD.encode(part)).join(".");
     let token = Token::parse(text.as_bytes()).expect("it is well-formed");
-    assert!(token.verify(&keys, "a", 0).is_err());
+    assert!(token.verify(&keys, &EXPECTED, 0).is_err());
 });

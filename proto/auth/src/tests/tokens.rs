@@ -36,6 +36,12 @@ const ED25519_SIGNED: &str = "eyJhbGciOiJFZERTQSJ9.RXhhbXBsZSBvZiBFZDI1NTE5IHNpZ
 const ED25519_SIGNATURE: &str = "hgyY0il_MGCjP0JzlnLWG1PPOt7-09PGcvMg3AIbQR6dWbhijcNR4ki4iylGjg5B\
     hVsPt9g7sVvpAr_MuM0KAg";
 
+const EXPECTED: crate::Expected = crate::Expected {
+    audiences: &["headwater"],
+    audience_claim: "aud",
+    name_claim: "sub",
+};
+
 const NOW_MS: i64 = 1_000_000;
 
 fn encode(bytes: impl AsRef<[u8]>) -> String {
@@ -97,7 +103,7 @@ fn sign(seed: u8, header: &Value, claims: &Value) -> String {
 fn verify(token: impl AsRef<[u8]>) -> Result<String, AuthError> {
     let keys = parse(&[public_key(1), public_key(2)]).unwrap();
     let token = Token::parse(token.as_ref())?;
-    Ok(token.verify(&keys, "headwater", NOW_MS)?.key.id.clone())
+    Ok(token.verify(&keys, &EXPECTED, NOW_MS)?.key.id.clone())
 }
 
 fn verify_claim(name: &str, value: impl Into<Value>) -> Result<(), AuthError> {
@@ -115,10 +121,10 @@ fn the_signatures_of_rfc_7515_are_verified() {
             let text = format!("{header}.{payload}.{signature}");
             let token = Token::parse(text.as_bytes()).unwrap();
             assert_eq!(token.issuer(), Some("joe"));
-            token.verify(&keys, "headwater", NOW_MS).err()
+            token.verify(&keys, &EXPECTED, NOW_MS).err()
         };
         // Claims are read only after the signature has been accepted.
-        let no_subject = Malformed("the token has no sub claim");
+        let no_subject = AuthError::MissingClaim("sub".into());
         assert_eq!(error(PAYLOAD), Some(no_subject));
         assert_eq!(error(&encode(r#"{"iss":"joe"}"#)), Some(WrongSignature));
     }
@@ -154,7 +160,7 @@ fn the_algorithm_comes_from_the_key() {
             format!("{signed}.{}", encode(mac)),
             sign(1, &header, &claims()),
         ] {
-            assert_eq!(verify(token), Err(WrongSignature), "{header}");
+            assert_eq!(verify(token), Err(AuthError::WrongAlgorithm), "{header}");
         }
     }
 }
@@ -172,7 +178,13 @@ fn keys_in_the_header_are_ignored_and_critical_extensions_are_rejected() {
 #[test]
 fn the_audience_must_be_listed_exactly() {
     assert_eq!(verify_claim("aud", json!(["other", "headwater"])), Ok(()));
-    for audience in [Value::Null, json!([]), json!("headwater2"), json!("*")] {
+    for audience in [Value::Null, json!([])] {
+        assert_eq!(
+            verify_claim("aud", audience),
+            Err(AuthError::MissingClaim("aud".into()))
+        );
+    }
+    for audience in [json!("headwater2"), json!("*")] {
         let expected = "headwater".to_owned();
         let result = verify_claim("aud", audience);
         assert_eq!(result, Err(AuthError::WrongAudience { expected }));
@@ -199,13 +211,30 @@ fn the_clock_of_an_issuer_may_be_a_minute_ahead() {
 #[test]
 fn a_claim_is_found_by_its_name_before_its_path() {
     let payload = with(claims(), "realm", json!({"roles": ["a", 1, "b"], "x": "c"}));
+    let payload = with(
+        with(payload, "kubernetes.io", json!({"namespace": "e"})),
+        "scope",
+        "f g",
+    );
     let text = sign(1, &header(), &with(payload, "realm.x", "d"));
     let token = Token::parse(text.as_bytes()).unwrap();
     let keys = parse(&[public_key(1)]).unwrap();
-    let claims = token.verify(&keys, "headwater", NOW_MS).unwrap();
+    let claims = token.verify(&keys, &EXPECTED, NOW_MS).unwrap();
     let strings = |name| claims.strings(name).collect::<String>();
     let names = ["realm.roles", "realm.x", "realm", "missing.x"];
     assert_eq!(names.map(strings), ["ab", "d", "", ""]);
+    assert_eq!(
+        ["kubernetes.io.namespace", "scope"].map(strings),
+        ["e", "fg"]
+    );
+}
+
+#[test]
+fn an_rsa_key_without_an_algorithm_allows_each() {
+    let algorithms =
+        |key| Vec::from_iter(parse(&[key]).unwrap().iter().map(|it| it.algorithm.name()));
+    assert_eq!(algorithms(rsa_key()), ["RS256", "RS384", "RS512", "PS256"]);
+    assert_eq!(algorithms(with(rsa_key(), "alg", "RS512")), ["RS512"]);
 }
 
 #[test]
@@ -283,7 +312,7 @@ proptest! {
         for algorithm in ["EdDSA", "ES256", "RS256"] {
             let text = sign(3, &json!({"alg": algorithm}), &claims());
             let token = Token::parse(text.as_bytes()).unwrap();
-            prop_assert!(token.verify(&keys, "headwater", NOW_MS).is_err());
+            prop_assert!(token.verify(&keys, &EXPECTED, NOW_MS).is_err());
         }
     }
 }

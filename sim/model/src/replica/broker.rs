@@ -349,6 +349,7 @@ impl Broker {
                 retention_bytes: None,
                 index_interval_bytes: 4096,
                 producers_max: 1,
+                producer_share: None,
                 compaction: None,
             },
         }

@@ -242,6 +242,7 @@ impl Simulation {
 
 pub(in crate::cluster) fn list_all(ticket: Ticket) -> Input {
     Input::List {
+        is_brief: false,
         ticket,
         namespace: None,
         after: None,

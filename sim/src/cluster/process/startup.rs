@@ -261,6 +261,8 @@ impl Simulation {
         let divisor = tier.map_or(16, |it| it.segment_bytes_divisor);
         let rolls_by_age = self.scenario.transactions.is_some() || self.scenario.has_disasters;
         let config = ReconcilerConfig {
+            producer_memory: headwater_log::ProducerMemory::new(96 << 20),
+            tenants: Default::default(),
             defaults: EffectiveConfig::default(),
             background_sync_ms: 2_000,
             tier: tier.map(|it| TierPlacement {

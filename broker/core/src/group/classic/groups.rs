@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::group::ClassicGroup;
 use crate::group::key::{GroupKey, MemberId};
+use crate::group::ledger::Ledger;
 use crate::replica::Ticket;
 
 /// Classic groups by key. Groups without members or pending members are not stored.
@@ -12,7 +13,7 @@ pub(in crate::group) struct ClassicGroups {
     groups: BTreeMap<GroupKey, ClassicGroup>,
     /// Members with a pending join or sync, by ticket number.
     pending_requests: BTreeMap<u64, (GroupKey, MemberId)>,
-    bytes: usize,
+    pub(in crate::group) ledger: Ledger,
 }
 
 impl ClassicGroups {
@@ -32,7 +33,8 @@ impl ClassicGroups {
 
     pub(in crate::group) fn put(&mut self, key: &GroupKey, mut group: ClassicGroup) {
         let bytes = group.bytes();
-        self.bytes = self.bytes + bytes - std::mem::replace(&mut group.accounted_bytes, bytes);
+        let before = std::mem::replace(&mut group.accounted_bytes, bytes);
+        self.ledger.change(key.as_str(), bytes, before);
         if !group.is_empty() {
             self.groups.insert(key.clone(), group);
         }
@@ -42,7 +44,7 @@ impl ClassicGroups {
     /// ids.
     pub(in crate::group) fn remove(&mut self, key: &GroupKey) {
         if let Some(group) = self.groups.remove(key) {
-            self.bytes -= group.accounted_bytes;
+            self.ledger.change(key.as_str(), 0, group.accounted_bytes);
         }
     }
 
@@ -74,6 +76,6 @@ impl ClassicGroups {
 
     /// Approximate memory use of all classic groups.
     pub(in crate::group) fn bytes(&self) -> usize {
-        self.bytes
+        self.ledger.total()
     }
 }

@@ -59,8 +59,8 @@ impl Coordinator {
             return Err(Rejection::unknown_member(key, member));
         }
         match existing {
-            Some(_) => self.admit_member()?,
-            None => self.admit_group()?,
+            Some(_) => self.admit_member(key)?,
+            None => self.admit_group(key)?,
         }
         let (epoch, now_ms) = (self.epoch(key), self.context.now.wall_ms);
         self.write(key, Change::group(GroupKind::Classic, epoch, Some(now_ms)));
@@ -81,7 +81,7 @@ impl Coordinator {
             JoinKind::Rejoin(id) | JoinKind::Replaces(id) => Some(id),
         };
         group.check_protocols(key, &join, existing_id)?;
-        self.check_size(group, &join, existing_id)?;
+        self.check_size(key, group, &join, existing_id)?;
         match kind {
             JoinKind::New => {
                 let now_ms = self.context.now.monotonic_ms;
@@ -130,6 +130,7 @@ impl Coordinator {
     /// memory limit.
     fn check_size(
         &self,
+        key: &GroupKey,
         group: &ClassicGroup,
         join: &JoinRequest,
         existing_id: Option<&MemberId>,
@@ -141,8 +142,8 @@ impl Coordinator {
         }
         let existing = existing_id.and_then(|id| group.members.get(id));
         match existing {
-            None => self.admit_member(),
-            Some(existing) if existing.bytes() < new_member.bytes() => self.admit_rejoin(),
+            None => self.admit_member(key),
+            Some(existing) if existing.bytes() < new_member.bytes() => self.admit_rejoin(key),
             Some(_) => Ok(()),
         }
     }

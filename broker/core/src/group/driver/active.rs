@@ -31,7 +31,8 @@ impl ActiveCoordinator {
         topology: Arc<Topology>,
         context: &StepContext,
     ) -> ActiveCoordinator {
-        let coordinator = Coordinator::new(config, replay, topology, context);
+        let mut coordinator = Coordinator::new(config, replay, topology, context);
+        coordinator.share_memory(memory);
         ActiveCoordinator {
             epoch,
             loaded_at_ms: context.now.monotonic_ms,

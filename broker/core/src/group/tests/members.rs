@@ -430,7 +430,7 @@ fn groups_are_listed_by_name_and_page() {
     let page = |namespace: Option<&str>, after: Option<GroupKey>| {
         harness
             .coordinator
-            .list(namespace, after.as_ref(), 2)
+            .list(namespace, after.as_ref(), 2, false)
             .into_iter()
             .map(|group| group.summary.key)
             .collect::<Vec<_>>()

@@ -128,6 +128,8 @@ impl Coordinator {
                     .transactions
                     .ids
                     .idle_since(now.wall_ms.saturating_sub(ID_RETENTION_MS))
+                    .next()
+                    .cloned()
                 else {
                     break;
                 };

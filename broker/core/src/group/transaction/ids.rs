@@ -6,6 +6,7 @@ use std::ops::Bound::{Excluded, Unbounded};
 use headwater_record::Offset;
 
 use super::change::{Change, IdState};
+use crate::group::ledger::Ledger;
 use crate::transaction::{Participant, Phase, TransactionalId};
 
 /// Upper bounds on the memory of one item, excluding the id's text.
@@ -26,7 +27,7 @@ pub(super) struct TransactionalIds {
     active: BTreeMap<i64, TransactionalId>,
     /// The other ids, by the time since which they are idle.
     idle: BTreeSet<(i64, TransactionalId)>,
-    bytes: usize,
+    pub(super) ledger: Ledger,
 }
 
 fn bytes_of(id: &TransactionalId, state: &IdState) -> usize {
@@ -36,7 +37,7 @@ fn bytes_of(id: &TransactionalId, state: &IdState) -> usize {
 impl TransactionalIds {
     pub(super) fn set(&mut self, id: TransactionalId, state: IdState, written_end: Offset) {
         self.remove(&id);
-        self.bytes += bytes_of(&id, &state);
+        self.ledger.change(id.as_str(), bytes_of(&id, &state), 0);
         if let Some(producer_id) = state.active_producer_id() {
             self.active.insert(producer_id, id.clone());
         } else {
@@ -53,10 +54,11 @@ impl TransactionalIds {
     ) {
         let entry = self.entries.get_mut(id);
         if let Some(entry) = entry.filter(|it| matches!(it.state.phase, Phase::Open(_))) {
-            self.bytes -= bytes_of(id, &entry.state);
+            let before = bytes_of(id, &entry.state);
             entry.state.participants.extend(participants);
             entry.written_end = end;
-            self.bytes += bytes_of(id, &entry.state);
+            self.ledger
+                .change(id.as_str(), bytes_of(id, &entry.state), before);
         }
     }
 
@@ -70,7 +72,7 @@ impl TransactionalIds {
         let Some(Entry { state, .. }) = self.entries.remove(id) else {
             return;
         };
-        self.bytes -= bytes_of(id, &state);
+        self.ledger.change(id.as_str(), 0, bytes_of(id, &state));
         if let Some(producer_id) = state.active_producer_id() {
             self.active.remove(&producer_id);
         } else {
@@ -99,13 +101,13 @@ impl TransactionalIds {
         self.active.values()
     }
 
-    /// Returns the id that has been idle the longest, if that is since `time_ms` or earlier.
-    pub(super) fn idle_since(&self, time_ms: i64) -> Option<TransactionalId> {
-        let oldest = self
+    /// Returns the ids that are idle since `time_ms` or earlier, the oldest first.
+    pub(super) fn idle_since(&self, time_ms: i64) -> impl Iterator<Item = &TransactionalId> {
+        let idle = self
             .idle
-            .first()
-            .filter(|(since_ms, _)| *since_ms <= time_ms);
-        oldest.map(|(_, id)| id.clone())
+            .iter()
+            .take_while(move |(since_ms, _)| *since_ms <= time_ms);
+        idle.map(|(_, id)| id)
     }
 
     pub(super) fn after<'s>(
@@ -122,6 +124,6 @@ impl TransactionalIds {
     }
 
     pub(super) fn bytes(&self) -> usize {
-        self.bytes
+        self.ledger.total()
     }
 }

@@ -25,6 +25,7 @@ pub use self::offsets::{CommitInTransaction, TransactionMember};
 use self::pending::PendingOffsets;
 use self::receipts::Receipts;
 pub(super) use self::record::{decode, encode};
+use super::account::GroupMemory;
 use super::coordinator::Coordinator;
 use crate::transaction::TransactionalId;
 
@@ -66,6 +67,11 @@ impl Transactions {
             Change::Barrier => {}
             Change::Receipts(producer_id, receipts) => self.receipts.set(producer_id, receipts),
         }
+    }
+
+    pub(super) fn attach(&mut self, memory: &GroupMemory) {
+        self.ids.ledger.attach(&memory.transactional_ids);
+        self.offsets.ledger.attach(&memory.groups);
     }
 
     pub(super) fn ids(&self) -> impl Iterator<Item = &TransactionalId> {

@@ -79,7 +79,7 @@ impl Coordinator {
             .map(|((partition, offset), _)| (partition, Some(PendingOffset { offset, written_at })))
             .collect();
         if self.groups.get(key).is_none() && !accepted.is_empty() {
-            self.admit_group()?;
+            self.admit_group(key)?;
         }
         self.write_pending(&transaction, key, &accepted);
         Ok(Response::Partitions(results))

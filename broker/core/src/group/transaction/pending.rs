@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use super::change::{Change, Enrolled, PendingOffset};
 use crate::group::key::GroupKey;
+use crate::group::ledger::Ledger;
 use crate::group::limits::OFFSETS_PER_RECORD_MAX;
 use crate::transaction::Serial;
 
@@ -34,7 +35,8 @@ pub(in crate::group) struct PendingOffsets {
     /// Each producer's last ended serial, with the wall-clock time of its marker.
     ended: BTreeMap<i64, (Serial, i64)>,
     ended_by_time: BTreeSet<(i64, i64)>,
-    pending_bytes: usize,
+    /// By transactional id.
+    pub(super) ledger: Ledger,
 }
 
 impl PendingOffsets {
@@ -47,7 +49,7 @@ impl PendingOffsets {
     ) {
         let producer_id = transaction.producer_id;
         self.discard_if(producer_id, |serial| serial != transaction.serial);
-        self.pending_bytes -= self.get(producer_id).map_or(0, |it| it.bytes);
+        let before = self.get(producer_id).map_or(0, |it| it.bytes);
         let pending = self
             .by_producer
             .entry(producer_id)
@@ -72,7 +74,8 @@ impl PendingOffsets {
                 self.by_partition.insert(key);
             }
         }
-        self.pending_bytes += pending.bytes;
+        self.ledger
+            .change(pending.transaction.id.as_str(), pending.bytes, before);
     }
 
     pub(super) fn end(&mut self, producer_id: i64, serial: Serial, time_ms: i64) {
@@ -89,7 +92,8 @@ impl PendingOffsets {
             .is_some_and(|it| is_over(it.transaction.serial))
             && let Some(pending) = self.by_producer.remove(&producer_id)
         {
-            self.pending_bytes -= pending.bytes;
+            self.ledger
+                .change(pending.transaction.id.as_str(), 0, pending.bytes);
             for (group, offsets) in pending.groups {
                 for partition in offsets.into_keys() {
                     self.by_partition
@@ -185,7 +189,7 @@ impl PendingOffsets {
     }
 
     pub(super) fn bytes(&self) -> usize {
-        self.pending_bytes + self.ended.len() * ENDED_BYTES
+        self.ledger.total() + self.ended.len() * ENDED_BYTES
     }
 }
 

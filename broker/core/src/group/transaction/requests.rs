@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use headwater_log::tenant_limit;
+
 use super::change::{Change, IdState};
 use super::ids::PARTICIPANT_BYTES;
 use crate::group::coordinator::Coordinator;
@@ -166,7 +168,7 @@ impl Coordinator {
         self.check_storage()?;
         let producer = match self.transactions.ids.state(id) {
             None => {
-                self.admit_id(id.as_str().len())?;
+                self.admit_id(id)?;
                 Producer {
                     id: fresh_id,
                     epoch: 0,
@@ -237,7 +239,7 @@ impl Coordinator {
         let (previous, timeout_ms) = (state.previous, state.timeout_ms);
         self.check_storage()?;
         // Transactions may use twice the memory at which new ids are rejected.
-        self.check_transaction_memory(missing.len() * PARTICIPANT_BYTES, 2)?;
+        self.check_transaction_memory(id, missing.len() * PARTICIPANT_BYTES, 2)?;
         let serial = open.unwrap_or(Serial(self.outbox.end().get()));
         if open.is_some() {
             self.write_transaction(Change::Enrolled(id.clone(), missing));
@@ -397,25 +399,47 @@ impl Coordinator {
         self.set_state(id, state);
     }
 
-    /// Makes space for a new id by forgetting idle ones, if necessary.
-    fn admit_id(&mut self, bytes: usize) -> Result<(), TransactionError> {
+    /// Makes space for a new id by forgetting idle ones of its tenant, if necessary.
+    fn admit_id(&mut self, id: &TransactionalId) -> Result<(), TransactionError> {
         let idle_since_ms = self.context.now.wall_ms.saturating_sub(ID_IDLE_MS_MIN);
-        while self.check_transaction_memory(bytes, 1).is_err()
+        let (tenants, bytes) = (self.shared_memory.tenants.get(), id.as_str().len());
+        let is_own =
+            |it: &&TransactionalId| tenants.owner(it.as_str()) == tenants.owner(id.as_str());
+        while self.check_transaction_memory(id, bytes, 1).is_err()
             && !self.context.wall_clock_suspect
-            && let Some(id) = self.transactions.ids.idle_since(idle_since_ms)
         {
-            self.write_transaction(Change::Forgotten(id));
+            let Some(idle) = self
+                .transactions
+                .ids
+                .idle_since(idle_since_ms)
+                .find(is_own)
+                .cloned()
+            else {
+                break;
+            };
+            self.write_transaction(Change::Forgotten(idle));
         }
-        self.check_transaction_memory(bytes, 1)
+        self.check_transaction_memory(id, bytes, 1)
     }
 
+    /// New ids may fill one half of their tenant's limit, and participants both.
     fn check_transaction_memory(
         &self,
+        id: &TransactionalId,
         added_bytes: usize,
-        multiple: usize,
+        halves: usize,
     ) -> Result<(), TransactionError> {
-        let bytes_max = self.config.state_bytes_max / MEMORY_DIVISOR * multiple;
-        if self.transactions.ids.bytes() + added_bytes > bytes_max {
+        let (ledger, half) = (
+            &self.transactions.ids.ledger,
+            self.config.state_bytes_max / MEMORY_DIVISOR,
+        );
+        if ledger.total() + added_bytes <= half * halves {
+            return Ok(());
+        }
+        let tenants = self.shared_memory.tenants.get();
+        let others = ledger.bytes_of_others(&tenants, tenants.owner(id.as_str()));
+        let bytes_max = tenant_limit(2 * half, others) / 2 * halves;
+        if ledger.total() - others + added_bytes > bytes_max {
             return Err(TransactionError::MemoryLimitExceeded { bytes_max });
         }
         Ok(())

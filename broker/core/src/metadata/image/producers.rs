@@ -1,6 +1,9 @@
 //! Allocation of producer ids and epochs.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
+
+use headwater_log::tenant_limit;
 
 use super::Image;
 use super::brokers::invalid;
@@ -10,6 +13,7 @@ use crate::metadata::command::{AllocateProducerIds, InitNamedProducer};
 use crate::metadata::entities::NamedProducer;
 use crate::metadata::rejected::Rejected;
 use crate::names::ProducerName;
+use crate::security::Tenants;
 
 impl Image {
     pub(super) fn allocate_producer_ids(
@@ -33,7 +37,7 @@ impl Image {
         let existing = self.named_producers.get(name).copied();
         let evicted = match existing {
             Some(_) => None,
-            None => self.name_to_evict(*time_ms)?,
+            None => self.name_to_evict(name.namespace(), *time_ms)?,
         };
         let (id, epoch) = match existing {
             Some(existing) if existing.epoch < i16::MAX => (existing.id, existing.epoch + 1),
@@ -58,10 +62,41 @@ impl Image {
         Ok(producer)
     }
 
+    /// Returns the number of producer names of each namespace, and its limit. Omits them while the
+    /// names are too few to matter, because it visits them all.
+    pub fn named_producer_usage(&self) -> BTreeMap<&str, (usize, usize)> {
+        let (total, mut usage) = (
+            self.named_producers.len(),
+            BTreeMap::<&str, (usize, usize)>::new(),
+        );
+        if total < NAMED_PRODUCERS_MAX / 4 * 3 {
+            return usage;
+        }
+        for (name, _) in self.named_producers.iter() {
+            usage.entry(name.namespace()).or_default().0 += 1;
+        }
+        let is_shared = Tenants::new(&self.security, "").namespaces().len() > 1;
+        for (count, limit) in usage.values_mut() {
+            *limit = if is_shared {
+                tenant_limit(NAMED_PRODUCERS_MAX / 4 * 3, total - *count)
+            } else {
+                NAMED_PRODUCERS_MAX.saturating_sub(total - *count)
+            };
+        }
+        usage
+    }
+
     /// Returns the least recently used producer name, to be evicted for a new one, or `None` while
     /// the number of names is below the limit.
-    fn name_to_evict(&self, now_ms: i64) -> Result<Option<ProducerName>, Rejected> {
-        if self.named_producers.len() < NAMED_PRODUCERS_MAX {
+    fn name_to_evict(
+        &self,
+        namespace: &str,
+        now_ms: i64,
+    ) -> Result<Option<ProducerName>, Rejected> {
+        let all = (self.named_producers.len(), NAMED_PRODUCERS_MAX);
+        let own = self.named_producer_usage().get(namespace).copied();
+        let (count, limit) = own.filter(|_| all.0 < all.1).unwrap_or(all);
+        if count < limit {
             return Ok(None);
         }
         // Names without a recorded time of last use are evicted first, starting with the lowest
@@ -77,7 +112,7 @@ impl Image {
             }
             _ => Err(Rejected::LimitExceeded {
                 what: "named producers".into(),
-                limit: NAMED_PRODUCERS_MAX as u64,
+                limit: limit as u64,
                 remedy: "reuse names, or omit the name to get a new producer id".into(),
             }),
         }

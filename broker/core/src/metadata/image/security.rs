@@ -2,6 +2,7 @@
 
 use super::Image;
 use crate::metadata::applied::Applied;
+use crate::metadata::entities::Topic;
 use crate::metadata::rejected::Rejected;
 use crate::names::TopicName;
 use crate::security::{ChangeSecurity, PrincipalName, QuotaKind, Security};
@@ -21,30 +22,49 @@ impl Image {
         Ok(Applied::SecurityChanged)
     }
 
-    /// Checks that the namespace of `topic` may have `added` more partitions.
-    pub(super) fn check_partition_quota(
+    /// Checks that `topic` may have `added` more partitions. A topic `shop.orders` of the default
+    /// namespace counts for the namespace `shop` too.
+    pub fn check_partition_quota(
         &self,
         topic: &TopicName,
         added: u32,
+        default_namespace: &str,
     ) -> Result<(), Rejected> {
-        let namespace = topic.namespace();
-        let subject = PrincipalName::of_namespace(namespace);
-        let quota = self.security.quota(&subject, QuotaKind::Partitions);
-        let Some(limit) = quota.filter(|_| added > 0) else {
-            return Ok(());
-        };
-        let before = self.topics.range(..topic.clone()).rev();
-        let after = self.topics.range(topic.clone()..);
-        let before = before.take_while(|(name, _)| name.namespace() == namespace);
-        let after = after.take_while(|(name, _)| name.namespace() == namespace);
-        let count: usize = before.chain(after).map(|(_, it)| it.partitions.len()).sum();
-        if count as u64 + u64::from(added) <= limit {
-            return Ok(());
+        let prefix = topic.name().split_once('.').map(|(prefix, _)| prefix);
+        let prefix = prefix.filter(|_| topic.namespace() == default_namespace);
+        for namespace in std::iter::once(topic.namespace()).chain(prefix) {
+            let subject = PrincipalName::of_namespace(namespace);
+            let quota = self.security.quota(&subject, QuotaKind::Partitions);
+            let Some(limit) = quota.filter(|_| added > 0) else {
+                continue;
+            };
+            let topics = self.topics_of(namespace, default_namespace);
+            let count: usize = topics.map(|it| it.partitions.len()).sum();
+            if count as u64 + u64::from(added) > limit {
+                return Err(Rejected::LimitExceeded {
+                    what: format!("the partitions of namespace {namespace}").into(),
+                    limit,
+                    remedy: format!("it has {count}; delete topics, or raise its quota").into(),
+                });
+            }
         }
-        Err(Rejected::LimitExceeded {
-            what: format!("the partitions of namespace {namespace}").into(),
-            limit,
-            remedy: format!("it has {count}; delete topics, or raise its quota").into(),
+        Ok(())
+    }
+
+    /// Returns the topics that count against a namespace's quotas.
+    pub fn topics_of(
+        &self,
+        namespace: &str,
+        default_namespace: &str,
+    ) -> impl Iterator<Item = &Topic> {
+        let dotted =
+            (namespace != default_namespace).then(|| format!("{default_namespace}/{namespace}."));
+        let prefixes = std::iter::once(format!("{namespace}/")).chain(dotted);
+        prefixes.flat_map(|prefix| {
+            let topics = self.topics.range(TopicName::lower_bound(&prefix)..);
+            topics
+                .take_while(move |(name, _)| name.as_str().starts_with(&prefix))
+                .map(|(_, topic)| topic.as_ref())
         })
     }
 }

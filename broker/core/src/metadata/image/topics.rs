@@ -105,7 +105,11 @@ impl Image {
         self.check_new_topic(create)?;
         self.check_kafka_values(create.id, &create.config)?;
         check_partition_count(create.partition_count)?;
-        self.check_partition_quota(&create.name, create.partition_count)?;
+        self.check_partition_quota(
+            &create.name,
+            create.partition_count,
+            &create.default_namespace,
+        )?;
         let replication_factor = match create.assignments.first() {
             Some(first) => self
                 .check_assignment(first, &[])
@@ -228,7 +232,8 @@ impl Image {
         if requested < current {
             return Err(Rejected::PartitionsShrink { current, requested });
         }
-        self.check_partition_quota(&name, requested - current)?;
+        // The command has no default namespace, so its proposer checks the dotted names.
+        self.check_partition_quota(&name, requested - current, "")?;
         let config_changed = topic.config != *config;
         let durability = topic.durability(self.default_durability());
         // The two values can differ: a restored topic has fewer replicas than its replication

@@ -6,7 +6,7 @@ use super::{WireError, malformed};
 use crate::pb::metadata as pb;
 use crate::pb::metadata::security_change::Change;
 use crate::security::{
-    Account, Action, ChangeSecurity, Issuer, IssuerKind, LoginMode, Owner, Password,
+    Account, Action, ChangeSecurity, ClaimMapping, Issuer, IssuerKind, LoginMode, Owner, Password,
     PrincipalChange, PrincipalName, QuotaKind, ResourceKind, Rule, SecurityChange,
 };
 
@@ -189,6 +189,9 @@ impl From<&Issuer> for pb::Issuer {
             url: issuer.url.clone(),
             audience: issuer.audience.clone(),
             groups_claim: issuer.groups_claim.clone(),
+            extra_audiences: issuer.claims.extra_audiences.clone(),
+            audience_claim: issuer.claims.audience_claim.clone(),
+            name_claim: issuer.claims.name_claim.clone(),
             ca: issuer.ca.clone(),
             keys: issuer.keys.iter().map(Into::into).collect(),
             keys_time_ms: issuer.keys_time_ms,
@@ -205,6 +208,11 @@ impl pb::Issuer {
             url: self.url,
             audience: self.audience,
             groups_claim: self.groups_claim,
+            claims: Box::new(ClaimMapping {
+                extra_audiences: self.extra_audiences,
+                audience_claim: self.audience_claim,
+                name_claim: self.name_claim,
+            }),
             ca: self.ca,
             keys: read_all(self.keys, pb::PublicKey::read)?,
             keys_time_ms: self.keys_time_ms,

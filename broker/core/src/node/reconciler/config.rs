@@ -1,12 +1,15 @@
 //! Derives a replica's settings from the metadata and the broker's configuration.
 
-use headwater_log::LogConfig;
+use std::sync::Arc;
+
 use headwater_log::limits::{PRODUCERS_MAX, PRODUCERS_RETAINED_MIN};
+use headwater_log::{LogConfig, ProducerMemory};
 use headwater_record::Offset;
 
 use crate::metadata::{EffectiveConfig, Image, KAFKA_LEVEL, Partition, Topic};
 use crate::node::TieredRange;
 use crate::replica::ReplicaConfig;
+use crate::security::TenantCache;
 
 /// The location of a broker's tier.
 #[derive(Clone, Copy, Debug, Default)]
@@ -33,6 +36,8 @@ pub struct ReconcilerConfig {
     /// Divides each topic's segment size. It is 1 in the broker; the simulator needs segments that
     /// are smaller than a topic may set.
     pub segment_bytes_divisor: u64,
+    pub producer_memory: Arc<ProducerMemory>,
+    pub tenants: TenantCache,
 }
 
 impl ReconcilerConfig {
@@ -62,6 +67,7 @@ impl ReconcilerConfig {
         let cleans_up = !image.is_cleanup_paused();
         let tier = self.tier.filter(|it| has_tier(*it) && effective.tiering);
         let segment_ms_max = tier.and_then(|it| it.segment_ms_max);
+        let tenants = self.tenants.update(image.security());
         ReplicaConfig {
             durability: effective.durability,
             message_bytes_max: effective.message_bytes_max as usize,
@@ -88,6 +94,10 @@ impl ReconcilerConfig {
                 } else {
                     PRODUCERS_RETAINED_MIN
                 },
+                producer_share: Some(
+                    self.producer_memory
+                        .share(tenants.owner(topic.name.as_str())),
+                ),
                 compaction: image
                     .compaction_config(topic, &self.defaults)
                     .filter(|_| cleans_up),

@@ -165,6 +165,7 @@ impl Reconciler {
         }
         let mut added = changes.added_replicas.clone();
         added.retain(|key| !host.contains(*key));
+        self.config.producer_memory.expect_logs(added.len());
         self.open(host, &added, clean);
         for &(topic, partitions) in &changes.deleted_topics {
             self.delete_topic(host, topic, partitions);

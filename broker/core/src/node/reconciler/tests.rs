@@ -71,6 +71,8 @@ fn reconciler() -> Reconciler {
     };
     let (trash, _) = Trash::open(env, |_| TopicDisposition::Keep).unwrap();
     let config = ReconcilerConfig {
+        producer_memory: headwater_log::ProducerMemory::new(96 << 20),
+        tenants: Default::default(),
         defaults: EffectiveConfig::default(),
         background_sync_ms: 1_000,
         tier: None,

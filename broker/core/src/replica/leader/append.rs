@@ -248,7 +248,7 @@ impl Leader {
                 // An earlier batch from this producer may have been rejected because of the
                 // producer limit. Accepting this batch would reorder the two.
                 if !has_capacity {
-                    let max = local.config.log.producers_max;
+                    let max = local.log.producer_count();
                     return Err(Rejection::TooManyProducers { max });
                 }
             }

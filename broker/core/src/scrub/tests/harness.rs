@@ -136,6 +136,7 @@ impl Harness {
             retention_bytes: None,
             index_interval_bytes: 4096,
             producers_max: 10,
+            producer_share: None,
             compaction: None,
         };
         let (log, _) = Log::open(&self.env, key(index), config, self.now, false).unwrap();

@@ -225,10 +225,15 @@ fn the_quota_of_everyone_is_the_default_of_principals_but_not_of_namespaces() {
 fn only_users_and_service_accounts_belong_to_a_namespace() {
     for name in ["shop/a", "sa:shop/a"] {
         let expected = principal("namespace:shop");
-        assert_eq!(principal(name).namespace(), Some(expected));
+        assert_eq!(
+            principal(name)
+                .namespace_name()
+                .map(PrincipalName::of_namespace),
+            Some(expected)
+        );
     }
     for name in ["shop", "oidc:shop/a", "cert:shop/a"] {
-        assert_eq!(principal(name).namespace(), None);
+        assert_eq!(principal(name).namespace_name(), None);
     }
 }
 

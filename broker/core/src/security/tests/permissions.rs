@@ -222,8 +222,11 @@ proptest! {
                     "" => (&*kafka_name, rule.name.clone()),
                     namespace => (topic, format!("{namespace}/{}", rule.name)),
                 };
+                let covers = |name: &str| name == pattern || rule.is_prefix && name.starts_with(&pattern);
+                let denies_kafka_name =
+                    rule.is_deny && rule.name.contains('.') && covers(&format!("default/{kafka_name}"));
                 (rule.kind == ResourceKind::Topic && rule.action != Write)
-                    && (name == pattern || rule.is_prefix && name.starts_with(&pattern))
+                    && (covers(name) || denies_kafka_name)
             };
             let denials: Vec<bool> = rules.iter().filter(matches).map(|it| it.is_deny).collect();
             let expected = !denials.is_empty() && !denials.contains(&true);

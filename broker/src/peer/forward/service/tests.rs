@@ -2,7 +2,6 @@ use futures::StreamExt as _;
 use headwater_core::replica::{Acks, DuplicateMatch, Order, PipelinePosition};
 use headwater_proto::framing::Sending;
 use headwater_record::{BatchBuilder, Compression, Record};
-use tokio::sync::Semaphore;
 
 use super::*;
 
@@ -13,22 +12,15 @@ struct EmptyBroker(mpsc::UnboundedSender<OrderStream>);
 
 #[tonic::async_trait]
 impl ForwardHandler for EmptyBroker {
-    async fn reserve(&self, _: usize) -> OwnedSemaphorePermit {
-        Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap()
+    async fn reserve(&self, _: usize) -> Reservation {
+        crate::runtime::memory::Pool::new(1).charge(&None, 1)
     }
 
     fn partition_by_key(&self, _: PartitionKey) -> Option<PartitionRef> {
         None
     }
 
-    fn append(
-        &self,
-        _: PartitionRef,
-        _: Batch,
-        _: AppendOptions,
-        _: ReplyRoute,
-        _: OwnedSemaphorePermit,
-    ) {
+    fn append(&self, _: PartitionRef, _: Batch, _: AppendOptions, _: ReplyRoute, _: Reservation) {
         unreachable!("there is no partition");
     }
 

@@ -201,6 +201,8 @@ impl Node {
         let shards = (0..SHARDS).map(|index| shard::start(index, env.clone()).unwrap());
         let registry = Arc::new(Registry::new(shards.collect(), log.marks.clone()));
         let config = ReconcilerConfig {
+            producer_memory: headwater_log::ProducerMemory::new(96 << 20),
+            tenants: Default::default(),
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,
             tier: None,

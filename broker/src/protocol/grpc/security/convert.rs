@@ -133,6 +133,7 @@ fn issuer(wire: v1::Issuer) -> Result<Issuer, BrokerError> {
         kind,
         url: wire.url,
         audience: wire.audience,
+        claims: Box::default(),
         groups_claim: wire.groups_claim,
         ca: wire.ca,
         keys: keys.map_err(|problem| BrokerError::invalid("issuer.key_set", problem))?,
@@ -148,7 +149,11 @@ pub(super) fn issuer_to_wire(issuer: &Issuer) -> v1::Issuer {
         url: issuer.url.clone(),
         audience: issuer.audience.clone(),
         groups_claim: issuer.groups_claim.clone(),
-        key_ids: issuer.keys.iter().map(|it| it.id.clone()).collect(),
+        key_ids: issuer
+            .keys
+            .chunk_by(|a, b| (&a.id, &a.key) == (&b.id, &b.key))
+            .map(|it| it[0].id.clone())
+            .collect(),
         keys_time_ms: issuer.keys_time_ms,
         ..v1::Issuer::default()
     }
@@ -194,7 +199,7 @@ pub(super) fn account_to_wire(
         quotas: account
             .quotas
             .iter()
-            .filter(|_| shows_quotas)
+            .filter(|(kind, _)| shows_quotas && **kind != QuotaKind::StorageBytes)
             .map(quota)
             .collect(),
     }

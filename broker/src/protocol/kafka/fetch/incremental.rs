@@ -82,7 +82,11 @@ impl FetchSession {
     fn reserve(&mut self, caller: &Caller) -> bool {
         let bytes = self.partitions.bytes();
         self.partitions.count() <= REQUEST_PARTITIONS_MAX
-            && caller.broker.resize_session(&mut self.memory, bytes)
+            && caller.broker.memory().responses.resize_session(
+                caller.principal.tenant(),
+                &mut self.memory,
+                bytes,
+            )
     }
 
     /// Fetches the session's partitions with the limits of `request`.

@@ -86,11 +86,10 @@ async fn find(
             .broker()
             .list_groups(&call.principal, None, after.as_ref(), wanted)
             .await?;
-        after = groups.get(wanted - 1).map(|it| it.summary.key.clone());
+        after = groups.get(wanted - 1).map(|it| it.key.clone());
         found.extend(
             groups
                 .into_iter()
-                .map(|it| it.summary)
                 .filter(|it| it.key.as_str().contains(filter)),
         );
         if found.len() > PAGE_ROWS {

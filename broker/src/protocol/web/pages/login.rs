@@ -1,6 +1,6 @@
 //! Logging in with a password or a one-time link, and logging out.
 
-use axum::response::{IntoResponse as _, Redirect};
+use axum::response::{AppendHeaders, IntoResponse as _, Redirect};
 use headwater_core::security::Identity;
 use http::StatusCode;
 use http::header::SET_COOKIE;
@@ -58,7 +58,12 @@ fn set_session(call: &Call, identity: Option<&Identity>) -> Reply {
     };
     let next = Some(call.get("next")).filter(is_own_path).unwrap_or("/");
     Ok((
-        [(SET_COOKIE, call.console.set_cookie(identity, is_encrypted))],
+        AppendHeaders(
+            call.console
+                .set_cookies(identity, is_encrypted)?
+                .into_iter()
+                .map(|it| (SET_COOKIE, it)),
+        ),
         Redirect::to(next),
     )
         .into_response())

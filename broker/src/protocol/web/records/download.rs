@@ -26,7 +26,7 @@ pub(in crate::protocol::web) async fn stream(call: &Call) -> Reply {
     if query.partitions.len() == PARTITIONS_MAX {
         query.partitions = (0..query.topic.partitions.len() as u32).collect();
     }
-    let permit = call.console.permits.search().await?;
+    let permit = call.admit_search().await?;
     let name = format!(
         "attachment; filename=\"{}.ndjson\"",
         query.topic.name.name()

@@ -8,7 +8,7 @@ use headwater_core::metadata::Topic;
 use headwater_core::security::QuotaKind;
 use headwater_record::StoredRecord;
 use serde::Serialize;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 
 use super::filter::Filter;
 use super::pace::Pace;
@@ -18,11 +18,12 @@ use crate::facade::{
 use crate::protocol::web::call::{Call, record_link};
 use crate::protocol::web::format::time;
 use crate::protocol::web::text::Preview;
-use crate::runtime::auth::Action;
+use crate::runtime::auth::{Action, ConnectionPermit};
 use crate::runtime::error::BrokerError;
-use crate::runtime::memory::ResponseMemory;
+use crate::runtime::memory::{Pool, Reservation, ResponseMemory, Tenant};
 use crate::storage::partition::read::Position;
 
+/// The limits of one tenant. The pools are a third larger.
 const SEARCHES_MAX: usize = 2;
 const TAILS_MAX: usize = 8;
 /// A search holds its permit for at most this long, so another waits as long.
@@ -31,8 +32,8 @@ pub(super) const SEARCH_TIMEOUT: Duration = Duration::from_secs(10);
 const READ_BYTES: usize = 256 << 10;
 
 pub(in crate::protocol::web) struct Permits {
-    searches: Arc<Semaphore>,
-    tails: Arc<Semaphore>,
+    searches: Pool,
+    tails: Pool,
     /// All filters share one thread.
     filtering: Arc<Semaphore>,
     pace: Pace,
@@ -40,32 +41,49 @@ pub(in crate::protocol::web) struct Permits {
 
 impl Default for Permits {
     fn default() -> Permits {
-        let [searches, tails, filtering] =
-            [SEARCHES_MAX, TAILS_MAX, 1].map(|it| Arc::new(Semaphore::new(it)));
+        let [searches, tails] =
+            [SEARCHES_MAX, TAILS_MAX].map(|it| Pool::new((4 * it as u64).div_ceil(3)));
         Permits {
             searches,
             tails,
-            filtering,
+            filtering: Arc::new(Semaphore::new(1)),
             pace: Pace::default(),
         }
     }
 }
 
-impl Permits {
-    pub(super) async fn search(&self) -> Result<OwnedSemaphorePermit, BrokerError> {
-        let permit =
-            tokio::time::timeout(SEARCH_TIMEOUT, self.searches.clone().acquire_owned()).await;
-        permit
-            .ok()
-            .and_then(Result::ok)
-            .ok_or_else(|| busy("searches and downloads", SEARCHES_MAX))
+/// A reader also counts as a connection of its user.
+pub(super) type ReaderPermit = (Reservation, Vec<ConnectionPermit>);
+
+impl Call {
+    pub(super) async fn admit_search(&self) -> Result<ReaderPermit, BrokerError> {
+        let (connection, tenant) = (
+            self.broker().count_connection(&self.principal)?,
+            self.tenant(),
+        );
+        let permit = tokio::time::timeout(
+            SEARCH_TIMEOUT,
+            self.console.permits.searches.take(&tenant, 1),
+        )
+        .await;
+        Ok((
+            permit.map_err(|_| busy("searches and downloads", SEARCHES_MAX))?,
+            connection,
+        ))
     }
 
-    pub(super) fn tail(&self) -> Result<OwnedSemaphorePermit, BrokerError> {
-        self.tails
-            .clone()
-            .try_acquire_owned()
-            .map_err(|_| busy("live tails", TAILS_MAX))
+    pub(super) fn admit_tail(&self) -> Result<ReaderPermit, BrokerError> {
+        let connection = self.broker().count_connection(&self.principal)?;
+        let permit = self.console.permits.tails.try_take(&self.tenant(), 1);
+        Ok((
+            permit.ok_or_else(|| busy("live tails", TAILS_MAX))?,
+            connection,
+        ))
+    }
+
+    /// The limits apply without principals too, because they protect the broker's CPU.
+    fn tenant(&self) -> Tenant {
+        self.principal.usage().last().map(|(name, _)| name.clone())
     }
 }
 

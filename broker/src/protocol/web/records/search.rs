@@ -59,7 +59,7 @@ struct Scan<'a> {
 }
 
 pub(super) async fn search(call: &Call, query: &Query) -> Result<Found, BrokerError> {
-    let _permit = call.console.permits.search().await?;
+    let _permit = call.admit_search().await?;
     let mut budget = Budget {
         deadline: Instant::now() + SEARCH_TIMEOUT,
         bytes: 0,

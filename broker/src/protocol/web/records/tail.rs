@@ -61,7 +61,7 @@ struct Tail {
 }
 
 pub(in crate::protocol::web) async fn stream(call: &Call) -> Reply {
-    let (query, permit) = (Query::parse(call)?, call.console.permits.tail()?);
+    let (query, permit) = (Query::parse(call)?, call.admit_tail()?);
     let tail = Tail {
         call: call.clone(),
         positions: query.cursor.clone().unwrap_or_default(),

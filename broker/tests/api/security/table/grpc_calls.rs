@@ -273,6 +273,21 @@ pub(super) async fn call(
             ),
             "unanswered: []",
         ),
+        "GetSecurityOptions" => errors(&send!(
+            SecurityServiceClient.get_security_options,
+            v1::GetSecurityOptionsRequest {}
+        )),
+        "ChangeSecurityOptions" => {
+            let storage_quotas = [message!(StorageQuota {
+                namespace: "other",
+                limit_bytes: 5_i64
+            })];
+            let options = message!(SecurityOptions { storage_quotas });
+            errors(&send!(
+                SecurityServiceClient.change_security_options,
+                message!(ChangeSecurityOptionsRequest { options })
+            ))
+        }
         "ListPrincipals" => {
             let request = message!(ListPrincipalsRequest { name: "cert:admin" });
             showing(

@@ -42,6 +42,7 @@ fn committed_state(
     }
     let committed = Input::Committed(replay.end());
     let list = Input::List {
+        is_brief: false,
         ticket: Ticket(0),
         namespace: None,
         after: None,

@@ -151,3 +151,21 @@ fn names_without_a_last_use_time_are_evicted_first_oldest_first() {
     let newest = image.apply(&init_producer("newest", NOW_MS));
     assert_eq!(newest.unwrap_err().reason().name(), "LIMIT_EXCEEDED");
 }
+
+#[test]
+fn with_several_tenants_one_leaves_a_quarter_of_the_names() {
+    let mut image = cluster_at_producer_limit();
+    let names = image
+        .named_producers
+        .iter()
+        .take(NAMED_PRODUCERS_MAX / 4 * 3);
+    image.named_producers = names.map(|(name, it)| (name.clone(), *it)).collect();
+    image.apply(&init_producer("alone", NOW_MS)).unwrap();
+    for tenant in ["shop", "bank"].map(crate::security::PrincipalName::of_namespace) {
+        image.security.accounts.insert(tenant, Default::default());
+    }
+    assert!(image.apply(&init_producer("shared", NOW_MS)).is_err());
+    for name in ["bank/first", "bank/second"] {
+        image.apply(&init_producer(name, NOW_MS)).unwrap();
+    }
+}

@@ -71,6 +71,7 @@ fn issuer(kind: IssuerKind) -> Issuer {
         kind,
         url: "https://a".into(),
         audience: "b".into(),
+        claims: Box::default(),
         groups_claim: "c".into(),
         ca: "d".into(),
         keys: algorithms.into_iter().map(key).collect(),
@@ -156,4 +157,31 @@ pub(super) fn images(base: &Image) -> [Image; 2] {
         };
         Image::decode(&image.encode()).unwrap()
     })
+}
+
+#[test]
+fn claim_mappings_and_storage_quotas_keep_their_bytes_and_need_level_13() {
+    let mut issuer = issuer(IssuerKind::Static);
+    issuer.claims.extra_audiences = vec!["e".into()];
+    (issuer.claims.audience_claim, issuer.claims.name_claim) = ("f".into(), "g".into());
+    let quota = PrincipalChange::SetQuota(QuotaKind::StorageBytes, Some(9));
+    let changes = [
+        SecurityChange::SetIssuer(issuer),
+        SecurityChange::Principal(PrincipalName::of_namespace("shop"), quota),
+    ];
+    let commands = changes.map(|it| {
+        Command::ChangeSecurity(ChangeSecurity {
+            owner: owner(),
+            replace: false,
+            time_ms: TIME_MS,
+            changes: vec![it],
+        })
+    });
+    assert_eq!(commands.each_ref().map(Command::feature_level), [13; 2]);
+    crate::golden::check(
+        "metadata.Command-tenants",
+        &commands,
+        super::encode_command,
+        |bytes| super::decode_command(bytes).unwrap(),
+    );
 }

@@ -83,6 +83,7 @@ tagged!(replica::Rejection {
     "TooManyUnacked" => TooManyUnacked { "max" => max: usize },
     "NotEnoughReplicas" => NotEnoughReplicas { "in_sync" => in_sync: usize, "min" => min: usize },
     "StorageFull" => StorageFull,
+    "StorageQuotaExceeded" => StorageQuotaExceeded { "max" => max: usize },
     "AboveHighWatermark" => AboveHighWatermark {
         "asked" => requested: Offset,
         "high_watermark" => high_watermark: Offset,

@@ -1,0 +1,244 @@
+//! The memory that the logs of one broker share for their producer state.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use crate::Log;
+use crate::config::Now;
+use crate::limits::{
+    IDLE_PARTITION_BYTES, PRODUCER_BYTES, PRODUCER_IDLE_MS_MIN, PRODUCERS_ADMITTED_MIN,
+    PRODUCERS_RETAINED_MIN,
+};
+
+/// A Kafka producer has up to five batches in flight.
+const OLDER_BATCHES_IN_FLIGHT: usize = 4;
+
+/// Returns the limit of one tenant of a shared pool. Alone, a tenant gets `capacity`. The usage of
+/// the others counts only by three quarters, so some space always remains, and all tenants together
+/// stay below four thirds of `capacity`. See ADR 46.
+pub fn tenant_limit(capacity: usize, used_by_others: usize) -> usize {
+    capacity.saturating_sub(used_by_others - used_by_others / 4)
+}
+
+#[derive(Debug)]
+pub struct ProducerMemory {
+    /// Includes [`IDLE_PARTITION_BYTES`] for each log.
+    limit_bytes: usize,
+    used_bytes: AtomicUsize,
+    open_logs: AtomicUsize,
+    /// Includes the logs that are about to open.
+    expected_logs: AtomicUsize,
+    by_tenant: Mutex<BTreeMap<String, Arc<AtomicUsize>>>,
+}
+
+impl ProducerMemory {
+    pub fn new(limit_bytes: u64) -> Arc<ProducerMemory> {
+        Arc::new(ProducerMemory {
+            limit_bytes: usize::try_from(limit_bytes).unwrap_or(usize::MAX),
+            used_bytes: AtomicUsize::default(),
+            open_logs: AtomicUsize::default(),
+            expected_logs: AtomicUsize::default(),
+            by_tenant: Mutex::default(),
+        })
+    }
+
+    /// Announces logs before they open, so that the first ones leave memory for the last.
+    pub fn expect_logs(&self, count: usize) {
+        self.expected_logs
+            .store(self.open_logs.load(Relaxed) + count, Relaxed);
+    }
+
+    pub fn share(self: &Arc<ProducerMemory>, tenant: &str) -> ProducerShare {
+        let mut tenants = self.tenants();
+        ProducerShare {
+            memory: self.clone(),
+            tenant_bytes: tenants.entry(tenant.to_owned()).or_default().clone(),
+        }
+    }
+
+    /// Returns each tenant with its used bytes and its limit. Forgets the tenants without logs.
+    pub fn usage(&self) -> Vec<(String, usize, usize)> {
+        let mut tenants = self.tenants();
+        tenants.retain(|_, bytes| Arc::strong_count(bytes) > 1);
+        let used = tenants.iter().map(|(name, it)| (name, it.load(Relaxed)));
+        used.map(|(name, bytes)| (name.clone(), bytes, self.limit_of(bytes)))
+            .collect()
+    }
+
+    fn tenants(&self) -> MutexGuard<'_, BTreeMap<String, Arc<AtomicUsize>>> {
+        self.by_tenant
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the usage above which the largest tenants lose producers. It exceeds all that this
+    /// broker admits, and new partitions do not lower it, so it takes other brokers' logs to reach it.
+    fn eviction_bytes(&self) -> usize {
+        self.limit_bytes.saturating_add(self.limit_bytes / 3)
+    }
+
+    fn even_tenant_bytes(&self) -> usize {
+        self.limit_bytes / self.tenants().len().max(1)
+    }
+
+    fn log_count(&self) -> usize {
+        let open = self.open_logs.load(Relaxed);
+        open.max(self.expected_logs.load(Relaxed)).max(1)
+    }
+
+    fn pool_bytes(&self) -> usize {
+        self.limit_bytes
+            .saturating_sub(self.log_count() * IDLE_PARTITION_BYTES)
+    }
+
+    fn limit_of(&self, tenant_bytes: usize) -> usize {
+        let others = self.used_bytes.load(Relaxed).saturating_sub(tenant_bytes);
+        tenant_limit(self.pool_bytes() / 4 * 3, others)
+    }
+
+    /// Returns the number of producers that each log may have, whatever its tenant uses.
+    fn guaranteed_producers(&self) -> usize {
+        let eighth = self.pool_bytes() / self.log_count() / 8;
+        (eighth / PRODUCER_BYTES).max(PRODUCERS_ADMITTED_MIN)
+    }
+}
+
+/// One tenant's part of a [`ProducerMemory`].
+#[derive(Clone, Debug)]
+pub struct ProducerShare {
+    memory: Arc<ProducerMemory>,
+    tenant_bytes: Arc<AtomicUsize>,
+}
+
+impl PartialEq for ProducerShare {
+    fn eq(&self, other: &ProducerShare) -> bool {
+        Arc::ptr_eq(&self.tenant_bytes, &other.tenant_bytes)
+    }
+}
+
+impl Eq for ProducerShare {}
+
+/// One log's usage, counted until this is dropped.
+pub(crate) struct ProducerAccount {
+    share: ProducerShare,
+    bytes: usize,
+    /// The latest append time of the producers that were evicted for lack of memory.
+    evicted_append_ms: Option<i64>,
+}
+
+impl ProducerAccount {
+    pub(crate) fn new(share: ProducerShare) -> ProducerAccount {
+        share.memory.open_logs.fetch_add(1, Relaxed);
+        ProducerAccount {
+            share,
+            bytes: 0,
+            evicted_append_ms: None,
+        }
+    }
+
+    fn set(&mut self, bytes: usize) {
+        let change = bytes.wrapping_sub(std::mem::replace(&mut self.bytes, bytes));
+        if change != 0 {
+            self.share.memory.used_bytes.fetch_add(change, Relaxed);
+            self.share.tenant_bytes.fetch_add(change, Relaxed);
+        }
+    }
+
+    fn other_bytes(&self) -> usize {
+        self.share.memory.used_bytes.load(Relaxed) - self.bytes
+    }
+}
+
+impl Drop for ProducerAccount {
+    fn drop(&mut self) {
+        self.set(0);
+        self.share.memory.open_logs.fetch_sub(1, Relaxed);
+    }
+}
+
+impl Log {
+    /// Whether a leader may accept a producer that this log does not know.
+    pub(crate) fn has_producer_memory(&self) -> bool {
+        self.producer_account.as_ref().is_none_or(|account| {
+            let ProducerShare {
+                memory,
+                tenant_bytes,
+            } = &account.share;
+            let used = tenant_bytes.load(Relaxed);
+            used < memory.limit_of(used) || self.producers.count() < memory.guaranteed_producers()
+        })
+    }
+
+    /// Whether the producer may have been evicted before its expiry. Its batch could be a duplicate.
+    pub(crate) fn may_have_evicted(&self, producer_id: i64, now: Now) -> bool {
+        let evicted = self
+            .producer_account
+            .as_ref()
+            .and_then(|it| it.evicted_append_ms);
+        evicted.is_some_and(|it| now.wall_ms.saturating_sub(it) < PRODUCER_IDLE_MS_MIN)
+            && self.producers.may_have_forgotten(producer_id)
+    }
+
+    /// Returns the number of producers that do not expire, if memory is scarce.
+    fn retained_when_scarce(&self) -> Option<usize> {
+        let account = self.producer_account.as_ref()?;
+        let memory = &account.share.memory;
+        let is_scarce = account.other_bytes() + self.producers.bytes() > memory.pool_bytes() / 4;
+        is_scarce.then(|| (memory.guaranteed_producers() / 2).min(PRODUCERS_RETAINED_MIN))
+    }
+
+    /// Frees the state of idle producers. Call it periodically.
+    pub fn expire_producers(&mut self, now: Now) {
+        let retained = self
+            .retained_when_scarce()
+            .unwrap_or(PRODUCERS_RETAINED_MIN);
+        self.producers.expire(retained, self.end, now.monotonic_ms);
+        self.account_producers();
+    }
+
+    /// Frees the expired producers that a replay has brought back.
+    pub(crate) fn expire_loaded_producers(&mut self, now: Now) {
+        if let Some(retained) = self.retained_when_scarce() {
+            let idle_ms = Some(PRODUCER_IDLE_MS_MIN.unsigned_abs());
+            let times = &self.append_times;
+            let mut offsets = self.producers.newest_offsets();
+            let active =
+                offsets.find(|it| !now.is_expired(times.latest_below(it.plus(1)), idle_ms));
+            drop(offsets);
+            self.producers.evict(retained, active.unwrap_or(self.end));
+        }
+        self.account_producers();
+    }
+
+    /// Reports the size of the producer state, and limits the growth that no leader can reject.
+    pub(crate) fn account_producers(&mut self) {
+        let Some(account) = &mut self.producer_account else {
+            return;
+        };
+        account.set(self.producers.bytes());
+        let memory = &account.share.memory;
+        let used = account.share.tenant_bytes.load(Relaxed);
+        let limit = memory.limit_of(used);
+        // The margin stops new producers before known ones lose their older batches.
+        let excess = used.saturating_sub(limit + limit / 16);
+        if excess == 0 {
+            return;
+        }
+        let batches_min = memory.guaranteed_producers() * OLDER_BATCHES_IN_FLIGHT;
+        self.producers.shrink_history_by(excess, batches_min);
+        let free_bytes = memory
+            .eviction_bytes()
+            .saturating_sub(account.other_bytes());
+        if self.producers.bytes() > free_bytes && used > memory.even_tenant_bytes() {
+            let even_bytes = (memory.limit_bytes / memory.log_count()).max(IDLE_PARTITION_BYTES);
+            let count = self.producers.count();
+            self.producers.shrink_to(free_bytes.max(even_bytes));
+            if self.producers.count() < count {
+                let oldest = self.producers.newest_offsets().next().unwrap_or(self.end);
+                account.evicted_append_ms = self.append_times.latest_below(oldest);
+            }
+        }
+        account.set(self.producers.bytes());
+    }
+}

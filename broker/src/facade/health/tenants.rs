@@ -1,0 +1,87 @@
+//! Findings about the tenants that near a limit.
+
+use std::collections::BTreeMap;
+
+use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::security::{PrincipalName, QuotaKind};
+
+use crate::facade::Broker;
+use crate::runtime::findings::{Finding, FindingReason};
+
+const NEAR_PERCENT: usize = 80;
+const FINDINGS_MAX: usize = 100;
+
+impl Broker {
+    /// Returns one finding for each tenant.
+    pub(super) fn tenant_findings(&self) -> impl Iterator<Item = Finding> + use<> {
+        let mut messages = BTreeMap::<PrincipalName, Vec<String>>::new();
+        let mut check = |tenant: PrincipalName, used: usize, limit: usize, what: &str| {
+            if used > 0 && used * 100 >= limit.saturating_mul(NEAR_PERCENT) {
+                messages
+                    .entry(tenant)
+                    .or_default()
+                    .push(format!("{used} of {limit} {what}"));
+            }
+        };
+        let (image, groups) = (self.image(), &self.memory.groups);
+        let is_local = |it: &u32| self.coordinator(PartitionIdx(*it)) == Some(self.id());
+        let coordinators = (0..GROUPS_TOPIC_PARTITIONS).filter(is_local).count();
+        let named = image.named_producer_usage().into_iter();
+        let quotas = image.security().namespace_quotas(QuotaKind::Partitions);
+        let partitions = quotas.map(|(namespace, quota)| {
+            let topics = image.topics_of(namespace, self.default_namespace());
+            (
+                namespace.to_owned(),
+                topics.map(|it| it.partitions.len()).sum(),
+                quota as usize,
+            )
+        });
+        for (what, usage) in [
+            (
+                "bytes for consumer groups (memory.limit_bytes)",
+                groups.group_usage(),
+            ),
+            (
+                "bytes for transactional ids (memory.limit_bytes)",
+                groups.transaction_usage(coordinators.max(1)),
+            ),
+            (
+                "bytes for idempotent producers (memory.limit_bytes)",
+                self.producer_memory.usage(),
+            ),
+            (
+                "named producers",
+                named
+                    .map(|(it, (used, limit))| (it.to_owned(), used, limit))
+                    .collect(),
+            ),
+            (
+                "bytes of storage (its quota)",
+                self.shared.storage_usage.load().namespaces.clone(),
+            ),
+            ("partitions (its quota)", partitions.collect()),
+        ] {
+            for (namespace, used, limit) in usage {
+                check(PrincipalName::of_namespace(&namespace), used, limit, what);
+            }
+        }
+        let broker_max = self.limits().connections_max;
+        for (subject, count) in self.connections().counts() {
+            let (limit, what) = match image.security().quota(&subject, QuotaKind::Connections) {
+                Some(quota) if quota < broker_max as u64 => {
+                    (quota as usize, "connections (its quota)")
+                }
+                _ => (broker_max, "connections (limits.connections_max)"),
+            };
+            check(subject, count as usize, limit, what);
+        }
+        messages
+            .into_iter()
+            .take(FINDINGS_MAX)
+            .map(|(tenant, parts)| {
+                let message = format!("{tenant} uses {}", parts.join(", and "));
+                Finding::new(FindingReason::TenantNearLimit, tenant.as_str(), message)
+            })
+    }
+}

@@ -1,0 +1,70 @@
+//! Measures the logs of the namespaces that have a storage quota.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use arc_swap::ArcSwap;
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::metadata::Topic;
+use headwater_core::security::QuotaKind;
+use headwater_log::PartitionKey;
+
+use super::{Broker, blocking};
+use crate::runtime::limits::STORAGE_QUOTA_INTERVAL;
+
+pub(super) type StorageUsage = ArcSwap<Sample>;
+
+#[derive(Default)]
+pub(super) struct Sample {
+    /// Each namespace with its bytes and its quota.
+    pub(super) namespaces: Vec<(String, usize, usize)>,
+    /// The topics that accept no records, with the quota.
+    full_topics: HashMap<TopicId, usize>,
+}
+
+impl Broker {
+    /// Returns the quota of a partition's namespace, if that is used up.
+    pub(super) fn exceeded_storage_quota(&self, partition: PartitionKey) -> Option<usize> {
+        let sample = self.shared.storage_usage.load();
+        sample.full_topics.get(&TopicId(partition.topic)).copied()
+    }
+
+    /// Runs forever. Without a quota, it only waits for one.
+    pub(crate) async fn enforce_storage_quotas(self: Arc<Broker>) {
+        let mut changes = self.watch_security();
+        loop {
+            let broker = self.clone();
+            let sample = blocking(move || broker.measure_storage()).await;
+            let has_quota = !sample.namespaces.is_empty();
+            self.shared.storage_usage.store(Arc::new(sample));
+            if has_quota {
+                tokio::time::sleep(STORAGE_QUOTA_INTERVAL).await;
+            } else if changes.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    fn measure_storage(&self) -> Sample {
+        let (image, mut sample) = (self.image(), Sample::default());
+        for (namespace, quota) in image.security().namespace_quotas(QuotaKind::StorageBytes) {
+            let topics = || image.topics_of(namespace, self.default_namespace());
+            let (bytes, quota) = (
+                topics().map(|it| self.local_bytes(it)).sum(),
+                quota as usize,
+            );
+            if bytes >= quota {
+                sample.full_topics.extend(topics().map(|it| (it.id, quota)));
+            }
+            sample.namespaces.push((namespace.to_owned(), bytes, quota));
+        }
+        sample
+    }
+
+    fn local_bytes(&self, topic: &Topic) -> usize {
+        let keys =
+            (0..topic.partitions.len() as u32).map(|it| topic.id.partition(PartitionIdx(it)));
+        let replicas = keys.filter_map(|key| self.registry.get(key)?.published());
+        replicas.map(|it| it.size_bytes as usize).sum()
+    }
+}

@@ -1,0 +1,97 @@
+//! Keeps the responses of list calls within the memory budget until they have been sent.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use http_body::Frame;
+use tonic::Status;
+use tonic::body::Body;
+
+use crate::facade::Broker;
+use crate::runtime::memory::ResponseMemory;
+use crate::runtime::net::CloseHandle;
+
+const LIST_METHODS: [&str; 8] = [
+    "/ListGroups",
+    "/GetGroup",
+    "/FetchOffsets",
+    "/ListTransactions",
+    "/ListTopics",
+    "/ListPartitions",
+    "/ListPrincipals",
+    "/GetTierStatus",
+];
+
+/// Whether the call's response can be far larger than its request.
+pub(super) fn is_list(path: &str) -> bool {
+    LIST_METHODS.iter().any(|it| path.ends_with(it))
+}
+
+/// Replaces a list's estimated size with that of its encoded message.
+pub(super) fn meter_response(
+    inner: Body,
+    broker: Arc<Broker>,
+    mut estimate: ResponseMemory,
+    reader: CloseHandle,
+) -> Body {
+    estimate.await_reader(&reader);
+    Body::new(ListBody {
+        inner,
+        broker,
+        estimate,
+        reader,
+    })
+}
+
+struct ListBody {
+    inner: Body,
+    broker: Arc<Broker>,
+    estimate: ResponseMemory,
+    reader: CloseHandle,
+}
+
+struct ChargedBytes {
+    bytes: Bytes,
+    _memory: ResponseMemory,
+}
+
+impl AsRef<[u8]> for ChargedBytes {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+impl ListBody {
+    fn charge(&mut self, bytes: Bytes) -> Bytes {
+        let mut memory = self
+            .broker
+            .memory()
+            .responses
+            .charge_list(self.estimate.tenant(), bytes.len());
+        memory.await_reader(&self.reader);
+        self.estimate.release();
+        Bytes::from_owner(ChargedBytes {
+            bytes,
+            _memory: memory,
+        })
+    }
+}
+
+impl http_body::Body for ListBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let frame = ready!(Pin::new(&mut self.inner).poll_frame(context));
+        Poll::Ready(frame.map(|frame| Ok(frame?.map_data(|bytes| self.charge(bytes)))))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.inner.is_end_stream()
+    }
+}

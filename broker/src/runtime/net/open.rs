@@ -1,0 +1,151 @@
+//! The open connections of one or more listeners, and the choice of those to close.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use headwater_core::security::PrincipalName;
+use parking_lot::Mutex;
+
+use super::connection::ConnectionSlot;
+use super::{CloseHandle, Connection, ConnectionStatus};
+
+/// Oldest first.
+#[derive(Clone, Default)]
+pub(crate) struct OpenConnections(Arc<Mutex<Vec<OpenConnection>>>);
+
+struct OpenConnection {
+    address: IpAddr,
+    close_handle: CloseHandle,
+    status: Arc<ConnectionStatus>,
+}
+
+/// Groups the open connections that have a key.
+fn group_by<K: Ord>(
+    all: &[OpenConnection],
+    key: impl Fn(&OpenConnection) -> Option<K>,
+) -> BTreeMap<K, Vec<&OpenConnection>> {
+    let mut groups = BTreeMap::<K, Vec<&OpenConnection>>::new();
+    for connection in all.iter().filter(|it| !it.close_handle.is_closed()) {
+        if let Some(key) = key(connection) {
+            groups.entry(key).or_default().push(connection);
+        }
+    }
+    groups
+}
+
+impl OpenConnections {
+    pub(super) fn add(&self, connection: &Connection) {
+        let mut open = self.0.lock();
+        // Drop closed connections only before the list grows, which amortises the cost.
+        if open.len() == open.capacity() {
+            open.retain(|it| !it.close_handle.is_closed());
+            let kept = open.len();
+            open.reserve(kept);
+        }
+        open.push(OpenConnection {
+            address: connection.peer_address.ip(),
+            close_handle: connection.close_handle.clone(),
+            status: connection.status.clone(),
+        });
+    }
+
+    /// Closes a connection that waits for its login or for a regular slot: the oldest of the address
+    /// that has most. Returns whether its slot is a spare one, or `None` if there is no such connection.
+    pub(super) fn evict(&self) -> Option<bool> {
+        let open = self.0.lock();
+        let waiting = group_by(&open, |it| {
+            (!it.status.is_admitted() || it.status.is_spare()).then_some(it.address)
+        });
+        let oldest = *waiting.values().max_by_key(|it| it.len())?.first()?;
+        let is_spare = oldest.status.is_spare();
+        oldest.close_handle.close();
+        Some(is_spare)
+    }
+
+    /// Counts a connection for `subjects`. One in a spare slot replaces the newest connection of the
+    /// tenant that has most, if that evens them out or if it is an administrator's. Otherwise returns
+    /// the number of its tenant's connections.
+    pub(crate) fn assign(
+        &self,
+        status: &ConnectionStatus,
+        subjects: Vec<PrincipalName>,
+        is_administrator: impl FnOnce() -> bool,
+    ) -> Result<(), usize> {
+        let is_regular = status
+            .slot
+            .lock()
+            .as_mut()
+            .is_none_or(ConnectionSlot::try_upgrade);
+        if !is_regular {
+            let open = self.0.lock();
+            let tenants = group_by(&open, |it| {
+                (!it.status.is_spare()).then(|| it.status.subjects.lock().last().cloned())
+            });
+            let own = tenants.get(&subjects.last().cloned()).map_or(0, Vec::len);
+            let largest = tenants.values().max_by_key(|it| it.len());
+            let largest =
+                largest.filter(|it| it.len() > own + 1 || (it.len() > own && is_administrator()));
+            let replaced = largest.and_then(|it| it.last()).ok_or(own)?;
+            match (&mut *status.slot.lock(), &mut *replaced.status.slot.lock()) {
+                (Some(spare), Some(regular)) => std::mem::swap(spare, regular),
+                _ => return Err(own),
+            }
+            replaced.close_handle.close();
+        }
+        *status.subjects.lock() = subjects;
+        Ok(())
+    }
+
+    /// Returns the number of connections of each principal and namespace.
+    pub(crate) fn counts(&self) -> BTreeMap<PrincipalName, u64> {
+        self.close_above(|_| None)
+    }
+
+    /// Closes the newest connections above each quota, and counts the others.
+    pub(crate) fn close_above(
+        &self,
+        quota: impl Fn(&PrincipalName) -> Option<u64>,
+    ) -> BTreeMap<PrincipalName, u64> {
+        let mut counts = BTreeMap::<PrincipalName, u64>::new();
+        for connection in self
+            .0
+            .lock()
+            .iter()
+            .filter(|it| !it.close_handle.is_closed())
+        {
+            let subjects = connection.status.subjects.lock();
+            if subjects
+                .iter()
+                .any(|it| quota(it).is_some_and(|max| counts.get(it) >= Some(&max)))
+            {
+                connection.close_handle.close();
+                continue;
+            }
+            for subject in subjects.iter() {
+                *counts.entry(subject.clone()).or_default() += 1;
+            }
+        }
+        counts
+    }
+
+    pub(crate) fn close_all(&self) {
+        self.close_where(|_| true);
+    }
+
+    pub(crate) fn close_without_login(&self) {
+        self.close_where(|it| !it.has_logged_in.load(Ordering::Relaxed));
+    }
+
+    /// Closes the connections that have not begun to be served, so that they do not delay a shutdown.
+    pub(crate) fn close_unadmitted(&self) {
+        self.close_where(|it| !it.is_admitted());
+    }
+
+    fn close_where(&self, is_selected: impl Fn(&ConnectionStatus) -> bool) {
+        for connection in self.0.lock().iter().filter(|it| is_selected(&it.status)) {
+            connection.close_handle.close();
+        }
+    }
+}
