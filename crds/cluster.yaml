@@ -1571,12 +1571,26 @@ spec:
                           maxLength: 512
                           minLength: 1
                           type: string
+                        audienceClaim:
+                          description: The claim that holds the audience in place of `aud`, such as `client_id`.
+                          maxLength: 512
+                          minLength: 1
+                          nullable: true
+                          type: string
                         ca:
                           description: PEM certificates of the provider's CA, if it is a private one.
                           maxLength: 16384
                           minLength: 1
                           nullable: true
                           type: string
+                        extraAudiences:
+                          description: Further values that are accepted in place of `audience`.
+                          items:
+                            maxLength: 512
+                            minLength: 1
+                            type: string
+                          maxItems: 63
+                          type: array
                         groupsClaim:
                           description: The claim that lists a token's groups, such as `groups` or `realm_access.roles`.
                           maxLength: 512
@@ -1588,6 +1602,12 @@ spec:
                           maxLength: 63
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        nameClaim:
+                          description: The claim that names the principal in place of `sub`, such as `email`.
+                          maxLength: 512
+                          minLength: 1
+                          nullable: true
                           type: string
                         url:
                           description: The exact `iss` claim of its tokens. The brokers discover its keys there.
@@ -1659,12 +1679,20 @@ spec:
                           minimum: 1.0
                           nullable: true
                           type: integer
+                        storage:
+                          description: Size of the namespace's logs on each broker's disk, such as `50Gi`.
+                          maxLength: 24
+                          nullable: true
+                          pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$
+                          x-kubernetes-int-or-string: true
                       type: object
                       x-kubernetes-validations:
                       - message: 'spec.security.quotas: set either principal or namespace'
                         rule: has(self.principal) != has(self.__namespace__)
                       - message: 'spec.security.quotas: partitions needs namespace'
                         rule: '!has(self.partitions) || has(self.__namespace__)'
+                      - message: 'spec.security.quotas: storage needs namespace'
+                        rule: '!has(self.storage) || has(self.__namespace__)'
                     maxItems: 256
                     type: array
                   tls:

@@ -83,6 +83,18 @@ pub struct IssuerSpec {
     /// A required value of the `aud` claim.
     #[schemars(length(min = 1, max = 512))]
     pub audience: String,
+    /// Further values that are accepted in place of `audience`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 63), inner(length(min = 1, max = 512)))]
+    pub extra_audiences: Vec<String>,
+    /// The claim that holds the audience in place of `aud`, such as `client_id`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub audience_claim: Option<String>,
+    /// The claim that names the principal in place of `sub`, such as `email`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub name_claim: Option<String>,
     /// The claim that lists a token's groups, such as `groups` or `realm_access.roles`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
@@ -167,7 +179,8 @@ pub struct Quota {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
     validation = Rule::new("has(self.principal) != has(self.__namespace__)").message("spec.security.quotas: set either principal or namespace"),
-    validation = Rule::new("!has(self.partitions) || has(self.__namespace__)").message("spec.security.quotas: partitions needs namespace")
+    validation = Rule::new("!has(self.partitions) || has(self.__namespace__)").message("spec.security.quotas: partitions needs namespace"),
+    validation = Rule::new("!has(self.storage) || has(self.__namespace__)").message("spec.security.quotas: storage needs namespace")
 )]
 pub struct ClusterQuota {
     /// A principal, or `*` for each one that has no quota of its own.
@@ -185,6 +198,10 @@ pub struct ClusterQuota {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub partitions: Option<i64>,
+    /// Size of the namespace's logs on each broker's disk, such as `50Gi`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("maxLength" = AMOUNT_MAX, "pattern" = SIZE))]
+    pub storage: Option<ConfigText>,
 }
 
 /// One address for gRPC and Kafka clients outside Kubernetes. It always needs TLS and a login.

@@ -211,6 +211,7 @@ pub trait Brokers: Send + Sync + 'static {
         endpoint: &BrokerEndpoint,
         owner: String,
         changes: Vec<v1::SecurityChange>,
+        options: v1::SecurityOptions,
     ) -> ResponseFuture<bool>;
     /// Starts to restore a cluster from the tier into an empty broker.
     fn restore_cluster(
@@ -595,11 +596,24 @@ impl Brokers for GrpcBrokers {
         endpoint: &BrokerEndpoint,
         owner: String,
         changes: Vec<v1::SecurityChange>,
+        options: v1::SecurityOptions,
     ) -> ResponseFuture<bool> {
         let request = v1::ChangeSecurityRequest { changes, owner };
         self.call(endpoint, async move |connection| {
             let mut client = SecurityServiceClient::new(connection);
-            Ok(client.change_security(request).await?.into_inner().changed)
+            // Older brokers have only this call.
+            if options == v1::SecurityOptions::default() {
+                return Ok(client.change_security(request).await?.into_inner().changed);
+            }
+            let request = v1::ChangeSecurityOptionsRequest {
+                changes: Some(request),
+                options: Some(options),
+            };
+            Ok(client
+                .change_security_options(request)
+                .await?
+                .into_inner()
+                .changed)
         })
     }
 

@@ -118,16 +118,48 @@ pub(crate) fn of_cluster(spec: &SecuritySpec) -> Result<Vec<SecurityChange>, Str
     Ok(changes)
 }
 
+/// Returns the claim mappings and the storage quotas of `spec.security`.
+pub(crate) fn options_of_cluster(spec: &SecuritySpec) -> Result<v1::SecurityOptions, String> {
+    let issuers = spec.issuers.iter().filter(|it| {
+        !it.extra_audiences.is_empty() || it.audience_claim.is_some() || it.name_claim.is_some()
+    });
+    let mappings = issuers.map(|it| v1::ClaimMapping {
+        issuer: it.name.clone(),
+        extra_audiences: it.extra_audiences.clone(),
+        audience_claim: it.audience_claim.clone().unwrap_or_default(),
+        name_claim: it.name_claim.clone().unwrap_or_default(),
+    });
+    let quotas = spec
+        .quotas
+        .iter()
+        .filter_map(|it| it.namespace.clone().zip(it.storage.as_ref()));
+    let quotas = quotas.map(|(namespace, size)| {
+        let limit_bytes = Some(parse_size("spec.security.quotas", size)?);
+        Ok(v1::StorageQuota {
+            namespace,
+            limit_bytes,
+        })
+    });
+    Ok(v1::SecurityOptions {
+        claim_mappings: mappings.collect(),
+        storage_quotas: quotas.collect::<Result<_, String>>()?,
+    })
+}
+
+fn parse_size(field: &str, ConfigText(text): &ConfigText) -> Result<i64, String> {
+    match headwater_settings::parse_size(text) {
+        Ok(bytes) => Ok(i64::try_from(bytes).unwrap_or(i64::MAX)),
+        Err(problem) => Err(format!("{field}: `{text}` {problem}")),
+    }
+}
+
 fn of_quota(
     field: &str,
     principal: &str,
     quota: &Quota,
     partitions: Option<i64>,
 ) -> Result<Vec<SecurityChange>, String> {
-    let size = |ConfigText(text): &ConfigText| match headwater_settings::parse_size(text) {
-        Ok(bytes) => Ok(i64::try_from(bytes).unwrap_or(i64::MAX)),
-        Err(problem) => Err(format!("{field}: `{text}` {problem}")),
-    };
+    let size = |text: &ConfigText| parse_size(field, text);
     let limits = [
         (
             QuotaKind::ProduceBytes,

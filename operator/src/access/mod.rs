@@ -145,7 +145,7 @@ async fn revoke(context: &Context, key: &ClusterKey) -> Result<(), BrokerError> 
         {
             context
                 .brokers
-                .declare_security(endpoint, owner.clone(), Vec::new())
+                .declare_security(endpoint, owner.clone(), Vec::new(), Default::default())
                 .await?;
             tracing::info!(owner, cluster = key.1, "removed the entries of a resource");
         }

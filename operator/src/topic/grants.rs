@@ -20,10 +20,12 @@ pub(super) async fn declare(
     if endpoint.trust.is_none() || !topic.may_declare_in(cluster) {
         return Ok(());
     }
-    let declared =
-        context
-            .brokers
-            .declare_security(endpoint, topic.owner(), changes::of_topic(topic));
+    let declared = context.brokers.declare_security(
+        endpoint,
+        topic.owner(),
+        changes::of_topic(topic),
+        Default::default(),
+    );
     if declared.await? {
         // The Topic may have been deleted in the meantime.
         context.access_changed.notify_one();

@@ -109,9 +109,10 @@ async fn converge(
     valid: &validate::ValidUser<'_>,
 ) -> Result<Readiness, Readiness> {
     let declare = async |owner: String, changes: Vec<SecurityChange>| {
-        let declared = context
-            .brokers
-            .declare_security(valid.endpoint, owner, changes);
+        let declared =
+            context
+                .brokers
+                .declare_security(valid.endpoint, owner, changes, Default::default());
         if declared.await.map_err(|it| it.readiness())? {
             // The User may have been deleted in the meantime.
             context.access_changed.notify_one();

@@ -229,3 +229,16 @@ fn a_user_also_trusts_the_ca_of_the_external_address() {
     assert_eq!(files["ca.crt"], "own\nexternal\n");
     assert!(files["client.properties"].contains(r"certificates=own\nexternal\n"));
 }
+
+#[test]
+fn only_claim_mappings_and_storage_quotas_need_the_newer_call() {
+    let options = |text| changes::options_of_cluster(&serde_yaml::from_str(text).unwrap()).unwrap();
+    let plain =
+        "{issuers: [{name: a, url: u, audience: b}], quotas: [{namespace: shop, partitions: 1}]}";
+    assert_eq!(options(plain), Default::default());
+    let set = options(
+        "{issuers: [{name: a, url: u, audience: b, nameClaim: email}], quotas: [{namespace: shop, storage: 1Ki}]}",
+    );
+    assert_eq!(set.claim_mappings[0].name_claim, "email");
+    assert_eq!(set.storage_quotas[0].limit_bytes, Some(1_024));
+}

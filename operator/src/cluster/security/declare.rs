@@ -4,7 +4,7 @@ use headwater_crds::{
     ClusterGrant, Login, Readiness, Reason, Role, SecuritySpec, admin_account_name, token_audience,
 };
 use headwater_proto::v1::security_change::Change;
-use headwater_proto::v1::{Issuer, IssuerKind, SecurityChange};
+use headwater_proto::v1::{Issuer, IssuerKind, SecurityChange, SecurityOptions};
 use serde::Deserialize;
 
 use crate::access::changes::{self, change};
@@ -19,24 +19,32 @@ pub(super) async fn declare(
     spec: &SecuritySpec,
     endpoint: &BrokerEndpoint,
 ) -> Result<(), Readiness> {
-    let declare = async |owner: &str, changes: Vec<SecurityChange>| match context
-        .brokers
-        .declare_security(endpoint, owner.to_owned(), changes)
-        .await
-    {
-        Ok(_) => Ok(()),
-        Err(BrokerError::Rejected { message, .. }) => Err(Readiness::Stalled {
-            reason: Reason::Refused,
-            message: format!("the brokers reject spec.security: {message}"),
-        }),
-        Err(error) => Err(Readiness::Reconciling {
-            reason: Reason::Securing,
-            message: error.to_string(),
-        }),
-    };
-    let built_in = declare("the Cluster", built_in(valid, spec)).await;
+    let declare =
+        async |owner: &str, changes: Vec<SecurityChange>, options: SecurityOptions| match context
+            .brokers
+            .declare_security(endpoint, owner.to_owned(), changes, options)
+            .await
+        {
+            Ok(_) => Ok(()),
+            Err(BrokerError::Rejected { message, .. }) => Err(Readiness::Stalled {
+                reason: Reason::Refused,
+                message: format!("the brokers reject spec.security: {message}"),
+            }),
+            Err(error) => Err(Readiness::Reconciling {
+                reason: Reason::Securing,
+                message: error.to_string(),
+            }),
+        };
+    let built_in = declare("the Cluster", built_in(valid, spec), Default::default()).await;
     let tokens = match kubernetes_issuer(context, valid).await {
-        Ok(issuer) => declare("the operator", vec![change("", Change::SetIssuer(issuer))]).await,
+        Ok(issuer) => {
+            declare(
+                "the operator",
+                vec![change("", Change::SetIssuer(issuer))],
+                Default::default(),
+            )
+            .await
+        }
         Err(error) => Err(Readiness::Stalled {
             reason: Reason::Refused,
             message: format!(
@@ -45,9 +53,11 @@ pub(super) async fn declare(
             ),
         }),
     };
-    let declared = match changes::of_cluster(spec) {
-        Ok(changes) => declare("the Cluster's spec.security", changes).await,
-        Err(message) => Err(Readiness::Stalled {
+    let declared = match (changes::of_cluster(spec), changes::options_of_cluster(spec)) {
+        (Ok(changes), Ok(options)) => {
+            declare("the Cluster's spec.security", changes, options).await
+        }
+        (Err(message), _) | (_, Err(message)) => Err(Readiness::Stalled {
             reason: Reason::InvalidSpec,
             message,
         }),

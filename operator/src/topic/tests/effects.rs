@@ -111,6 +111,7 @@ impl Brokers for FakeBrokers {
         _: &BrokerEndpoint,
         _: String,
         _: Vec<v1::SecurityChange>,
+        _: v1::SecurityOptions,
     ) -> ResponseFuture<bool> {
         unexpected_call()
     }

@@ -176,6 +176,7 @@ impl Brokers for Connection {
         _: &BrokerEndpoint,
         owner: String,
         changes: Vec<v1::SecurityChange>,
+        _: v1::SecurityOptions,
     ) -> ResponseFuture<bool> {
         // Repeated in every reconciliation, so not a crash point.
         self.call(false, |world| Ok(world.declare(owner, changes)))
