@@ -168,6 +168,10 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         "SECRET_WRONG" => "name the file of the brokers' internal.secret_file with --secret-file, \
                            or log in on the port for clients, 7650"
             .to_owned(),
+        "DENIED" if detail("deny_rule").is_some_and(|it| it == "true") => {
+            "a deny rule applies; `headwater user can` names it, and an administrator can remove it with \
+             `headwater user revoke --deny`".to_owned()
+        }
         "DENIED" => format!(
             "an administrator can grant it with `headwater user allow {}`, or in the User resource",
             detail("principal").map_or("NAME", String::as_str)

@@ -28,6 +28,7 @@ mod records;
 mod reference;
 mod session;
 mod signal;
+mod terminal;
 mod timestamp;
 mod ui;
 mod units;
@@ -168,6 +169,7 @@ fn init_logging(verbose: u8) {
         .add_directive("reqsign=off".parse().expect("a directive"));
     tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(std::io::stderr)
+        .with_ansi(false)
+        .with_writer(|| terminal::Log)
         .init();
 }

@@ -1,7 +1,7 @@
 //! Command output on stdout: tables for people, JSON and YAML for programs.
 
 use std::fs::File;
-use std::io::{ErrorKind, Write};
+use std::io::ErrorKind;
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::FileTypeExt as _;
 use std::time::Duration;
@@ -12,6 +12,7 @@ use tokio::io::Interest;
 use tokio::net::unix::pipe;
 
 use crate::failure::{Failure, Outcome};
+use crate::terminal::{self, inline};
 
 /// No event reports that a pipe has become empty.
 const PIPE_POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -58,7 +59,7 @@ pub(crate) fn print(format: Format, output: &impl Printable) -> Outcome {
         Format::Table => output.table(),
         Format::Json => serde_json::to_string_pretty(output).map_err(unprintable)?,
         Format::Yaml => serde_yaml::to_string(output).map_err(unprintable)?,
-        Format::Name => output.names().join("\n"),
+        Format::Name => Vec::from_iter(output.names().iter().map(|it| inline(it))).join("\n"),
     };
     if text.is_empty() {
         return Ok(());
@@ -68,10 +69,14 @@ pub(crate) fn print(format: Format, output: &impl Printable) -> Outcome {
 
 /// Prints one line of data.
 pub(crate) fn print_line(text: &str) -> Outcome {
-    let mut out = std::io::stdout().lock();
-    out.write_all(text.as_bytes())?;
-    out.write_all(b"\n")?;
-    Ok(out.flush()?)
+    Ok(terminal::write(
+        std::io::stdout().lock(),
+        format!("{text}\n").as_bytes(),
+    )?)
+}
+
+pub(crate) fn clear_screen() -> Outcome {
+    print_line(&(terminal::control("H") + &terminal::control("J")))
 }
 
 /// Completes when the reader of the stdout pipe exits, as `head` does.
@@ -146,7 +151,10 @@ pub(crate) fn columns(
         .load_style(presets::NOTHING)
         .set_content_arrangement(ContentArrangement::Disabled);
     table.set_header(header.iter().map(|name| name.to_uppercase()));
-    table.add_rows(rows);
+    table.add_rows(
+        rows.into_iter()
+            .map(|row| Vec::from_iter(row.iter().map(|it| inline(it)))),
+    );
     for (index, column) in table.column_iter_mut().enumerate() {
         column.set_padding((0, 3));
         if right_aligned.contains(&index) {
@@ -163,7 +171,7 @@ pub(crate) fn columns(
 /// Renders `name  value` lines with aligned values.
 pub(crate) fn key_values(pairs: &[(&str, String)]) -> String {
     let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-    let line = |(name, value): &(&str, String)| format!("{name:width$}   {value}");
+    let line = |(name, value): &(&str, String)| format!("{name:width$}   {}", inline(value));
     pairs.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
@@ -182,6 +190,16 @@ mod tests {
             text,
             "NAME      PARTITIONS\nflights            6\na                 12"
         );
+    }
+
+    #[test]
+    fn a_value_cannot_add_a_line() {
+        let value = || "a\n\x1b[31m".to_owned();
+        assert_eq!(
+            columns(&["id"], &[], [vec![value()]]),
+            "ID\na\\n\\u{1b}[31m"
+        );
+        assert_eq!(key_values(&[("id", value())]), "id   a\\n\\u{1b}[31m");
     }
 
     #[test]

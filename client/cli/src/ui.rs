@@ -1,12 +1,13 @@
 //! Messages on stderr, and colours. Data goes to stdout and never through this module.
 
 use std::fmt::Display;
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
 use crate::failure::Failure;
+use crate::terminal::{self, control};
 
 /// Values of `--color`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -73,7 +74,7 @@ impl Paint {
 
     fn wrap(self, code: &str, text: impl Display) -> String {
         if self.enabled {
-            format!("\x1b[{code}m{text}\x1b[0m")
+            format!("{}m{text}{}", control(code), control("0m"))
         } else {
             text.to_string()
         }
@@ -157,11 +158,10 @@ impl Ui {
             .why(prompt)
             .fix("add --yes to the same command"));
         }
-        let mut stderr = std::io::stderr();
+        let prompt = format!("{} {prompt} [y/N] ", self.err.yellow("?"));
         // Errors in writing the prompt are ignored: only the reply that is read below determines
         // the outcome.
-        let _ = write!(stderr, "{} {prompt} [y/N] ", self.err.yellow("?"));
-        let _ = stderr.flush();
+        let _ = terminal::write(std::io::stderr(), prompt.as_bytes());
         let mut reply = String::new();
         std::io::stdin()
             .read_line(&mut reply)
@@ -174,6 +174,6 @@ impl Ui {
 
     fn print(&self, text: impl Display) {
         // If stderr is closed, there is nowhere to report the error.
-        let _ = writeln!(std::io::stderr(), "{text}");
+        let _ = terminal::write(std::io::stderr(), format!("{text}\n").as_bytes());
     }
 }

@@ -1,7 +1,7 @@
 //! `headwater consume` and `headwater tail`.
 
 use std::fmt;
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
@@ -311,8 +311,7 @@ impl Sink for RecordPrinter {
             return Ok(());
         }
         self.bytes_written += self.buffer.len() as u64;
-        let mut out = std::io::stdout().lock();
-        let written = out.write_all(&self.buffer).and_then(|()| out.flush());
+        let written = crate::terminal::write(std::io::stdout().lock(), &self.buffer);
         self.buffer.clear();
         Ok(written?)
     }

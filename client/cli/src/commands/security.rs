@@ -1,9 +1,10 @@
 //! `headwater security`: the login switch, the anonymous clients, and the issuers of tokens.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
-use headwater_client::Admin;
 use headwater_client::types::{GetSecurityResponse, Issuer, IssuerKind, SecurityChangeKind};
+use headwater_client::{Admin, ClaimMapping, SecurityOptions};
 use serde::Serialize;
 
 use super::user::{apply, change};
@@ -15,6 +16,9 @@ use crate::units::pluralize;
 
 /// Anonymous clients that have called within this time are named before the cluster is closed.
 const RECENT_MS: i64 = 3_600_000;
+/// Just over the brokers' timeout for fetching an issuer's keys.
+const KEYS_TIMEOUT: Duration = Duration::from_secs(6);
+const KEYS_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Require logins, and trust issuers of tokens
 #[derive(Debug, clap::Subcommand)]
@@ -55,9 +59,15 @@ pub(crate) struct IssuerArgs {
     /// The exact iss claim of its tokens
     #[arg(long)]
     url: String,
-    /// A required value of the aud claim
-    #[arg(long)]
-    audience: String,
+    /// An accepted value of the aud claim; repeat it for several
+    #[arg(long, required = true)]
+    audience: Vec<String>,
+    /// Claim to check in place of aud, such as client_id
+    #[arg(long, value_name = "CLAIM")]
+    audience_claim: Option<String>,
+    /// Claim that names the principal in place of sub, such as email
+    #[arg(long, value_name = "CLAIM")]
+    name_claim: Option<String>,
     /// Claim that lists a token's groups
     #[arg(long, value_name = "CLAIM")]
     groups_claim: Option<String>,
@@ -73,7 +83,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     let (admin, _) = session.admin("manage security").await?;
     let (action, kind, note) = match command {
         Command::Status(args) => {
-            return print(args.output, &StatusView::from(status(&admin).await?));
+            let (status, options) = (status(&admin).await?, admin.security_options().await);
+            let options =
+                options.map_err(|error| Failure::from_client("read the issuers", &error))?;
+            return print(args.output, &StatusView::new(status, options));
         }
         Command::Login {
             mode: Mode::Required,
@@ -92,6 +105,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 &format!("{recent} called without a login in the last hour; require logins?"),
                 yes,
             )?;
+            warn_of_anonymous_denials(&admin, session).await?;
             (
                 "require logins",
                 SecurityChangeKind::RequireLogin(true),
@@ -112,17 +126,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 "logins are optional".to_owned(),
             )
         }
-        Command::AddIssuer(args) => {
-            let note = format!(
-                "issuer {} is trusted; `headwater security status` shows its keys",
-                args.name
-            );
-            (
-                "add the issuer",
-                SecurityChangeKind::SetIssuer(issuer(args)?),
-                note,
-            )
-        }
+        Command::AddIssuer(args) => return add_issuer(&admin, args, session).await,
         Command::RemoveIssuer { name } => {
             if !status(&admin)
                 .await?
@@ -142,6 +146,54 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     };
     apply(&admin, action, vec![change("", kind)]).await?;
     session.ui.note(note);
+    Ok(())
+}
+
+async fn warn_of_anonymous_denials(admin: &Admin, session: &Session) -> Outcome {
+    let principals = admin.list_principals(None).await;
+    for principal in principals.map_err(|error| Failure::from_client("list users", &error))? {
+        if principal
+            .rules
+            .iter()
+            .any(|it| it.deny && it.owner == "anonymous")
+        {
+            session.ui.note(format!("{} keeps deny rules that a client without a login has added; `headwater user describe` shows them", principal.name));
+        }
+    }
+    Ok(())
+}
+
+async fn add_issuer(admin: &Admin, args: IssuerArgs, session: &Session) -> Outcome {
+    let (name, mut mapping, mut options) = (
+        args.name.clone(),
+        ClaimMapping::default(),
+        SecurityOptions::default(),
+    );
+    mapping.extra_audiences = args.audience[1..].to_vec();
+    mapping.audience_claim = args.audience_claim.clone().unwrap_or_default();
+    mapping.name_claim = args.name_claim.clone().unwrap_or_default();
+    if mapping != ClaimMapping::default() {
+        options.claim_mappings.insert(name.clone(), mapping);
+    }
+    let changes = vec![change("", SecurityChangeKind::SetIssuer(issuer(args)?))];
+    let added = admin.change_security_options(changes, options).await;
+    added.map_err(|error| Failure::from_client("add the issuer", &error))?;
+    let deadline = Instant::now() + KEYS_TIMEOUT;
+    let state = loop {
+        if status(admin)
+            .await?
+            .issuers
+            .iter()
+            .any(|it| it.name == name && !it.key_ids.is_empty())
+        {
+            break "is trusted; `headwater security status` shows its keys";
+        }
+        if Instant::now() >= deadline {
+            break "is stored, but its keys could not be fetched, so no token logs in yet; `headwater cluster health` shows the cause";
+        }
+        tokio::time::sleep(KEYS_POLL_INTERVAL).await;
+    };
+    session.ui.note(format!("issuer {name} {state}"));
     Ok(())
 }
 
@@ -166,7 +218,7 @@ fn issuer(args: IssuerArgs) -> Outcome<Issuer> {
         name: args.name,
         kind: kind.into(),
         url: args.url,
-        audience: args.audience,
+        audience: args.audience[0].clone(),
         groups_claim: args.groups_claim.unwrap_or_default(),
         ca: args
             .issuer_ca_file
@@ -198,6 +250,9 @@ struct IssuerView {
     name: String,
     url: String,
     audience: String,
+    extra_audiences: Vec<String>,
+    audience_claim: String,
+    name_claim: String,
     key_ids: Vec<String>,
 }
 
@@ -209,9 +264,18 @@ struct ClientView {
     last_call_time_ms: i64,
 }
 
-impl From<GetSecurityResponse> for StatusView {
-    fn from(status: GetSecurityResponse) -> StatusView {
-        let issuers = status.issuers.into_iter().map(|it| IssuerView {
+impl StatusView {
+    fn new(status: GetSecurityResponse, mut options: SecurityOptions) -> StatusView {
+        let issuers = status.issuers.into_iter().map(|it| {
+            (
+                options.claim_mappings.remove(&it.name).unwrap_or_default(),
+                it,
+            )
+        });
+        let issuers = issuers.map(|(mapping, it)| IssuerView {
+            extra_audiences: mapping.extra_audiences,
+            audience_claim: mapping.audience_claim,
+            name_claim: mapping.name_claim,
             name: it.name,
             url: it.url,
             audience: it.audience,
@@ -242,9 +306,19 @@ impl Printable for StatusView {
         let mut pairs = vec![("login", login.to_owned())];
         pairs.extend(self.issuers.iter().map(|it| {
             let keys = pluralize(it.key_ids.len(), "key");
+            let extra = it.extra_audiences.iter().map(|it| (" or ", it));
+            let details =
+                extra.chain([(" in ", &it.audience_claim), (", name in ", &it.name_claim)]);
+            let details: String = details
+                .filter(|(_, it)| !it.is_empty())
+                .flat_map(|(label, it)| [label, it])
+                .collect();
             (
                 "issuer",
-                format!("{}: {}, audience {}, {keys}", it.name, it.url, it.audience),
+                format!(
+                    "{}: {}, audience {}{details}, {keys}",
+                    it.name, it.url, it.audience
+                ),
             )
         }));
         pairs.extend(
@@ -259,11 +333,10 @@ impl Printable for StatusView {
             ));
             return key_values(&pairs);
         }
-        // A client chooses its id, which must not control the terminal.
         let row = |it: &ClientView| {
             vec![
                 it.address.clone(),
-                it.client_id.escape_debug().to_string(),
+                it.client_id.clone(),
                 format_utc(it.last_call_time_ms),
                 it.topics.join(","),
             ]

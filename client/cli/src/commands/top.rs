@@ -7,14 +7,13 @@ use headwater_client::types::{BrokerActivity, GetOverviewResponse, TrafficSample
 use serde::Serialize;
 
 use crate::failure::{Failure, Outcome};
-use crate::output::{Format, OutputArgs, Printable, columns, print_line};
+use crate::output::{Format, OutputArgs, Printable, clear_screen, columns};
 use crate::session::Session;
 use crate::signal::stop_signal;
 use crate::units::{format_bytes, format_count};
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
 const FINDINGS_MAX: usize = 10;
-const CLEAR_SCREEN: &str = "\x1b[H\x1b[J";
 
 /// Show health, traffic and disks, and refresh them until Ctrl-C
 #[derive(Debug, clap::Args)]
@@ -29,14 +28,14 @@ pub(crate) struct Args {
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let format = args.output.output;
     if args.once || format != Format::Table || !std::io::stdout().is_terminal() {
-        return print_once(session, format, "").await;
+        return print_once(session, format, false).await;
     }
-    print_once(session, format, CLEAR_SCREEN).await?;
+    print_once(session, format, true).await?;
     let refresh = async {
         loop {
             tokio::time::sleep(REFRESH_INTERVAL).await;
-            if let Err(failure) = print_once(session, format, CLEAR_SCREEN).await {
-                print_line(CLEAR_SCREEN)?;
+            if let Err(failure) = print_once(session, format, true).await {
+                clear_screen()?;
                 session.ui.failure(&failure);
             }
         }
@@ -48,7 +47,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
 }
 
 /// Connects each time, so that the view outlasts any broker.
-async fn print_once(session: &Session, format: Format, prefix: &str) -> Outcome {
+async fn print_once(session: &Session, format: Format, clears: bool) -> Outcome {
     let action = "ask the cluster";
     let (admin, _, coverage) = session.connect_for_report(action).await?;
     let mut overview = admin
@@ -56,8 +55,8 @@ async fn print_once(session: &Session, format: Format, prefix: &str) -> Outcome 
         .await
         .map_err(|error| Failure::from_client(action, &error))?;
     let unanswered = std::mem::take(&mut overview.health.get_or_insert_default().unanswered);
-    if !prefix.is_empty() {
-        print_line(prefix)?;
+    if clears {
+        clear_screen()?;
     }
     coverage
         .with_unanswered(unanswered)
@@ -160,7 +159,7 @@ impl Printable for Overview {
                 .findings
                 .iter()
                 .take(FINDINGS_MAX)
-                .map(|it| vec![it.reason.clone(), it.subject.escape_debug().to_string()]);
+                .map(|it| vec![it.reason.clone(), it.subject.clone()]);
             text += &format!(
                 "\n\n{}\n\n`headwater cluster health` shows all findings with their remedies.",
                 columns(&["finding", "subject"], &[], rows)

@@ -186,11 +186,6 @@ impl From<TransactionDescription> for TransactionView {
 }
 
 impl TransactionView {
-    /// The id is any text that a client has chosen.
-    fn id(&self) -> String {
-        self.transactional_id.escape_debug().to_string()
-    }
-
     fn age(&self) -> String {
         let age_ms = Timestamp::now()
             .as_millisecond()
@@ -212,7 +207,7 @@ impl Printable for TransactionList {
         }
         let row = |it: &TransactionView| {
             vec![
-                it.id(),
+                it.transactional_id.clone(),
                 it.state.to_owned(),
                 it.age(),
                 it.timeout(),
@@ -227,14 +222,17 @@ impl Printable for TransactionList {
     }
 
     fn names(&self) -> Vec<String> {
-        self.transactions.iter().map(TransactionView::id).collect()
+        self.transactions
+            .iter()
+            .map(|it| it.transactional_id.clone())
+            .collect()
     }
 }
 
 impl Printable for TransactionView {
     fn table(&self) -> String {
         let mut pairs = vec![
-            ("Id", self.id()),
+            ("Id", self.transactional_id.clone()),
             ("State", self.state.to_owned()),
             ("Age", self.age()),
             ("Timeout", self.timeout()),
@@ -252,6 +250,6 @@ impl Printable for TransactionView {
     }
 
     fn names(&self) -> Vec<String> {
-        vec![self.id()]
+        vec![self.transactional_id.clone()]
     }
 }

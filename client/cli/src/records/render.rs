@@ -10,6 +10,7 @@ use jiff::tz::TimeZone;
 use super::json::{push_headers, push_raw, push_string, push_text, push_value};
 use super::schemas::{Decoded, Decoder};
 use super::template::Template;
+use crate::terminal::inline;
 use crate::timestamp::format_in_zone;
 use crate::ui::Paint;
 
@@ -146,7 +147,10 @@ impl Renderer {
             let value = header.value.as_deref().map(printable).unwrap_or_default();
             push(
                 out,
-                format_args!("{} ", paint.yellow(format_args!("{}={value}", header.name))),
+                format_args!(
+                    "{} ",
+                    paint.yellow(format_args!("{}={value}", inline(&header.name)))
+                ),
             );
         }
         match &record.value {
@@ -184,17 +188,8 @@ fn push_record(out: &mut Vec<u8>, record: &ConsumerRecord, decoded: &Decoded) {
     out.extend_from_slice(b"}\n");
 }
 
-/// Converts bytes to text with control characters escaped, so that it is safe for a terminal.
 fn printable(bytes: &[u8]) -> String {
-    let text = String::from_utf8_lossy(bytes);
-    if !text.contains(char::is_control) {
-        return text.into_owned();
-    }
-    let escaped = |c: char| match c {
-        c if c.is_control() => c.escape_default().to_string(),
-        c => c.to_string(),
-    };
-    text.chars().map(escaped).collect()
+    inline(&String::from_utf8_lossy(bytes))
 }
 
 fn push(out: &mut Vec<u8>, text: std::fmt::Arguments<'_>) {

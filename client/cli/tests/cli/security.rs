@@ -379,3 +379,77 @@ fn no_secret_appears_in_output_errors_or_logs() {
         assert_eq!(text.lines().find(|it| it.contains(secret)), None);
     }
 }
+
+#[test]
+fn revoke_removes_each_named_rule_or_nothing() {
+    let broker = ClosedBroker::start(&[]);
+    broker.generate_password(
+        "alice.pw",
+        "user create alice --role consume --topic shop/orders --topic plain --group shop/*",
+    );
+    let can = |line: &str| broker.run(&format!("user can {line} {ALICE}"));
+    can("read --group shop.billing").exits(0);
+    broker
+        .run("user allow alice --role produce --topic plain")
+        .exits(0);
+    broker
+        .run("user revoke alice --role consume --topic plain --topic typo")
+        .stderr_contains("read on topic typo, so nothing was removed");
+    can("read --topic plain").exits(0);
+    broker
+        .run("user revoke alice --role consume --topic shop.orders --topic plain --group shop/*")
+        .exits(0);
+    for revoked in [
+        "read --topic plain",
+        "describe --topic shop/orders",
+        "read --group shop.billing",
+    ] {
+        can(revoked).exits(1);
+    }
+    can("describe-configs --topic plain").exits(0);
+    broker
+        .run("user allow alice --role produce --topic pl*")
+        .exits(0);
+    broker
+        .run("user revoke alice --role produce --topic plain")
+        .stderr_contains("write on topic plain is still allowed");
+    assert!(
+        broker
+            .run(&format!("user describe alice {ALICE}"))
+            .exits(0)
+            .stdout
+            .contains("pl*")
+    );
+    broker
+        .run("user deny alice --action all --topic plain")
+        .exits(0);
+    broker
+        .run(&format!("topic describe plain {ALICE}"))
+        .stderr_contains("revoke --deny");
+}
+
+#[test]
+fn storage_quotas_and_claim_mappings_are_set_and_shown() {
+    let broker = ClosedBroker::start(&[]);
+    broker.run("user quota alice --storage 1GiB").exits(2);
+    broker
+        .run("user quota namespace:shop --storage 1GiB")
+        .exits(0);
+    assert_eq!(
+        json(broker.run("user describe namespace:shop -o json"))["quotas"],
+        json!({"storage": 1 << 30})
+    );
+    let url = format!("http://127.0.0.1:{}", crate::port::free_port());
+    broker
+        .run(&format!(
+            "security add-issuer corp --url {url} --audience a --audience b --name-claim email"
+        ))
+        .exits(0)
+        .stderr_contains("no token logs in yet");
+    assert!(
+        broker
+            .run("security status")
+            .stdout
+            .contains("audience a or b, name in email")
+    );
+}

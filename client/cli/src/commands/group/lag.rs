@@ -5,12 +5,9 @@ use std::time::Duration;
 
 use super::{group_failure, views::LagView};
 use crate::failure::Outcome;
-use crate::output::{Format, OutputArgs, print, print_line};
+use crate::output::{Format, OutputArgs, clear_screen, print};
 use crate::session::Session;
 use crate::units::parse_duration;
-
-/// Clears the terminal and moves the cursor to the top left.
-const CLEAR: &str = "\x1b[H\x1b[2J";
 
 /// Minimum refresh interval, so that `--watch 0` does not poll the broker in a tight loop.
 const WATCH_INTERVAL_MIN: Duration = Duration::from_millis(100);
@@ -44,7 +41,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             .await
             .map_err(|error| group_failure("describe", &name, &error))?;
         if args.watch.is_some() && is_terminal_table {
-            print_line(CLEAR)?;
+            clear_screen()?;
         }
         print(args.output.output, &LagView::from(group))?;
         match args.watch {

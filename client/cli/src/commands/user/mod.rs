@@ -1,6 +1,7 @@
 //! `headwater user`: passwords, rules and quotas.
 
 mod quota;
+mod revoke;
 mod rules;
 mod views;
 
@@ -10,9 +11,9 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use headwater_client::types::{Principal, SecurityChange, SecurityChangeKind};
-use headwater_client::{Admin, Credentials};
+use headwater_client::{Admin, Credentials, SecurityOptions};
 
-use self::rules::{ActionName, Grant, Resources};
+use self::rules::{ActionName, Grant, Resources, with_kafka_ids};
 pub(crate) use self::rules::{action_name, kind_name};
 use crate::contexts::Target;
 use crate::failure::{Exit, Failure, Outcome};
@@ -141,7 +142,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let rules = if grant.is_empty() {
                 Vec::new()
             } else {
-                grant.rules(&target, false)?
+                with_kafka_ids(
+                    grant.rules(&target, false)?,
+                    &default_namespace(&admin).await?,
+                )
             };
             let note = if rules.is_empty() {
                 "; `headwater user allow` gives it permissions"
@@ -188,13 +192,18 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let principals = admin.list_principals(None).await;
             let principals =
                 principals.map_err(|error| Failure::from_client("list users", &error))?;
-            print(args.output, &views::PrincipalList::new(principals))?;
+            let options = options_of(&admin, &principals).await?;
+            print(
+                args.output,
+                &views::PrincipalList::new(principals, &options),
+            )?;
         }
         Command::Describe { principal, output } => {
             let found = find(&admin, &principal)
                 .await?
                 .ok_or_else(|| not_found(&principal))?;
-            print(output.output, &views::PrincipalView::from(found))?;
+            let options = options_of(&admin, std::slice::from_ref(&found)).await?;
+            print(output.output, &views::PrincipalView::new(found, &options))?;
         }
         Command::Allow(args) => add_rules(&admin, &target, &args, false, session).await?,
         Command::Deny(args) => add_rules(&admin, &target, &args, true, session).await?,
@@ -202,16 +211,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             rules: RuleArgs { principal, grant },
             deny,
         } => {
-            let rules = grant.rules(&target, deny)?.into_iter();
-            let changes = rules.map(|it| change(&principal, SecurityChangeKind::RemoveRule(it)));
-            if !apply(&admin, "remove the rules", changes.collect()).await? {
-                return Err(Failure::new(format!("{principal} has no such rule"))
-                    .exit(Exit::NotFound)
-                    .fix(format!(
-                        "`headwater user describe {principal}` shows its rules"
-                    )));
-            }
-            session.ui.note(format!("rules of {principal} removed"));
+            revoke::run(&admin, &principal, grant.rules(&target, deny)?, session).await?;
         }
         Command::Quota(args) => quota::run(&admin, args, session).await?,
         Command::Can {
@@ -251,6 +251,25 @@ async fn find(admin: &Admin, name: &str) -> Outcome<Option<Principal>> {
     let found = admin.list_principals(Some(name)).await;
     let found = found.map_err(|error| Failure::from_client(&format!("look up {name}"), &error))?;
     Ok(found.into_iter().find(|it| it.name == name))
+}
+
+async fn default_namespace(admin: &Admin) -> Outcome<String> {
+    let cluster = admin.cluster().await;
+    Ok(cluster
+        .map_err(|error| Failure::from_client("look up the cluster", &error))?
+        .default_namespace)
+}
+
+/// Skips the call unless a namespace is listed, because it needs a permission on the cluster.
+async fn options_of(admin: &Admin, principals: &[Principal]) -> Outcome<SecurityOptions> {
+    if !principals
+        .iter()
+        .any(|it| it.name.starts_with("namespace:"))
+    {
+        return Ok(SecurityOptions::default());
+    }
+    let options = admin.security_options().await;
+    options.map_err(|error| Failure::from_client("read the storage quotas", &error))
 }
 
 async fn has_password(admin: &Admin, name: &str) -> Outcome<bool> {
@@ -298,7 +317,11 @@ async fn add_rules(
     deny: bool,
     session: &Session,
 ) -> Outcome {
-    let rules = args.grant.rules(target, deny)?.into_iter();
+    let rules = with_kafka_ids(
+        args.grant.rules(target, deny)?,
+        &default_namespace(admin).await?,
+    )
+    .into_iter();
     let changes = rules.map(|it| change(&args.principal, SecurityChangeKind::AddRule(it)));
     let is_changed = apply(admin, "add the rules", changes.collect()).await?;
     let outcome = if is_changed { "added" } else { "exist already" };

@@ -1,9 +1,9 @@
 //! `headwater user quota`.
 
-use headwater_client::Admin;
 use headwater_client::types::{Quota, QuotaKind, SecurityChangeKind};
+use headwater_client::{Admin, SecurityOptions};
 
-use super::{apply, change};
+use super::change;
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 use crate::units::{parse_bytes, parse_count};
@@ -33,6 +33,9 @@ pub(crate) struct Args {
     /// Partitions of a namespace
     #[arg(long, value_name = "N", value_parser = count)]
     partitions: Option<Limit>,
+    /// Size of a namespace's logs on a broker's disk
+    #[arg(long, value_name = "SIZE", value_parser = size)]
+    storage: Option<Limit>,
 }
 
 /// `None` removes the limit.
@@ -72,12 +75,26 @@ pub(super) async fn run(admin: &Admin, args: Args, session: &Session) -> Outcome
         ))
     });
     let changes: Vec<_> = changes.collect();
-    if changes.is_empty() {
+    let mut options = SecurityOptions::default();
+    if let Some(Limit(bytes)) = args.storage {
+        let misplaced = || {
+            Failure::usage("only a namespace has a storage quota").fix("name it as namespace:NAME")
+        };
+        let namespace = args
+            .principal
+            .strip_prefix("namespace:")
+            .ok_or_else(misplaced)?;
+        options.storage_quotas.insert(
+            namespace.to_owned(),
+            bytes.map(|it| i64::try_from(it).unwrap_or(i64::MAX)),
+        );
+    } else if changes.is_empty() {
         return Err(
             Failure::usage("no limit is given").fix("add one, such as --produce-bytes 10MiB")
         );
     }
-    apply(admin, "set the quota", changes).await?;
+    let set = admin.change_security_options(changes, options).await;
+    set.map_err(|error| Failure::from_client("set the quota", &error))?;
     session.ui.note(format!("quota of {} set", args.principal));
     Ok(())
 }

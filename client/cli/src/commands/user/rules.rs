@@ -157,6 +157,34 @@ impl Grant {
     }
 }
 
+/// Returns the rule as Kafka clients spell it. A prefix in the default namespace has no such spelling.
+pub(super) fn in_kafka_spelling(rule: &Rule, default_namespace: &str) -> Rule {
+    let name = match rule.namespace.as_str() {
+        namespace if namespace == default_namespace && rule.prefix => return rule.clone(),
+        namespace if namespace == default_namespace || namespace.is_empty() => rule.name.clone(),
+        namespace => format!("{namespace}.{}", rule.name),
+    };
+    Rule {
+        namespace: String::new(),
+        name,
+        ..rule.clone()
+    }
+}
+
+/// Kafka's group ids and transactional ids have no namespace, so a grant of `shop/*` includes `shop.*`.
+pub(super) fn with_kafka_ids(rules: Vec<Rule>, default_namespace: &str) -> Vec<Rule> {
+    let has_ids = |it: &&Rule| {
+        it.kind() != ResourceKind::Topic
+            && !it.deny
+            && !["", default_namespace].contains(&&*it.namespace)
+    };
+    let ids = rules
+        .iter()
+        .filter(has_ids)
+        .map(|it| in_kafka_spelling(it, default_namespace));
+    ids.chain(rules.clone()).collect()
+}
+
 pub(super) async fn check(
     admin: &Admin,
     target: &Target,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_client::SecurityOptions;
 use headwater_client::types::{GetIdentityResponse, Principal, Quota, ResourceKind, Rule};
 use serde::Serialize;
 
@@ -30,8 +31,11 @@ struct RuleView {
     owner: String,
 }
 
-impl From<Principal> for PrincipalView {
-    fn from(principal: Principal) -> PrincipalView {
+impl PrincipalView {
+    pub(super) fn new(principal: Principal, options: &SecurityOptions) -> PrincipalView {
+        let namespace = principal.name.strip_prefix("namespace:");
+        let storage = namespace
+            .and_then(|it| Some(("storage".to_owned(), (*options.storage_quotas.get(it)?)?)));
         let rule = |rule: Rule| RuleView {
             deny: rule.deny,
             action: action_name(rule.action()),
@@ -52,12 +56,10 @@ impl From<Principal> for PrincipalView {
             has_password: !principal.verifiers.is_empty(),
             password_owner: principal.password_owner,
             rules: principal.rules.into_iter().map(rule).collect(),
-            quotas: principal.quotas.iter().map(quota).collect(),
+            quotas: principal.quotas.iter().map(quota).chain(storage).collect(),
         }
     }
-}
 
-impl PrincipalView {
     fn password(&self) -> String {
         match (self.has_password, &*self.password_owner) {
             (false, _) => "no".to_owned(),
@@ -70,6 +72,8 @@ impl PrincipalView {
         let quota = |(kind, limit): (&String, &i64)| {
             if kind.ends_with("-bytes") {
                 format!("{kind} {}/s", format_bytes(*limit as u64))
+            } else if kind == "storage" {
+                format!("{kind} {}", format_bytes(*limit as u64))
             } else {
                 format!("{kind} {limit}")
             }
@@ -127,8 +131,11 @@ pub(super) struct PrincipalList {
 }
 
 impl PrincipalList {
-    pub(super) fn new(principals: Vec<Principal>) -> PrincipalList {
-        let principals = principals.into_iter().map(PrincipalView::from).collect();
+    pub(super) fn new(principals: Vec<Principal>, options: &SecurityOptions) -> PrincipalList {
+        let principals = principals
+            .into_iter()
+            .map(|it| PrincipalView::new(it, options))
+            .collect();
         PrincipalList { principals }
     }
 }

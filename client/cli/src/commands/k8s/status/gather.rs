@@ -1,6 +1,6 @@
 //! Reads the objects of Clusters from Kubernetes.
 
-use headwater_crds::{Cluster, Topic};
+use headwater_crds::{Cluster, Topic, User};
 use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use kube::api::ListParams;
@@ -16,6 +16,8 @@ pub(super) struct Snapshot {
     pub(super) clusters: Vec<Cluster>,
     /// Topics of all readable namespaces.
     pub(super) topics: Vec<Topic>,
+    /// Read only if a Cluster has `spec.security`.
+    pub(super) users: Vec<User>,
     /// The broker pods in the Clusters' namespaces.
     pub(super) pods: Vec<Pod>,
     /// All persistent volume claims in the Clusters' namespaces.
@@ -63,6 +65,14 @@ pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> S
     let all_topics = kubernetes.list::<Topic>("Topics", None, &all).await;
     let topics_by_namespace = all_topics.is_err();
     snapshot.topics = snapshot.items_or_record_error("Topics of all namespaces", all_topics);
+    if snapshot
+        .clusters
+        .iter()
+        .any(|it| it.spec.security.is_some())
+    {
+        let users = kubernetes.list::<User>("Users", None, &all).await;
+        snapshot.users = snapshot.items_or_record_error("Users of all namespaces", users);
+    }
     for namespace in &namespaces {
         let scope = Some(namespace.as_str());
         let brokers = ListParams::default().labels(BROKER_LABELS);

@@ -68,11 +68,31 @@ impl ClusterView {
             parts.push(indent(&claims_table(&self.claims)));
         }
         parts.push(indent(&topics_table(&self.topics, paint)));
+        if !self.users.is_empty() {
+            parts.push(indent(&self.users_text()));
+        }
         parts.push(indent(&self.health_text()));
         if !self.warnings.is_empty() {
             parts.push(indent(&warnings_text(&self.warnings, paint)));
         }
         parts.join("\n\n")
+    }
+
+    fn users_text(&self) -> String {
+        let unready: Vec<_> = self.users.iter().filter(|it| !it.readiness.ready).collect();
+        let mut text = format!(
+            "{}, {} Ready",
+            pluralize(self.users.len(), "User"),
+            self.users.len() - unready.len()
+        );
+        for user in unready.iter().take(TOPICS_SHOWN_MAX) {
+            text += &format!(
+                "\n  {}: {}",
+                user.principal,
+                one_line(&user.readiness.message)
+            );
+        }
+        text
     }
 
     fn heading(&self, paint: Paint) -> String {

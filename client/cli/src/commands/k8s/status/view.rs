@@ -47,6 +47,7 @@ pub(super) struct ClusterView {
     pub(super) brokers: Vec<BrokerView>,
     pub(super) claims: Vec<ClaimView>,
     pub(super) topics: Vec<TopicView>,
+    pub(super) users: Vec<UserView>,
     pub(super) warnings: Vec<WarningView>,
     /// The merged findings of all brokers that responded.
     pub(super) health: Option<HealthView>,
@@ -68,6 +69,13 @@ pub(super) struct TopicView {
     pub(super) readiness: Readiness,
     pub(super) partitions: Option<i32>,
     pub(super) in_sync_partitions: Option<i32>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct UserView {
+    pub(super) principal: String,
+    #[serde(flatten)]
+    pub(super) readiness: Readiness,
 }
 
 /// A resource's readiness, derived from its status conditions.
@@ -229,6 +237,18 @@ impl ClusterView {
             &snapshot.events,
             now,
         );
+        let users = snapshot
+            .users
+            .iter()
+            .filter(|it| it.cluster() == (&namespace, &name));
+        let users = users.map(|user| UserView {
+            principal: user.principal(),
+            readiness: Readiness::new(
+                &user.metadata,
+                user.status.as_ref().map_or(&[], |it| &it.conditions),
+            )
+            .unless_stale(stale_cause.as_deref()),
+        });
         let status = cluster.status.clone().unwrap_or_default();
         let spec = &cluster.spec;
         let reference = spec
@@ -248,6 +268,7 @@ impl ClusterView {
             brokers: brokers(cluster, &pods),
             claims,
             topics,
+            users: users.collect(),
             warnings,
             health: None,
             placement: status
