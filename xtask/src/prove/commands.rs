@@ -78,6 +78,8 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             1,
             "--skip upgrade:: --skip metadata_cost:: --skip disaster::long",
         )],
+        Proof::Tenants => vec![e2e("api", 1, "long::capped")],
+        Proof::Soak => vec![e2e("api", 1, "long::soak")],
         Proof::Disasters => vec![e2e("cluster", 1, "disaster::long")],
         Proof::MetadataCost => vec![e2e("cluster", 1, "metadata_cost::")],
         Proof::BrokerKills => vec![exhaustive(e2e("standalone", 2, "kill::"))],

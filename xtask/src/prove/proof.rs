@@ -45,6 +45,10 @@ pub(super) enum Proof {
     Packages,
     /// Runs the tests of several brokers on a release build, with those that need an idle machine.
     Cluster,
+    /// Applies a careless tenant's loads to a broker in a cgroup of 512 MiB, while another tenant works. Needs root.
+    Tenants,
+    /// Runs short-lived clients and topics for an hour. Memory, descriptors and disk use must level off. Needs root.
+    Soak,
     /// Kills one broker 100 times under load.
     BrokerKills,
     /// Stops the object store for three minutes under load.
@@ -107,6 +111,7 @@ impl Proof {
             Proof::Scale => vec!["broker/core", "sim/src/scale"],
             Proof::Model => vec!["broker/core", "broker/log", "sim/model"],
             Proof::CrashImages => vec!["broker/core", "broker/log", "proto/record"],
+            Proof::Tenants | Proof::Soak => vec!["broker", "proto"],
             Proof::Instructions => vec!["broker/log", "proto/record"],
             Proof::SingleBroker => [BROKER_PROCESS_SOURCES, &["e2e/tests/standalone"]].concat(),
             Proof::Tier | Proof::StoreOutage => {
