@@ -210,12 +210,17 @@ fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> 
             "rules by host are not supported; use the host *, and a network policy",
         ));
     }
+    // `describe` prints this form. The ids of groups and transactions may contain a slash.
+    let (namespace, name) = name
+        .split_once('/')
+        .filter(|(namespace, _)| kind == ResourceKind::Topic && !namespace.is_empty())
+        .unwrap_or(("", name));
     let action = Action::from_number(acl.operation.into());
     let rule = Rule {
         kind,
         is_prefix,
         name: name.to_owned(),
-        namespace: String::new(),
+        namespace: namespace.to_owned(),
         action: action.ok_or_else(|| invalid("the operation is not supported"))?,
         is_deny: match acl.permission_type {
             DENY => true,

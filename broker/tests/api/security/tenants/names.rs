@@ -111,6 +111,26 @@ async fn a_rule_is_removed_in_either_spelling_and_through_kafka() {
 }
 
 #[tokio::test]
+async fn an_acl_for_the_default_namespace_is_created_as_it_is_described() {
+    let site = Site::start(&[]).await;
+    site.create("shop/orders", 1).await;
+    site.create("shoes", 1).await;
+    let (topic, prefixed, read, allow) = (2, 4, 3, 3);
+    let acl = kafka::create_acls_request::AclCreation::default()
+        .with_resource_type(topic)
+        .with_resource_name("default/sho".into())
+        .with_resource_pattern_type(prefixed)
+        .with_principal("User:guest".into())
+        .with_host("*".into())
+        .with_operation(read)
+        .with_permission_type(allow);
+    let request = kafka::CreateAclsRequest::default().with_creations(vec![acl]);
+    let created = site.kafka(&ADMIN).await.call(3, &request).await;
+    assert_eq!(kafka_errors(&created), "");
+    assert_eq!(site.kafka(&GUEST).await.topics().await.unwrap(), ["shoes"]);
+}
+
+#[tokio::test]
 async fn a_grant_reaches_a_running_consumer_with_a_pattern() {
     let site = Site::start(&[]).await;
     site.create("shop/orders", 1).await;
