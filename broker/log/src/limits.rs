@@ -112,9 +112,12 @@ pub const IDLE_PARTITION_BYTES: usize = 8 << 10;
 /// A partition accepts this many producers even if their memory is full.
 pub const PRODUCERS_ADMITTED_MIN: usize = 8;
 
-/// Memory of one producer in one partition, with its newest batch.
-pub const PRODUCER_BYTES: usize = 200;
-/// Memory of each older batch of a producer.
+/// A lack of memory leaves a producer this many batches. A Kafka client has no more in flight.
+pub(crate) const PRODUCER_BATCHES_RESERVED: usize = 5;
+
+/// Memory of one producer in one partition, with its reserved batches.
+pub const PRODUCER_BYTES: usize = 160 + PRODUCER_BATCHES_RESERVED * PRODUCER_BATCH_BYTES;
+/// Memory of each remembered batch of a producer.
 pub(crate) const PRODUCER_BATCH_BYTES: usize = 40;
 /// Memory of a producer's last marker.
 pub(crate) const LAST_MARKER_BYTES: usize = 100;

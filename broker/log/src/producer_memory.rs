@@ -11,9 +11,6 @@ use crate::limits::{
     PRODUCERS_RETAINED_MIN,
 };
 
-/// A Kafka producer has up to five batches in flight.
-const OLDER_BATCHES_IN_FLIGHT: usize = 4;
-
 /// Returns the limit of one tenant of a shared pool. Alone, a tenant gets `capacity`. The usage of
 /// the others counts only by three quarters, so some space always remains, and all tenants together
 /// stay below four thirds of `capacity`. See ADR 46.
@@ -61,8 +58,14 @@ impl ProducerMemory {
     pub fn usage(&self) -> Vec<(String, usize, usize)> {
         let mut tenants = self.tenants();
         tenants.retain(|_, bytes| Arc::strong_count(bytes) > 1);
-        let used = tenants.iter().map(|(name, it)| (name, it.load(Relaxed)));
-        used.map(|(name, bytes)| (name.clone(), bytes, self.limit_of(bytes)))
+        let used = Vec::from_iter(
+            tenants
+                .iter()
+                .map(|(name, it)| (name.clone(), it.load(Relaxed))),
+        );
+        drop(tenants);
+        used.into_iter()
+            .map(|(name, bytes)| (name, bytes, self.limit_of(bytes)))
             .collect()
     }
 
@@ -93,8 +96,17 @@ impl ProducerMemory {
     }
 
     fn limit_of(&self, tenant_bytes: usize) -> usize {
-        let others = self.used_bytes.load(Relaxed).saturating_sub(tenant_bytes);
-        tenant_limit(self.pool_bytes() / 4 * 3, others)
+        let capacity = self.pool_bytes() / 4 * 3;
+        let mut others = self.used_bytes.load(Relaxed).saturating_sub(tenant_bytes);
+        if others > capacity {
+            // New partitions can lower the capacity below a tenant's usage. Its excess must not count.
+            let tenants = self.tenants();
+            let counted = tenants.values().map(|it| it.load(Relaxed).min(capacity));
+            others = counted
+                .sum::<usize>()
+                .saturating_sub(tenant_bytes.min(capacity));
+        }
+        tenant_limit(capacity, others)
     }
 
     /// Returns the number of producers that each log may have, whatever its tenant uses.
@@ -225,8 +237,8 @@ impl Log {
         if excess == 0 {
             return;
         }
-        let batches_min = memory.guaranteed_producers() * OLDER_BATCHES_IN_FLIGHT;
-        self.producers.shrink_history_by(excess, batches_min);
+        self.producers
+            .shrink_history_by(excess, memory.guaranteed_producers());
         let free_bytes = memory
             .eviction_bytes()
             .saturating_sub(account.other_bytes());

@@ -4,8 +4,8 @@ use crate::append_times::AppendedBatch;
 use crate::files::FieldReader;
 use crate::frame::{frame, unframe};
 use crate::limits::{
-    LAST_MARKER_BYTES, PRODUCER_BATCH_BYTES, PRODUCER_BATCHES_MAX, PRODUCER_BYTES,
-    PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN,
+    LAST_MARKER_BYTES, PRODUCER_BATCH_BYTES, PRODUCER_BATCHES_MAX, PRODUCER_BATCHES_RESERVED,
+    PRODUCER_BYTES, PRODUCER_HISTORY_MAX, PRODUCER_IDLE_MS_MIN,
 };
 use crate::transactions::Transactions;
 use headwater_record::{BatchHeader, Marker, Offset, ProducerIdentity};
@@ -117,6 +117,10 @@ pub(crate) struct Producers {
     /// Producers whose newest batch is below this offset have been trimmed to that one batch.
     /// `trim_history` resumes from here.
     trimmed_below: Offset,
+    /// Number of remembered batches beyond each producer's reserved ones.
+    unreserved_batch_count: usize,
+    /// `shrink_history_by` resumes from here.
+    shrunk_below: Offset,
     /// A log end offset and the monotonic time at which it was sampled. A producer whose newest
     /// batch is below that offset has been idle at least since that time.
     idle_sample: Option<(Offset, u64)>,
@@ -160,6 +164,10 @@ impl Producer {
         self.batches.back().expect("a producer has a batch")
     }
 
+    fn unreserved_batches(&self) -> usize {
+        self.batches.len().saturating_sub(PRODUCER_BATCHES_RESERVED)
+    }
+
     fn idle_since_ms(&self) -> i64 {
         self.newest().append_time_ms
     }
@@ -189,7 +197,7 @@ impl Producers {
     /// Estimates the memory. The coordinators limit that of open transactions.
     pub(crate) fn bytes(&self) -> usize {
         self.by_id.len() * PRODUCER_BYTES
-            + self.older_batch_count * PRODUCER_BATCH_BYTES
+            + self.unreserved_batch_count * PRODUCER_BATCH_BYTES
             + self.transactions.marker_count() * LAST_MARKER_BYTES
     }
 
@@ -249,6 +257,7 @@ impl Producers {
         Producers {
             by_recency: by_id.iter().map(recency).collect(),
             older_batch_count: by_id.values().map(history).sum(),
+            unreserved_batch_count: by_id.values().map(Producer::unreserved_batches).sum(),
             by_id,
             expired_id_max,
             transactions,
@@ -376,6 +385,7 @@ impl Producers {
         if let Some(newest) = producer.batches.back() {
             self.by_recency.remove(&(newest.base_offset, identity.id));
             self.older_batch_count -= producer.batches.len() - 1;
+            self.unreserved_batch_count -= producer.unreserved_batches();
         }
         if producer.epoch != identity.epoch {
             producer.epoch = identity.epoch;
@@ -386,6 +396,7 @@ impl Producers {
         }
         self.older_batch_count += producer.batches.len();
         producer.batches.push_back(batch);
+        self.unreserved_batch_count += producer.unreserved_batches();
         self.by_recency.insert((batch.base_offset, identity.id));
         self.trim_history(PRODUCER_HISTORY_MAX);
     }
@@ -398,6 +409,7 @@ impl Producers {
         for (offset, id) in self.by_recency.range((self.trimmed_below, i64::MIN)..) {
             if let Some(producer) = self.by_id.get_mut(id) {
                 self.older_batch_count -= producer.batches.len() - 1;
+                self.unreserved_batch_count -= producer.unreserved_batches();
                 producer.batches = VecDeque::from([*producer.newest()]);
             }
             self.trimmed_below = *offset;
@@ -407,14 +419,26 @@ impl Producers {
         }
     }
 
-    /// Drops older batches of the least recent producers. A retry of one is then out of order.
-    pub(crate) fn shrink_history_by(&mut self, bytes: usize, batches_min: usize) {
-        let surplus = bytes.div_ceil(PRODUCER_BATCH_BYTES);
-        self.trim_history(
-            self.older_batch_count
-                .saturating_sub(surplus)
-                .max(batches_min),
-        );
+    /// Drops the unreserved batches of the least recent producers, but not of the last `spared` ones.
+    /// A retry of such a batch is then out of order.
+    pub(crate) fn shrink_history_by(&mut self, bytes: usize, spared: usize) {
+        let count_max = self
+            .unreserved_batch_count
+            .saturating_sub(bytes.div_ceil(PRODUCER_BATCH_BYTES))
+            .max(spared * (PRODUCER_BATCHES_MAX - PRODUCER_BATCHES_RESERVED));
+        for (offset, id) in self.by_recency.range((self.shrunk_below, i64::MIN)..) {
+            if self.unreserved_batch_count <= count_max {
+                return;
+            }
+            if let Some(producer) = self.by_id.get_mut(id) {
+                let dropped = producer.unreserved_batches();
+                producer.batches.drain(..dropped);
+                producer.batches.shrink_to_fit();
+                self.older_batch_count -= dropped;
+                self.unreserved_batch_count -= dropped;
+            }
+            self.shrunk_below = *offset;
+        }
     }
 
     /// Drops the least recent markers and producers.
@@ -442,6 +466,7 @@ impl Producers {
             self.by_recency.pop_first();
             if let Some(producer) = self.by_id.remove(&id) {
                 self.older_batch_count -= producer.batches.len() - 1;
+                self.unreserved_batch_count -= producer.unreserved_batches();
             }
             self.expired_id_max = self.expired_id_max.max(Some(id));
         }

@@ -472,7 +472,7 @@ fn an_evicted_producer_waits_until_it_would_have_expired() {
         log.check_producer(&producer_batch(id, 0, 0, 1), Now { wall_ms, ..NOW })
     };
     assert_eq!(check(100, 0), ProducerCheck::Fresh);
-    assert_eq!(check(0, 14), ProducerCheck::TooManyProducers { max: 70 });
+    assert_eq!(check(0, 14), ProducerCheck::TooManyProducers { max: 61 });
     assert_eq!(check(0, 17), ProducerCheck::Fresh);
 }
 
@@ -486,16 +486,46 @@ fn neither_batches_nor_partitions_of_another_tenant_evict_an_admitted_producer()
         })
     };
     let (mut bank, mut shop) = (open("bank"), open("shop"));
-    (0..1_500).for_each(|id| append(&mut bank, &producer_batch(id, 0, 0, 1), NOW));
+    (0..830).for_each(|id| append(&mut bank, &producer_batch(id, 0, 0, 1), NOW));
     for sequence in 0..14 {
-        (0..1_200).for_each(|id| append(&mut shop, &producer_batch(id, 0, sequence, 1), NOW));
+        (0..660).for_each(|id| append(&mut shop, &producer_batch(id, 0, sequence, 1), NOW));
     }
-    append(&mut bank, &producer_batch(1_500, 0, 0, 1), NOW);
+    append(&mut bank, &producer_batch(830, 0, 0, 1), NOW);
     let _partitions = ["shop"; 85].map(open);
     bank.expire_producers(NOW);
     shop.expire_producers(NOW);
+    assert_eq!((bank.producer_count(), shop.producer_count()), (831, 660));
+}
+
+#[test]
+fn full_memory_keeps_the_five_batches_that_a_kafka_client_can_retry() {
+    let mut log = Fixture::new().open(with_memory_for(400));
+    for sequence in 0..10 {
+        (0..300).for_each(|id| append(&mut log, &producer_batch(id, 0, sequence, 1), NOW));
+    }
+    let is_known = |id, sequence| {
+        let check = log.check_producer(&producer_batch(id, 0, sequence, 1), NOW);
+        matches!(check, ProducerCheck::Duplicate(_))
+    };
+    assert!((0..300).all(|id| is_known(id, 5)));
+    assert!(!(0..300).all(|id| is_known(id, 0)));
+}
+
+#[test]
+fn new_partitions_of_a_full_tenant_leave_space_for_another() {
+    let memory = ProducerMemory::new(100 * IDLE_PARTITION_BYTES as u64);
+    let open = |tenant| {
+        Fixture::new().open(LogConfig {
+            producer_share: Some(memory.share(tenant)),
+            ..with_memory_for(0)
+        })
+    };
+    let (mut bank, mut shop) = (open("bank"), open("shop"));
+    (0..1_600).for_each(|id| append(&mut shop, &producer_batch(id, 0, 0, 1), NOW));
+    let _partitions = ["shop"; 50].map(open);
+    (0..100).for_each(|id| append(&mut bank, &producer_batch(id, 0, 0, 1), NOW));
     assert_eq!(
-        (bank.producer_count(), shop.producer_count()),
-        (1_501, 1_200)
+        bank.check_producer(&producer_batch(100, 0, 0, 1), NOW),
+        ProducerCheck::Fresh
     );
 }
