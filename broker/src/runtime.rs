@@ -14,4 +14,5 @@ pub mod metrics;
 pub mod net;
 pub mod platform;
 pub(crate) mod secret;
+pub(crate) mod task;
 pub mod tls;

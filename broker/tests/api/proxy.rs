@@ -289,6 +289,26 @@ async fn a_forwarded_fetch_reserves_memory_for_its_response_up_front() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_idle_subscription_holds_no_memory_for_remote_partitions() {
+    let mut brokers = three_brokers().await;
+    let subscription = |topic: &str| v1::Subscription {
+        topic: topic.to_owned(),
+        ..v1::Subscription::default()
+    };
+    let request = v1::SubscribeRequest {
+        subscriptions: ["t0", "t1", "t2"].map(subscription).to_vec(),
+        heartbeat_interval_ms: 100,
+        ..v1::SubscribeRequest::default()
+    };
+    let mut heartbeats = brokers[0].consumer.subscribe(request).await.unwrap();
+    for _ in 0..2 {
+        heartbeats.get_mut().next().await.unwrap().unwrap();
+    }
+    brokers[0].broker.facade().refresh_metrics();
+    assert_eq!(brokers[0].broker.metrics().fetch_in_flight_bytes.get(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn more_forwarded_long_polls_than_the_budget_covers_all_get_their_record() {
     let mut brokers = three_brokers().await;
     let mut polls = Vec::new();

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::super::{Broker, Route};
 use super::memory::Reserve;
 use super::progress::FetchProgress;
-use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
+use super::{FetchEntry, FetchRequest, FetchedPartition, Payload, ReadFormat};
 use crate::runtime::error::BrokerError;
 use crate::runtime::memory::{ResponseMemory, Tenant};
 use crate::runtime::net::CloseHandle;
@@ -145,6 +145,19 @@ impl Broker {
             }
             (response_bytes, memory) = reserve();
         }
+    }
+
+    /// Waits until another broker has records or an error for `entry`. Holds no memory.
+    pub(crate) async fn wait_for_remote_records(&self, leader: BrokerId, entry: &FetchEntry) {
+        let params = FetchParams {
+            bytes_min: 1,
+            bytes_max: 1,
+            wait: self.limits().fetch_wait_max,
+            format: ReadFormat::Stored,
+        };
+        self.forwarding()
+            .wait_for_records(leader, &[entry], &params)
+            .await;
     }
 
     async fn wait_for_leader(

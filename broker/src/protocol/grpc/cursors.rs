@@ -21,8 +21,9 @@ use crate::facade::{
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT, THROTTLE_STEP};
-use crate::runtime::memory::{HeldMemory, Tenant};
+use crate::runtime::memory::HeldMemory;
 use crate::runtime::net::CloseHandle;
+use crate::runtime::task::spawn_if_pending;
 use crate::storage::partition::read::{Bounds, ColdRange, Isolation, Position};
 use crate::storage::partition::wait::Waiter;
 
@@ -230,7 +231,11 @@ impl CursorReader {
             reader: self.close_handle.clone(),
             upcoming,
         };
-        let (mut fetched, memory) = broker.fetch_for(&self.principal, fetch).await;
+        let read = {
+            let (broker, principal) = (broker.clone(), self.principal.clone());
+            async move { broker.fetch_for(&principal, fetch).await }
+        };
+        let (mut fetched, memory) = spawn_if_pending(read).await;
         let mut fetched = fetched.pop().expect("one result per entry");
         cursor.bounds = fetched.bounds.or(cursor.bounds);
         match fetched.result {
@@ -247,15 +252,14 @@ impl CursorReader {
             }
             Ok(payload) => {
                 cursor.leader_lost_since = None;
-                let is_remote = matches!(cursor.partition, Route::Remote(_));
-                if is_remote && fetched.next_offset == cursor.next_offset {
-                    let task = tokio::spawn(wake_on_remote_data(
-                        broker.clone(),
-                        self.principal.tenant().clone(),
-                        entry,
-                        waiter,
-                        cursor_id,
-                    ));
+                if let Route::Remote(remote) = &cursor.partition
+                    && fetched.next_offset == cursor.next_offset
+                {
+                    let (broker, leader) = (broker.clone(), remote.leader);
+                    let task = tokio::spawn(async move {
+                        broker.wait_for_remote_records(leader, &entry).await;
+                        waiter.wake(cursor_id);
+                    });
                     cursor.wake_task = Some(AbortOnDropHandle::new(task));
                     return None;
                 }
@@ -296,26 +300,4 @@ fn wake_after(delay: Duration, waiter: Arc<Waiter>, cursor_id: usize) -> AbortOn
         sleep(delay).await;
         waiter.wake(cursor_id);
     }))
-}
-
-/// Wakes the cursor once its remote partition has records after the cursor's position, or returns
-/// an error. The result is discarded; the cursor's next read fetches it again.
-async fn wake_on_remote_data(
-    broker: Arc<Broker>,
-    tenant: Tenant,
-    entry: FetchEntry,
-    waiter: Arc<Waiter>,
-    cursor_id: usize,
-) {
-    let wait = FetchRequest {
-        entries: vec![Ok(entry)],
-        bytes_min: 1,
-        bytes_max: 1,
-        wait: broker.limits().fetch_wait_max,
-        format: ReadFormat::Stored,
-        reader: CloseHandle::default(),
-        upcoming: Vec::new(),
-    };
-    drop(broker.fetch(&tenant, wait).await);
-    waiter.wake(cursor_id);
 }

@@ -183,3 +183,38 @@ async fn list_calls_without_a_message_delay_no_other_list() {
         listed = timeout(HANG_TIMEOUT, lists) => listed.unwrap(),
     }
 }
+
+#[tokio::test]
+async fn subscribers_with_a_full_window_delay_no_other_read() {
+    let site = Site::start(&[]).await;
+    site.create_topics(1).await;
+    let mut shop = site.client(Protocol::Kafka, &SHOP).await;
+    for _ in 0..10 {
+        let small = batch(&[&"x".repeat(2_000)]);
+        shop.produce("shop.wide", 0..1, &small, None).await.unwrap();
+    }
+    let mut stream = site.tls(site.process.grpc, &SHOP).await;
+    let connect = move |_| {
+        std::future::ready(
+            stream
+                .take()
+                .map(hyper_util::rt::TokioIo::new)
+                .ok_or("it was closed"),
+        )
+    };
+    let channel = Channel::from_static("http://unused")
+        .initial_stream_window_size(100)
+        .connect_with_connector(tower::service_fn(connect))
+        .await;
+    let (mut client, mut unread) = (ConsumerServiceClient::new(channel.unwrap()), Vec::new());
+    for _ in 0..10 {
+        let request = v1::SubscribeRequest {
+            max_bytes: 3_000,
+            ..subscribe_request("shop/wide")
+        };
+        unread.push(client.subscribe(SHOP.request(request)).await.unwrap());
+        timeout(HANG_TIMEOUT, site.assert_bank_works())
+            .await
+            .unwrap();
+    }
+}

@@ -1,0 +1,24 @@
+//! Work that must not depend on its caller being polled.
+
+use std::task::Poll;
+
+use tokio_util::task::AbortOnDropHandle;
+
+/// Starts `work` in place, and moves it to a task if it has to wait. Dropping the result cancels it.
+///
+/// HTTP/2 stops polling a response stream while the client's window is full. Work that is suspended
+/// there would keep its permits, its memory and its place in queues.
+pub(crate) async fn spawn_if_pending<T: Send + 'static>(
+    work: impl Future<Output = T> + Send + 'static,
+) -> T {
+    let mut work = Box::pin(work);
+    if let Poll::Ready(output) = futures::poll!(&mut work) {
+        return output;
+    }
+    match AbortOnDropHandle::new(tokio::spawn(work)).await {
+        Ok(output) => output,
+        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+        // The runtime is shutting down.
+        Err(_) => std::future::pending().await,
+    }
+}
