@@ -15,7 +15,9 @@ impl Broker {
     pub(crate) fn charge(&self, principal: &Principal, kind: QuotaKind, amount: usize) -> Duration {
         let image = self.image();
         let delays = principal.usage().iter().filter_map(|(subject, usage)| {
-            let rate = image.security().quota(subject, kind)?;
+            let rate = image
+                .security()
+                .quota_among(subject, principal.subjects(), kind)?;
             Some(usage.charge(kind, amount as u64, rate, self.now().monotonic_ms))
         });
         let delay_ms = delays.max().unwrap_or_default();
@@ -70,7 +72,11 @@ impl Broker {
     pub(crate) fn quota(&self, principal: &Principal, kind: QuotaKind) -> Option<u64> {
         let (image, subjects) = (self.image(), principal.usage().iter());
         subjects
-            .filter_map(|(subject, _)| image.security().quota(subject, kind))
+            .filter_map(|(subject, _)| {
+                image
+                    .security()
+                    .quota_among(subject, principal.subjects(), kind)
+            })
             .min()
     }
 
@@ -81,7 +87,10 @@ impl Broker {
     ) -> Result<Vec<ConnectionPermit>, BrokerError> {
         let image = self.image();
         let permits = principal.usage().iter().map(|(subject, usage)| {
-            let limit = image.security().quota(subject, QuotaKind::Connections);
+            let limit =
+                image
+                    .security()
+                    .quota_among(subject, principal.subjects(), QuotaKind::Connections);
             usage
                 .connect(limit)
                 .ok_or_else(|| BrokerError::TooManyConnections {
@@ -90,7 +99,7 @@ impl Broker {
                 })
         });
         let permits: Result<Vec<_>, BrokerError> = permits.collect();
-        let subjects: Vec<_> = principal.usage().iter().map(|(it, _)| it.clone()).collect();
+        let subjects: Vec<_> = principal.subjects().cloned().collect();
         let over_share = |count: usize| {
             self.metrics.connections_rejected.inc();
             BrokerError::ConnectionsFull {

@@ -110,6 +110,9 @@ impl Broker {
                 owner = Owner::Anonymous;
             }
         }
+        for change in &changes {
+            image.security().check_denied_subject(change)?;
+        }
         if changes.contains(&SecurityChange::RequireLogin(true))
             && !self.settings.can_accept_logins()
         {

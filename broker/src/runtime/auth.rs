@@ -137,6 +137,11 @@ impl Principal {
         &self.session.usage
     }
 
+    /// Returns the names and the namespace whose quotas apply.
+    pub(crate) fn subjects(&self) -> impl Iterator<Item = &PrincipalName> {
+        self.usage().iter().map(|(subject, _)| subject)
+    }
+
     pub(crate) fn activity(&self) -> &OnceLock<Arc<Activity>> {
         &self.session.activity
     }

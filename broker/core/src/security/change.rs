@@ -116,34 +116,13 @@ impl Security {
             PrincipalChange::RemoveRule(it) => it.is_equivalent(rule, default_namespace),
             _ => *change == PrincipalChange::Delete,
         };
-        let is_user = self.account(name).is_some_and(|it| it.password.is_some());
-        let common_name = ["cert:", "CN="]
-            .iter()
-            .find_map(|it| name.as_str().strip_prefix(it));
-        let Some(common_name) = common_name.filter(|_| !is_user) else {
-            return Vec::new();
-        };
-        let is_alias = |other: &str| {
-            other.strip_prefix("cert:") == Some(common_name)
-                || (!other.contains(':')
-                    && other
-                        .split(',')
-                        .any(|it| it.strip_prefix("CN=") == Some(common_name)))
-        };
         let mut removals = Vec::new();
-        for (alias, account) in self.accounts() {
-            if alias != name && account.password.is_none() && is_alias(alias.as_str()) {
-                let rules = account
-                    .rules
-                    .iter()
-                    .filter(|(it, _)| !it.is_deny && is_revoked(it));
-                removals.extend(rules.map(|(it, _)| {
-                    SecurityChange::Principal(
-                        alias.clone(),
-                        PrincipalChange::RemoveRule(it.clone()),
-                    )
-                }));
-            }
+        for alias in self.aliases(name) {
+            let rules = self.account(alias).into_iter().flat_map(|it| &it.rules);
+            let rules = rules.filter(|(it, _)| !it.is_deny && is_revoked(it));
+            removals.extend(rules.map(|(it, _)| {
+                SecurityChange::Principal(alias.clone(), PrincipalChange::RemoveRule(it.clone()))
+            }));
         }
         removals
     }

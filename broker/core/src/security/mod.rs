@@ -34,6 +34,7 @@ mod permission;
 mod principal;
 mod quota;
 mod rule;
+mod subject;
 mod tenants;
 #[cfg(test)]
 mod tests;

@@ -17,9 +17,23 @@ numbered! {
 impl Security {
     /// Returns the limit of a principal or a namespace. A principal without one has that of `*`.
     pub fn quota(&self, subject: &PrincipalName, kind: QuotaKind) -> Option<u64> {
+        self.quota_among(subject, [], kind)
+    }
+
+    /// Returns the limit of one of a caller's `subjects`. That of `*` applies only if none of the
+    /// caller's names has one.
+    pub fn quota_among<'a>(
+        &self,
+        subject: &PrincipalName,
+        subjects: impl IntoIterator<Item = &'a PrincipalName>,
+        kind: QuotaKind,
+    ) -> Option<u64> {
         let own = |name: &PrincipalName| Some(self.account(name)?.quotas.get(&kind)?.0);
-        let default = || own(PrincipalName::everyone()).filter(|_| !subject.is_namespace());
-        own(subject).or_else(default)
+        let mut names = subjects.into_iter().filter(|it| !it.is_namespace());
+        own(subject).or_else(|| {
+            own(PrincipalName::everyone())
+                .filter(|_| !subject.is_namespace() && names.all(|it| own(it).is_none()))
+        })
     }
 
     /// Returns the namespaces that have a quota of this kind, with its limit.

@@ -4,6 +4,7 @@ mod limits;
 mod logins;
 mod owners;
 mod permissions;
+mod subjects;
 
 use headwater_auth::{Algorithm, Mechanism, PublicKey, Verifier};
 use ring::signature::{Ed25519KeyPair, KeyPair as _};

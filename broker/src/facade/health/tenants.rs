@@ -67,8 +67,8 @@ impl Broker {
             }
         }
         let broker_max = self.limits().connections_max;
-        for (subject, count) in self.connections().counts() {
-            let (limit, what) = match image.security().quota(&subject, QuotaKind::Connections) {
+        for (subject, (count, quota)) in self.connections().counts(image.security()) {
+            let (limit, what) = match quota {
                 Some(quota) if quota < broker_max as u64 => {
                     (quota as usize, "connections (its quota)")
                 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use headwater_core::security::{LoginMode, QuotaKind, SecurityChange};
+use headwater_core::security::{LoginMode, SecurityChange};
 
 use crate::config::Settings;
 use crate::facade::Broker;
@@ -51,7 +51,7 @@ pub(super) async fn maintain(
         let mut changes = metadata.watch_security();
         while changes.changed().await.is_ok() {
             let image = metadata.image();
-            clients.close_above(|it| image.security().quota(it, QuotaKind::Connections));
+            clients.close_above_quotas(image.security());
             let is_required = image.security().is_login_required();
             if is_required && !was_required {
                 clients.close_without_login();

@@ -190,11 +190,10 @@ impl Service {
                 other if other == *PrincipalName::anonymous() => Identity::anonymous(),
                 // Rules do not depend on the kind of the login.
                 other => {
-                    let subject = other
-                        .as_str()
-                        .strip_prefix("cert:")
-                        .map(|it| format!("CN={it}"));
-                    Identity::new(other, Proof::certificate("", subject.as_slice()))
+                    let image = broker.image();
+                    let aliases = image.security().aliases(&other);
+                    let subjects = Vec::from_iter(aliases.iter().map(ToString::to_string));
+                    Identity::new(other, Proof::certificate("", &subjects))
                 }
             }
         };

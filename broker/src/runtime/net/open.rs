@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use headwater_core::security::PrincipalName;
+use headwater_core::security::{PrincipalName, QuotaKind, Security};
 use parking_lot::Mutex;
 
 use super::connection::ConnectionSlot;
@@ -98,16 +98,24 @@ impl OpenConnections {
         Ok(())
     }
 
-    /// Returns the number of connections of each principal and namespace.
-    pub(crate) fn counts(&self) -> BTreeMap<PrincipalName, u64> {
-        self.close_above(|_| None)
+    /// Returns the number of connections of each principal and namespace, with its quota.
+    pub(crate) fn counts(
+        &self,
+        security: &Security,
+    ) -> BTreeMap<PrincipalName, (u64, Option<u64>)> {
+        let (open, mut counts) = (self.0.lock(), BTreeMap::new());
+        for connection in open.iter().filter(|it| !it.close_handle.is_closed()) {
+            let subjects = connection.status.subjects.lock();
+            for subject in subjects.iter() {
+                let quota = security.quota_among(subject, &*subjects, QuotaKind::Connections);
+                counts.entry(subject.clone()).or_insert((0, quota)).0 += 1;
+            }
+        }
+        counts
     }
 
-    /// Closes the newest connections above each quota, and counts the others.
-    pub(crate) fn close_above(
-        &self,
-        quota: impl Fn(&PrincipalName) -> Option<u64>,
-    ) -> BTreeMap<PrincipalName, u64> {
+    /// Closes the newest connections above each quota.
+    pub(crate) fn close_above_quotas(&self, security: &Security) {
         let mut counts = BTreeMap::<PrincipalName, u64>::new();
         for connection in self
             .0
@@ -116,6 +124,8 @@ impl OpenConnections {
             .filter(|it| !it.close_handle.is_closed())
         {
             let subjects = connection.status.subjects.lock();
+            let quota =
+                |it: &PrincipalName| security.quota_among(it, &*subjects, QuotaKind::Connections);
             if subjects
                 .iter()
                 .any(|it| quota(it).is_some_and(|max| counts.get(it) >= Some(&max)))
@@ -127,7 +137,6 @@ impl OpenConnections {
                 *counts.entry(subject.clone()).or_default() += 1;
             }
         }
-        counts
     }
 
     pub(crate) fn close_all(&self) {
